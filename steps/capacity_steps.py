@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from holdfast.base.expect import expect
 from holdfast.checks import load_ramp
-from holdfast.checks.autoscaler import load_peak, sizes
-from holdfast.checks.completeness import WEBSITE
+from holdfast.checks.autoscaler import load_peak, manual_scaling
+from holdfast.checks.full_recovery import WEBSITE
 from holdfast.faults import means
-from holdfast.faults.guards import LONGEST_S
+from holdfast.faults.guards import MAX_FAULT_DURATION_S
 from holdfast.runner.grammar import given, then, when
 from holdfast.runner.vocabulary import Duration
 from holdfast.scenario.injection.hits import calls_to
@@ -24,10 +24,10 @@ def application_has_smallest_size(context: BehaveContext) -> None:
 @when("a rush of customers comes for {span:Duration}", hits=lambda _, span: [calls_to(WEBSITE, span, means.LOAD)])
 def customers_rush(context: BehaveContext, span: Duration) -> None:
     """Send far more requests than the minimum replicas can serve, at a rate that slow responses do not lower."""
-    context.world.things.put(load_peak.begin_peak(context.world, span))
+    context.world.things.put(load_peak.run_load_peak(context.world, span))
 
 
-@when("the number of customers grows to {number:Count}", hits=[calls_to(WEBSITE, LONGEST_S, means.LOAD)])
+@when("the number of customers grows to {number:Count}", hits=[calls_to(WEBSITE, MAX_FAULT_DURATION_S, means.LOAD)])
 def number_of_customers_grows(context: BehaveContext, number: int) -> None:
     """Ramp the load up to this many customers. Slow responses do not lower the request rate."""
     context.world.things.put(load_ramp.ramp_up(context.world, number))
@@ -36,22 +36,22 @@ def number_of_customers_grows(context: BehaveContext, number: int) -> None:
 @then("the number of instances is as agreed again within {limit:Duration}")
 def size_is_corrected(context: BehaveContext, limit: Duration) -> None:
     """The replica count returns to between its minimum and maximum without manual action."""
-    sizes.demand_correction(context.world, limit)
+    manual_scaling.assert_hpa_corrects(context.world, limit)
 
 
 @then("enough instances serve them within {limit:Duration}")
 def application_has_grown(context: BehaveContext, limit: Duration) -> None:
     """The workload scales up as far as the load needs, within its maximum, and the new pods receive traffic."""
-    growth = load_peak.growth(context.world)
-    expect(growth, load_peak.has_grown_within(limit), "The application did not scale up with the load")
+    growth = load_peak.evaluate_scale_up(context.world)
+    expect(growth, load_peak.scaled_up_within(limit), "The application did not scale up with the load")
 
 
 @then("the extra instances are stopped within {limit:Duration} after the rush")
 def extra_instances_are_stopped(context: BehaveContext, limit: Duration) -> None:
     """The workload scales down to its minimum in time and stays there, without going lower or rising again."""
-    load_peak.demand_shrinking(context.world, limit)
+    load_peak.assert_scaled_down(context.world, limit)
     expect(
-        load_peak.hold(context.world),
-        load_peak.stays_small(),
+        load_peak.watch_for_flapping(context.world),
+        load_peak.stays_at_min_replicas(),
         "The number of instances did not stay at the minimum after the load spike",
     )

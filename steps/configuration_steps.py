@@ -14,7 +14,7 @@ from holdfast.scenario.world import BehaveContext
 @when("a program that {demand:Demand} is started")
 def program_is_started(context: BehaveContext, demand: str) -> None:
     """Try to create a pod with these resource needs in the system's namespace. The pod never runs."""
-    context.world.things.put(quota.start_newcomer(context.world, demand))
+    context.world.things.put(quota.try_to_create_pod(context.world, demand))
 
 
 @then("nothing of it remains")
@@ -28,7 +28,7 @@ def nothing_of_it_remains(context: BehaveContext) -> None:
 def program_gets_agreed_share(context: BehaveContext) -> None:
     """A pod that sets no resource requests or limits gets the defaults that the profile lists."""
     attempt = context.world.things.get(quota.AdmissionAttempt)
-    matcher = quota.has_the_agreed_sizes(context.suite.profile)
+    matcher = quota.has_default_resources(context.suite.profile)
     expect(attempt, matcher, "A pod without resource settings did not get the agreed defaults")
 
 
@@ -36,16 +36,18 @@ def program_gets_agreed_share(context: BehaveContext) -> None:
 def resources_are_left(context: BehaveContext, share: Decimal) -> None:
     """At the system's maximum size, this share of each quota (CPU, memory and others) is still free."""
     need = context.world.things.get(capacity.ResourceNeed)
-    expect(need, capacity.leaves(share), "The resource quota leaves too little room for the system's maximum size")
+    expect(
+        need, capacity.leaves_headroom(share), "The resource quota leaves too little room for the system's maximum size"
+    )
 
 
 @then("no password and no other secret can be read in the {place:Readable}")
 def no_secret_can_be_read(context: BehaveContext, place: str) -> None:
     """Neither the system's own secrets nor the credentials that users have just sent appear in this place."""
-    secrecy.demand_secrecy(context.world, place)
+    secrecy.assert_no_secret_exposed(context.world, place)
 
 
 @then("every instance uses {what:Used}")
 def every_instance_uses(context: BehaveContext, what: str) -> None:
     """No running pod has outdated settings, or a password from another source than the expected one."""
-    uses.demand_use(context.world, what)
+    uses.assert_pods_use(context.world, what)

@@ -12,21 +12,21 @@ from holdfast.scenario.world import BehaveContext
 @when("{number:Count} customers visit the shop under {name:Name}")
 def customers_open_shop(context: BehaveContext, number: int, name: str) -> None:
     """Send this many requests to the ingress, one after another, with this host name."""
-    context.world.things.put(request_logs.open_as_customers(context.world.installation, number, name))
+    context.world.things.put(request_logs.request_through_ingress(context.world.installation, number, name))
 
 
 @when("customers visit the website through every entrance")
 def customers_visit_website(context: BehaveContext) -> None:
     """Send ten requests per pod through each ingress node. All must get the same page as the public address."""
-    visits = ingress_nodes.visit(context.world.installation)
+    visits = ingress_nodes.request_at_every_address(context.world.installation)
     context.world.things.put(visits)
-    outside.demand_reached(context.world.installation, visits.pages.values())
+    outside.require_reachable_from_outside(context.world.installation, visits.pages.values())
 
 
 @when("browsers check the certificate of the website at every entrance")
 def browsers_check_certificate(context: BehaveContext) -> None:
     """Verify the TLS certificate at each ingress against the public CAs, and the profile's private CA if any."""
-    context.world.things.put(certificates.look(context.world.installation))
+    context.world.things.put(certificates.read_certificates(context.world.installation))
 
 
 @then("browsers trust the website for at least {days:Count} days")
@@ -40,26 +40,26 @@ def browsers_trust_website(context: BehaveContext, days: int) -> None:
 @then("every request reaches the application")
 def every_request_reaches_the_application(context: BehaveContext) -> None:
     """Each request is in the application's log and, if it came from outside the cluster, in the proxy's log."""
-    request_logs.demand_known(context.world)
+    request_logs.assert_requests_logged(context.world)
 
 
 @then("every running instance has served at least one of them")
 def every_instance_has_served(context: BehaveContext) -> None:
     """Every pod of the proxy and of the application has received at least one of the requests."""
-    request_logs.demand_spread(context.world)
+    request_logs.assert_every_pod_served(context.world)
 
 
 @then("they are told that there is no such shop")
 def they_are_told_that_there_is_no_shop(context: BehaveContext) -> None:
     """The ingress rejects the requests, because it has no route for their host name."""
     requests = context.world.things.get(request_logs.CustomerRequests)
-    expect(requests, request_logs.find_nobody(), "Requests for an unknown host name were not rejected")
+    expect(requests, request_logs.are_all_404(), "Requests for an unknown host name were not rejected")
 
 
 @then("no request reaches the shop")
 def no_request_reaches_the_shop(context: BehaveContext) -> None:
     """None of the requests appears in the logs of the proxy or the application."""
-    request_logs.demand_unknown(context.world)
+    request_logs.assert_requests_not_logged(context.world)
 
 
 @when("{callers:Callers} try to reach {targets:Targets}")
@@ -73,4 +73,4 @@ def every_attempt_is_blocked(context: BehaveContext) -> None:
     """Every connection attempt timed out or was refused."""
     attempts = context.world.things.get(network_policies.ConnectionAttempts)
     reason = "An unauthorised caller can connect to an internal part of the system"
-    expect(attempts, network_policies.are_closed(), reason)
+    expect(attempts, network_policies.are_all_blocked(), reason)

@@ -21,25 +21,25 @@ from holdfast.checks import dependencies, silence
 from holdfast.checks.calls import proxy_faults
 from holdfast.runner.grammar import given, when
 from holdfast.runner.vocabulary import Duration
-from holdfast.scenario.durations import lasting
+from holdfast.scenario.durations import inject_timed_fault
 from holdfast.scenario.injection import disturbances
 from holdfast.scenario.injection.hits import Hits, calls_to, hits_of
-from holdfast.scenario.injection.victim import Victim, hits_of_words
+from holdfast.scenario.injection.victim import Victim, hits_of_step_arguments
 from holdfast.scenario.platform.installation import Installation
 from holdfast.scenario.world import BehaveContext, World
 
 
 def _hits_of_proxy_setup(world: World, **_: object) -> Hits:
     """Return the faults that routing calls through the proxy may inject on this system."""
-    set_up_proxy = type(world.installation).lead_through_proxy
-    if set_up_proxy is Installation.lead_through_proxy:
+    set_up_proxy = type(world.installation).route_through_proxy
+    if set_up_proxy is Installation.route_through_proxy:
         return []  # the default does nothing; only a system's override can hit anything
     return hits_of(set_up_proxy, world)
 
 
 def _hits_of_used_store(_: World, store: str, name: str) -> Hits:
     """Declare the fault of a step that crashes a store which the website uses."""
-    return [dependencies.crash_of(name, store)]
+    return [dependencies.declare_crash(name, store)]
 
 
 def _hits_of_silence(_: World, span: Duration, **__: object) -> Hits:
@@ -52,7 +52,7 @@ def _hits_of_late_calls(_: World, service: str, span: Duration, **__: object) ->
     return [calls_to(service, span)]
 
 
-@given("one machine that may be switched off carries {load:Load}", hits=hits_of_words)
+@given("one machine that may be switched off carries {load:Load}", hits=hits_of_step_arguments)
 def machine_carries_load(context: BehaveContext, load: Callable[[World], None]) -> None:
     """Choose the node for a fault. If necessary, move pods there or switch the database over."""
     load(context.world)
@@ -61,14 +61,14 @@ def machine_carries_load(context: BehaveContext, load: Callable[[World], None]) 
 @given("calls to the {service:Part} can be disturbed", hits=_hits_of_proxy_setup)
 def calls_can_be_disturbed(context: BehaveContext, service: str) -> None:
     """Route the calls through a proxy that counts them, and can delay, drop or reject them."""
-    context.world.installation.lead_through_proxy(context.world, service)
+    context.world.installation.route_through_proxy(context.world, service)
 
 
-@when("{victim:Victim} {loss:Loss}", hits=hits_of_words)
+@when("{victim:Victim} {loss:Loss}", hits=hits_of_step_arguments)
 def victim_is_lost(context: BehaveContext, victim: Victim, loss: str) -> None:
     """Inject a fault that happens once, such as a crash, or undo one. Traffic continues."""
     # "the leading database is killed without warning" calls `lose_leader` in failover/failures.py with PodLoss.KILL.
-    victim.lose(context.world, loss)
+    victim.inject_one_off(context.world, loss)
 
 
 @when('the {store:Store} "{name}" that it uses crashes', hits=_hits_of_used_store)
@@ -80,40 +80,44 @@ def used_store_crashes(context: BehaveContext, store: str, name: str) -> None:
 @when('the {store:Store} "{name}" that it uses is silent for {span:Duration}', hits=_hits_of_silence)
 def used_store_is_silent(context: BehaveContext, store: str, name: str, span: Duration) -> None:
     """Drop all packets between the website and a store that keeps running."""
-    lasting(context.world, lambda: silence.silence_store(context.world, span, name, store))
+    inject_timed_fault(context.world, lambda: silence.cut_off_from_store(context.world, span, name, store))
 
 
-@when("{victim:Victim} loses {share:Percent} of its packets for {span:Duration}", hits=hits_of_words)
+@when("{victim:Victim} loses {share:Percent} of its packets for {span:Duration}", hits=hits_of_step_arguments)
 def victim_loses_packets(context: BehaveContext, victim: Victim, share: Decimal, span: Duration) -> None:
     """Drop incoming packets at random. Traffic continues."""
-    lasting(context.world, lambda: victim.disturb(context.world, disturbances.losing(float(share), span)))
+    inject_timed_fault(
+        context.world, lambda: victim.inject_network_fault(context.world, disturbances.packet_loss(float(share), span))
+    )
 
 
-@when("{victim:Victim} sends its packets {late:Duration} late for {span:Duration}", hits=hits_of_words)
+@when("{victim:Victim} sends its packets {late:Duration} late for {span:Duration}", hits=hits_of_step_arguments)
 def victim_is_late(context: BehaveContext, victim: Victim, late: Duration, span: Duration) -> None:
     """Delay outgoing packets. Traffic continues."""
-    lasting(context.world, lambda: victim.disturb(context.world, disturbances.delayed(float(late), span)))
+    inject_timed_fault(
+        context.world, lambda: victim.inject_network_fault(context.world, disturbances.packet_delay(float(late), span))
+    )
 
 
-@when("{victim:Victim} {trouble:Trouble} for {span:Duration}", hits=hits_of_words)
+@when("{victim:Victim} {trouble:Trouble} for {span:Duration}", hits=hits_of_step_arguments)
 def victim_is_in_trouble(context: BehaveContext, victim: Victim, trouble: str, span: Duration) -> None:
     """Inject a fault that ends by itself after this time. Traffic continues."""
-    lasting(context.world, lambda: victim.suffer(context.world, trouble, span))
+    inject_timed_fault(context.world, lambda: victim.inject_timed(context.world, trouble, span))
 
 
-@when("{victim:Victim} {trouble:Trouble} for up to {span:Duration}", hits=hits_of_words)
+@when("{victim:Victim} {trouble:Trouble} for up to {span:Duration}", hits=hits_of_step_arguments)
 def victim_is_in_trouble_until_judged(context: BehaveContext, victim: Victim, trouble: str, span: Duration) -> None:
     """Inject a fault that ends after this time, or as soon as its effect has been judged."""
-    lasting(context.world, lambda: victim.suffer(context.world, trouble, span), up_to=True)
+    inject_timed_fault(context.world, lambda: victim.inject_timed(context.world, trouble, span), up_to=True)
 
 
 @when("the {service:Part} answers {late:Duration} late for {span:Duration}", hits=_hits_of_late_calls)
 def service_answers_late(context: BehaveContext, service: str, late: Duration, span: Duration) -> None:
     """Delay every call to the service, as a slow network would. Traffic continues."""
-    lasting(context.world, lambda: proxy_faults.delay(context.world, service, late, span))
+    inject_timed_fault(context.world, lambda: proxy_faults.delay(context.world, service, late, span))
 
 
 @when("the {service:Part} answers {late:Duration} late for up to {span:Duration}", hits=_hits_of_late_calls)
 def service_answers_late_until_judged(context: BehaveContext, service: str, late: Duration, span: Duration) -> None:
     """Delay every call to the service for this time, or until the effect has been judged."""
-    lasting(context.world, lambda: proxy_faults.delay(context.world, service, late, span), up_to=True)
+    inject_timed_fault(context.world, lambda: proxy_faults.delay(context.world, service, late, span), up_to=True)

@@ -11,22 +11,22 @@ from holdfast.scenario.world import BehaveContext
 @given("customers keep ordering work that is done in the background")
 def customers_order_work(context: BehaveContext) -> None:
     """Keep submitting the job that the profile describes under `background`, at the rate given there."""
-    context.world.things.put(watch.begin(context.world))
+    context.world.things.put(watch.start_jobs(context.world))
 
 
 @when("the workers are killed in the middle of a job", hits=[interruption.KILL])
 def workers_are_killed(context: BehaveContext) -> None:
     """Kill all workers at once while a job is running. Kubernetes replaces them."""
-    context.world.things.put(interruption.kill(context.world))
+    context.world.things.put(interruption.kill_workers(context.world))
 
 
 @when("the workers are replaced by a new version in the middle of a job", hits=[interruption.RELEASE])
 def workers_are_released(context: BehaveContext) -> None:
     """Roll out the workers while a job is running, and wait until the last old pod has terminated."""
-    context.world.things.put(interruption.release(context.world))
+    context.world.things.put(interruption.restart_workers(context.world))
 
 
 @then("every job that was accepted is done within {limit:Duration}")
 def jobs_are_done(context: BehaveContext, limit: Duration) -> None:
     """Each job finishes within the limit after it was accepted. Jobs are also watched this long after the fault."""
-    verdict.demand_done(context.world, limit)
+    verdict.assert_jobs_done(context.world, limit)

@@ -10,7 +10,7 @@ from holdfast.failover.external import store as outside
 from holdfast.report.attach import attach_text
 from holdfast.runner.grammar import then, when
 from holdfast.runner.vocabulary import Duration
-from holdfast.scenario.inspections.results import Inspection, is_as_agreed
+from holdfast.scenario.inspections.results import Inspection, conforms_to_profile
 from holdfast.scenario.world import BehaveContext
 
 
@@ -26,93 +26,95 @@ def they_are_as_agreed(context: BehaveContext) -> None:
     """The inspected objects match the profile: nothing is missing, different or extra."""
     inspection = context.world.things.latest(Inspection)
     attach_text("Observed state", str(inspection))
-    expect(inspection, is_as_agreed(), inspection.mismatch_headline)
+    expect(inspection, conforms_to_profile(), inspection.mismatch_headline)
 
 
 @then("every answer comes within {limit:Duration}")
 def every_answer_comes(context: BehaveContext, limit: Duration) -> None:
     """Every request got the expected response within the limit."""
-    order.demand_answers(context.world, limit)
+    order.assert_responses_in_time(context.world, limit)
 
 
 @then("the {service:Part} was called {times:Times} for each request")
 def service_was_called(context: BehaveContext, service: str, times: int) -> None:
     """The service received exactly this many calls per request, including retries, even for a batch request."""
-    call_counts.demand_calls(context.world, service, times)
+    call_counts.assert_call_count(context.world, service, times)
 
 
 @then("the {service:Part} was not called for any request")
 def service_was_left_alone(context: BehaveContext, service: str) -> None:
     """The requests were served without any call to this service."""
-    call_counts.demand_calls(context.world, service, 0)
+    call_counts.assert_call_count(context.world, service, 0)
 
 
 @then("only the first {number:Count} requests reach the {service:Part}")
 def only_first_requests_arrive(context: BehaveContext, number: int, service: str) -> None:
     """The service is called once for each of the first requests, and the rest are served without it."""
-    call_counts.demand_first_only(context.world, service, number)
+    call_counts.assert_called_for_first_only(context.world, service, number)
 
 
 @then("the {service:Part} is given at most {limit:Duration} to answer")
 def service_is_given_at_most(context: BehaveContext, service: str, limit: Duration) -> None:
     """Each call to the service carries a deadline that is no longer than the limit."""
-    call_counts.demand_deadline(context.world, service, limit)
+    call_counts.assert_grpc_deadline(context.world, service, limit)
 
 
 @then("the {service:Part} is tried again every {pause:Duration} until it works")
 def service_is_tried_again(context: BehaveContext, service: str, pause: Duration) -> None:
     """The failing service is called only once per interval, and is used normally again as soon as it recovers."""
-    backoff.demand_pauses(context.world, service, pause)
+    backoff.assert_backoff(context.world, service, pause)
 
 
 @then("the trace shows within {limit:Duration} how long each service took")
 def trace_shows_each_service(context: BehaveContext, limit: Duration) -> None:
     """Each service that handled a request has reported a span, and the spans form one connected trace."""
-    traces.demand_traced(context.world, limit)
+    traces.assert_traced(context.world, limit)
 
 
 @then("there is exactly one leader")
 def there_is_one_leader(context: BehaveContext) -> None:
     """All members of the store, and all records of its leadership, name the same primary."""
-    health_checks.demand_one_leader(context.world, context.world.things.get(health_checks.Leader).store)
+    health_checks.require_one_primary(context.world, context.world.things.get(health_checks.InspectedPrimary).store)
 
 
 @then("its address always leads to a server that takes changes")
 def address_leads_to_leader(context: BehaveContext) -> None:
     """For a store outside the cluster: several new connections with the profile's account all reach a primary."""
-    outside.demand_primary_at_address(context.world.things.get(health_checks.Leader).store)
+    outside.require_primary_at_address(context.world.things.get(health_checks.InspectedPrimary).store)
 
 
 @then("all others copy it")
 def all_others_copy_it(context: BehaveContext) -> None:
     """No replica is missing or lagging, and the failover manager knows every member."""
-    health_checks.demand_copied(context.world, context.world.things.get(health_checks.Leader).store)
+    health_checks.require_replicas_follow(context.world, context.world.things.get(health_checks.InspectedPrimary).store)
 
 
 @then("its loss would cost no confirmed data")
 def its_loss_costs_no_data(context: BehaveContext) -> None:
     """The settings ensure that every write which the primary confirms is also on a replica or on disk."""
-    health_checks.demand_safe_settings(context.world, context.world.things.get(health_checks.Leader).store)
+    health_checks.require_safe_settings(context.world, context.world.things.get(health_checks.InspectedPrimary).store)
 
 
 @then("all of them are there and up to date")
 def servers_are_there(context: BehaveContext) -> None:
     """No member of the store is missing, unresponsive or lagging."""
-    health_checks.demand_all_there(context.world, context.world.things.get(health_checks.Servers).store)
+    health_checks.require_all_members_healthy(
+        context.world, context.world.things.get(health_checks.InspectedMembers).store
+    )
 
 
 @then("the loss of one of them would cost no confirmed data")
 def loss_of_one_costs_no_data(context: BehaveContext) -> None:
     """The settings ensure that every confirmed write is on a second member, or on disk if there is only one."""
-    health_checks.demand_safe_settings(
-        context.world, context.world.things.get(health_checks.Servers).store, "one server"
+    health_checks.require_safe_settings(
+        context.world, context.world.things.get(health_checks.InspectedMembers).store, "one server"
     )
 
 
 @then("{copies:Count} copies follow it")
 def copies_follow_it(context: BehaveContext, copies: int) -> None:
     """This many replicas are in sync with the primary, so that each could take over."""
-    store = context.world.things.get(health_checks.Leader).store
+    store = context.world.things.get(health_checks.InspectedPrimary).store
     timeout = context.suite.limits.at_rest
-    matcher = health_checks.is_copied_by(copies)
+    matcher = health_checks.has_replica_count(copies)
     context.world.eventually(store.leadership, matcher, timeout, "A replica is missing or lagging")

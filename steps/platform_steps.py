@@ -17,14 +17,16 @@ from holdfast.scenario.world import BehaveContext
 def every_part_is_running(context: BehaveContext, limit: Duration) -> None:
     """Every workload has its agreed number of pods, all ready and at the current revision."""
     seconds_left = context.world.things.get(readiness.WorkloadsReadiness).left(limit)
-    observe = readiness.observer_of(context.world.installation)
-    context.world.eventually(observe, workloads.are_complete(), seconds_left, "Not every part of the system is running")
+    observe = readiness.state_poller(context.world.installation)
+    context.world.eventually(
+        observe, workloads.have_all_pods_ready(), seconds_left, "Not every part of the system is running"
+    )
 
 
 @then("no part has crashed since the installation")
 def no_part_has_crashed(context: BehaveContext) -> None:
     """No container has run out of memory, exited with an error, or is unable to start."""
-    pod_states = context.world.things.get(restarts.Lives)
+    pod_states = context.world.things.get(restarts.ContainerSnapshot)
     expect(pod_states, restarts.have_not_failed(), "A part of the system keeps crashing")
 
 
@@ -32,8 +34,10 @@ def no_part_has_crashed(context: BehaveContext) -> None:
 def no_part_restarts(context: BehaveContext, span: Duration) -> None:
     """During this time, no pod is restarted, replaced or unable to run."""
     system = context.world.installation
-    matcher = restarts.go_on_undisturbed(context.world.things.get(restarts.Lives))
-    throughout(lambda _: restarts.read_lives(system), matcher, span, "A part of the system restarts", every=2.0)
+    matcher = restarts.kept_running_since(context.world.things.get(restarts.ContainerSnapshot))
+    throughout(
+        lambda _: restarts.read_container_snapshot(system), matcher, span, "A part of the system restarts", every=2.0
+    )
 
 
 @then("each address leads to exactly the instances that work")
@@ -46,10 +50,10 @@ def each_address_leads_to_working_instances(context: BehaveContext) -> None:
 @then("every database and cache server keeps its data on a disk of its own")
 def data_lies_on_own_disks(context: BehaveContext) -> None:
     """Each persistent volume has the agreed size, and really holds the data of one running server."""
-    claims = context.world.things.get(volumes.Claims)
+    claims = context.world.things.get(volumes.ClaimInventory)
     expect(
         claims,
-        volumes.hold_the_data(),
+        volumes.persist_all_data(),
         "A database or cache server does not keep its data on the agreed persistent volume",
     )
 
@@ -57,13 +61,13 @@ def data_lies_on_own_disks(context: BehaveContext) -> None:
 @when("the front calls the application at its internal address")
 def proxy_calls_application(context: BehaveContext) -> None:
     """Send requests from a proxy pod to the application's Service, on every agreed port."""
-    context.world.things.put(request_logs.ask_from_the_front(context.world.installation))
+    context.world.things.put(request_logs.request_from_front_pod(context.world.installation))
 
 
 @then("the answers come from the installed version")
 def answers_come_from_installed_version(context: BehaveContext) -> None:
     """Every response reports the version that was installed."""
-    matcher = request_logs.come_from(context.world.installation.versions())
+    matcher = request_logs.report_installed_version(context.world.installation.versions())
     expect(
         context.world.things.get(request_logs.CustomerRequests),
         matcher,

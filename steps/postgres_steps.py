@@ -8,7 +8,7 @@ from holdfast.failover.failover import Failover
 from holdfast.runner.grammar import given, then, when
 from holdfast.runner.vocabulary import Duration
 from holdfast.scenario.world import BehaveContext
-from holdfast.stores.postgres import rejoin, replication_at_rest, slots, writer
+from holdfast.stores.postgres import rejoin, replica_checks, slots, writer
 from holdfast.stores.postgres.cluster import postgres_of
 from holdfast.stores.postgres.restore import drill
 
@@ -16,8 +16,8 @@ from holdfast.stores.postgres.restore import drill
 @then("nothing that only the former leader had stored is left")
 def nothing_is_left(context: BehaveContext) -> None:
     """Rows that only the former primary had written are gone from every member, including that one."""
-    rejoin_state = rejoin.look(context.world, Deadline(context.suite.limits.at_rest))
-    expect(rejoin_state, rejoin.has_no_rows_of_its_own(), "Unconfirmed writes of the former primary are still stored")
+    rejoin_state = rejoin.read_rejoin_state(context.world, Deadline(context.suite.limits.at_rest))
+    expect(rejoin_state, rejoin.has_no_diverged_rows(), "Unconfirmed writes of the former primary are still stored")
 
 
 @then("the remaining copy has every sale before it is confirmed")
@@ -26,20 +26,23 @@ def remaining_replica_is_synchronous(context: BehaveContext) -> None:
     incident, timeout = Failover.of(context.world), context.suite.limits.at_rest
     reason = "The remaining replica did not become the synchronous replica"
     context.world.eventually(
-        lambda deadline: rejoin.synchrony(incident, deadline), rejoin.is_taken_over(), timeout, reason
+        lambda deadline: rejoin.read_sync_replica_state(incident, deadline),
+        rejoin.remaining_replica_is_synchronous(),
+        timeout,
+        reason,
     )
 
 
 @then("every copy has the new data within {limit:Duration}")
 def copies_are_fresh(context: BehaveContext, limit: Duration) -> None:
     """The latest write can be read from every replica in time."""
-    replication_at_rest.demand_fresh_copies(context.world, limit)
+    replica_checks.require_replicas_current(context.world, limit)
 
 
 @then("a copy that stays away cannot fill the disk of the leader")
 def disk_cannot_be_filled(context: BehaveContext) -> None:
     """The settings limit the WAL that the primary keeps for a replication slot to less than its disk size."""
-    slot_settings = slots.read(postgres_of(context.world.installation))
+    slot_settings = slots.read_wal_retention(postgres_of(context.world.installation))
     expect(
         slot_settings,
         slots.cannot_fill_the_volume(),
@@ -50,15 +53,15 @@ def disk_cannot_be_filled(context: BehaveContext) -> None:
 @then("the copies accept no changes of their own")
 def copies_refuse_changes(context: BehaveContext) -> None:
     """Every replica rejects a direct write because it is read-only."""
-    attempts = replication_at_rest.try_to_write_to_followers(context.world.installation)
-    expect(attempts, replication_at_rest.are_refused_as_read_only(), "A replica of the database accepts writes")
+    attempts = replica_checks.try_to_write_to_followers(context.world.installation)
+    expect(attempts, replica_checks.are_refused_as_read_only(), "A replica of the database accepts writes")
 
 
 @given("a program on this machine keeps writing to the leading database")
 def somebody_writes_beside_leader(context: BehaveContext) -> None:
     """Keep writing directly to the primary from its own node, even if it is cut off from the other members."""
     system = context.world.installation
-    writer.write_beside(system, context.world.traffic, system.database.leading_pod())
+    writer.start_member_writer(system, context.world.traffic, system.database.leading_pod())
 
 
 @given("data has been saved in the database for one round of its backup")
@@ -76,25 +79,25 @@ def backup_is_restored(context: BehaveContext) -> None:
 @then("the copy answers within {limit:Duration}")
 def copy_answers(context: BehaveContext, limit: Duration) -> None:
     """The restored database runs independently and accepts writes within the limit."""
-    context.world.things.get(drill.Pinned).demand_in_time(limit)
+    context.world.things.get(drill.StartedRestore).require_within_rto(limit)
 
 
 @then("the copy answers within the agreed time")
 def copy_answers_as_agreed(context: BehaveContext) -> None:
     """The restored database runs independently and accepts writes within the time that the profile sets."""
-    context.world.things.get(drill.Pinned).demand_in_time()
+    context.world.things.get(drill.StartedRestore).require_within_rto()
 
 
 @then("the copy has everything that was confirmed until {limit:Duration} before")
 def copy_has_everything(context: BehaveContext, limit: Duration) -> None:
     """The restore has all writes older than the limit and no empty tables. The backup schedule must ensure that."""
-    context.world.things.get(drill.Pinned).demand_contents(limit)
+    context.world.things.get(drill.StartedRestore).require_within_rpo(limit)
 
 
 @then("the copy lacks no more than the agreed loss")
 def copy_has_what_was_agreed(context: BehaveContext) -> None:
     """The restored database has all confirmed writes, except for the recent period that the profile allows."""
-    context.world.things.get(drill.Pinned).demand_contents()
+    context.world.things.get(drill.StartedRestore).require_within_rpo()
 
 
 # Former names, which a team's own steps may import.

@@ -11,12 +11,12 @@ from holdfast.scenario.world import BehaveContext, World
 
 def _hits_of_failover(world: World, store: str) -> Hits:
     """Declare the fault of a step that asks the provider to fail this store over."""
-    return [provider.hit_of(world.installation, world.installation.store(store).name)]
+    return [provider.declare_provider_failover(world.installation, world.installation.store(store).name)]
 
 
 def _hits_of_used_store(world: World, store: str, name: str) -> Hits:
     """Declare the fault of a step that asks the provider to fail over a store which the website uses."""
-    return [dependencies.failover_of(world.installation, name, store)]
+    return [dependencies.declare_failover(world.installation, name, store)]
 
 
 @when("the {store:Store} is failed over by its provider", hits=_hits_of_failover)
@@ -34,10 +34,10 @@ def used_store_is_failed_over(context: BehaveContext, store: str, name: str) -> 
 @then("the {store:Store} accepts new data again in the promised time")
 def store_accepts_data_in_time(context: BehaveContext, store: str) -> None:
     """The downtime during the provider's failover was no longer than `back_within_s` in the profile."""
-    provider.demand_writes_in_time(context.world, store)
+    provider.require_writes_resume_in_time(context.world, store)
 
 
 @then("the {store:Store} has no wrong data, and what it has lost is counted")
 def loss_is_counted(context: BehaveContext, store: str) -> None:
     """After the provider's failover, the store is not empty and has no wrong data. Lost writes are only counted."""
-    provider.demand_nothing_wrong(context.world, store)
+    provider.require_no_corruption(context.world, store)

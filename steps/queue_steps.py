@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from holdfast.failover import failover, isolated_member, readers
-from holdfast.failover.base_store import any_store_of, begin_writing
+from holdfast.failover.base_store import begin_writing, find_any_store
 from holdfast.runner.grammar import given, then
 from holdfast.runner.vocabulary import Duration
 from holdfast.scenario.traffic import traffic_guard
@@ -13,40 +13,40 @@ from holdfast.scenario.world import BehaveContext
 @given("messages are being sent to the {store:Store} all the time")
 def messages_are_sent(context: BehaveContext, store: str) -> None:
     """Keep publishing to a test queue with the same settings as yours. Without a consumer, the messages pile up."""
-    traffic_guard.start_traffic(context.world, begin_writing(any_store_of(context.world.installation, store)))
+    traffic_guard.start_traffic(context.world, begin_writing(find_any_store(context.world.installation, store)))
 
 
 @given("a reader takes the messages from the {store:Store}")
 def reader_takes_messages(context: BehaveContext, store: str) -> None:
     """Start a consumer that reads only holdfast's test messages, and reconnects when necessary."""
-    readers.begin(context.world, store)
+    readers.start_consuming(context.world, store)
 
 
 @then("the {store:Store} accepts messages again within {limit:Duration}")
 def messages_are_accepted_again(context: BehaveContext, store: str, limit: Duration) -> None:
     """The broker confirms published messages again within the limit."""
-    failover.demand_writes_again(context.world, store, limit)
+    failover.require_writes_resume(context.world, store, limit)
 
 
 @then("readers of the {store:Store} get messages again within {limit:Duration}")
 def readers_get_messages_again(context: BehaveContext, store: str, limit: Duration) -> None:
     """Consumers never waited longer than the limit for a new message."""
-    readers.demand_messages_again(context.world, store, limit)
+    readers.require_deliveries_resume(context.world, store, limit)
 
 
 @then("the {store:Member} that is cut off stops accepting messages within {limit:Duration}")
 def cut_off_server_stops(context: BehaveContext, store: str, limit: Duration) -> None:
     """The isolated broker confirms no more messages, even to a producer that still has a connection to it."""
-    isolated_member.demand_stopped(context.world, store, limit)
+    isolated_member.require_confirmations_stop(context.world, store, limit)
 
 
 @then("the {store:Store} delivers every accepted message at least once")
 def every_message_is_delivered(context: BehaveContext, store: str) -> None:
     """Every confirmed message was consumed, or can be consumed now. Duplicates are counted but allowed."""
-    readers.demand_all_delivered(context.world, store)
+    readers.require_all_delivered(context.world, store)
 
 
 @then("the {store:Store} delivers the messages in the order in which it accepted them")
 def messages_are_in_order(context: BehaveContext, store: str) -> None:
     """No message overtakes one that was confirmed before it was sent, even after the failed broker returns."""
-    readers.demand_in_order(context.world, store)
+    readers.require_in_order(context.world, store)

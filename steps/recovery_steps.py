@@ -5,14 +5,14 @@ from __future__ import annotations
 from collections.abc import Callable
 
 from holdfast.base.expect import expect
-from holdfast.checks import completeness, dependencies, maintenance, nodes, served
+from holdfast.checks import dependencies, full_recovery, maintenance, nodes, served
 from holdfast.checks.web import read_back
-from holdfast.checks.workloads import hung_instance
+from holdfast.checks.workloads import hung_pod
 from holdfast.failover import failover, isolated_member, ledger, split_brain
 from holdfast.runner.grammar import then
 from holdfast.runner.vocabulary import Duration
 from holdfast.scenario.incident import incident_of
-from holdfast.scenario.injection.injector import after_a_loss
+from holdfast.scenario.injection.injector import require_fault_injected
 from holdfast.scenario.inspections.comparison import Comparison, has_no_differences
 from holdfast.scenario.judging.judgement import keeps_the_promise
 from holdfast.scenario.world import BehaveContext, World
@@ -37,44 +37,44 @@ def customers_are_back_after(context: BehaveContext, are_back: str, limit: Durat
 @then("another {store:Member} leads")
 def another_member_leads(context: BehaveContext, store: str) -> None:
     """A replica has taken over and has confirmed new data."""
-    failover.demand_promotion(context.world, None, store)
+    failover.require_promotion(context.world, None, store)
 
 
 @then("another {store:Member} leads within {limit:Duration}")
 def another_member_leads_in_time(context: BehaveContext, store: str, limit: Duration) -> None:
     """A replica has taken over and has confirmed new data, within the limit after the failure."""
-    failover.demand_promotion(context.world, limit, store)
+    failover.require_promotion(context.world, limit, store)
 
 
 @then("the {store:Store} accepts new data again within {limit:Duration}")
 def store_accepts_data_again(context: BehaveContext, store: str, limit: Duration) -> None:
     """Writes are confirmed again in time after the failure, or after the replicas of a cache are back."""
-    failover.demand_writes_again(context.world, store, limit)
+    failover.require_writes_resume(context.world, store, limit)
 
 
 @then("the {store:Member} that is cut off stops confirming data within {limit:Duration}")
 def cut_off_leader_stops(context: BehaveContext, store: str, limit: Duration) -> None:
     """The isolated member confirms no more writes, even to a client that still has a connection to it."""
-    isolated_member.demand_stopped(context.world, store, limit)
+    isolated_member.require_confirmations_stop(context.world, store, limit)
 
 
 @then("the machine is empty within {limit:Duration}")
 def machine_is_empty(context: BehaveContext, limit: Duration) -> None:
     """Every pod of the system has left the node, so nothing blocks its maintenance."""
-    maintenance.demand_empty(context.world, limit)
+    maintenance.assert_node_drained(context.world, limit)
 
 
 @then("there was never more than one {role:Role}")
 def there_was_one_at_most(context: BehaveContext, role: str) -> None:
     """No two members have had this role at the same time since the failure."""
     role_holders = split_brain.collect_signs(context.world, role)
-    expect(role_holders, split_brain.were_held_by_one(), f"There was more than one {role} at the same time")
+    expect(role_holders, split_brain.show_no_split_brain(), f"There was more than one {role} at the same time")
 
 
 @then("the {part:Complete} is complete again within {limit:Duration}")
 def part_is_complete_again(context: BehaveContext, part: str, limit: Duration) -> None:
     """All of the part's pods are there and work, including those that the failure hit."""
-    completeness.demand_complete(context.world, part, limit)
+    full_recovery.assert_fully_recovered(context.world, part, limit)
 
 
 @then("every confirmed sale is stored exactly once")
@@ -88,7 +88,7 @@ def every_confirmed_sale_is_stored(context: BehaveContext) -> None:
 @then("everything that was confirmed to them is there exactly once")
 def confirmed_things_are_there(context: BehaveContext) -> None:
     """Every confirmed record is read back through the application, as a customer would read it."""
-    read_back.demand_all_there(context.world)
+    read_back.assert_every_write_once(context.world)
 
 
 @then("the {kept:Keepsake} is still there")
@@ -101,23 +101,23 @@ def keepsake_is_still_there(context: BehaveContext, kept: Callable[[World], Comp
 @then("no instance of the {part:Part} has restarted")
 def no_instance_has_restarted(context: BehaveContext, part: str) -> None:
     """Every pod from before the failure is still running."""
-    pods = served.lives(incident_of(context.world), part)
-    expect(pods, served.are_the_same(), f"An instance of the {part} did not keep running")
+    pods = served.find_restarted_pods(incident_of(context.world), part)
+    expect(pods, served.were_not_restarted(), f"An instance of the {part} did not keep running")
 
 
 @then("no instance of the website was restarted meanwhile")
 def website_was_not_restarted(context: BehaveContext) -> None:
     """Until customers were served again, every pod of every workload behind the website kept running."""
-    dependencies.demand_no_restart(context.world)
+    dependencies.assert_website_not_restarted(context.world)
 
 
 @then("no instance of the application was taken out of service")
 def no_instance_was_taken_out(context: BehaveContext) -> None:
     """The number of pods that receive requests was never lower than before the failure."""
-    removals = served.taken_out(incident_of(context.world))
+    removals = served.find_pods_out_of_service(incident_of(context.world))
     expect(
         removals,
-        served.never_taken_out(),
+        served.stayed_in_service(),
         "Instances were taken out of service although they could still serve customers",
     )
 
@@ -125,16 +125,16 @@ def no_instance_was_taken_out(context: BehaveContext) -> None:
 @then("the {part:Part} is taken out of service within {limit:Duration}")
 def part_is_taken_out(context: BehaveContext, part: str, limit: Duration) -> None:
     """None of the part's pods can work, so none receives requests any more."""
-    hung_instance.demand_all_out(context.world, part, limit)
+    hung_pod.assert_all_out_of_service(context.world, part, limit)
 
 
 @then("every part that stores no data runs on another machine")
 def parts_have_moved(context: BehaveContext) -> None:
     """Stateless pods have moved in the time that the settings allow. Pods that wait for their node are listed."""
-    nodes.demand_moved(context.world)
+    nodes.assert_rescheduled(context.world)
 
 
 @then("every setting is as it was before the first failure")
 def settings_are_as_before(context: BehaveContext) -> None:
     """No label, setting or size was added, removed or changed, whether by holdfast or by anyone else."""
-    after_a_loss(context.world).demand_arrangement()
+    require_fault_injected(context.world).require_no_drift()

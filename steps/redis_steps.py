@@ -7,33 +7,33 @@ from holdfast.failover import health_checks
 from holdfast.runner.grammar import given, then
 from holdfast.runner.vocabulary import Duration
 from holdfast.scenario.world import BehaveContext
-from holdfast.stores.redis import durability, failover, memory, outside
+from holdfast.stores.redis import durability, external, failover, memory
 
 
 @then("the cache refuses new data within {limit:Duration}")
 def cache_refuses_data(context: BehaveContext, limit: Duration) -> None:
     """While no replica is connected, the primary rejects writes and stores none of them."""
-    writes = failover.refused_writes(context.world, limit)
-    expect(writes, failover.refuses_uncopied(), "The cache accepted writes while it had no replica")
+    writes = failover.collect_writes_without_replica(context.world, limit)
+    expect(writes, failover.rejects_unreplicated_writes(), "The cache accepted writes while it had no replica")
 
 
 @given("a value is kept on every cache server")
 def value_is_kept(context: BehaveContext) -> None:
     """Write a value with a TTL of five minutes to the primary, and wait until every replica has it."""
-    context.world.things.put(durability.keep_value(context.world))
+    context.world.things.put(durability.store_test_value(context.world))
 
 
 @then("no cache server has thrown anything away for want of memory")
 def nothing_is_thrown_away(context: BehaveContext) -> None:
     """No server has evicted a key since it started, and each has memory to spare."""
-    memory_usage = outside.memory_of(context.world.installation)
-    expect(memory_usage, memory.throws_nothing_away(), "The cache has too little memory for its data")
+    memory_usage = external.read_cache_memory(context.world.installation)
+    expect(memory_usage, memory.evicts_no_keys(), "The cache has too little memory for its data")
 
 
 @then("another server or a disk has a copy of its data")
 def data_is_replicated_or_persisted(context: BehaveContext) -> None:
     """A cache outside the cluster has a replica that is in sync, or an append-only file."""
-    health_checks.demand_safe_settings(context.world, context.world.things.get(health_checks.Leader).store)
+    health_checks.require_safe_settings(context.world, context.world.things.get(health_checks.InspectedPrimary).store)
 
 
 # Former names, which a team's own steps may import.

@@ -5,16 +5,16 @@ from __future__ import annotations
 from collections.abc import Callable
 
 from holdfast.base.expect import expect
-from holdfast.checks.workloads import hung_instance, replacement, rollout
+from holdfast.checks.workloads import hung_pod, replacement, rollout
 from holdfast.faults import means
 from holdfast.runner.grammar import then, when
 from holdfast.runner.vocabulary import Duration
 from holdfast.scenario.injection.hits import Hit, Whom
-from holdfast.scenario.injection.victim import hits_of_words
+from holdfast.scenario.injection.victim import hits_of_step_arguments
 from holdfast.scenario.world import BehaveContext, World
 
 
-@when("{release:Release} is released", hits=hits_of_words)
+@when("{release:Release} is released", hits=hits_of_step_arguments)
 def version_is_released(context: BehaveContext, release: Callable[[World], rollout.Release]) -> None:
     """Start the rollout of a new version, which may be a deliberately broken one."""
     context.world.things.put(release(context.world))
@@ -22,44 +22,44 @@ def version_is_released(context: BehaveContext, release: Callable[[World], rollo
 
 @when(
     "maintenance tries to stop two instances of each part at once",
-    hits=[Hit(means.EVICT, Whom.TWO, replacement.maintained)],
+    hits=[Hit(means.EVICT, Whom.TWO, replacement.workloads_to_evict)],
 )
 def maintenance_tries(context: BehaveContext) -> None:
     """For each workload in turn, evict one pod, and try to evict a second before the first is replaced."""
-    context.world.things.put(replacement.ask_for_two_of_each(context.world))
+    context.world.things.put(replacement.evict_two_pods_of_each(context.world))
 
 
 @then("the release is complete within {limit:Duration}")
 def release_is_complete(context: BehaveContext, limit: Duration) -> None:
     """Kubernetes reports in time that the rollout has replaced all pods."""
-    rollout.demand_complete(context.world, limit)
+    rollout.assert_rollout_complete(context.world, limit)
 
 
 @then("the release is reported as stuck within {limit:Duration}")
 def release_is_stuck(context: BehaveContext, limit: Duration) -> None:
     """Kubernetes reports in time that the rollout is stuck. Until then, enough old pods keep serving."""
-    rollout.demand_stuck(context.world, limit)
+    rollout.assert_rollout_stuck(context.world, limit)
 
 
 @then("it receives no more requests after {limit:Duration}")
 def instance_is_out_of_service(context: BehaveContext, limit: Duration) -> None:
     """Within the limit, the hung pod stops receiving requests, and only the other pods get them."""
-    hung_instance.demand_out_of_service(context.world, limit)
+    hung_pod.assert_out_of_service(context.world, limit)
 
 
 @then("no customer of the other instances was turned away")
 def others_served(context: BehaveContext) -> None:
     """The pods that did not hang served all of their requests."""
-    attempts = hung_instance.looks_at_others(context.world)
-    expect(attempts, hung_instance.all_served(), "Requests also failed on the instances that did not hang")
+    attempts = hung_pod.evaluate_other_pods(context.world)
+    expect(attempts, hung_pod.all_served(), "Requests also failed on the instances that did not hang")
 
 
 @then("it may stop only one of each")
 def one_instance_at_a_time(context: BehaveContext) -> None:
     """For each workload, the first eviction was allowed, and the second was refused until the pod was replaced."""
-    evictions = context.world.things.get(replacement.Maintenance)
+    evictions = context.world.things.get(replacement.EvictionResults)
     expect(
         evictions,
-        replacement.one_at_a_time(),
+        replacement.allows_one_eviction_at_a_time(),
         "Node maintenance would either be blocked, or stop several instances of a part at once",
     )

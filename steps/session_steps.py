@@ -16,4 +16,4 @@ def several_have_signed_in(context: BehaveContext) -> None:
 @then("no customer was signed out")
 def nobody_was_signed_out(context: BehaveContext) -> None:
     """The sessions from before the fault are still valid. Signing in again does not count."""
-    sessions.demand_signed_in(context.world)
+    sessions.assert_still_signed_in(context.world)

@@ -5,10 +5,10 @@ from __future__ import annotations
 from decimal import Decimal
 
 from holdfast.base.expect import expect
-from holdfast.checks import served, silence, turned_away
-from holdfast.checks.web import endurance
+from holdfast.checks import failed_requests, served, silence
+from holdfast.checks.web import soak_test
 from holdfast.failover import isolated_member
-from holdfast.failover.base_store import any_store_of, begin_writing
+from holdfast.failover.base_store import begin_writing, find_any_store
 from holdfast.runner.grammar import given, then, when
 from holdfast.runner.vocabulary import Duration
 from holdfast.scenario.incident import incident_of
@@ -25,16 +25,16 @@ def customers_are_doing(context: BehaveContext, doing: str) -> None:
 @when("customers are {doing:Doing} for {span:Duration}")
 def customers_go_on(context: BehaveContext, doing: str, span: Duration) -> None:
     """Run this kind of customer traffic for the given time, without injecting a fault."""
-    context.world.things.put(endurance.watch(context.world, doing, span))
+    context.world.things.put(soak_test.run_soak_test(context.world, doing, span))
 
 
 @then("no part needs more and more memory or connections")
 def no_part_needs_more_memory(context: BehaveContext) -> None:
     """Every pod keeps running, and ends with about as much memory, connections and threads as at the start."""
-    resource_usage = context.world.things.get(endurance.Endurance)
+    resource_usage = context.world.things.get(soak_test.SoakMetrics)
     expect(
         resource_usage,
-        endurance.needs_no_more(),
+        soak_test.has_no_leak(),
         "A part of the system restarts or uses more and more resources under steady load",
     )
 
@@ -42,52 +42,54 @@ def no_part_needs_more_memory(context: BehaveContext) -> None:
 @given("data is being saved in the {store:Store} all the time")
 def data_is_saved(context: BehaveContext, store: str) -> None:
     """Keep writing to the store, also during faults. A cache's write is confirmed once a replica has it too."""
-    traffic_guard.start_traffic(context.world, begin_writing(any_store_of(context.world.installation, store)))
+    traffic_guard.start_traffic(context.world, begin_writing(find_any_store(context.world.installation, store)))
 
 
 @given("a program keeps its connection to the leading {store:Member}")
 def connection_is_kept(context: BehaveContext, store: str) -> None:
     """Keep writing to the current primary from its own node, even after another member takes over."""
-    isolated_member.keep_connection(context.world, store)
+    isolated_member.connect_writer_to_primary(context.world, store)
 
 
 @given("a program keeps its connection to one {store:Member}")
 def connection_to_one_is_kept(context: BehaveContext, store: str) -> None:
     """For a store without a primary: keep writing directly to the member that the fault will hit."""
-    isolated_member.keep_connection_to_one(context.world, store)
+    isolated_member.connect_writer_to_member(context.world, store)
 
 
 @then("no customer waited longer than {limit:Duration} for an answer")
 def nobody_waited(context: BehaveContext, limit: Duration) -> None:
     """During the fault, every request got a response within the limit. An error page counts as a response."""
-    silence.demand_answers(context.world, limit)
+    silence.assert_responses_within(context.world, limit)
 
 
 @then("no customer was turned away")
 def no_customer_was_turned_away(context: BehaveContext) -> None:
     """Every request since the first fault or change got the expected response."""
-    turned_away.demand_none(context.world)
+    failed_requests.assert_no_failures(context.world)
 
 
 @then("at most {share:Percent} of customers were turned away")
 def few_customers_were_turned_away(context: BehaveContext, share: Decimal) -> None:
     """At most this share of the requests since the first fault or change has failed."""
-    turned_away.demand_at_most(context.world, share)
+    failed_requests.assert_error_rate(context.world, share)
 
 
 @then("{share:Percent} of the {whose:Group} customers waited at most {limit:Duration}")
 def customers_were_served_within(context: BehaveContext, share: Decimal, whose: str, limit: Duration) -> None:
     """This share of the requests got a response in time. With several groups of customers, that holds for each."""
     reason = f"Fewer than {share} % of the {whose} customers got a response within {limit}"
-    expect(served.served(context.world), served.were_served_within(float(share), limit, whose), reason)
+    expect(served.collect_statistics(context.world), served.were_served_within(float(share), limit, whose), reason)
 
 
 @then("customers waited between {least:Duration} and {most:Duration} longer meanwhile")
 def customers_waited_longer(context: BehaveContext, least: Duration, most: Duration) -> None:
     """During the fault, the median response time rose by an amount between these two limits."""
-    response_times = served.waits(incident_of(context.world))
+    response_times = served.measure_median_latencies(incident_of(context.world))
     expect(
-        response_times, served.grew_by(least, most), f"Response times did not rise by the expected {least} to {most}"
+        response_times,
+        served.latency_grew_by(least, most),
+        f"Response times did not rise by the expected {least} to {most}",
     )
 
 
@@ -97,11 +99,11 @@ def customers_waited_longer(context: BehaveContext, least: Duration, most: Durat
 )
 def site_was_never_away_for_longer(context: BehaveContext, gap: Duration, site: str = "shop") -> None:
     """No period in which all requests failed was longer than this."""
-    turned_away.demand_never_away(context.world, site, gap)
+    failed_requests.assert_no_long_outage(context.world, site, gap)
 
 
 @then("customers who cannot buy are told so within {limit:Duration}")
 def customers_are_told(context: BehaveContext, limit: Duration) -> None:
     """Every request that could not be served got a timely error that gives the reason."""
-    rejections = served.refusals(incident_of(context.world))
-    expect(rejections, served.are_clear(limit), "Customers were not told clearly that they cannot buy")
+    rejections = served.collect_failed_writes(incident_of(context.world))
+    expect(rejections, served.have_clear_errors(limit), "Customers were not told clearly that they cannot buy")

@@ -11,25 +11,25 @@ from hamcrest import less_than_or_equal_to
 from holdfast import Context, Duration, expect, given, then, when
 from holdfast.plugin.checks import HttpResponses
 from holdfast_examples.bud_stack.binding import checks, customers, health
-from holdfast_examples.bud_stack.binding.accounts import guessing, passwords, secrecy, sessions, signing_up
-from holdfast_examples.bud_stack.binding.checks import nothing_wrong
+from holdfast_examples.bud_stack.binding.accounts import passwords, rate_limits, secrecy, sessions, signing_up
+from holdfast_examples.bud_stack.binding.checks import has_no_problems
 from holdfast_examples.bud_stack.binding.platform import Platform, platform_of
-from holdfast_examples.bud_stack.binding.questions import asking, usage
+from holdfast_examples.bud_stack.binding.questions import inference_requests, usage
 from holdfast_examples.bud_stack.binding.reasons import UNAVAILABLE
-from holdfast_examples.bud_stack.binding.records import Sight
+from holdfast_examples.bud_stack.binding.records import WorkflowState
 from holdfast_examples.bud_stack.binding.work import (
+    disruptions,
     messages,
     mistakes,
     orders,
     progress,
     suggestions,
-    troubles,
-    witnesses,
+    verification,
 )
-from holdfast_examples.bud_stack.binding.work.operating import Deed
+from holdfast_examples.bud_stack.binding.work.operating import PlatformAction
 from holdfast_examples.common.binding import shared_faults
-from holdfast_examples.common.binding.doors import demand_open
-from holdfast_examples.common.binding.rejections import is_refused_because
+from holdfast_examples.common.binding.capabilities import require_capabilities
+from holdfast_examples.common.binding.rejections import is_rejected_because
 
 
 @given("a customer has an account")
@@ -41,14 +41,14 @@ def customer_has_account(context: Context) -> None:
 @given("the customer keeps asking the model questions")
 def customer_keeps_asking(context: Context) -> None:
     """Send a few inference requests per second in the background while the operator follows the workflow."""
-    asking.keep_asking(platform_of(context.world))
+    inference_requests.send_while_polling(platform_of(context.world))
 
 
 @when("a visitor {does:OfVisitor}")
 @when("the customer {does:OfCustomer}")
 @when("a stranger {does:OfStranger}")
 @when("the operator {does:OfOperator}")
-def person_acts(context: Context, does: Deed) -> None:
+def person_acts(context: Context, does: PlatformAction) -> None:
     """Perform the action, and keep its result for later steps. They call an operator's workflow "the work"."""
     does(platform_of(context.world))
 
@@ -56,7 +56,7 @@ def person_acts(context: Context, does: Deed) -> None:
 @then("the same request is accepted {proviso:Proviso}", formerly="it is accepted {proviso:Proviso}")
 def it_is_accepted(context: Context, proviso: str) -> None:
     """A valid form of the rejected request succeeds, so a platform that rejects everything cannot pass."""
-    checks.demand_accepted(context.world, proviso)
+    checks.assert_accepted(context.world, proviso)
 
 
 @then("the old key is refused everywhere within {limit:Duration} because {reason:Reason}")
@@ -67,7 +67,7 @@ def it_is_accepted(context: Context, proviso: str) -> None:
 )
 def it_is_refused_soon(context: Context, limit: Duration, reason: str) -> None:
     """Every pod soon rejects the key, session or request that was valid until a moment ago."""
-    checks.demand_refused_soon(context.world, limit, context.world.installation.reason(reason))
+    checks.assert_rejected_soon(context.world, limit, context.world.installation.reason(reason))
 
 
 @then("every attempt gets the same answer", formerly="everybody gets the same answer")
@@ -92,29 +92,33 @@ def exactly_one_succeeds(context: Context) -> None:
 @then("the customer can log in within {limit:Duration}")
 def customer_can_log_in(context: Context, limit: Duration) -> None:
     """The login succeeds, and shows an ordinary customer's profile as it was entered, with a first project."""
-    signing_up.demand_log_in(context.world, limit)
+    signing_up.assert_can_log_in(context.world, limit)
 
 
 @then("only the customer gets a mail")
 def only_customer_gets_mail(context: Context) -> None:
     """The customer receives one email with a reset code, and no other address receives any."""
-    problems = passwords.wrong_mails(platform_of(context.world), context.world.things.get(passwords.Forgetful))
-    expect(problems, nothing_wrong("one mail, to the customer"), "The mails did not go to the right people")
+    problems = passwords.check_reset_emails(
+        platform_of(context.world), context.world.things.get(passwords.ResetRequesters)
+    )
+    expect(problems, has_no_problems("one mail, to the customer"), "The mails did not go to the right people")
 
 
 @then("access and session end at the agreed times, give or take {slack:Duration}")
 def sessions_end_in_time(context: Context, slack: Duration) -> None:
     """Each token works `slack` before its expiry and fails `slack` after it. A "remember me" session lasts."""
-    problems = sessions.wrong_times(platform_of(context.world), context.world.things.get(sessions.Begun), slack)
-    expect(problems, nothing_wrong("the times that were agreed and announced"), "A session does not last as promised")
+    problems = sessions.check_lifetimes(
+        platform_of(context.world), context.world.things.get(sessions.SessionPair), slack
+    )
+    expect(problems, has_no_problems("the times that were agreed and announced"), "A session does not last as promised")
 
 
 @then("the last attempt is refused, with a time to come back")
 def last_attempt_is_refused(context: Context) -> None:
     """The rate limiter allows the agreed number of attempts, then rejects the next and says when to retry."""
     expect(
-        context.world.things.get(guessing.Flood),
-        guessing.is_slowed_down(),
+        context.world.things.get(rate_limits.RequestBurst),
+        rate_limits.is_rate_limited(),
         "Repeated guesses are not rate-limited as agreed",
     )
 
@@ -122,28 +126,32 @@ def last_attempt_is_refused(context: Context) -> None:
 @then("no secret can be read in messages, stored data or later answers")
 def no_secret_is_kept(context: Context) -> None:
     """No secret appears there in any encoding. A harmless marker must be found, to prove that the search works."""
-    search_result = secrecy.search(platform_of(context.world), context.world.things.get(secrecy.Used))
-    expect(search_result, secrecy.are_kept(), "A secret is exposed in messages, stored data or responses")
+    search_result = secrecy.search(platform_of(context.world), context.world.things.get(secrecy.UsedSecrets))
+    expect(search_result, secrecy.has_no_leaks(), "A secret is exposed in messages, stored data or responses")
 
 
 @then("every good question is answered by the right model")
 def questions_are_answered(context: Context) -> None:
     """Each valid request got the response of its own model. A running model that had no request gets one now."""
-    questions = asking.good_ones(platform_of(context.world))
-    expect(questions, asking.are_answered(), "A question was not answered by the model that it was meant for")
+    questions = inference_requests.collect_valid_inferences(platform_of(context.world))
+    expect(
+        questions,
+        inference_requests.have_right_completions(),
+        "A question was not answered by the model that it was meant for",
+    )
 
 
 @then("the usage shows every question exactly once within {limit:Duration}")
 def usage_is_complete(context: Context, limit: Duration) -> None:
     """Each request has one usage record, matching the model's count. After a fault, time counts from its end."""
-    usage.demand_recorded(context.world, limit)
+    usage.assert_recorded(context.world, limit)
 
 
 @then("the totals are the sums of the single records")
 def totals_are_right(context: Context) -> None:
     """The totals for request count, success rate and length match the individual usage records."""
-    problems = usage.wrong_totals(platform_of(context.world))
-    expect(problems, nothing_wrong("totals that add up"), "A total that the customer sees is wrong")
+    problems = usage.check_totals(platform_of(context.world))
+    expect(problems, has_no_problems("totals that add up"), "A total that the customer sees is wrong")
 
 
 @then(
@@ -153,8 +161,8 @@ def totals_are_right(context: Context) -> None:
 def more_users_get_more(context: Context, share: Decimal) -> None:
     """Load each model to its capacity in turn. The larger deployment must have this much more throughput."""
     expect(
-        asking.measure(platform_of(context.world)),
-        asking.grows_by(share),
+        inference_requests.measure_throughput(platform_of(context.world)),
+        inference_requests.grows_by(share),
         "The model that was sized for more users does not have enough extra capacity",
     )
 
@@ -165,8 +173,8 @@ def more_users_get_more(context: Context, share: Decimal) -> None:
 )
 def invalid_credentials_stay_rejected(context: Context) -> None:
     """The invalid credentials were tried every second since the fault began, and never accepted."""
-    attempts = customers.tried_in_vain(context.world.traffic, context.world.incident.fault)
-    expect(attempts, customers.opened_nothing(), "An ended session or an invalid key was accepted")
+    attempts = customers.invalid_credential_attempts(context.world.traffic, context.world.incident.fault_started_at)
+    expect(attempts, customers.were_all_rejected(), "An ended session or an invalid key was accepted")
 
 
 @then(
@@ -175,9 +183,11 @@ def invalid_credentials_stay_rejected(context: Context) -> None:
 )
 def unserved_were_told(context: Context, limit: Duration) -> None:
     """Each failed request got a timely error saying that the database is down, or that the outcome is unknown."""
-    demand_open(context.world.installation.profile, "refusal_codes")
+    require_capabilities(context.world.installation.profile, "refusal_codes")
     refused = shared_faults.unconfirmed_writes(context.world)
-    expect(refused, customers.were_told_why(limit), "Customers were not told clearly why they are not served")
+    expect(
+        refused, customers.got_clear_database_errors(limit), "Customers were not told clearly why they are not served"
+    )
 
 
 @then(
@@ -186,7 +196,7 @@ def unserved_were_told(context: Context, limit: Duration) -> None:
 )
 def health_is_good(context: Context, limit: Duration) -> None:
     """The health check reports every component as healthy, after running a real operation on each."""
-    report = context.world.things.get(health.Health)
+    report = context.world.things.get(health.HealthReport)
     expect(report, health.finds_all_working(limit), "Not every part of the platform works")
 
 
@@ -196,29 +206,29 @@ def health_is_good(context: Context, limit: Duration) -> None:
 )
 def health_names_both(context: Context, one: str, other: str) -> None:
     """The health check reports exactly these two components as failing, whatever their own status pages say."""
-    report = context.world.things.get(health.Health)
-    expect(report, health.names_exactly([one, other]), "The health check does not name what does not work")
+    report = context.world.things.get(health.HealthReport)
+    expect(report, health.reports_exactly([one, other]), "The health check does not name what does not work")
 
 
 @given("the operator has added {order:Order}")
 @given("the operator has deployed {order:Order}")
-def operator_has_ordered(context: Context, order: orders.Order) -> None:
+def operator_has_ordered(context: Context, order: orders.FormFiller) -> None:
     """Complete the workflow. A model runs on the scenario's cluster, and the customer gets an API key for it."""
     system = platform_of(context.world)
-    orders.set_up(system, order(system))
+    orders.submit_and_wait(system, order(system))
 
 
 @given("the operator has filled in the form for {order:Order}")
-def operator_has_filled_in(context: Context, order: orders.Order) -> None:
+def operator_has_filled_in(context: Context, order: orders.FormFiller) -> None:
     """Fill in the form for the workflow without submitting it."""
     system = platform_of(context.world)
-    system.current = order(system)
+    system.current_workflows = order(system)
 
 
 @given("another customer has another model on another cluster")
 def another_customer_has_model(context: Context) -> None:
     """Deploy a second customer's model on a second cluster. Its responses differ from the first model's."""
-    orders.add_neighbour(platform_of(context.world))
+    orders.deploy_for_other_customer(platform_of(context.world))
 
 
 @given(
@@ -233,37 +243,37 @@ def there_are_two_clusters(context: Context) -> None:
 @given("no service is starting or stopping")
 def services_are_at_rest(context: Context) -> None:
     """Wait until all services are stable, so that a fault can be injected at the exact moment required."""
-    troubles.await_rest(context.world)
+    disruptions.prepare_fault(context.world)
 
 
 @when("the work has come as far as {reached:Milestone}")
-def work_has_come_far(context: Context, reached: Callable[[Sight], bool]) -> None:
+def work_has_come_far(context: Context, reached: Callable[[WorkflowState], bool]) -> None:
     """Poll the workflow's progress until it reaches this milestone."""
     progress.await_milestone(context.world, reached)
 
 
 @when("the application gets {deliver:Messages}")
-def application_gets_messages(context: Context, deliver: Deed) -> None:
+def application_gets_messages(context: Context, deliver: PlatformAction) -> None:
     """Send these messages about the workflow to the application, by the same route as its real messages."""
     deliver(platform_of(context.world))
 
 
 @when("the operator asks which clusters are fit for {wish:Wish}")
-def operator_asks_for_clusters(context: Context, wish: suggestions.Wish) -> None:
+def operator_asks_for_clusters(context: Context, wish: suggestions.Requirements) -> None:
     """Request the cluster recommendations that an operator sees before choosing a cluster."""
-    context.world.things.put(suggestions.ask_for(platform_of(context.world), wish))
+    context.world.things.put(suggestions.request_suggestions(platform_of(context.world), wish))
 
 
 @then("the work is completed within {limit:Duration}")
 def work_is_completed(context: Context, limit: Duration) -> None:
     """The platform reports the workflow as completed in time, counted from when it was submitted."""
-    progress.demand_completed(context.world, limit)
+    progress.assert_completed(context.world, limit)
 
 
 @then("the operator is told within {limit:Duration} that {cause:Cause}")
-def operator_is_told(context: Context, limit: Duration, cause: progress.Cause) -> None:
+def operator_is_told(context: Context, limit: Duration, cause: progress.ExpectedFailure) -> None:
     """A workflow step shows this cause within the limit after its start. No later step runs; the workflow fails."""
-    progress.demand_failed(context.world, limit, cause)
+    progress.assert_failed(context.world, limit, cause)
 
 
 @then(
@@ -272,7 +282,7 @@ def operator_is_told(context: Context, limit: Duration, cause: progress.Cause) -
 )
 def steps_were_in_order(context: Context) -> None:
     """At every poll, the workflow's progress only moved forward and its remaining time never grew."""
-    progress.demand_of_each(
+    progress.assert_each_workflow(
         context.world, progress.moves_forward(), "The reported progress went backwards or out of order"
     )
 
@@ -281,7 +291,7 @@ def steps_were_in_order(context: Context) -> None:
 @then("the model was not offered to customers before the last step", formerly="it was not offered before its last step")
 def it_was_not_offered_early(context: Context) -> None:
     """Until the workflow's last step, the cluster was not listed and the gateway had no route to the model."""
-    progress.demand_of_each(
+    progress.assert_each_workflow(
         context.world, progress.was_not_offered_early(), "A cluster or model was offered before it was ready"
     )
 
@@ -296,10 +306,10 @@ def it_was_not_offered_early(context: Context) -> None:
 )
 def created_resource_exists_once(context: Context) -> None:
     """The new model or cluster is at once in the platform's lists and databases, and only in the chosen cluster."""
-    problems = witnesses.untrue(platform_of(context.world))
+    problems = verification.verify_results(platform_of(context.world))
     expect(
         problems,
-        nothing_wrong("it exists once, with the settings that were entered"),
+        has_no_problems("it exists once, with the settings that were entered"),
         "The model or cluster does not exist as the platform shows it",
     )
 
@@ -310,32 +320,32 @@ def created_resource_exists_once(context: Context) -> None:
 @then("nothing of the model is left after {limit:Duration}", formerly="nothing of it is left after {limit:Duration}")
 def nothing_of_it_is_left(context: Context, limit: Duration) -> None:
     """No row, Kubernetes object, route or name remains. Time counts from the submission or the cancellation."""
-    witnesses.demand_nothing_left(context.world, limit)
+    verification.assert_nothing_left(context.world, limit)
 
 
 @then("the work was started exactly once")
 def work_was_started_once(context: Context) -> None:
     """The cluster service has exactly one workflow for the request, and has run each of its steps once."""
-    witnesses.demand_started_once(context.world)
+    verification.assert_started_once(context.world)
 
 
 @then("application, database, gateway and cluster agree within {limit:Duration} which models run")
 def components_list_same_models(context: Context, limit: Duration) -> None:
     """After the last workflow, all four list the same models. A manually added workload must be detected."""
-    witnesses.demand_agreement(context.world, limit)
+    verification.assert_agreement(context.world, limit)
 
 
 @then("exactly the clusters with enough room are suggested within {limit:Duration}, the cheapest first")
 def right_clusters_are_suggested(context: Context, limit: Duration) -> None:
     """The recommendations match the capacity that the clusters report. If none fits, the response says why."""
-    suggested = context.world.things.get(suggestions.Suggested)
+    suggested = context.world.things.get(suggestions.SuggestionResult)
     expect(suggested, suggestions.are_right(limit), "The cluster suggestions for the model were wrong or late")
 
 
 @then("the work goes on within {limit:Duration}, and no finished step is repeated")
 def work_goes_on(context: Context, limit: Duration) -> None:
     """The log of the pod that took over shows that it resumed, and repeated no finished step of any workflow."""
-    troubles.demand_resumed(context.world, limit)
+    disruptions.assert_resumed(context.world, limit)
 
 
 @then(
@@ -344,32 +354,34 @@ def work_goes_on(context: Context, limit: Duration) -> None:
 )
 def form_is_not_lost(context: Context) -> None:
     """The form is unsubmitted or has failed with a reason. It never shows as running while nothing processes it."""
-    problems = troubles.lost_place(platform_of(context.world))
-    expect(problems, nothing_wrong("the form is unsubmitted, or shows why it failed"), "The operator has lost the form")
+    problems = disruptions.check_form_state(platform_of(context.world))
+    expect(
+        problems, has_no_problems("the form is unsubmitted, or shows why it failed"), "The operator has lost the form"
+    )
 
 
 @then("the operator can go on within {limit:Duration} after the failure has ended")
 def operator_can_go_on(context: Context, limit: Duration) -> None:
     """After the fault, the operator's request is accepted in time and its workflow completes."""
-    troubles.demand_going_on(context.world, limit)
+    disruptions.assert_retry_succeeds(context.world, limit)
 
 
 @then("every step is reported within {limit:Duration} after the failure has ended")
 def every_step_is_reported(context: Context, limit: Duration) -> None:
     """The application has received the start and end of each workflow step, and shows the workflow as completed."""
-    messages.demand_all_arrived(context.world, limit)
+    messages.assert_all_arrived(context.world, limit)
 
 
 @then("both messages are set aside within {limit:Duration}", formerly="both are set aside within {limit:Duration}")
 def messages_are_set_aside(context: Context, limit: Duration) -> None:
     """The unreadable messages are in the dead-letter topic."""
-    messages.demand_set_aside(context.world, limit)
+    messages.assert_dead_lettered(context.world, limit)
 
 
 @then("{complaints:Truth} within {limit:Duration}")
 def platform_shows(context: Context, complaints: Callable[[Platform], list[str]], limit: Duration) -> None:
     """The platform shows this state in time. A failed model loses its route, and other clusters stay available."""
-    troubles.demand_shown(context.world, complaints, limit)
+    disruptions.assert_state_shown(context.world, complaints, limit)
 
 
 @then("no model can be deployed to the cluster", formerly="no model can be deployed to it")
@@ -377,8 +389,8 @@ def no_model_can_be_deployed(context: Context) -> None:
     """An operator who chooses the cluster is told that it is not available."""
     system = platform_of(context.world)
     expect(
-        mistakes.choose_anyway(system),
-        is_refused_because(system.reason(UNAVAILABLE.text)),
+        mistakes.choose_cluster_anyway(system),
+        is_rejected_because(system.reason(UNAVAILABLE.text)),
         "A cluster that is not available could be chosen",
     )
 
@@ -386,13 +398,13 @@ def no_model_can_be_deployed(context: Context) -> None:
 @then("the model answers again within {limit:Duration}")
 def model_answers_again(context: Context, limit: Duration) -> None:
     """A new pod serves the model in time. Until then, every request gets a clear error."""
-    troubles.demand_back(context.world, limit)
+    disruptions.assert_model_recovers(context.world, limit)
 
 
 @then("the whole scenario took at most {limit:Duration}", formerly="all of this took at most {limit:Duration}")
 def all_took_at_most(context: Context, limit: Duration) -> None:
     """The time since the start of the scenario is within the limit."""
-    elapsed = time.monotonic() - platform_of(context.world).begun
+    elapsed = time.monotonic() - platform_of(context.world).scenario_started_at
     expect(
         elapsed,
         less_than_or_equal_to(float(limit)),

@@ -27,13 +27,13 @@ def no_counter_decreases(context: Context) -> None:
     from holdfast_examples.common.binding import counter_checks
 
     readings = context.world.things.get(counter_checks.CounterReadings)
-    expect(readings, counter_checks.never_go_back(), "A counter in the metrics of an instance has decreased")
+    expect(readings, counter_checks.never_decrease(), "A counter in the metrics of an instance has decreased")
 
 
 @then("it is known how busy every instance was in the last {age:Duration}")
 def resource_usage_is_reported(context: Context, age: Duration) -> None:
     """Every running pod has recent CPU and memory metrics. A new pod is given a short time to get them."""
-    autoscaler.demand_known_use(context.world, age)
+    autoscaler.assert_fresh_metrics(context.world, age)
 
 
 @then("every request can be followed through the logs")
@@ -42,9 +42,9 @@ def requests_can_be_followed(context: Context) -> None:
     from holdfast_examples.common.binding import log_checks
 
     expected = context.world.things.get(log_checks.ExpectedLogs)
-    read_logs = log_checks.follower_of(context.world.installation, expected)
+    read_logs = log_checks.logged_requests_poller(context.world.installation, expected)
     reason = "A request cannot be followed through the logs"
-    context.world.eventually(read_logs, log_checks.can_be_followed(expected), logs.WRITTEN_S, reason)
+    context.world.eventually(read_logs, log_checks.can_be_followed(expected), logs.LOG_DELAY_S, reason)
 
 
 @then("every line in the logs says when, where and what")
@@ -54,7 +54,7 @@ def lines_have_agreed_fields(context: Context) -> None:
 
     system, expected = context.world.installation, context.world.things.get(log_checks.ExpectedLogs)
     pod_logs = log_checks.read_logs(system, expected.format)
-    expect(pod_logs, log_checks.have_the_agreed_fields(expected), "A log line does not have the agreed fields")
+    expect(pod_logs, log_checks.have_the_required_fields(expected), "A log line does not have the agreed fields")
 
 
 @then("no customer is named in the logs")
@@ -63,33 +63,37 @@ def nobody_is_named(context: Context) -> None:
     from holdfast_examples.common.binding import log_checks
 
     system, expected = context.world.installation, context.world.things.get(log_checks.ExpectedLogs)
-    expect(log_checks.read_logs(system, expected.format), log_checks.name_nobody(expected), "The logs name a customer")
+    expect(
+        log_checks.read_logs(system, expected.format),
+        log_checks.contain_no_customer_names(expected),
+        "The logs name a customer",
+    )
 
 
 @then("every answer has the number of its request")
 def answers_have_their_numbers(context: Context) -> None:
     """Every response carries the ID of its request, so that a customer can quote it to support."""
     responses = context.world.things.latest(HttpResponses)
-    expect(responses, request_ids.keep_their_numbers(), "A response does not carry the ID of its request")
+    expect(responses, request_ids.echo_request_ids(), "A response does not carry the ID of its request")
 
 
 @then("every answer has a new number")
 def answers_have_new_numbers(context: Context) -> None:
     """Every response carries a newly generated request ID, because the client's ID was invalid."""
     responses = context.world.things.latest(HttpResponses)
-    expect(responses, request_ids.get_new_numbers(), "An invalid request ID was not replaced")
+    expect(responses, request_ids.have_new_request_ids(), "An invalid request ID was not replaced")
 
 
 @then("the old number is in no log")
 def old_number_is_in_no_log(context: Context) -> None:
     """The logs have the request under its new ID, and never mention the invalid one."""
-    request_ids.demand_forgotten(context.world)
+    request_ids.assert_rejected_ids_not_logged(context.world)
 
 
 @then("every request is in the log of the {part:Part}")
 def requests_are_logged(context: Context, part: str) -> None:
     """This part has logged each request under the ID that its response carried."""
-    request_ids.demand_logged(context.world, part)
+    request_ids.assert_ids_logged(context.world, part)
 
 
 # Former names, which a team's own steps may import.

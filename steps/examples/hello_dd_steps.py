@@ -6,15 +6,15 @@ from decimal import Decimal
 
 from holdfast import Context, Duration, ScenarioFaults, expect, given, then, when
 from holdfast_examples.common.binding import sales
-from holdfast_examples.common.binding.rejections import is_refused_because
-from holdfast_examples.hello_dd.binding import busy_day, health, orders, pages, reasons, reports, request_numbers
+from holdfast_examples.common.binding.rejections import is_rejected_because
+from holdfast_examples.hello_dd.binding import health, mixed_traffic, orders, pages, reasons, reports, request_numbers
 from holdfast_examples.hello_dd.binding.store import Product, store_of
 
 
 @given("{pieces:Pieces} of a product are in stock at {price:Money}")
 def product_is_in_stock(context: Context, pieces: int, price: Decimal) -> None:
     """Create a product with this stock and price, for this scenario alone."""
-    context.world.things.put(store_of(context.world).take_in(pieces, price))
+    context.world.things.put(store_of(context.world).create_product(pieces, price))
 
 
 @given("a product is in stock")
@@ -27,7 +27,7 @@ def any_product_is_in_stock(context: Context) -> None:
 def stock_and_price_change(context: Context, pieces: int, price: Decimal) -> None:
     """Update the product in both the stock service and the price service."""
     things = context.world.things
-    things.put(store_of(context.world).change(things.get(Product), pieces, price))
+    things.put(store_of(context.world).update_product(things.get(Product), pieces, price))
 
 
 @when("a customer opens the page of {known:Opened}")
@@ -45,13 +45,13 @@ def customers_open_page(context: Context, number: int, known: bool, at_once: int
 @when("{number:Count} customers open the page of the product at each instance of the {part:Part}")
 def customers_open_page_everywhere(context: Context, number: int, part: str) -> None:
     """Request the product page this many times from each pod, one request after another."""
-    context.world.things.put(pages.open_everywhere(context.world, part, number))
+    context.world.things.put(pages.open_on_every_pod(context.world, part, number))
 
 
 @when("a customer opens the page of the product with {number:Unusable}")
 def customer_sends_invalid_request_id(context: Context, number: str) -> None:
     """Request the product page with an invalid request ID, which could not be searched for in the logs."""
-    context.world.things.put(pages.open_numbered(context.world, number))
+    context.world.things.put(pages.open_with_request_id(context.world, number))
 
 
 @when("a customer checks {number:Count} products at once")
@@ -70,7 +70,9 @@ def customer_checks_unknown_product(context: Context, number: int) -> None:
 def stock_and_price_are_shown(context: Context) -> None:
     """Every page shows the stock and the price that are stored."""
     expect(
-        pages.beside_stored(context.world), pages.show(pages.PARTS), "A page does not show the right stock and price"
+        pages.pages_with_stored_rows(context.world),
+        pages.show_correct_values(pages.SECTIONS),
+        "A page does not show the right stock and price",
     )
 
 
@@ -81,8 +83,8 @@ def stock_and_price_are_shown(context: Context) -> None:
 def only_one_part_is_shown(context: Context, part: str) -> None:
     """Every page shows this value (stock or price) correctly, and marks the other as missing."""
     expect(
-        pages.beside_stored(context.world),
-        pages.show([part]),
+        pages.pages_with_stored_rows(context.world),
+        pages.show_correct_values([part]),
         f"A page does not show the right {part} with the other value marked as missing",
     )
 
@@ -121,33 +123,33 @@ def sale_costs_its_pieces(context: Context, number: int) -> None:
 @then("the stock has gone down by {pieces:Pieces}")
 def stock_has_gone_down(context: Context, pieces: int) -> None:
     """The stock is this many pieces lower than at the start of the scenario."""
-    orders.demand_sold(context.world, pieces)
+    orders.require_stock_reduced(context.world, pieces)
 
 
 @then("the stock is as before")
 def stock_is_as_before(context: Context) -> None:
     """As many pieces can be ordered as when the scenario began."""
-    orders.demand_sold(context.world, 0)
+    orders.require_stock_reduced(context.world, 0)
 
 
 @then("the stock is as before within {limit:Duration} after the failure has ended")
 def stock_is_as_before_again(context: Context, limit: Duration) -> None:
     """The stock that was reserved for a failed order is released in time."""
-    sales.demand_back(context.world, orders.pieces_left, context.world.things.get(Product).left, limit)
+    sales.require_stock_restored(context.world, orders.pieces_left, context.world.things.get(Product).left, limit)
 
 
 @then("it is refused, and the customer is told how many pieces are left")
 def it_is_refused_with_what_is_left(context: Context) -> None:
     """The order is rejected, and the error states the stock that the product had at the start of the scenario."""
     placed_orders = context.world.things.get(orders.Orders)
-    matcher = is_refused_because(reasons.only_left(placed_orders.product.left))
+    matcher = is_rejected_because(reasons.insufficient_stock(placed_orders.product.left))
     expect(placed_orders, matcher, "An order for more than is in stock was not refused as promised")
 
 
 @then("support finds that number in the logs of the gateway and of both services")
 def number_is_in_the_logs(context: Context) -> None:
     """The request ID appears in the logs of all three services, whatever their log format."""
-    request_numbers.demand_found(context.world)
+    request_numbers.require_ids_logged(context.world)
 
 
 @when("a customer sends one order for {pieces:Pieces} twice, {at_once:Timing}")
@@ -165,7 +167,7 @@ def customer_gets_same_receipt(context: Context) -> None:
 @then("it is refused because only {pieces:Pieces} are left")
 def it_is_refused_because_few_are_left(context: Context, pieces: int) -> None:
     """The order is rejected, and the error states how many pieces are in stock."""
-    matcher = is_refused_because(reasons.only_left(pieces))
+    matcher = is_rejected_because(reasons.insufficient_stock(pieces))
     expect(
         context.world.things.get(orders.Orders),
         matcher,
@@ -173,41 +175,41 @@ def it_is_refused_because_few_are_left(context: Context, pieces: int) -> None:
     )
 
 
-@given("the report worker is busy with a stock report", hits=[reports.HELD_UP])
+@given("the report worker is busy with a stock report", hits=[reports.WORKER_DELAY_HIT])
 def worker_is_busy(context: Context) -> None:
     """Start a stock report, and keep its worker waiting for the response of the stock service."""
-    context.world.things.put(reports.keep_busy(context.world))
+    context.world.things.put(reports.start_slow_report(context.world))
 
 
 @when("the manager orders a stock report")
 def manager_orders_report(context: Context) -> None:
     """Request a stock report, which a worker produces in the background."""
-    context.world.things.put(reports.order(context.world))
+    context.world.things.put(reports.request_report(context.world))
 
 
 @when("the manager orders a stock report after the failure has ended")
 def manager_orders_report_after_failure(context: Context) -> None:
     """Wait until all faults have ended, then request a stock report."""
     ScenarioFaults(context.world).wait_for_end()
-    context.world.things.put(reports.order(context.world))
+    context.world.things.put(reports.request_report(context.world))
 
 
 @when("the manager orders a stock report with {mistake:MistakenReport}")
 def manager_orders_mistaken_report(context: Context, mistake: tuple[int, str]) -> None:
     """Request a stock report with this one invalid parameter."""
-    context.world.things.put(reports.order(context.world, *mistake))
+    context.world.things.put(reports.request_report(context.world, *mistake))
 
 
 @then("the report is finished with the right figures within {limit:Duration}")
 def report_is_finished(context: Context, limit: Duration) -> None:
     """The report matches the stored data of the scenario's product, has no duplicate lines, and adds up."""
-    reports.demand_finished(context.world, limit)
+    reports.require_completed(context.world, limit)
 
 
 @then("the report is marked as failed within {limit:Duration} because of the {service:Part}")
 def report_has_failed(context: Context, limit: Duration, service: str) -> None:
     """The report gets the status "failed" in time, with a reason that names this service."""
-    reports.demand_failed(context.world, limit, service)
+    reports.require_failed(context.world, limit, service)
 
 
 @when(
@@ -222,7 +224,7 @@ def caller_simulates_failure(context: Context, staff: bool) -> None:
 @then("the health check says that every service works", formerly="it says that every service works")
 def every_service_works(context: Context) -> None:
     """The health check lists every service behind the gateway as healthy."""
-    expect(context.world.things.get(health.HealthCheck), health.names_as_broken([]), "Not every service is healthy")
+    expect(context.world.things.get(health.HealthCheck), health.reports_unhealthy([]), "Not every service is healthy")
 
 
 @then(
@@ -231,7 +233,7 @@ def every_service_works(context: Context) -> None:
 )
 def only_one_service_is_broken(context: Context, service: str) -> None:
     """The health check lists this service, and no other, as unhealthy."""
-    matcher = health.names_as_broken([service])
+    matcher = health.reports_unhealthy([service])
     expect(
         context.world.things.get(health.HealthCheck),
         matcher,
@@ -245,7 +247,7 @@ def only_one_service_is_broken(context: Context, service: str) -> None:
 )
 def customers_send_mixed_requests(context: Context) -> None:
     """Send each kind of request once per piece in stock, while reading the gateway's counters."""
-    counter_readings, expected_logs = busy_day.live(context.world)
+    counter_readings, expected_logs = mixed_traffic.send_mixed_requests(context.world)
     context.world.things.put(counter_readings)
     context.world.things.put(expected_logs)
 

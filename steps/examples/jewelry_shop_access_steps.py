@@ -8,7 +8,7 @@ from holdfast import Context, Duration, expect, given, then, when
 from holdfast_examples.jewelry_shop.binding.sales import goods
 from holdfast_examples.jewelry_shop.binding.shop import shop_of
 from holdfast_examples.jewelry_shop.binding.sign_in import authentication, people, web_session
-from holdfast_examples.jewelry_shop.binding.store import Store
+from holdfast_examples.jewelry_shop.binding.store import TenantShop
 from holdfast_examples.jewelry_shop.binding.tenants import attaching, isolation, side_by_side, suspension
 
 
@@ -21,14 +21,14 @@ def person_signs_in(context: Context, person: str) -> None:
 @when("the {person:Person} signs in at each instance, one after the other")
 def person_signs_in_everywhere(context: Context, person: str) -> None:
     """Sign in once at each pod of the application, then use each of those sessions at every pod."""
-    user = people.person_of(context.world, person)
+    user = people.user_with_role(context.world, person)
     context.world.things.put(authentication.sign_in_everywhere(shop_of(context.world), user))
 
 
 @then("the {person:Person} is recognised within {limit:Duration}")
 def person_is_recognised(context: Context, person: str, limit: Duration) -> None:
     """Every pod shows the right user name. A session from before a fault still works without a new sign-in."""
-    web_session.demand_recognised(context.world, person, limit)
+    web_session.assert_recognised(context.world, person, limit)
 
 
 @then("each of these sign-ins is valid at every instance")
@@ -41,21 +41,21 @@ def sign_ins_are_valid_everywhere(context: Context) -> None:
 @given('the shops "{one:Company}" and "{other:Company}" both have goods, sales and branches')
 def two_busy_shops(context: Context, one: str, other: str) -> None:
     """Create two shops, each with two branches, two kinds of rings and one sale."""
-    context.world.things.put(isolation.busy_store(shop_of(context.world), one), one)
-    context.world.things.put(isolation.busy_store(shop_of(context.world), other), other)
+    context.world.things.put(isolation.open_populated_shop(shop_of(context.world), one), one)
+    context.world.things.put(isolation.open_populated_shop(shop_of(context.world), other), other)
 
 
 @when("each shop looks through all its lists and searches")
 def each_shop_looks(context: Context) -> None:
     """Open every list and run the same searches as the owner of each shop."""
-    stores = context.world.things.named(Store)
-    context.world.things.put(isolation.look_through_everything(shop_of(context.world), stores))
+    stores = context.world.things.named(TenantShop)
+    context.world.things.put(isolation.fetch_all_listings(shop_of(context.world), stores))
 
 
 @then("each shop sees only what is its own")
 def each_sees_its_own(context: Context) -> None:
     """No response contains another shop's data, and each list or search shows all of the shop's own."""
-    side_by_side.demand_own(context.world)
+    side_by_side.assert_tenants_isolated(context.world)
 
 
 @then("everything that belongs to a shop is protected from the others")
@@ -68,16 +68,16 @@ def every_table_is_protected(context: Context) -> None:
 @when("both shops search, look, park baskets and sell at the same time")
 def both_work_side_by_side(context: Context) -> None:
     """Send the same requests repeatedly and concurrently as both shops."""
-    stores = context.world.things.named(Store)
-    context.world.things.put(side_by_side.work_side_by_side(shop_of(context.world), stores))
+    stores = context.world.things.named(TenantShop)
+    context.world.things.put(side_by_side.run_shops_concurrently(shop_of(context.world), stores))
 
 
 @when('"{intruder:Company}" tries to {attempt:Attempt} a ring of "{victim:Company}"')
 def intruder_tries(context: Context, intruder: str, attempt: str, victim: str) -> None:
     """As a user of one shop, send a request with the ID of another shop's ring."""
     things = context.world.things
-    stores = things.get(Store, intruder), things.get(Store, victim)
-    things.put(isolation.intrude(shop_of(context.world), *stores, attempt))
+    stores = things.get(TenantShop, intruder), things.get(TenantShop, victim)
+    things.put(isolation.access_foreign_item(shop_of(context.world), *stores, attempt))
 
 
 @when(
@@ -87,31 +87,31 @@ def intruder_tries(context: Context, intruder: str, attempt: str, victim: str) -
 def intruder_attaches(context: Context, intruder: str, owner: str, what: str, victim: str) -> None:
     """Try to create a ring in one shop that refers to a branch or category of another shop."""
     things = context.world.things
-    stores = things.get(Store, intruder), things.get(Store, victim)
-    things.put(attaching.attach(shop_of(context.world), *stores, what, things.get(Store, owner)))
+    stores = things.get(TenantShop, intruder), things.get(TenantShop, victim)
+    things.put(attaching.add_cross_tenant_item(shop_of(context.world), *stores, what, things.get(TenantShop, owner)))
 
 
 @when('"{company:Company}" adds the ring to its own branch and category')
 def shop_adds_own_ring(context: Context, company: str) -> None:
     """Add a ring with the shop's own branch and category, to show that a valid request is accepted."""
-    context.world.things.put(goods.add_own(context.world.things.get(Store, company)))
+    context.world.things.put(goods.add_valid_item(context.world.things.get(TenantShop, company)))
 
 
 @given("the people of both shops are at work")
 def both_are_at_work(context: Context) -> None:
     """Send requests as both shops to every pod, so that each pod has served them recently."""
-    suspension.work_everywhere(shop_of(context.world), context.world.things.named(Store))
+    suspension.warm_up_every_pod(shop_of(context.world), context.world.things.named(TenantShop))
 
 
 @when('the people of "{company:Company}" try to go on')
 def people_try_to_go_on(context: Context, company: str) -> None:
     """Try every action of this shop's users at every pod, with their existing sessions."""
-    store = context.world.things.get(Store, company)
-    context.world.things.put(suspension.try_everything(shop_of(context.world), store))
+    store = context.world.things.get(TenantShop, company)
+    context.world.things.put(suspension.try_every_endpoint(shop_of(context.world), store))
 
 
 @then('the people of "{company:Company}" can go on working')
 def people_can_go_on(context: Context, company: str) -> None:
     """This shop's users can still browse and sell at every pod, with their existing sessions."""
-    calls = suspension.work(shop_of(context.world), context.world.things.get(Store, company))
+    calls = suspension.browse_and_sell_everywhere(shop_of(context.world), context.world.things.get(TenantShop, company))
     expect(calls, suspension.are_all_served(), f'The people of "{company}" cannot work')

@@ -7,10 +7,10 @@ from decimal import Decimal
 
 from holdfast import Context, Duration, World, expect, given, then, when
 from holdfast_examples.common.binding.rows import is_identical
-from holdfast_examples.jewelry_shop.binding.answers import answered_within
+from holdfast_examples.jewelry_shop.binding.response_matchers import has_status_within
 from holdfast_examples.jewelry_shop.binding.sales import books, concurrent_sales, goods, opening, prices, selling
 from holdfast_examples.jewelry_shop.binding.shop import shop_of
-from holdfast_examples.jewelry_shop.binding.store import Piece, Store
+from holdfast_examples.jewelry_shop.binding.store import StockItem, TenantShop
 
 
 @given('the shop "{company:Company}" is open')
@@ -36,34 +36,34 @@ def administrator_decides(context: Context, decides: Callable[[World, str], None
 @when("the platform administrator creates another shop under the same short name")
 def administrator_creates_second_shop(context: Context) -> None:
     """Try to create a shop with a short name that is already taken."""
-    first = context.world.things.get(Store).shop
-    context.world.things.put(opening.open_second(shop_of(context.world), "Silberquell", first))
+    first = context.world.things.get(TenantShop).shop
+    context.world.things.put(opening.open_duplicate_shop(shop_of(context.world), "Silberquell", first))
 
 
 @when("the owner adds a ring to the stock:")
 def owner_adds_ring(context: Context) -> None:
     """Add the ring that the table describes, after a colleague has searched for it and found nothing."""
-    store = context.world.things.get(Store)
-    context.world.things.put(goods.add_described(store, goods.properties(context.table)))
+    store = context.world.things.get(TenantShop)
+    context.world.things.put(goods.add_item_with_values(store, goods.parse_item_table(context.table)))
 
 
 @when("the owner adds a ring with {mistake:Mistake} to the stock")
 def owner_adds_mistaken_ring(context: Context, mistake: str) -> None:
     """Try to add a ring with invalid data, which the shop must reject."""
-    store = context.world.things.get(Store)
-    context.world.things.put(goods.add_mistaken(shop_of(context.world), store, mistake))
+    store = context.world.things.get(TenantShop)
+    context.world.things.put(goods.add_invalid_item(shop_of(context.world), store, mistake))
 
 
 @when("the salesperson sells {number:Count} ring at {tax:Percent} tax")
 def salesperson_sells(context: Context, number: int, tax: Decimal) -> None:
     """Make one sale, for which the shop computes the amounts."""
-    context.world.things.put(selling.sell(context.world.things.get(Store), number, tax))
+    context.world.things.put(selling.sell(context.world.things.get(TenantShop), number, tax))
 
 
 @when("a new shop is created and stocked and makes its first sale")
 def new_shop_makes_first_sale(context: Context) -> None:
     """Create a shop, sign in, add stock, sell and read the sale back, all through the public host name."""
-    day = selling.go_through_working_day(shop_of(context.world), "Goldregen")
+    day = selling.open_shop_and_sell(shop_of(context.world), "Goldregen")
     context.world.things.put(day.selling)
     context.world.things.put(day)
 
@@ -71,68 +71,72 @@ def new_shop_makes_first_sale(context: Context) -> None:
 @then("the shop is ready to sell")
 def shop_is_ready(context: Context) -> None:
     """Every pod reports that it is ready, and the database is up to date."""
-    expect(opening.readiness(shop_of(context.world)), is_identical(), "The shop is not ready to sell")
+    expect(opening.check_readiness(shop_of(context.world)), is_identical(), "The shop is not ready to sell")
 
 
 @then("the shop is open within {limit:Duration}")
 def shop_is_open_within(context: Context, limit: Duration) -> None:
     """The request to create the shop returned 201 within the limit."""
-    response = context.world.things.get(opening.Opening).answer
-    expect(response, answered_within(201, limit), f"The shop could not be opened within {limit}")
+    response = context.world.things.get(opening.ShopCreation).response
+    expect(response, has_status_within(201, limit), f"The shop could not be opened within {limit}")
 
 
 @then("its owner sees exactly one branch and one till")
 def owner_sees_branch_and_till(context: Context) -> None:
     """After signing in, the new shop's owner sees exactly one branch and one till."""
-    comparison = opening.seen_by_owner(shop_of(context.world), context.world.things.get(opening.Opening).shop)
+    comparison = opening.compare_owner_lists(
+        shop_of(context.world), context.world.things.get(opening.ShopCreation).shop
+    )
     expect(comparison, is_identical(), "The owner of a new shop does not see its branch and till")
 
 
 @then("the salesperson finds it within {limit:Duration}")
 def salesperson_finds_it(context: Context, limit: Duration) -> None:
     """A colleague sees the same values in the stock list, on the ring's own page and in the search of the till."""
-    search_result = goods.found_by_colleague(context.world.things.get(goods.Adding))
+    search_result = goods.search_as_salesperson(context.world.things.get(goods.ItemCreation))
     expect(search_result, goods.is_found_within(limit), "A colleague does not find the new ring as it was described")
 
 
 @then("the sale is completed within {limit:Duration} with these sums:")
 def sale_is_completed(context: Context, limit: Duration) -> None:
     """The shop confirms the sale in time, and the amounts that it computed match the table."""
-    selling.demand_completed(context.world.things.get(selling.Selling), limit, context.table)
+    selling.assert_sale_completed(context.world.things.get(selling.SaleAttempt), limit, context.table)
 
 
 @then("the sale gets a number that no other sale has")
 def sale_gets_number(context: Context) -> None:
     """The sale's number has the agreed format, includes the date, and is stored only once."""
-    number = selling.number_of(shop_of(context.world), context.world.things.get(selling.Selling))
+    number = selling.check_sale_number(shop_of(context.world), context.world.things.get(selling.SaleAttempt))
     expect(number, is_identical(), "The sale did not get a valid, unique number")
 
 
 @then("all of this succeeds within {limit:Duration}")
 def all_of_this_succeeds(context: Context, limit: Duration) -> None:
     """Every request from creating the shop to its first sale succeeded in time, and the sale reduced the stock."""
-    day = context.world.things.get(selling.WorkingDay)
+    day = context.world.things.get(selling.FirstSaleResult)
     expect(day, selling.succeeds_within(limit), "A new shop did not get as far as its first sale in time")
 
 
 @given('"{company:Company}" has {number:Count} tills')
 def shop_has_tills(context: Context, company: str, number: int) -> None:
     """Open this many tills in the shop."""
-    context.world.things.put(concurrent_sales.Tills(context.world.things.get(Store, company).open_tills(number)))
+    context.world.things.put(concurrent_sales.Tills(context.world.things.get(TenantShop, company).open_tills(number)))
 
 
 @when("every till tries to sell one ring at the same moment")
 def every_till_sells(context: Context) -> None:
     """Every till sells one piece of the same kind, all at once."""
     things = context.world.things
-    things.put(concurrent_sales.sell_at_once(things.get(Store), things.get(Piece), things.get(concurrent_sales.Tills)))
+    things.put(
+        concurrent_sales.sell_at_once(things.get(TenantShop), things.get(StockItem), things.get(concurrent_sales.Tills))
+    )
 
 
 @when('"{company:Company}" goes through a day of sales, a rush, refused sales and corrections of the stock')
 def shop_goes_through_day(context: Context, company: str) -> None:
     """Simulate a working day with every kind of transaction that affects the shop's accounts."""
-    store, tills = context.world.things.get(Store, company), context.world.things.get(concurrent_sales.Tills)
-    concurrent_sales.go_through_a_day(store, tills)
+    store, tills = context.world.things.get(TenantShop, company), context.world.things.get(concurrent_sales.Tills)
+    concurrent_sales.simulate_business_day(store, tills)
 
 
 @then("stock and money of every shop match its sales")
@@ -144,8 +148,8 @@ def books_add_up(context: Context) -> None:
 
 @when("the salesperson sells {goods:Goods} with {reduction:Reduction} discount at {tax:Percent} tax")
 def salesperson_sells_goods(
-    context: Context, goods: Sequence[prices.Line], reduction: prices.Reduction, tax: Decimal
+    context: Context, goods: Sequence[prices.SaleLine], reduction: prices.SaleDiscount, tax: Decimal
 ) -> None:
     """Request a quote for these goods, with their own discounts and an overall one, and then sell them."""
-    store = context.world.things.get(Store)
-    context.world.things.put(prices.price_and_sell(shop_of(context.world), store, goods, reduction, tax))
+    store = context.world.things.get(TenantShop)
+    context.world.things.put(prices.quote_and_sell(shop_of(context.world), store, goods, reduction, tax))

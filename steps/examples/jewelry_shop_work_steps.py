@@ -3,85 +3,91 @@
 from __future__ import annotations
 
 from holdfast import Context, Duration, expect, given, then, when
-from holdfast_examples.jewelry_shop.binding.background import finished, gold_price, hung_worker, queued_work, valuations
+from holdfast_examples.jewelry_shop.binding.background import (
+    gold_price,
+    hung_worker,
+    queued_work,
+    valuation_checks,
+    valuations,
+)
 from holdfast_examples.jewelry_shop.binding.sales import receipts
 from holdfast_examples.jewelry_shop.binding.shop import shop_of
-from holdfast_examples.jewelry_shop.binding.store import Store
+from holdfast_examples.jewelry_shop.binding.store import TenantShop
 
 
 @given('"{company:Company}" has {number:Count} kinds of rings in stock')
 def shop_has_kinds_of_rings(context: Context, company: str, number: int) -> None:
     """Create a shop with this many kinds of rings, each with a different price and quantity."""
     store = shop_of(context.world).open_store(company)
-    valuations.stock_kinds(store, number)
+    valuations.stock_distinct_items(store, number)
     context.world.things.put(store, company)
 
 
 @given("a background worker is busy with a long valuation of the stock")
 def worker_is_busy(context: Context) -> None:
     """Request a slow stock valuation, and wait until a worker has done part of it."""
-    context.world.things.put(valuations.ask_slowly(context.world, context.world.things.get(Store)))
+    context.world.things.put(valuations.start_slow_valuation(context.world, context.world.things.get(TenantShop)))
 
 
 @given('the owner of "{company:Company}" keeps ordering valuations of the stock')
 def owner_keeps_ordering(context: Context, company: str) -> None:
     """Create a shop, and keep requesting stock valuations so that every worker is busy."""
-    queued_work.keep_ordering(context.world, company)
+    queued_work.start_valuation_traffic(context.world, company)
 
 
 @when("the owner orders a valuation of the stock")
 def owner_orders_valuation(context: Context) -> None:
     """Request one stock valuation, which a worker computes in the background."""
-    context.world.things.put(valuations.ask(context.world.things.get(Store)))
+    context.world.things.put(valuations.request_valuation(context.world.things.get(TenantShop)))
 
 
 @when("the salesperson makes {number:Count} sales")
 def salesperson_makes_sales(context: Context, number: int) -> None:
     """Make this many sales with different amounts, one after another."""
-    context.world.things.put(receipts.make_sales(context.world.things.get(Store), number))
+    context.world.things.put(receipts.make_sales(context.world.things.get(TenantShop), number))
 
 
 @then("the valuation is finished with the right sum within {limit:Duration}")
 def valuation_is_finished(context: Context, limit: Duration) -> None:
     """The valuation finishes in time with the value of the stock. After a crash, time counts from the crash."""
-    finished.demand_finished(context.world, limit)
+    valuation_checks.assert_valuation_finished(context.world, limit)
 
 
 @then("every kind of ring was valued exactly once")
 def every_kind_is_valued_once(context: Context) -> None:
     """No step of the valuation job was skipped or applied twice."""
     lines = valuations.stored_lines(shop_of(context.world), context.world.things.get(valuations.Valuation))
-    expect(lines, valuations.value_each_kind_once(), "A step of the stock valuation was skipped or applied twice")
+    expect(lines, valuations.values_each_item_once(), "A step of the stock valuation was skipped or applied twice")
 
 
 @then("every accepted valuation is finished exactly once within {limit:Duration}")
 def accepted_valuations_are_finished(context: Context, limit: Duration) -> None:
     """Each accepted valuation finishes in time with one row per step, and no other valuation is stored."""
-    queued_work.demand_finished(context.world, limit)
+    queued_work.assert_accepted_jobs_finished(context.world, limit)
 
 
 @then("every sale has exactly one receipt within {limit:Duration}")
 def every_sale_has_one_receipt(context: Context, limit: Duration) -> None:
     """Each sale has exactly one receipt within the limit after the last sale."""
-    receipts.demand_receipts(context.world, limit)
+    receipts.assert_one_receipt_per_sale(context.world, limit)
 
 
 @then("the total of the day is right within {limit:Duration}")
 def day_total_is_sum(context: Context, limit: Duration) -> None:
     """The shop reports the day's correct sales count and total within the limit after the last sale."""
-    receipts.demand_day_total(context.world, limit)
+    receipts.assert_daily_total(context.world, limit)
 
 
 @then("receipts and total stay the same afterwards")
 def receipts_and_total_stay_the_same(context: Context) -> None:
     """The receipts and the daily total do not change while nothing is sold."""
-    receipts.demand_unchanged(context.world)
+    receipts.assert_receipts_unchanged(context.world)
 
 
 @then("the gold price is at most {limit:Duration} old from then on")
 def gold_price_is_fresh(context: Context, limit: Duration) -> None:
     """At every poll, the gold price is no older than the limit."""
-    gold_price.demand_young(context.world, limit)
+    gold_price.assert_price_stays_fresh(context.world, limit)
 
 
 @then("a new gold price comes exactly once every {period:Duration}")
@@ -94,20 +100,23 @@ def every_period_has_one_price(context: Context, period: Duration) -> None:
 @then("the gold price is refreshed within {limit:Duration}")
 def gold_price_is_refreshed(context: Context, limit: Duration) -> None:
     """A newer gold price appears within the limit after the scheduler went down."""
-    gold_price.demand_refreshed(context.world, limit)
+    gold_price.assert_price_refreshed(context.world, limit)
 
 
 @then("at most {missing:Count} new gold prices are missing")
 def few_prices_are_left_out(context: Context, missing: int) -> None:
     """Since the last update before the fault, at most this many were skipped, and none ran twice."""
-    periods, matcher = gold_price.periods_around_loss(context.world), gold_price.are_executed_once(missing=missing)
+    periods, matcher = (
+        gold_price.periods_since_scheduler_loss(context.world),
+        gold_price.are_executed_once(missing=missing),
+    )
     expect(periods, matcher, "The gold price was not refreshed once in every period")
 
 
 @then("the other workers went on without losing a valuation")
 def others_went_on(context: Context) -> None:
     """The other workers never paused for long, and every accepted valuation finished exactly once."""
-    hung_worker.demand_others_went_on(context.world)
+    hung_worker.assert_other_workers_continued(context.world)
 
 
 # Former names, which a team's own steps may import.

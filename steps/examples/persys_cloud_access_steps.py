@@ -6,7 +6,7 @@ from collections.abc import Callable
 
 from holdfast import Context, Duration, World, then, when
 from holdfast_examples.common.binding.rejections import InvalidRequests
-from holdfast_examples.persys_cloud.binding.access import certificates, decoys, github, signatures, turned_down
+from holdfast_examples.persys_cloud.binding.access import certificates, decoys, github, rejected_requests, signatures
 from holdfast_examples.persys_cloud.binding.cloud import cloud_of
 
 
@@ -25,46 +25,46 @@ def person_signs_in(context: Context) -> None:
 @then("a correct request of the same kind is accepted", formerly="the correct request beside it is accepted")
 def correct_request_is_accepted(context: Context) -> None:
     """The valid request is accepted and executed once, which shows that only the mistake caused the rejection."""
-    turned_down.demand_correct_accepted(context.world)
+    rejected_requests.assert_valid_request_accepted(context.world)
 
 
 @then("each refusal is counted and logged with its reason within {limit:Duration}")
 def refusals_are_noted(context: Context, limit: Duration) -> None:
     """The component that rejected each request has counted it, and logged the reason."""
-    turned_down.demand_noted(context.world, limit)
+    rejected_requests.assert_rejections_recorded(context.world, limit)
 
 
 @then("the scheduler logs the order under the customer's real name")
 def real_name_is_logged(context: Context) -> None:
     """The scheduler logs the order under the name in the customer's client certificate."""
-    certificates.demand_real_name(context.world)
+    certificates.assert_real_name_logged(context.world)
 
 
 @then("the false scheduler has received nothing")
 def false_scheduler_has_nothing(context: Context) -> None:
     """Every gateway has connected to the fake scheduler, but none has sent it any part of a request."""
-    decoys.demand_nothing_received(context.world)
+    decoys.assert_nothing_received(context.world)
 
 
 @then("every command that this server gets has a valid signature")
 def commands_are_signed(context: Context) -> None:
     """Every command to this server, including the order, has the signature that holdfast computes for it."""
-    signatures.demand_valid(context.world)
+    signatures.assert_commands_signed(context.world)
 
 
 @then("the person sees exactly the repositories that GitHub has")
 def repositories_are_listed(context: Context) -> None:
     """A request with the platform's token lists exactly the user's GitHub repositories."""
-    github.demand_repositories(context.world)
+    github.assert_repositories_match(context.world)
 
 
 @then("GitHub was asked once for each step")
 def github_was_asked_once(context: Context) -> None:
     """GitHub received one authorisation request, one token exchange and one user lookup."""
-    github.demand_asked_once(context.world)
+    github.assert_github_called_once(context.world)
 
 
 @then("no answer holds a secret of the platform or of GitHub")
 def answers_hold_no_secret(context: Context) -> None:
     """No secret appears, in any encoding, in the scenario's responses or on the status pages."""
-    github.demand_no_secret(context.world)
+    github.assert_no_secret_in_responses(context.world)

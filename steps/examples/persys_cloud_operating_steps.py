@@ -6,16 +6,16 @@ from decimal import Decimal
 
 from holdfast import Context, Duration, given, then, when
 from holdfast_examples.persys_cloud.binding.operating import (
-    announced,
-    counts,
-    leading,
+    component_health,
+    leader_election,
     leaks,
-    order_book,
-    parts_at_work,
-    room,
+    metric_checks,
+    order_consistency,
+    order_logs,
+    performance,
+    placement,
     servers,
-    speed,
-    trails,
+    service_discovery,
 )
 
 
@@ -37,49 +37,49 @@ def server_is_busy(context: Context) -> None:
 @given("the metrics of all parts have been read", formerly="the figures of all parts have been read")
 def metrics_have_been_read(context: Context) -> None:
     """Read the metrics of all components, as a baseline for later steps."""
-    counts.read_before(context.world)
+    metric_checks.record_baseline(context.world)
 
 
 @when("customers order {rate:Count} workloads of all kinds a minute for {span:Duration}")
 def customers_order_steadily(context: Context, rate: int, span: Duration) -> None:
     """Order single containers, Compose files and Git repositories in turn, at a fixed rate."""
-    context.world.things.put(speed.order_steadily(context.world, rate, span))
+    context.world.things.put(performance.order_steadily(context.world, rate, span))
 
 
 @when("customers make {number:Count} requests to all pages of the gateway")
 def customers_ask_every_page(context: Context, number: int) -> None:
     """Spread the requests evenly over the gateway's pages, and send them on a fixed schedule."""
-    context.world.things.put(speed.ask_every_page(context.world, number))
+    context.world.things.put(performance.load_all_routes(context.world, number))
 
 
 @when("{number:Count} workloads are ordered, print something and are removed")
 def workloads_come_and_go(context: Context, number: int) -> None:
     """After a warm-up, run and remove workloads 25 at a time, while measuring the platform's resource usage."""
-    context.world.things.put(leaks.go_through(context.world, number))
+    context.world.things.put(leaks.run_leak_test(context.world, number))
 
 
 @then("only {who:Unable} is not ready, and it names what is missing")
 def only_one_is_unready(context: Context, who: tuple[str, str]) -> None:
     """This component stays unready, by both its status page and its pod's readiness. Older pods stay ready."""
-    parts_at_work.demand_unready(context.world, who)
+    component_health.assert_only_affected_pod_unready(context.world, who)
 
 
 @then("every part is ready again within {limit:Duration} after the failure has ended")
 def every_part_is_ready_again(context: Context, limit: Duration) -> None:
     """Every component has its agreed number of ready pods in time after the fault."""
-    parts_at_work.demand_ready_again(context.world, limit)
+    component_health.assert_ready_again(context.world, limit)
 
 
 @then("service discovery names exactly the schedulers that work within {limit:Duration}")
 def schedulers_are_listed(context: Context, limit: Duration) -> None:
     """DNS lists each healthy scheduler at an address where it proves its identity, and rejects unknown names."""
-    announced.demand_listed(context.world, limit)
+    service_discovery.assert_schedulers_listed(context.world, limit)
 
 
 @then("every gateway uses {source:Source} within {limit:Duration}")
 def gateways_use(context: Context, source: str, limit: Duration) -> None:
     """Every gateway reports this discovery source and accepts an order. For DNS, the server saw its queries."""
-    announced.demand_source(context.world, source, limit)
+    service_discovery.assert_discovery_source(context.world, source, limit)
 
 
 @then(
@@ -88,13 +88,13 @@ def gateways_use(context: Context, source: str, limit: Duration) -> None:
 )
 def one_scheduler_leads(context: Context, looks: int) -> None:
     """At every poll, exactly one scheduler reports that it is the leader, and the database names the same one."""
-    leading.demand_one(context.world, looks)
+    leader_election.assert_single_leader(context.world, looks)
 
 
 @then("another scheduler leads within {limit:Duration}")
 def another_scheduler_leads(context: Context, limit: Duration) -> None:
     """A different scheduler reports in time that it is the leader, and the database names the same one."""
-    leading.demand_another(context.world, limit)
+    leader_election.assert_new_leader(context.world, limit)
 
 
 @then(
@@ -103,7 +103,7 @@ def another_scheduler_leads(context: Context, limit: Duration) -> None:
 )
 def new_server_is_registered(context: Context, limit: Duration) -> None:
     """The new server is registered with the size and labels from its settings, and its name resolves to it."""
-    servers.demand_registered(context.world, limit)
+    servers.assert_new_server_registered(context.world, limit)
 
 
 @then(
@@ -112,13 +112,13 @@ def new_server_is_registered(context: Context, limit: Duration) -> None:
 )
 def new_server_works(context: Context, limit: Duration) -> None:
     """One of the workloads that customers keep ordering runs on the new server in time."""
-    servers.demand_working(context.world, limit)
+    servers.assert_new_server_used(context.world, limit)
 
 
 @then("this server is shown as inactive within {limit:Duration}")
 def server_is_inactive(context: Context, limit: Duration) -> None:
     """The platform shows this server as inactive, and the status of its workloads as unknown."""
-    servers.demand_inactive(context.world, limit)
+    servers.assert_server_inactive(context.world, limit)
 
 
 @then(
@@ -127,19 +127,19 @@ def server_is_inactive(context: Context, limit: Duration) -> None:
 )
 def workloads_have_moved(context: Context, limit: Duration) -> None:
     """The server's workloads run and respond on other servers. Any that fit nowhere else are shown as waiting."""
-    servers.demand_moved(context.world, limit)
+    servers.assert_workloads_moved(context.world, limit)
 
 
 @then("the workload is placed on the only server that fits", formerly="it is placed on the only server that fits")
 def placed_where_it_fits(context: Context) -> None:
     """The response, the database, the container engines and the scheduler's log all name the one suitable server."""
-    room.demand_fitting(context.world)
+    placement.assert_on_suitable_server(context.world)
 
 
 @then("the refusal says for each server what is missing")
 def refusal_names_each_server(context: Context) -> None:
     """The error says for each server why it is unsuitable: a missing label, no capacity, or being unavailable."""
-    room.demand_reasons(context.world)
+    placement.assert_reason_per_server(context.world)
 
 
 @then(
@@ -148,13 +148,13 @@ def refusal_names_each_server(context: Context) -> None:
 )
 def servers_are_full(context: Context) -> None:
     """Each server has been assigned exactly as many workloads as its capacity allows."""
-    room.demand_as_many_as_fit(context.world)
+    placement.assert_filled_to_capacity(context.world)
 
 
 @then("no server was overbooked at any moment")
 def never_overbooked(context: Context) -> None:
     """After every database change, the CPU and memory assigned to each server were within its capacity."""
-    room.demand_never_overbooked(context.world)
+    placement.assert_never_overbooked(context.world)
 
 
 @then(
@@ -163,25 +163,25 @@ def never_overbooked(context: Context) -> None:
 )
 def workloads_are_spread(context: Context, most: int) -> None:
     """The servers' workload counts, read from their container engines, differ by at most this number."""
-    room.demand_spread(context.world, most)
+    placement.assert_evenly_spread(context.world, most)
 
 
 @then("every order that was accepted so far runs within {limit:Duration} after the failure has ended")
 def accepted_orders_run(context: Context, limit: Duration) -> None:
     """Each accepted order has one record and one running container in time, while new orders keep arriving."""
-    order_book.demand_running_after_the_end(context.world, limit)
+    order_consistency.assert_running_after_fault(context.world, limit)
 
 
 @then("no order is lost, doubled, or carried out although it was refused")
 def orders_match_responses(context: Context) -> None:
     """The database records and the containers match the responses that customers got to their orders."""
-    order_book.demand_as_told(context.world)
+    order_consistency.assert_orders_match_responses(context.world)
 
 
 @then("every order had an answer within {limit:Duration}")
 def orders_had_answers(context: Context, limit: Duration) -> None:
     """Every order was either accepted or rejected within the limit."""
-    order_book.demand_answered(context.world, limit)
+    order_consistency.assert_responses_in_time(context.world, limit)
 
 
 @then(
@@ -189,25 +189,25 @@ def orders_had_answers(context: Context, limit: Duration) -> None:
 )
 def orders_were_refused(context: Context) -> None:
     """Orders that could not be executed during the fault were rejected with a reason, and never confirmed."""
-    order_book.demand_refused_with_reason(context.world)
+    order_consistency.assert_rejected_with_reason(context.world)
 
 
 @then("more than {share:Percent} of each kind run within {limit:Duration}")
 def most_of_each_kind_run(context: Context, share: Decimal, limit: Duration) -> None:
     """More than this share of each kind of workload runs and responds within the limit after the last order."""
-    speed.demand_share_running(context.world, float(share), limit)
+    performance.assert_share_running(context.world, float(share), limit)
 
 
 @then("more than {least:Count} workloads a minute were started")
 def enough_were_started(context: Context, least: int) -> None:
     """The average rate of workload starts since the first order is above this number per minute."""
-    speed.demand_throughput(context.world, least)
+    performance.assert_throughput(context.world, least)
 
 
 @then("{share:Percent} of the requests to each page were answered within {limit:Duration}")
 def pages_are_quick(context: Context, share: Decimal, limit: Duration) -> None:
     """This share of each page's requests got a response in time, counted from when each was scheduled."""
-    speed.demand_quick(context.world, float(share), limit)
+    performance.assert_route_latency(context.world, float(share), limit)
 
 
 @then(
@@ -216,13 +216,13 @@ def pages_are_quick(context: Context, share: Decimal, limit: Duration) -> None:
 )
 def everything_is_free_again(context: Context, limit: Duration) -> None:
     """Resource usage returns to its level after the warm-up. Memory may stay up to 20% higher."""
-    leaks.demand_free(context.world, limit)
+    leaks.assert_resources_released(context.world, limit)
 
 
 @then("the last orders took at most {share:Percent} longer than the first")
 def last_orders_are_as_quick(context: Context, share: Decimal) -> None:
     """Compare the median durations of the first and last fifty orders, ignoring differences of up to 50 ms."""
-    leaks.demand_as_quick(context.world, float(share))
+    leaks.assert_no_slowdown(context.world, float(share))
 
 
 @then(
@@ -231,7 +231,7 @@ def last_orders_are_as_quick(context: Context, share: Decimal) -> None:
 )
 def metrics_match_activity(context: Context) -> None:
     """The metrics, summed over all pods, have risen by exactly this activity. A missing metric is not zero."""
-    counts.demand_risen(context.world)
+    metric_checks.assert_metrics_match_activity(context.world)
 
 
 @then(
@@ -240,7 +240,7 @@ def metrics_match_activity(context: Context) -> None:
 )
 def metric_series_do_not_grow(context: Context) -> None:
     """New workloads have added no new time series to the metrics."""
-    counts.demand_no_new_series(context.world)
+    metric_checks.assert_no_new_series(context.world)
 
 
 @then(
@@ -249,7 +249,7 @@ def metric_series_do_not_grow(context: Context) -> None:
 )
 def logs_show_order_history(context: Context, limit: Duration) -> None:
     """The logs show each stage from scheduling to repair, in sequence, under the order's ID."""
-    trails.demand_in_order(context.world, limit)
+    order_logs.assert_events_logged_in_order(context.world, limit)
 
 
 # Former names, which a team's own steps may import.

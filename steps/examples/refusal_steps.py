@@ -34,7 +34,7 @@ def it_is_refused(context: Context, reason: str) -> None:
 
     requests = context.world.things.latest(Forbidden)
     expected_reason = context.world.installation.reason(reason)
-    expect(requests, rejections.is_refused_because(expected_reason), f"{requests.title()} was not refused as promised")
+    expect(requests, rejections.is_rejected_because(expected_reason), f"{requests.title()} was not refused as promised")
 
 
 @then("the message is clear and has no technical details")
@@ -44,7 +44,7 @@ def message_is_clear(context: Context) -> None:
 
     expect(
         context.world.things.latest(HttpResponses),
-        rejections.is_explained(),
+        rejections.have_clear_error_messages(),
         "A customer did not get a clear error message",
     )
 
@@ -54,7 +54,7 @@ def nothing_stored_has_changed(context: Context) -> None:
     """The rejected requests added, changed and removed no data. This is checked at once and again a little later."""
     from holdfast_examples.common.binding import rejections
 
-    rejections.demand_unchanged(context.world.things.get(rejections.InvalidRequests))
+    rejections.require_data_unchanged(context.world.things.get(rejections.InvalidRequests))
 
 
 @then("the database has the {thing:Thing} exactly as confirmed")

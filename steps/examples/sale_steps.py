@@ -18,13 +18,13 @@ def sale_costs(context: Context, total: Decimal) -> None:
 @then("{number:Count} {goods:Stock} are left")
 def goods_are_left(context: Context, number: int, goods: sales.CountStock) -> None:
     """The application and its database both report this stock level."""
-    expect(goods(context.world), sales.leaves(number), f"There should be {number} left in stock")
+    expect(goods(context.world), sales.has_stock_of(number), f"There should be {number} left in stock")
 
 
 @then("{number:Count} {goods:Stock} are left again within {limit:Duration} after the failure has ended")
 def goods_are_left_again(context: Context, number: int, goods: sales.CountStock, limit: Duration) -> None:
     """The stock that was reserved for a failed sale is released in time."""
-    sales.demand_back(context.world, goods, number, limit)
+    sales.require_stock_restored(context.world, goods, number, limit)
 
 
 @then("exactly {number:Count} sales are confirmed")
@@ -38,5 +38,5 @@ def sales_are_confirmed(context: Context, number: int) -> None:
 def others_are_told(context: Context) -> None:
     """Each rejected customer is told how many pieces are left, and nothing of that sale is stored."""
     concurrent_sales = context.world.things.latest(sales.ConcurrentSales)
-    matcher = sales.tell_that_too_few_are_left(context.world)
+    matcher = sales.report_insufficient_stock(context.world)
     expect(concurrent_sales, matcher, "A customer who ordered after the stock ran out was not refused as promised")

@@ -6,35 +6,38 @@ from holdfast import Context, Duration, expect, given, then, when
 from holdfast_examples.svetu.binding import rollout
 
 
-@given("the roll-out is {stage:Stage}", hits=rollout.NEW_STAGE)
-@when("the roll-out is {stage:Stage}", hits=rollout.NEW_STAGE)
+@given("the roll-out is {stage:Stage}", hits=rollout.STAGE_CHANGE_HITS)
+@when("the roll-out is {stage:Stage}", hits=rollout.STAGE_CHANGE_HITS)
 def roll_out_is_set(context: Context, stage: tuple[str, str]) -> None:
     """Set the rollout's feature flag, and the percentage of customers that the listings service should serve."""
     rollout.set_stage(context.world, stage)
 
 
-@given("the monolith is set to leave a failing listings service alone for {pause:Duration}", hits=rollout.NEW_SETTINGS)
+@given(
+    "the monolith is set to leave a failing listings service alone for {pause:Duration}",
+    hits=rollout.SETTINGS_CHANGE_HITS,
+)
 def pause_is_set(context: Context, pause: Duration) -> None:
     """Set how long the monolith's circuit breaker stays open before it allows a trial call."""
-    rollout.set_pause(context.world, pause)
+    rollout.set_breaker_timeout(context.world, pause)
 
 
 @when(
     "{number:Count} {people:People} use the marketplace after each of these roll-out changes:",
     formerly="{number:Count} {people:People} come after each of these changes of the roll-out:",
-    hits=rollout.NEW_SETTINGS,
+    hits=rollout.SETTINGS_CHANGE_HITS,
 )
 def customers_come_after_changes(context: Context, number: int, people: str) -> None:
     """For each table row, change the rollout, restart the monolith, and send requests as the same customers."""
-    context.world.things.put(rollout.grow(context.world, people, number, context.table))
+    context.world.things.put(rollout.apply_rollout_changes(context.world, people, number, context.table))
 
 
 @then("the monolith serves everybody each time")
 def monolith_serves_everybody(context: Context) -> None:
     """The listings service has received no request and served no customer."""
     expect(
-        context.world.things.get(rollout.Steps),
-        rollout.move_nobody(),
+        context.world.things.get(rollout.RolloutResults),
+        rollout.route_nobody_to_service(),
         "Customers were sent to the listings service although none should be",
     )
 
@@ -43,7 +46,9 @@ def monolith_serves_everybody(context: Context) -> None:
 def log_names_mistaken_shares(context: Context) -> None:
     """The monolith has logged each invalid rollout percentage, so that the operator can correct it."""
     expect(
-        context.world.things.get(rollout.Steps), rollout.are_refused(), "An invalid rollout percentage was not logged"
+        context.world.things.get(rollout.RolloutResults),
+        rollout.log_invalid_percentages(),
+        "An invalid rollout percentage was not logged",
     )
 
 
@@ -53,9 +58,9 @@ def log_names_mistaken_shares(context: Context) -> None:
 )
 def announced_share_is_moved(context: Context) -> None:
     """The service gets no customers at 0%, all at 100%, and about the set share in between; never shop listings."""
-    matcher = rollout.move_the_announced_share()
+    matcher = rollout.route_configured_share()
     expect(
-        context.world.things.get(rollout.Steps),
+        context.world.things.get(rollout.RolloutResults),
         matcher,
         "The listings service did not serve the configured share of customers",
     )
@@ -64,9 +69,9 @@ def announced_share_is_moved(context: Context) -> None:
 @then("no customer goes back and forth between the two sides")
 def moved_customers_stay(context: Context) -> None:
     """A customer's requests always go to the same backend, until a higher percentage moves that customer."""
-    matcher = rollout.keep_who_was_moved()
+    matcher = rollout.have_sticky_routing()
     expect(
-        context.world.things.get(rollout.Steps),
+        context.world.things.get(rollout.RolloutResults),
         matcher,
         "Customers were sent back to the monolith although the rollout was growing",
     )

@@ -5,13 +5,13 @@ from __future__ import annotations
 from holdfast import Context, Duration, expect, then, when
 from holdfast.plugin.traffic import Incident
 from holdfast_examples.svetu.binding import (
+    access_checks,
     breaker,
     consistency,
     customers,
     readiness,
     routing_logs,
     searches,
-    signed_in,
     visits,
 )
 from holdfast_examples.svetu.binding.market import market_of
@@ -21,7 +21,7 @@ from holdfast_examples.svetu.binding.market import market_of
 def person_does(context: Context, who: str, deed: str) -> None:
     """Perform the action as one user, on that user's own listing or on any listing that is for sale."""
     people = market_of(context.world).people(who, 1)
-    context.world.things.put(visits.come(context.world, people, deed))
+    context.world.things.put(visits.perform_action(context.world, people, deed))
 
 
 @when("meanwhile {number:Count} {people:People} {deeds:Deeds} {at_once:Timing}")
@@ -29,19 +29,19 @@ def person_does(context: Context, who: str, deed: str) -> None:
 def people_do(context: Context, number: int, people: str, deeds: str, at_once: int) -> None:
     """Perform the action as several users, each on their own listing or on a different one that is for sale."""
     users = market_of(context.world).people(people, number)
-    context.world.things.put(visits.come(context.world, users, deeds, at_once))
+    context.world.things.put(visits.perform_action(context.world, users, deeds, at_once))
 
 
 @when("the same person tries again")
 def same_person_tries_again(context: Context) -> None:
     """Repeat the last request as the same user, as someone who got no confirmation would."""
-    context.world.things.put(visits.again(context.world))
+    context.world.things.put(visits.repeat_last_requests(context.world))
 
 
 @when("people of every kind open listings")
 def people_of_every_kind_come(context: Context) -> None:
     """Open listings as equal numbers of ordinary customers, invited customers and staff, and read the counters."""
-    context.world.things.put(routing_logs.come_all(context.world))
+    context.world.things.put(routing_logs.visit_as_every_user_kind(context.world))
 
 
 @when("a seller publishes listings in several categories and at several prices")
@@ -56,25 +56,29 @@ def seller_publishes_offers(context: Context) -> None:
 )
 def both_sides_find_them(context: Context, limit: Duration) -> None:
     """In both the monolith and the listings service, each search returns exactly the matching listings."""
-    searches.demand_found(context.world, limit)
+    searches.assert_searches_correct(context.world, limit)
 
 
 @then("all checks pass within {limit:Duration}")
 def checks_pass(context: Context, limit: Duration) -> None:
     """All of the marketplace's smoke checks pass. The limit applies to their total duration."""
-    expect(context.world.things.get(readiness.Readiness), readiness.pass_within(limit), "The marketplace is not ready")
+    expect(
+        context.world.things.get(readiness.SmokeCheckResults),
+        readiness.pass_within(limit),
+        "The marketplace is not ready",
+    )
 
 
 @then("the search index has answered")
 def index_has_answered(context: Context) -> None:
     """The listings service reports that it used the search index. A full scan would be too slow at scale."""
-    visits.demand_from_index(context.world)
+    visits.assert_search_index_used(context.world)
 
 
 @then("the listings service has at most {limit:Count} connections to its database")
 def few_connections(context: Context, limit: int) -> None:
     """The database reports at most this many connections from each pod of the listings service."""
-    connections = readiness.connections(context.world)
+    connections = readiness.count_database_connections(context.world)
     expect(connections, readiness.are_at_most(limit), "The listings service takes too many connections to its database")
 
 
@@ -84,7 +88,7 @@ def few_connections(context: Context, limit: int) -> None:
 )
 def service_has_answered_itself(context: Context) -> None:
     """The monolith forwarded each request once and returned the response, even a rejection, without a fallback."""
-    visits.demand_asked_once(context.world)
+    visits.assert_service_called_once(context.world)
 
 
 @then(
@@ -93,14 +97,18 @@ def service_has_answered_itself(context: Context) -> None:
 )
 def nobody_was_misled(context: Context) -> None:
     """Each request during the failure got the listing or an error, never a 404."""
-    attempts = customers.since_fault(Incident.of(context.world))
-    expect(attempts, customers.deny_no_listing(), "Customers were told that a listing does not exist")
+    attempts = customers.attempts_since_fault(Incident.of(context.world))
+    expect(attempts, customers.never_report_listing_missing(), "Customers were told that a listing does not exist")
 
 
 @then("the monolith reports that its circuit breaker is open")
 def breaker_is_open(context: Context) -> None:
     """The monolith's metrics show that it has stopped calling the listings service."""
-    expect(breaker.figures(context.world), breaker.has_opened(), "The monolith does not report an open circuit breaker")
+    expect(
+        breaker.read_monolith_metrics(context.world),
+        breaker.has_opened(),
+        "The monolith does not report an open circuit breaker",
+    )
 
 
 @when("an invited customer opens listings until the circuit breaker is closed")
@@ -116,43 +124,45 @@ def customer_asks_until_closed(context: Context) -> None:
 def breaker_has_closed(context: Context, trials: int) -> None:
     """The listings service had responded exactly this many times when the circuit breaker closed."""
     reason = f"The circuit breaker did not close after {trials} successful trials"
-    expect(context.world.things.get(breaker.Trials), breaker.closed_it_after(trials), reason)
+    expect(context.world.things.get(breaker.BreakerTrialCalls), breaker.closed_after_trial_calls(trials), reason)
 
 
 @then("everybody is served by the {side:Part}")
 def everybody_is_served_by(context: Context, side: str) -> None:
     """The responses and the log of the listings service both show that this backend served every request."""
-    visits.demand_side(context.world, side)
+    visits.assert_served_by(context.world, side)
 
 
 @then("everybody gets the right listing")
 def everybody_gets_the_right_listing(context: Context) -> None:
     """Every response contains the requested listing as it is stored, whichever backend served it."""
-    expect(context.world.things.get(visits.Visits), visits.are_right(), "A user did not get the right listing")
+    expect(
+        context.world.things.get(visits.Visits), visits.have_correct_responses(), "A user did not get the right listing"
+    )
 
 
 @then("the log tells who answered each request, and why")
 def logs_say_who_answered(context: Context) -> None:
     """For each request, the log names the backend that really served it and the routing rule that applied."""
-    routing_logs.demand_true(context.world)
+    routing_logs.assert_routing_logged(context.world)
 
 
 @then("the listings service knows the customer by the customer's own sign-in")
 def sign_in_arrives(context: Context) -> None:
     """The monolith forwards the customer's credentials to the listings service unchanged."""
-    signed_in.demand_passed_on(context.world)
+    access_checks.assert_tokens_forwarded(context.world)
 
 
 @then("monolith and listings service hold the same listings within {limit:Duration}")
 def both_hold_the_same(context: Context, limit: Duration) -> None:
     """Both backends have every listing with the same content and pictures, and show only what is for sale."""
-    consistency.demand_same(context.world, limit)
+    consistency.assert_backends_in_sync(context.world, limit)
 
 
 @then("monolith and listings service hold the same listings within {limit:Duration} after the failure has ended")
 def both_hold_the_same_again(context: Context, limit: Duration) -> None:
     """After the fault, both backends have the same listings, with no change lost and none duplicated."""
-    consistency.demand_same(context.world, limit, after_failure=True)
+    consistency.assert_backends_in_sync(context.world, limit, after_failure=True)
 
 
 @then(
@@ -160,4 +170,4 @@ def both_hold_the_same_again(context: Context, limit: Duration) -> None:
 )
 def nothing_is_copied(context: Context, span: Duration) -> None:
     """No new listing is replicated from the monolith to the listings service during this time."""
-    consistency.demand_nothing_copied(context.world, span)
+    consistency.assert_nothing_copied(context.world, span)

@@ -38,7 +38,7 @@ if TYPE_CHECKING:
     from holdfast.runner.grammar import given, then, when
     from holdfast.runner.vocabulary import Duration
     from holdfast.scenario.fault_control import ScenarioFaults
-    from holdfast.scenario.incident import let_happen as inject
+    from holdfast.scenario.incident import inject_workload_fault as inject
     from holdfast.scenario.platform.installation import HttpClient, Installation
     from holdfast.scenario.platform.workloads import Pod, Workload
     from holdfast.scenario.world import BehaveContext as Context
@@ -121,7 +121,7 @@ _DEFINITIONS = {
     "expect": "base.expect:expect",
     "format_value": "base.english:format_value",
     "given": "runner.grammar:given",
-    "inject": "scenario.incident:let_happen",
+    "inject": "scenario.incident:inject_workload_fault",
     "mask_secrets": "report.redaction:mask_secrets",
     "then": "runner.grammar:then",
     "throughout": "base.waiting:throughout",

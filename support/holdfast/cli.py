@@ -12,13 +12,13 @@ from functools import partial
 from pathlib import Path
 
 from holdfast.base.errors import ExitCode, Refusal
-from holdfast.base.loading import loading
+from holdfast.base.loading import gc_paused
 from holdfast.base.paths import feature_dirs, shipped_dir, workspace_dir
-from holdfast.base.progress import Steps
+from holdfast.base.progress import ProgressReporter
 from holdfast.clusters import lab
 from holdfast.commands import cluster_commands
 from holdfast.programs.commands import CommandFailed
-from holdfast.report.console import print_anything
+from holdfast.report.console import escape_unencodable_output
 
 DESCRIPTION = (
     "Breaks your Kubernetes platform on purpose and tells you in plain English what your customers would have noticed."
@@ -29,15 +29,15 @@ _NOTIFY_VARIABLE = "HOLDFAST_NOTIFY"
 
 def _test(options: argparse.Namespace) -> int:
     """Run `holdfast test` and return its exit code. A dry run checks only the profile and the features."""
-    with loading():
+    with gc_paused():
         from holdfast.commands.test import run
 
     os.environ.pop(_NOTIFY_VARIABLE, None)  # a secret that child processes must not inherit
     if {"--dry-run", "-d"} & set(options.behave) and not options.failed:
         from holdfast.commands import profile_commands
 
-        profile_commands.check_files(Steps().say)
-        Steps().say("This is a dry run, so no cluster is contacted.")
+        profile_commands.check_files(ProgressReporter().say)
+        ProgressReporter().say("This is a dry run, so no cluster is contacted.")
         return run.behave(options.behave, {})
     return run.test(
         options.behave,
@@ -54,7 +54,7 @@ def _report(_: argparse.Namespace) -> int:
     """Run `holdfast report`, which rebuilds the last run's report."""
     from holdfast.commands.test import run
 
-    return run.report_again()
+    return run.rebuild_report()
 
 
 def _catalogue(_: argparse.Namespace) -> int:
@@ -68,7 +68,7 @@ def _halt(_: argparse.Namespace) -> int:
     """Run `holdfast halt`, which stops disruptive runs and reverts all faults."""
     from holdfast.commands import profile_commands
 
-    return profile_commands.halt(print, Steps().say)
+    return profile_commands.halt(print, ProgressReporter().say)
 
 
 def _uninstall(options: argparse.Namespace) -> int:
@@ -96,7 +96,7 @@ def _discover_profile(namespace: str, echo: Callable[[str], object], draft_file:
     from holdfast.profiles.files import NO_PROFILE
 
     os.environ["HOLDFAST_PROFILE"] = NO_PROFILE  # it may name the file that is about to be written
-    target = choice.chosen()
+    target = choice.choose_cluster()
     for name in ("HOLDFAST_PLATFORM", "HOLDFAST_KUBECONFIG", "HOLDFAST_CONTEXT"):  # printed commands name them
         os.environ[name] = target.variables[name]
     try:
@@ -104,7 +104,9 @@ def _discover_profile(namespace: str, echo: Callable[[str], object], draft_file:
     except Refusal:  # `holdfast profile check` explains what the draft still lacks
         profile = None
     discovery = discover.discover(target.connect(), namespace, target.context, profile)
-    echo(f"In the namespace {discovery.namespace} of context {target.context or 'in-cluster'} (because {target.why}):")
+    echo(
+        f"In the namespace {discovery.namespace} of context {target.context or 'in-cluster'} (because {target.reason}):"
+    )
     for line in discovery.lines():
         echo(line)
     return discovery.profile()
@@ -115,7 +117,7 @@ def _discover(options: argparse.Namespace) -> int:
     from holdfast.discovery import discover
 
     if not options.output:  # standard output is for the profile alone: it is redirected into a file
-        sys.stdout.write(_discover_profile(options.namespace, Steps().say))
+        sys.stdout.write(_discover_profile(options.namespace, ProgressReporter().say))
         return ExitCode.OK
     discover.save(_discover_profile(options.namespace, print), options.output)
     print(f"Wrote the profile to {options.output}. To preview a run, use `holdfast profile check {options.output}`.")
@@ -350,7 +352,7 @@ def _parse(arguments: Sequence[str]) -> argparse.Namespace:
 
 def main(arguments: Sequence[str] | None = None) -> int:
     """Run the `holdfast` program and return its exit code."""
-    print_anything()
+    escape_unencodable_output()
     options = _parse(sys.argv[1:] if arguments is None else arguments)
     chosen = {name: getattr(options, name, None) for name in ("kubeconfig", "context", "profile")}
     os.environ.update({f"HOLDFAST_{name.upper()}": value for name, value in chosen.items() if value is not None})

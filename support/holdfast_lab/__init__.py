@@ -14,10 +14,12 @@ from holdfast.programs.optional import why_unavailable
 EMBEDDED = "embedded"
 METRICS_SERVER = "metrics-server"
 # The optional programs that `holdfast up --add` takes, each with the tag of the scenarios that need it.
-ADDABLE = {METRICS_SERVER: "needs.metrics", "jaeger": "needs.traces", "dapr": "needs.own.dapr"}
-ADDABLE["seaweedfs"] = ""  # never added automatically, because it changes how the set-up `cnpg` fails over
+OPTIONAL_PROGRAM_TAGS = {METRICS_SERVER: "needs.metrics", "jaeger": "needs.traces", "dapr": "needs.own.dapr"}
+OPTIONAL_PROGRAM_TAGS["seaweedfs"] = (
+    ""  # never added automatically, because it changes how the set-up `cnpg` fails over
+)
 # Annotation on an example's namespace: a comma-separated list of the optional programs that it was deployed without.
-WITHOUT = "holdfast.dev/without"
+OMITTED_PROGRAMS_ANNOTATION = "holdfast.dev/without"
 
 
 def kubeconfigs() -> dict[str, Path]:
@@ -26,6 +28,6 @@ def kubeconfigs() -> dict[str, Path]:
     return {"k3d": state / "k3d-kubeconfig", "kind": state / "kind-kubeconfig", EMBEDDED: state / "kubeconfig"}
 
 
-def why_absent(program: str) -> str:
+def missing_program_reason(program: str) -> str:
     """Return the skip reason for a scenario that needs an optional program that the local cluster does not have."""
     return why_unavailable(program) or f"needs {program}, which is not installed: `holdfast up --add {program}` adds it"

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import dataclass, field
 
-from holdfast.base.progress import Steps
+from holdfast.base.progress import ProgressReporter
 from holdfast.runner.run_hooks import Scheduler
 from holdfast_lab import delivery, systems
 from holdfast_lab.provider import LabProvider
@@ -17,12 +17,12 @@ class SystemScheduler(Scheduler):
     """Keeps only the example systems under test running."""
 
     platform: LabProvider
-    steps: Steps = field(default_factory=Steps)
-    everybody: Sequence[ExampleSystem] = field(default_factory=lambda: systems.named(systems.ALL))
+    steps: ProgressReporter = field(default_factory=ProgressReporter)
+    all_systems: Sequence[ExampleSystem] = field(default_factory=lambda: systems.named(systems.ALL))
     _active_namespaces: Sequence[str] = ()
     _scaled_down_names: set[str] = field(default_factory=set)
 
-    def make_for(self, *namespaces: str) -> None:
+    def reserve_for(self, *namespaces: str) -> None:
         """Scale up the systems in these namespaces, and scale all others to zero.
 
         Raises Refusal if they do not become ready.
@@ -30,17 +30,19 @@ class SystemScheduler(Scheduler):
         if namespaces == self._active_namespaces:
             return
         self._active_namespaces = namespaces
-        under_test = [system for system in self.everybody if system.namespace in namespaces]
-        others = delivery.awake([system for system in self.everybody if system not in under_test], self.platform)
+        under_test = [system for system in self.all_systems if system.namespace in namespaces]
+        others = delivery.running_systems(
+            [system for system in self.all_systems if system not in under_test], self.platform
+        )
         self._scaled_down_names |= {
             system.name for system in others
         }  # record them first, in case a signal interrupts the scaling
-        delivery.put_to_sleep(others, self.platform, self.steps)
-        delivery.wake(under_test, self.platform, self.steps)
+        delivery.scale_to_zero(others, self.platform, self.steps)
+        delivery.scale_up(under_test, self.platform, self.steps)
 
-    def give_back(self) -> None:
+    def release_capacity(self) -> None:
         """Scale up every system that this scheduler has scaled to zero."""
-        delivery.wake(
-            [system for system in self.everybody if system.name in self._scaled_down_names], self.platform, self.steps
+        delivery.scale_up(
+            [system for system in self.all_systems if system.name in self._scaled_down_names], self.platform, self.steps
         )
         self._active_namespaces, self._scaled_down_names = (), set()

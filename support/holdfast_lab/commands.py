@@ -9,10 +9,10 @@ from argparse import Namespace
 
 from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.paths import default_example
-from holdfast.base.progress import Steps
+from holdfast.base.progress import ProgressReporter
 from holdfast.clusters import choice
 from holdfast.clusters.existing import EXISTING
-from holdfast.programs.optional import unavailable
+from holdfast.programs.optional import build_error
 from holdfast_lab import EMBEDDED, bring_up, delivery, kubectl, optional, platforms, reservation, systems
 from holdfast_lab.embedded import user_images
 from holdfast_lab.embedded.platform import EmbeddedProvider
@@ -27,22 +27,22 @@ def up(options: Namespace) -> int:
     setups = [setup for setup in _requested_setups(options) if setup.name in options.setups or not setup.only_by_name]
     examples = systems.named(system_name) if system_name else []
     requested = [*examples, *setups]
-    platform, steps = own_platform(), Steps()
-    if notice := elsewhere(platform):
+    platform, steps = local_platform(), ProgressReporter()
+    if notice := other_cluster_warning(platform):
         steps.say(notice)
     with reservation.reserved_for(reservation.UP, steps.say):
-        bring_up.add(options.add, steps)
+        bring_up.build_optional_programs(options.add, steps)
         bring_up.up(lambda: requested, options.nodes, platform, steps)
-    if not notice and (notice := elsewhere(platform)):
+    if not notice and (notice := other_cluster_warning(platform)):
         steps.say(notice)
-    for name in filter(unavailable, optional.NAMES):  # the user requested it explicitly, so this is an error
+    for name in filter(build_error, optional.NAMES):  # the user requested it explicitly, so this is an error
         raise optional.refusal_for(name)
     return ExitCode.OK
 
 
 def down(options: Namespace) -> int:
     """Run `holdfast down`: remove the local cluster, or only the set-ups given with `--with`. Return the exit code."""
-    platform, steps = own_platform(), Steps()
+    platform, steps = local_platform(), ProgressReporter()
     if not options.setups:
         platform.down(purge=options.purge)
         return ExitCode.OK
@@ -67,7 +67,7 @@ def run_kubectl(options: Namespace) -> int:
     if misplaced := [arg for arg in kubectl_arguments if arg.partition("=")[0] in ("--context", "--kubeconfig")]:
         message = f"The option {misplaced[0]} must come before the word kubectl, not after it."
         raise Refusal(message, "Write `holdfast --context NAME kubectl ...`.", ExitCode.USAGE)
-    cluster = choice.chosen()
+    cluster = choice.choose_cluster()
     if not cluster.server:
         raise Refusal("There is no cluster.", "Create one with `holdfast up`.", ExitCode.NO_PLATFORM)
     if cluster.platform.name == EXISTING:
@@ -77,7 +77,7 @@ def run_kubectl(options: Namespace) -> int:
     return os.execve(kubectl.program(cluster.platform), ["kubectl", *context, *arguments], environment)  # noqa: S606
 
 
-def own_platform() -> LabProvider:
+def local_platform() -> LabProvider:
     """Return the local platform that `up` and `down` manage, even if other commands target another cluster."""
     requested = choice.wanted_platform()
     if requested == EXISTING:
@@ -91,18 +91,18 @@ def own_platform() -> LabProvider:
     return platforms.by_name(requested or platforms.default())
 
 
-def elsewhere(platform: LabProvider) -> str:
+def other_cluster_warning(platform: LabProvider) -> str:
     """Return a warning if other holdfast commands will not use this platform's cluster, or "" if they will.
 
     An error in selecting a cluster is reported only once this cluster exists, because creating it may fix the error.
     """
     try:
-        selected = choice.chosen(made=True)
+        selected = choice.choose_cluster(assume_created=True)
     except Refusal as refusal:
         return f"Other commands will refuse to run: {refusal}" if platform.kubeconfig.exists() else ""
     if selected.platform.name == platform.name:
         return ""
-    details = f"context {selected.context} at {selected.server}, because {selected.why}"
+    details = f"context {selected.context} at {selected.server}, because {selected.reason}"
     return f"Other commands use another cluster ({details}). Set HOLDFAST_PLATFORM={platform.name} to use this one."
 
 

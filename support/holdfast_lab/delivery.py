@@ -18,47 +18,47 @@ from functools import partial
 import yaml
 
 from holdfast.base.errors import ExitCode, Refusal
-from holdfast.base.limits import patiently
-from holdfast.base.progress import Steps
+from holdfast.base.limits import scale_timeout
+from holdfast.base.progress import ProgressReporter
 from holdfast.base.waiting import SYSTEM_CLOCK
-from holdfast.clusters.asleep import AWAKE_SIZE
+from holdfast.clusters.asleep import FORMER_REPLICAS_ANNOTATION
 from holdfast.clusters.base import ImageArchive
 from holdfast_lab import kubectl, manifests, ownership, secret_values
-from holdfast_lab.deployed import BACKUPS, MISSING, READY_WITHIN_S, Deployed, Object
+from holdfast_lab.deployed import BACKUPS, MISSING, READY_WITHIN_S, DeployedSystem, Object
 from holdfast_lab.embedded import system_images
 from holdfast_lab.provider import LabProvider
 from holdfast_lab.systems import ALL, SETUPS, SHIPPED, ExampleSystem, named
 
 # Typical durations, for progress messages.
-USUALLY_S = 50.0
-RETURN_S = 15.0  # until a system is ready again after all nodes lost power
-ASLEEP_S = 15.0  # until the last pod has shut down gracefully
+TYPICAL_DEPLOY_S = 50.0
+TYPICAL_RESTART_S = 15.0  # until a system is ready again after all nodes lost power
+TYPICAL_SCALE_DOWN_S = 15.0  # until the last pod has shut down gracefully
 # Namespace annotations: the digests of the manifests and images last applied, and the id of the active sabotage.
-STAMP = "holdfast.dev/delivered"
-IMAGES = "holdfast.dev/images"
-MARK = "holdfast.dev/sabotage"
+MANIFESTS_ANNOTATION = "holdfast.dev/delivered"
+IMAGES_ANNOTATION = "holdfast.dev/images"
+SABOTAGE_ANNOTATION = "holdfast.dev/sabotage"
 # Annotation of a workload outside the system that a sabotage has scaled: its former replica count.
-SIZE_BEFORE = "holdfast.dev/size-before"
-STAMP_DIGITS = 12  # 48 bits are enough to distinguish versions
+ORIGINAL_REPLICAS_ANNOTATION = "holdfast.dev/size-before"
+DIGEST_LENGTH = 12  # 48 bits are enough to distinguish versions
 
 
-def archives(systems: Iterable[ExampleSystem], steps: Steps) -> list[ImageArchive]:
+def archives(systems: Iterable[ExampleSystem], steps: ProgressReporter) -> list[ImageArchive]:
     """Return the image archives of these systems and of holdfast's observer, building any that are missing."""
-    return system_images.with_observer([system.folder for system in systems], steps)
+    return system_images.archives_with_observer([system.folder for system in systems], steps)
 
 
-def deliver(system: ExampleSystem, platform: LabProvider, steps: Steps, broken: str = "") -> None:
+def deploy(system: ExampleSystem, platform: LabProvider, steps: ProgressReporter, sabotage_id: str = "") -> None:
     """Deploy a system and wait until it is ready. Idempotent; a system that is scaled to zero is scaled up.
 
-    `broken` is the id of the sabotage that is being deployed, if any. A system that still has a sabotage from an
+    `sabotage_id` is the id of the sabotage that is being deployed, if any. A system that still has a sabotage from an
     interrupted `holdfast prove` is removed first.
     """
-    _Deployer(system, platform, broken).run(steps)
+    _Deployer(system, platform, sabotage_id).run(steps)
 
 
-def deliver_all(systems: Collection[ExampleSystem], platform: LabProvider, steps: Steps) -> None:
+def deploy_all(systems: Collection[ExampleSystem], platform: LabProvider, steps: ProgressReporter) -> None:
     """Deploy these example systems and set-ups one at a time, and scale all other set-ups to zero."""
-    put_to_sleep([setup for setup in named(ALL, SETUPS) if setup not in systems], platform, steps)
+    scale_to_zero([setup for setup in named(ALL, SETUPS) if setup not in systems], platform, steps)
     # Check in parallel: usually everything is up to date, and each check calls kubectl several times.
     with ThreadPoolExecutor() as pool:
         checks = [
@@ -68,10 +68,10 @@ def deliver_all(systems: Collection[ExampleSystem], platform: LabProvider, steps
         if up_to_date.result():
             steps.say(f" ok {system.name} is running")
         else:
-            deliver(system, platform, steps)
+            deploy(system, platform, steps)
 
 
-def awake(systems: Iterable[ExampleSystem], platform: LabProvider) -> list[ExampleSystem]:
+def running_systems(systems: Iterable[ExampleSystem], platform: LabProvider) -> list[ExampleSystem]:
     """Return the systems that are deployed and have at least one workload that holdfast has not scaled to zero."""
     return [deployer.system for deployer, _ in _find_running_workloads(systems, platform)]
 
@@ -82,10 +82,10 @@ def _find_running_workloads(
     """Return the deployer and the running workloads of each system that has any."""
     deployers = _create_deployers(systems, platform)
     all_workloads = deployers[0].workloads_of_cluster() if deployers else []
-    return [(deployer, workloads) for deployer in deployers if (workloads := deployer.awake_among(all_workloads))]
+    return [(deployer, workloads) for deployer in deployers if (workloads := deployer.filter_running(all_workloads))]
 
 
-def put_to_sleep(systems: Iterable[ExampleSystem], platform: LabProvider, steps: Steps) -> None:
+def scale_to_zero(systems: Iterable[ExampleSystem], platform: LabProvider, steps: ProgressReporter) -> None:
     """Scale systems to zero, keeping their data and recording their replica counts.
 
     Systems that are not deployed are skipped. HPAs need no change, because they are inactive at zero replicas.
@@ -93,20 +93,20 @@ def put_to_sleep(systems: Iterable[ExampleSystem], platform: LabProvider, steps:
     if not (running := _find_running_workloads(systems, platform)):
         return
     names = ", ".join(deployer.system.name for deployer, _ in running)
-    with steps.step(f"scaling {names} to zero", usually_s=ASLEEP_S):
+    with steps.step(f"scaling {names} to zero", usually_s=TYPICAL_SCALE_DOWN_S):
         for deployer, workloads in running:
-            deployer.suspend(suspended=True)
+            deployer.suspend_cronjobs(suspended=True)
             for workload in workloads:
-                deployer.resize(workload, 0, saved_replicas=workload["spec"]["replicas"])
+                deployer.scale_workload(workload, 0, saved_replicas=workload["spec"]["replicas"])
         for deployer, workloads in running:
-            deployer.wait_until_empty(workloads)
+            deployer.wait_until_pods_gone(workloads)
             deployer.outside.stop()
 
 
-def wake(systems: Iterable[ExampleSystem], platform: LabProvider, steps: Steps) -> None:
+def scale_up(systems: Iterable[ExampleSystem], platform: LabProvider, steps: ProgressReporter) -> None:
     """Restore the replica counts of systems that were scaled to zero, and wait until they are ready."""
     for deployer in _scale_up(_create_deployers(systems, platform)):
-        with steps.step(f"scaling up {deployer.system.name}", usually_s=RETURN_S):
+        with steps.step(f"scaling up {deployer.system.name}", usually_s=TYPICAL_RESTART_S):
             deployer.wait()
 
 
@@ -118,44 +118,46 @@ def _scale_up(deployers: Iterable[_Deployer]) -> list[_Deployer]:
     scaled_down: list[_Deployer] = []
     to_restore: list[tuple[_Deployer, Object]] = []
     for deployer in deployers:
-        if workloads := deployer.sleeping():
+        if workloads := deployer.scaled_down_workloads():
             scaled_down.append(deployer)
             to_restore.extend((deployer, workload) for workload in workloads)
     for deployer, workload in sorted(to_restore, key=lambda pair: pair[1]["kind"] != "StatefulSet"):
-        deployer.resize(workload, int(workload["metadata"]["annotations"][AWAKE_SIZE]), saved_replicas=None)
+        deployer.scale_workload(
+            workload, int(workload["metadata"]["annotations"][FORMER_REPLICAS_ANNOTATION]), saved_replicas=None
+        )
     for deployer in scaled_down:
-        deployer.suspend(suspended=False)
+        deployer.suspend_cronjobs(suspended=False)
     return scaled_down
 
 
 @contextmanager
-def only_awake(system: ExampleSystem, platform: LabProvider, steps: Steps) -> Iterator[None]:
+def run_exclusively(system: ExampleSystem, platform: LabProvider, steps: ProgressReporter) -> Iterator[None]:
     """Scale every other system to zero for the duration of the block.
 
     Afterwards, scale all set-ups to zero, and scale up the example systems that were running before.
     """
     examples, setups = named(ALL, SHIPPED if system.home == SETUPS else system.home), named(ALL, SETUPS)
-    previously_running = awake(examples, platform)
+    previously_running = running_systems(examples, platform)
     try:
-        put_to_sleep([other for other in (*examples, *setups) if other != system], platform, steps)
+        scale_to_zero([other for other in (*examples, *setups) if other != system], platform, steps)
         yield
     finally:
-        put_to_sleep(setups, platform, steps)
-        wake(previously_running, platform, steps)
+        scale_to_zero(setups, platform, steps)
+        scale_up(previously_running, platform, steps)
 
 
 def _create_deployers(systems: Iterable[ExampleSystem], platform: LabProvider) -> list[_Deployer]:
     return [_Deployer(system, platform) for system in systems]
 
 
-def mark(system: ExampleSystem, platform: LabProvider, sabotage: str) -> None:
+def mark_sabotaged(system: ExampleSystem, platform: LabProvider, sabotage: str) -> None:
     """Record a sabotage's id in an annotation on the system's namespace. Call this before applying the sabotage."""
-    _Deployer(system, platform).annotate(MARK, sabotage)
+    _Deployer(system, platform).annotate(SABOTAGE_ANNOTATION, sabotage)
 
 
-def unmark(system: ExampleSystem, platform: LabProvider) -> None:
+def unmark_sabotaged(system: ExampleSystem, platform: LabProvider) -> None:
     """Remove the sabotage annotation from the system's namespace. Call this after reverting the sabotage."""
-    _Deployer(system, platform).annotate(MARK, None)
+    _Deployer(system, platform).annotate(SABOTAGE_ANNOTATION, None)
 
 
 def remove(system: ExampleSystem, platform: LabProvider) -> None:
@@ -163,50 +165,54 @@ def remove(system: ExampleSystem, platform: LabProvider) -> None:
     _Deployer(system, platform).remove()
 
 
-def restore_sizes(platform: LabProvider) -> None:
+def restore_replica_counts(platform: LabProvider) -> None:
     """Restore the replica count of every Deployment in the cluster that a sabotage has scaled."""
     deployments = json.loads(kubectl.run(platform, ["get", "deployments", "-A", "-o", "json"]))["items"]
     for deployment in deployments:
-        replicas = deployment["metadata"].get("annotations", {}).get(SIZE_BEFORE)
+        replicas = deployment["metadata"].get("annotations", {}).get(ORIGINAL_REPLICAS_ANNOTATION)
         if replicas is not None:
             namespace_flags = ["--namespace", deployment["metadata"]["namespace"]]
             workload = f"deployment/{deployment['metadata']['name']}"
             kubectl.run(platform, [*namespace_flags, "scale", workload, f"--replicas={replicas}"])
-            kubectl.run(platform, [*namespace_flags, "annotate", workload, f"{SIZE_BEFORE}-"])
+            kubectl.run(platform, [*namespace_flags, "annotate", workload, f"{ORIGINAL_REPLICAS_ANNOTATION}-"])
             kubectl.run(platform, [*namespace_flags, "rollout", "status", workload, "--timeout=60s"], within=65)
 
 
 @dataclass(frozen=True)
-class _Deployer(Deployed):
+class _Deployer(DeployedSystem):
     """Deploys, updates and removes one example system."""
 
     sabotage_id: str = ""
 
-    def run(self, steps: Steps) -> None:
+    def run(self, steps: ProgressReporter) -> None:
         """Deploy the system unless it is already up to date, and wait until it is ready."""
-        ownership.refuse_foreign_namespace(self._all_namespaces(), self.system)
+        ownership.require_no_foreign_namespace(self._all_namespaces(), self.system)
         if reason := self._reason_to_recreate():
             steps.say(f"{self.system.name} {reason}; removing and redeploying it")
-            restore_sizes(self.platform)
+            restore_replica_counts(self.platform)
             self.remove()
         scaled_up = _scale_up([self])  # before checking readiness, because 0 of 0 replicas would count as ready
         if self.manifests_unchanged():
             if scaled_up or self.is_recovering_from_power_cut():
-                with steps.step(f"waiting until {self.system.name} is ready again", usually_s=RETURN_S):
+                with steps.step(f"waiting until {self.system.name} is ready again", usually_s=TYPICAL_RESTART_S):
                     self.wait()
-            if not self.not_ready():
+            if not self.readiness_problems():
                 steps.say(f" ok {self.system.name} is running")
                 return
-        with steps.step(f"deploying {self.system.name}", usually_s=USUALLY_S):
+        with steps.step(f"deploying {self.system.name}", usually_s=TYPICAL_DEPLOY_S):
             self.apply()
             self.wait()
 
     def is_up_to_date(self) -> bool:
         """Return whether the system is deployed, up to date and ready. Does not change the cluster."""
         annotations = self._namespace_annotations()
-        if STAMP not in annotations or self._reason_to_recreate(annotations) or self.not_ready(require_scaled_up=True):
+        if (
+            MANIFESTS_ANNOTATION not in annotations
+            or self._reason_to_recreate(annotations)
+            or self.readiness_problems(require_scaled_up=True)
+        ):
             return False
-        return bool(annotations[STAMP] == self._manifests_digest(self.rendered()))
+        return bool(annotations[MANIFESTS_ANNOTATION] == self._manifests_digest(self.rendered()))
 
     def _reason_to_recreate(self, annotations: Object | None = None) -> str:
         """Return why the system must be removed before it is deployed, or "" if reapplying its manifests is enough.
@@ -214,30 +220,34 @@ class _Deployer(Deployed):
         `annotations` are those of its namespace, and are fetched if not given.
         """
         annotations = annotations or self._namespace_annotations()
-        if STAMP in annotations and annotations.get(IMAGES) != self._images_digest():
+        if MANIFESTS_ANNOTATION in annotations and annotations.get(IMAGES_ANNOTATION) != self._images_digest():
             return "is running images from a different build"
-        needs_certificates = partial(secret_values.certificates_due, self.system.secrets)
+        needs_certificates = partial(secret_values.certificates_need_renewal, self.system.secrets)
         # Most systems have no certificates. The call with {} detects that without reading their Secrets.
-        if STAMP in annotations and needs_certificates({}) and needs_certificates(self._read_secrets()):
+        if MANIFESTS_ANNOTATION in annotations and needs_certificates({}) and needs_certificates(self._read_secrets()):
             return "has a missing or expiring certificate"
-        if not self.sabotage_id and MARK in annotations:
-            return f"still has the sabotage {annotations[MARK]} from an interrupted `holdfast prove`"
+        if not self.sabotage_id and SABOTAGE_ANNOTATION in annotations:
+            return f"still has the sabotage {annotations[SABOTAGE_ANNOTATION]} from an interrupted `holdfast prove`"
         return ""
 
     def _images_digest(self) -> str:
         """Return a digest of the system's images and external servers, as built from this checkout."""
-        built = system_images.archives(self.system.folder, Steps())
+        built = system_images.archives(self.system.folder, ProgressReporter())
         return "".join(archive.digest for archive in built) + self.outside.digest()
 
     def remove(self) -> None:
         """Delete the system's namespaces, its cluster-scoped objects and its servers outside the cluster."""
         namespaces = self._all_namespaces()
-        if names := sorted(namespace["name"] for namespace in namespaces if ownership.is_ours(namespace, self.system)):
-            ownership.refuse_guests(self.workloads(), self.system)
-            names += [namespace["name"] for namespace in namespaces if ownership.is_made_for(namespace, self.system)]
+        if names := sorted(
+            namespace["name"] for namespace in namespaces if ownership.belongs_to(namespace, self.system)
+        ):
+            ownership.require_no_foreign_workloads(self.workloads(), self.system)
+            names += [
+                namespace["name"] for namespace in namespaces if ownership.is_restore_namespace(namespace, self.system)
+            ]
             self._kubectl("delete", "namespace", *names, "--ignore-not-found", "--wait=true")
             if "module" in self.system.delivery:  # only a system with its own operator has cluster-scoped objects
-                cluster_scoped = yaml.safe_dump_all(manifests.outside_of_namespaces(self.rendered()))
+                cluster_scoped = yaml.safe_dump_all(manifests.find_cluster_scoped(self.rendered()))
                 self._kubectl("delete", "--ignore-not-found", "--wait=true", "-f", "-", stdin=cluster_scoped)
         self.outside.remove()
 
@@ -248,11 +258,11 @@ class _Deployer(Deployed):
 
     def rendered(self) -> list[Object]:
         """Render the system's kustomization and return the Kubernetes objects."""
-        return manifests.rendered(self.system, self._kubectl)
+        return manifests.render_system(self.system, self._kubectl)
 
     def manifests_unchanged(self) -> bool:
         """Return whether the manifests are unchanged since they were last applied."""
-        applied_digest = self._namespace_annotations().get(STAMP)
+        applied_digest = self._namespace_annotations().get(MANIFESTS_ANNOTATION)
         return applied_digest is not None and applied_digest == self._manifests_digest(self.rendered())
 
     def is_recovering_from_power_cut(self) -> bool:
@@ -260,13 +270,13 @@ class _Deployer(Deployed):
 
         That is the case if all its workloads exist, but some are not ready.
         """
-        recently_powered_on = max(self.powered_since.values(), default=0.0) > time.time() - READY_WITHIN_S
-        problems = self.not_ready()
+        recently_powered_on = max(self.node_start_times.values(), default=0.0) > time.time() - READY_WITHIN_S
+        problems = self.readiness_problems()
         return recently_powered_on and bool(problems) and not any(problem.endswith(MISSING) for problem in problems)
 
     def _system_namespaces(self) -> list[Object]:
         """Return the metadata of the system's namespaces, including any left by an interrupted `holdfast prove`."""
-        return [namespace for namespace in self._all_namespaces() if ownership.is_ours(namespace, self.system)]
+        return [namespace for namespace in self._all_namespaces() if ownership.belongs_to(namespace, self.system)]
 
     def _all_namespaces(self) -> list[Object]:
         """Return the metadata of every namespace in the cluster."""
@@ -281,20 +291,22 @@ class _Deployer(Deployed):
 
     @staticmethod
     def _manifests_digest(documents: list[Object]) -> str:
-        return hashlib.sha256(json.dumps(documents, sort_keys=True).encode()).hexdigest()[:STAMP_DIGITS]
+        return hashlib.sha256(json.dumps(documents, sort_keys=True).encode()).hexdigest()[:DIGEST_LENGTH]
 
     def apply(self) -> None:
         """Create the system's Secrets, apply its manifests, and record their digest on the namespace."""
         documents = self.rendered()
         digest = self._manifests_digest(documents)
-        self.outside.prepare(is_new=lambda: STAMP not in self._namespace_annotations())
+        self.outside.prepare(is_new=lambda: MANIFESTS_ANNOTATION not in self._namespace_annotations())
         self._apply([document for document in documents if document["kind"] == "Namespace"])
         if self.sabotage_id:
-            self.annotate(MARK, self.sabotage_id)
+            self.annotate(SABOTAGE_ANNOTATION, self.sabotage_id)
         self._create_secrets()
         for job in self.system.delivery.get("jobs", []):
-            self._kubectl_in_namespace("delete", "job", self.system.called(job), "--ignore-not-found", "--wait=true")
-        custom_resources = manifests.of_kinds_of_its_own(documents)
+            self._kubectl_in_namespace(
+                "delete", "job", self.system.prefixed_name(job), "--ignore-not-found", "--wait=true"
+            )
+        custom_resources = manifests.find_custom_resources(documents)
         self._apply(
             [document for document in self._keep_autoscaled_replicas(documents) if document not in custom_resources]
         )
@@ -307,8 +319,8 @@ class _Deployer(Deployed):
                 if kind == "Backup":
                     self._kubectl_in_namespace("delete", BACKUPS, name, "--ignore-not-found")
             self._apply(custom_resources)
-        self.annotate(IMAGES, self._images_digest())
-        self.annotate(STAMP, digest)
+        self.annotate(IMAGES_ANNOTATION, self._images_digest())
+        self.annotate(MANIFESTS_ANNOTATION, digest)
 
     def _apply(self, documents: list[Object]) -> None:
         self._kubectl("apply", "--server-side", "--force-conflicts", "-f", "-", stdin=yaml.safe_dump_all(documents))
@@ -343,7 +355,9 @@ class _Deployer(Deployed):
     def _create_secrets(self) -> None:
         """Generate missing Secret values, and copy the Secrets that restore tests need to the restore namespace."""
         existing = self._read_secrets()
-        for name, values in secret_values.missing(self.system.secrets, existing, self.system.namespace).items():
+        for name, values in secret_values.generate_missing(
+            self.system.secrets, existing, self.system.namespace
+        ).items():
             body = {
                 "apiVersion": "v1",
                 "kind": "Secret",
@@ -362,9 +376,9 @@ class _Deployer(Deployed):
     def wait(self) -> None:
         """Start any servers outside the cluster, and wait until the system is ready. Raises Refusal on timeout."""
         self.outside.start(self._read_secrets)
-        timeout = patiently(READY_WITHIN_S)
+        timeout = scale_timeout(READY_WITHIN_S)
         deadline = time.monotonic() + timeout
-        while problems := self.not_ready():
+        while problems := self.readiness_problems():
             if time.monotonic() > deadline:
                 raise Refusal(
                     f"{self.system.name} was not ready within {timeout:.0f} s: {', '.join(problems[:6])}.",

@@ -8,12 +8,12 @@ from functools import cached_property
 from typing import Any
 
 from holdfast.base.errors import ExitCode, Refusal
-from holdfast.base.limits import patiently
-from holdfast.clusters.asleep import AWAKE_SIZE
+from holdfast.base.limits import scale_timeout
+from holdfast.clusters.asleep import FORMER_REPLICAS_ANNOTATION
 from holdfast.programs.commands import CommandFailed
 from holdfast_lab import kubectl, ownership
-from holdfast_lab.freshness import lack_of, pod_ready
-from holdfast_lab.outside import OutsideParts
+from holdfast_lab.freshness import pod_ready, unready_reason
+from holdfast_lab.outside import SystemExternalServers
 from holdfast_lab.provider import LabProvider
 from holdfast_lab.systems import ExampleSystem
 
@@ -25,16 +25,16 @@ Object = dict[str, Any]
 
 
 @dataclass(frozen=True)
-class Deployed:
+class DeployedSystem:
     """An example system in a cluster, accessed through kubectl."""
 
     system: ExampleSystem
     platform: LabProvider
 
     @property
-    def outside(self) -> OutsideParts:
+    def outside(self) -> SystemExternalServers:
         """The system's servers that run outside the cluster."""
-        return OutsideParts(self.system, self.platform)
+        return SystemExternalServers(self.system, self.platform)
 
     def _kubectl(self, *arguments: str, stdin: str | None = None) -> str:
         """Run kubectl and return its output. Raises Refusal if it fails."""
@@ -51,7 +51,7 @@ class Deployed:
         return self._kubectl("--namespace", self.system.namespace, *arguments, stdin=stdin)
 
     @cached_property
-    def powered_since(self) -> dict[str, float]:
+    def node_start_times(self) -> dict[str, float]:
         """Unix time of each node's last power-on, where known."""
         return {node.name: node.since for node in self.platform.nodes() if node.since}
 
@@ -67,26 +67,28 @@ class Deployed:
         items: list[Object] = json.loads(self._kubectl("get", "deployments,statefulsets", "-A", "-o", "json"))["items"]
         return items
 
-    def awake_among(self, workloads: list[Object]) -> list[Object]:
+    def filter_running(self, workloads: list[Object]) -> list[Object]:
         """Return the given workloads that belong to this system and that holdfast has not scaled to zero."""
         in_namespace = [item for item in workloads if item["metadata"]["namespace"] == self.system.namespace]
-        owned = [item for item in in_namespace if ownership.is_ours(item["metadata"], self.system)]
-        return [item for item in owned if AWAKE_SIZE not in item["metadata"].get("annotations", {})]
+        owned = [item for item in in_namespace if ownership.belongs_to(item["metadata"], self.system)]
+        return [item for item in owned if FORMER_REPLICAS_ANNOTATION not in item["metadata"].get("annotations", {})]
 
-    def resize(self, workload: Object, replicas: int, saved_replicas: int | None) -> None:
+    def scale_workload(self, workload: Object, replicas: int, saved_replicas: int | None) -> None:
         """Scale a workload and, in the same patch, annotate it with the replica count to restore later.
 
         If `saved_replicas` is None, the annotation is removed.
         """
-        annotation = {AWAKE_SIZE: None if saved_replicas is None else str(saved_replicas)}
+        annotation = {FORMER_REPLICAS_ANNOTATION: None if saved_replicas is None else str(saved_replicas)}
         patch = json.dumps({"metadata": {"annotations": annotation}, "spec": {"replicas": replicas}})
         self._kubectl_in_namespace(
             "patch", workload["kind"].lower(), workload["metadata"]["name"], "--type=merge", f"--patch={patch}"
         )
 
-    def sleeping(self) -> list[Object]:
+    def scaled_down_workloads(self) -> list[Object]:
         """Return the system's workloads that holdfast has scaled to zero."""
-        return [item for item in self.workloads() if AWAKE_SIZE in item["metadata"].get("annotations", {})]
+        return [
+            item for item in self.workloads() if FORMER_REPLICAS_ANNOTATION in item["metadata"].get("annotations", {})
+        ]
 
     def _cronjobs(self) -> list[Object]:
         """Fetch the CronJobs that the system lists in its delivery.yaml."""
@@ -96,16 +98,16 @@ class Deployed:
         cronjobs = json.loads(self._kubectl_in_namespace("get", "cronjobs", "-o", "json"))["items"]
         return [cronjob for cronjob in cronjobs if cronjob["metadata"]["name"] in names]
 
-    def suspend(self, *, suspended: bool) -> None:
+    def suspend_cronjobs(self, *, suspended: bool) -> None:
         """Suspend or resume the system's CronJobs, so that they do not run while it is scaled to zero."""
-        annotation = {AWAKE_SIZE: "1" if suspended else None}
+        annotation = {FORMER_REPLICAS_ANNOTATION: "1" if suspended else None}
         patch = json.dumps({"metadata": {"annotations": annotation}, "spec": {"suspend": suspended}})
         for cronjob in self._cronjobs():
             self._kubectl_in_namespace(
                 "patch", "cronjob", cronjob["metadata"]["name"], "--type=merge", f"--patch={patch}"
             )
 
-    def wait_until_empty(self, workloads: list[Object]) -> None:
+    def wait_until_pods_gone(self, workloads: list[Object]) -> None:
         """Wait until the pods of these workloads are gone. Finished pods are ignored, since they use no resources.
 
         Then delete the pods that an operator created. While the operator was running, it would have replaced them.
@@ -115,12 +117,12 @@ class Deployed:
         pods = json.loads(self._kubectl_in_namespace("get", "pods", unfinished_only, "-o", "json"))["items"]
         if names := ownership.pods_of(workloads, pods):
             self._kubectl_in_namespace(
-                "wait", "--for=delete", "pods", *names, f"--timeout={patiently(READY_WITHIN_S):.0f}s"
+                "wait", "--for=delete", "pods", *names, f"--timeout={scale_timeout(READY_WITHIN_S):.0f}s"
             )
         if operator_pods:
             self._kubectl_in_namespace("delete", "pods", "--ignore-not-found", *operator_pods)
 
-    def not_ready(self, *, require_scaled_up: bool = False) -> list[str]:
+    def readiness_problems(self, *, require_scaled_up: bool = False) -> list[str]:
         """Return a message for each part of the system that is not ready at its current revision.
 
         A pod that has not started since its node was powered on is not ready, whatever its status says. With
@@ -135,13 +137,13 @@ class Deployed:
         problems: list[str] = []
         if require_scaled_up:
             for (_, name), workload in objects.items():
-                if AWAKE_SIZE in workload["metadata"].get("annotations", {}):
+                if FORMER_REPLICAS_ANNOTATION in workload["metadata"].get("annotations", {}):
                     problems.append(f"{name} is scaled to zero")
         for kind, name in self._awaited_objects:
             item = objects.get((kind, name))
             if item is None:
                 problems.append(f"{name} {MISSING}")
-            elif reason := lack_of(item):
+            elif reason := unready_reason(item):
                 problems.append(f"{name} {reason}")
         for cronjob in self._cronjobs():
             if "lastSuccessfulTime" not in cronjob["status"]:
@@ -152,7 +154,7 @@ class Deployed:
     @property
     def _awaited_objects(self) -> list[list[str]]:
         """The [kind, name] of each object that must be ready before the system counts as deployed."""
-        return [self.system.called(part).split("/") for part in self.system.parts]
+        return [self.system.prefixed_name(part).split("/") for part in self.system.awaited_objects]
 
     def _describe_unrecovered_pods(self, pods: list[Object]) -> list[str]:
         """Return a message for each of the system's pods that has not become ready since its node was powered on."""
@@ -161,7 +163,7 @@ class Deployed:
         for pod in pods:
             if not pod["metadata"]["name"].startswith(prefixes):
                 continue
-            powered_on_at = self.powered_since.get(pod["spec"].get("nodeName", ""), 0.0)
+            powered_on_at = self.node_start_times.get(pod["spec"].get("nodeName", ""), 0.0)
             terminated = pod["metadata"].get("deletionTimestamp") or pod["status"].get("phase") == "Failed"
             if powered_on_at and not terminated and not pod_ready(pod, powered_on_at):
                 problems.append(f"{pod['metadata']['name']} has not become ready since its node was powered on")

@@ -17,8 +17,8 @@ import yaml
 
 from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.paths import state_dir
-from holdfast.base.progress import Steps
-from holdfast.clusters.base import Archives, ClusterStatus, ImageArchive, Need, NodeState
+from holdfast.base.progress import ProgressReporter
+from holdfast.clusters.base import Archives, ClusterStatus, HostPrerequisite, ImageArchive, NodeState
 from holdfast.programs.commands import CommandFailed, run
 from holdfast_lab import freshness, kubeconfigs, kubectl
 from holdfast_lab.embedded import addons, platform_images, routes
@@ -29,7 +29,7 @@ from holdfast_lab.embedded.routes import InstallRoute
 from holdfast_lab.node_faults import ContainerNodeFaults
 
 CLUSTER = "holdfast"
-LONGEST_S = 600.0  # timeout for one command; creating three nodes takes about 60 s
+COMMAND_TIMEOUT_S = 600.0  # timeout for one command; creating three nodes takes about 60 s
 _READY_TIMEOUT = "120s"  # for the control plane of a new cluster
 # Detect a lost node and evict its pods as quickly as the embedded cluster does. The examples' time limits assume that.
 _CONTROLLER_MANAGER_ARGS = {"node-monitor-grace-period": f"{NOT_READY_AFTER_S}s"}
@@ -42,7 +42,7 @@ class ClusterTool:
 
     name: str
     label: str  # the Docker label that holds the cluster's name on each node container
-    first: str  # the name of the control plane node
+    control_plane_node: str  # the name of the control plane node
     create: Callable[[int], tuple[Sequence[str], str]]  # number of nodes -> (arguments, stdin)
     kubeconfig: Sequence[str]
     load: Sequence[str]  # the archive's path is appended
@@ -95,7 +95,7 @@ def _k3d_create_command(nodes: int) -> tuple[Sequence[str], str]:
 K3D = ClusterTool(
     "k3d",
     label="k3d.cluster",
-    first=f"k3d-{CLUSTER}-server-0",
+    control_plane_node=f"k3d-{CLUSTER}-server-0",
     create=_k3d_create_command,
     kubeconfig=("kubeconfig", "get", CLUSTER),
     load=("image", "import", "--cluster", CLUSTER),
@@ -105,36 +105,36 @@ K3D = ClusterTool(
 KIND = ClusterTool(
     "kind",
     label="io.x-k8s.kind.cluster",
-    first=f"{CLUSTER}-control-plane",
+    control_plane_node=f"{CLUSTER}-control-plane",
     create=_kind_create_command,
     kubeconfig=("get", "kubeconfig", "--name", CLUSTER),
     load=("load", "image-archive", "--name", CLUSTER),
     delete=("delete", "cluster", "--name", CLUSTER),
     source="kind.sigs.k8s.io",
 )
-MAKERS = {tool.name: tool for tool in (K3D, KIND)}
+CLUSTER_TOOLS = {tool.name: tool for tool in (K3D, KIND)}
 
 
 def _docker(*arguments: str, check: bool = True) -> str:
     """Run docker and return its output."""
-    return run(["docker", *arguments], within=LONGEST_S, check=check).stdout
+    return run(["docker", *arguments], within=COMMAND_TIMEOUT_S, check=check).stdout
 
 
-def _check_root() -> Need:
+def _check_root() -> HostPrerequisite:
     """Return the `holdfast doctor` check for running as root."""
     is_root = os.geteuid() == 0
-    return Need("root", is_root, "yes" if is_root else "no", "run with sudo", ExitCode.NOT_ROOT)
+    return HostPrerequisite("root", is_root, "yes" if is_root else "no", "run with sudo", ExitCode.NOT_ROOT)
 
 
 @dataclass(frozen=True)
 class DockerEngine:
-    """Controls node containers with Docker. Implements `node_faults.Engine`."""
+    """Controls node containers with Docker. Implements `node_faults.ContainerEngine`."""
 
-    maker: ClusterTool
+    cluster_tool: ClusterTool
 
     @property
     def platform(self) -> str:
-        return self.maker.name
+        return self.cluster_tool.name
 
     def _list_nodes(self, *conditions: str) -> list[str]:
         """Return the names of the node containers that match these `docker ps` filters.
@@ -142,10 +142,10 @@ class DockerEngine:
         The control plane comes first, so that it is started before the nodes that connect to it.
         """
         flags: list[str] = []
-        for condition in (f"label={self.maker.label}={CLUSTER}", *conditions):
+        for condition in (f"label={self.cluster_tool.label}={CLUSTER}", *conditions):
             flags += ["--filter", condition]
         names = _docker("ps", "--all", *flags, "--format", "{{.Names}}").split()
-        return sorted(names, key=lambda name: (name != self.maker.first, name))
+        return sorted(names, key=lambda name: (name != self.cluster_tool.control_plane_node, name))
 
     def names(self) -> Sequence[str]:
         return self._list_nodes()
@@ -169,13 +169,13 @@ class DockerEngine:
     def unpause(self, name: str) -> None:
         _docker("unpause", name, check=False)
 
-    def started(self) -> dict[str, float]:
+    def node_start_times(self) -> dict[str, float]:
         """Return the Unix time at which each node container was last started."""
         names = self.names()
         if not names:
             return {}
         timestamps = _docker("inspect", "--format", "{{.State.StartedAt}}", *names).split()
-        return {name: freshness.seconds(timestamp) for name, timestamp in zip(names, timestamps, strict=True)}
+        return {name: freshness.to_unix_time(timestamp) for name, timestamp in zip(names, timestamps, strict=True)}
 
     def execute(self, name: str, script: str, *, detached: bool = False) -> str:
         """Run a shell script in a node's network namespace, and return its output.
@@ -184,23 +184,23 @@ class DockerEngine:
         """
         pid = _docker("inspect", "--format", "{{.State.Pid}}", name).strip()
         command = f"({script}) > /dev/null 2>&1 &" if detached else script
-        return run(["nsenter", "--target", pid, "--net", "sh", "-c", command], within=LONGEST_S).stdout
+        return run(["nsenter", "--target", pid, "--net", "sh", "-c", command], within=COMMAND_TIMEOUT_S).stdout
 
 
 @dataclass
 class DockerProvider:
     """Creates and manages a local cluster with k3d or kind."""
 
-    maker: ClusterTool
-    steps: Steps = field(default_factory=Steps)
+    cluster_tool: ClusterTool
+    steps: ProgressReporter = field(default_factory=ProgressReporter)
     name: str = field(init=False)
 
     def __post_init__(self) -> None:
-        self.name = self.maker.name
+        self.name = self.cluster_tool.name
 
     @property
     def engine(self) -> DockerEngine:
-        return DockerEngine(self.maker)
+        return DockerEngine(self.cluster_tool)
 
     @property
     def kubeconfig(self) -> Path:
@@ -224,20 +224,22 @@ class DockerProvider:
         if existing:
             self.engine.start(existing)  # some may be powered off
         else:
-            arguments, settings = self.maker.create(nodes)
+            arguments, settings = self.cluster_tool.create(nodes)
             with self.steps.step(f"creating a cluster with {self.name}", usually_s=60):
                 self._run_tool(*arguments, stdin=settings)
         self.kubeconfig.parent.mkdir(parents=True, exist_ok=True)
         self.kubeconfig.touch(mode=0o600)  # it holds admin credentials
-        self.kubeconfig.write_text(self._run_tool(*self.maker.kubeconfig))
-        self.load_images([*platform_images.own_archives(route, Folders.of_user(), self.steps), *archives()])
+        self.kubeconfig.write_text(self._run_tool(*self.cluster_tool.kubeconfig))
+        self.load_images(
+            [*platform_images.cluster_archives(route, Folders.for_current_user(), self.steps), *archives()]
+        )
         self._install_add_ons(route)
 
     def _run_tool(self, *arguments: str, stdin: str = "") -> str:
         """Run k3d or kind and return its output. Raises Refusal if it fails."""
         environment = {"KUBECONFIG": str(self.kubeconfig)}  # never modify the user's kubeconfig
         try:
-            return run([self.name, *arguments], env=environment, stdin=stdin.encode(), within=LONGEST_S).stdout
+            return run([self.name, *arguments], env=environment, stdin=stdin.encode(), within=COMMAND_TIMEOUT_S).stdout
         except CommandFailed as failed:
             raise Refusal(
                 f"A {self.name} command failed: {failed}.",
@@ -247,7 +249,7 @@ class DockerProvider:
 
     def _require_tools(self) -> None:
         """Raise Refusal unless both Docker and the cluster tool (k3d or kind) are on the PATH."""
-        missing = [need.what for need in self._check_tools() if not need.present]
+        missing = [need.title for need in self._check_tools() if not need.present]
         if missing:
             raise Refusal(
                 f"{self.name} needs {' and '.join(missing)}.",
@@ -260,7 +262,7 @@ class DockerProvider:
 
         An existing cluster keeps the route that it was created with.
         """
-        folders, route_file = Folders.of_user(), state_dir() / f"{self.name}-route"
+        folders, route_file = Folders.for_current_user(), state_dir() / f"{self.name}-route"
         # A cluster without a recorded route was compiled.
         previous_route = route_file.read_text() if route_file.exists() else Compiled.name
         candidates = routes.candidates(previous_route if cluster_exists else "", folders, self.steps.say)
@@ -271,7 +273,7 @@ class DockerProvider:
 
     def _install_add_ons(self, route: InstallRoute) -> None:
         """Install the ingress controller, and metrics-server if it has been built. Wait for the ingress controller."""
-        manifest_files = [addons.METRICS] if platform_images.has_metrics(Folders.of_user()) else []
+        manifest_files = [addons.METRICS] if platform_images.has_metrics(Folders.for_current_user()) else []
         kubectl.run(
             self,
             ["apply", "--server-side", "--force-conflicts", "-f", "-"],
@@ -279,12 +281,12 @@ class DockerProvider:
         )
         for workload in route.ingress:
             arguments = ["-n", addons.INGRESS_NAMESPACE, "rollout", "status", workload, "--timeout=120s"]
-            kubectl.run(self, arguments, within=LONGEST_S)
+            kubectl.run(self, arguments, within=COMMAND_TIMEOUT_S)
 
     def down(self, *, purge: bool = False) -> None:  # noqa: ARG002 - what was built belongs to the embedded platform
         self._require_tools()
         with self.steps.step("removing the cluster", usually_s=5):
-            self._run_tool(*self.maker.delete)
+            self._run_tool(*self.cluster_tool.delete)
         self.kubeconfig.unlink(missing_ok=True)
 
     def nodes(self) -> Sequence[NodeState]:
@@ -292,21 +294,23 @@ class DockerProvider:
 
     def status(self) -> ClusterStatus:
         self._require_tools()
-        running, start_times = self.engine.running(), self.engine.started()
+        running, start_times = self.engine.running(), self.engine.node_start_times()
         nodes = [NodeState(node, node in running, "", started_at) for node, started_at in start_times.items()]
         all_running = bool(nodes) and len(running) == len(nodes)
         summary = "running" if all_running else "the cluster does not exist or has stopped nodes; run `holdfast up`"
         return ClusterStatus(self.name, running=all_running, summary=summary, nodes=nodes)
 
-    def doctor(self) -> list[Need]:
+    def doctor(self) -> list[HostPrerequisite]:
         """Return the host requirements that `holdfast doctor` reports."""
         return [*self._check_tools(), _check_root()]
 
-    def _check_tools(self) -> list[Need]:
+    def _check_tools(self) -> list[HostPrerequisite]:
         """Return the `holdfast doctor` checks for Docker and the cluster tool (k3d or kind)."""
-        tools = {"docker": "your distribution", self.name: self.maker.source}
+        tools = {"docker": "your distribution", self.name: self.cluster_tool.source}
         return [
-            Need(tool, shutil.which(tool) is not None, shutil.which(tool) or "not on PATH", f"from {source}")
+            HostPrerequisite(
+                tool, shutil.which(tool) is not None, shutil.which(tool) or "not on PATH", f"from {source}"
+            )
             for tool, source in tools.items()
         ]
 
@@ -315,11 +319,11 @@ class DockerProvider:
         record_file = state_dir() / f"{self.name}-archives.json"
         loaded: dict[str, str] = json.loads(record_file.read_text()) if record_file.exists() else {}
         # The key includes the cluster's creation time, because a new cluster has none of the old one's images.
-        created_at = _docker("inspect", "--format", "{{.Created}}", self.maker.first).strip()
+        created_at = _docker("inspect", "--format", "{{.Created}}", self.cluster_tool.control_plane_node).strip()
         for archive in archives:
             key = f"{archive.path.stem}@{created_at}"
             if loaded.get(archive.family) != key:
                 with self.steps.step(f"loading {archive.path.name} into the nodes", usually_s=30):
-                    self._run_tool(*self.maker.load, str(archive.path))
+                    self._run_tool(*self.cluster_tool.load, str(archive.path))
                 loaded[archive.family] = key
         record_file.write_text(json.dumps(loaded))

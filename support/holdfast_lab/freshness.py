@@ -11,7 +11,7 @@ from typing import Any
 Object = dict[str, Any]
 
 
-def seconds(timestamp: str) -> float:
+def to_unix_time(timestamp: str) -> float:
     """Convert an RFC 3339 timestamp to Unix time."""
     return datetime.fromisoformat(timestamp).timestamp()
 
@@ -30,11 +30,11 @@ def pod_ready(pod: Object, since: float) -> bool:
         return True
     running = [status.get("state", {}).get("running") for status in pod["status"].get("containerStatuses", [])]
     # API timestamps are truncated to whole seconds.
-    fresh = all(state and seconds(state["startedAt"]) + 1 >= since for state in running)
+    fresh = all(state and to_unix_time(state["startedAt"]) + 1 >= since for state in running)
     return condition(pod, "Ready").get("status") == "True" and fresh
 
 
-def lack_of(item: Object) -> str:
+def unready_reason(item: Object) -> str:
     """Return why a workload, Job, Backup or pod is not ready at its current revision, or "" if it is ready."""
     status = item.get("status", {})
     if item["kind"] == "Job":

@@ -8,18 +8,18 @@ from dataclasses import dataclass
 
 from holdfast.base.errors import Refusal
 from holdfast.base.feature_files import features_of
-from holdfast.base.paths import is_own
-from holdfast.base.progress import Steps
+from holdfast.base.paths import is_user_feature
+from holdfast.base.progress import ProgressReporter
 from holdfast.clusters import choice
 from holdfast.kube import ApiError
-from holdfast.profiles import USUAL, Profile, load_profile
+from holdfast.profiles import DEFAULT_PROFILE, Profile, load_profile
 from holdfast.report import report
 from holdfast.report.labels import system_of
 from holdfast.runner import rerun
-from holdfast.runner.order import chosen_tags
+from holdfast.runner.order import selected_scenario_tags
 from holdfast.runner.reading import selection
 from holdfast.runner.run_hooks import RunHooks, RunRequest, Scheduler
-from holdfast_lab import METRICS_SERVER, bring_up, provision, reservation, systems, why_absent
+from holdfast_lab import METRICS_SERVER, bring_up, missing_program_reason, provision, reservation, systems
 from holdfast_lab.capacity import SystemScheduler
 from holdfast_lab.provider import LabProvider
 
@@ -31,11 +31,13 @@ class LabHooks(RunHooks):
     platform: LabProvider
 
     @contextmanager
-    def prepared(self, where: choice.Choice, request: RunRequest, steps: Steps) -> Iterator[None]:
+    def prepared(self, where: choice.ClusterChoice, request: RunRequest, steps: ProgressReporter) -> Iterator[None]:
         """Reserve the cluster for the duration of the block, start it, and deploy what the requested run needs."""
-        folders = _folders(request.arguments) if request.red_folders is None else request.red_folders
+        folders = (
+            _selected_feature_folders(request.arguments) if request.failed_folders is None else request.failed_folders
+        )
         with reservation.reserved_for(f"the run {request.run}", steps.say):
-            if request.red_folders is None:  # a rerun of failed scenarios already has its programs
+            if request.failed_folders is None:  # a rerun of failed scenarios already has its programs
                 provision.add_programs(
                     provision.chosen_scenarios(request.arguments, _load_profiles(where).values()), steps
                 )
@@ -44,54 +46,54 @@ class LabHooks(RunHooks):
             )
             yield
 
-    def catch_up(self, scenarios: Collection[Set[str]], profiles: Collection[str]) -> None:
+    def install_missing(self, scenarios: Collection[Set[str]], profiles: Collection[str]) -> None:
         """Install any missing optional programs for these scenarios, each given as its set of tags."""
-        provision.catch_up(scenarios, profiles, self.platform)
+        provision.install_missing_programs(scenarios, profiles, self.platform)
 
     def scheduler(self, profiles: Collection[str]) -> Scheduler:
         """Return a scheduler that scales the example systems that are not under test to zero."""
-        return SystemScheduler(self.platform, everybody=systems.among([*systems.known(), *profiles]))
+        return SystemScheduler(self.platform, all_systems=systems.find_by_names([*systems.system_names(), *profiles]))
 
-    def why_undelivered(self, profile: str) -> str:
+    def why_not_deployed(self, profile: str) -> str:
         """Return why the profile's example system could not be deployed, or "" if no required program is missing."""
-        program = next(map(bring_up.unavailable_part, systems.among([profile])), "")
-        return f"{profile} {why_absent(program)}" if program else ""
+        program = next(map(bring_up.unavailable_program, systems.find_by_names([profile])), "")
+        return f"{profile} {missing_program_reason(program)}" if program else ""
 
     def why_no_metrics(self) -> str:
         """Return the skip reason for scenarios that need metrics-server when it is not installed."""
-        return why_absent(METRICS_SERVER)
+        return missing_program_reason(METRICS_SERVER)
 
 
-def _folders(arguments: Sequence[str]) -> set[str]:
+def _selected_feature_folders(arguments: Sequence[str]) -> set[str]:
     """Return the names of the feature folders from which behave will run scenarios, given these arguments."""
-    config = selection.settings_of(arguments)
+    config = selection.parse_behave_config(arguments)
     features = [*features_of(), *selection.named_features(arguments)]
-    chosen = (file for file, feature in features if chosen_tags([feature], config))
-    return {rerun.OWN if is_own(file) else system_of(str(file)) for file in chosen}
+    chosen = (file for file, feature in features if selected_scenario_tags([feature], config))
+    return {rerun.TEAM_FEATURES if is_user_feature(file) else system_of(str(file)) for file in chosen}
 
 
-def _load_profiles(cluster: choice.Choice) -> Mapping[str, Profile]:
+def _load_profiles(cluster: choice.ClusterChoice) -> Mapping[str, Profile]:
     """Return the profiles to test on the cluster, by name. Falls back to the default profile if it is not up yet."""
     try:
-        return choice.settle_profiles(cluster)
+        return choice.choose_profiles(cluster)
     except Refusal:  # the cluster is still to be brought up
-        return {USUAL: load_profile(USUAL)}
+        return {DEFAULT_PROFILE: load_profile(DEFAULT_PROFILE)}
 
 
-def _required_systems(cluster: choice.Choice, folders: Set[str]) -> list[systems.ExampleSystem]:
+def _required_systems(cluster: choice.ClusterChoice, folders: Set[str]) -> list[systems.ExampleSystem]:
     """Return the example systems and set-ups whose profiles list one of these feature folders under `promises`."""
     names: list[str] = []
     namespaces: set[str] = set()
     for name, profile in _load_profiles(cluster).items():
-        if folders & {*profile.promises, rerun.OWN}:
+        if folders & {*profile.promises, rerun.TEAM_FEATURES}:
             names += [name, *profile.promises]
             namespaces.add(profile.cluster.namespace)
-    if namespaces - {system.namespace for system in systems.among(names)}:
+    if namespaces - {system.namespace for system in systems.find_by_names(names)}:
         # A user's profile may describe one of the set-ups, which must then not be scaled to zero.
         with suppress(Refusal, ApiError):
-            deployed = systems.delivered(cluster.connect())
+            deployed = systems.deployed_namespaces(cluster.connect())
             names += [name for name, namespace in deployed.items() if namespace in namespaces]
-    return systems.among(names)
+    return systems.find_by_names(names)
 
 
 def _install_renderer() -> None:

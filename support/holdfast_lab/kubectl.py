@@ -8,7 +8,7 @@ from collections.abc import Sequence
 from pathlib import Path
 
 from holdfast.base.errors import ExitCode, Refusal
-from holdfast.base.limits import patiently
+from holdfast.base.limits import scale_timeout
 from holdfast.clusters.base import ClusterProvider
 from holdfast.programs.commands import CommandFailed
 from holdfast_lab.embedded import routes
@@ -19,7 +19,9 @@ from holdfast_lab.provider import LabProvider
 def program(platform: ClusterProvider) -> Path:
     """Return the path of kubectl, preferring the host's for an existing cluster. Raises Refusal if there is none."""
     preferred = [platform.route] if hasattr(platform, "route") else []  # matches the cluster's version
-    cached = [route for route in (*preferred, *routes.every(Folders.of_user()).values()) if route.is_there()]
+    cached = [
+        route for route in (*preferred, *routes.all_routes(Folders.for_current_user()).values()) if route.is_cached()
+    ]
     host_kubectl = shutil.which("kubectl")
     if cached and not (host_kubectl and platform.name == "existing"):
         return Path(cached[0].bin / "kubectl")
@@ -46,7 +48,7 @@ def run(platform: LabProvider, arguments: Sequence[str], *, stdin: str | None = 
             input=stdin,
             capture_output=True,
             text=True,
-            timeout=patiently(within),
+            timeout=scale_timeout(within),
             check=False,
         )
     except subprocess.TimeoutExpired as error:

@@ -10,17 +10,17 @@ from typing import Any
 
 import yaml
 
-from holdfast_lab import WITHOUT
+from holdfast_lab import OMITTED_PROGRAMS_ANNOTATION
 from holdfast_lab.embedded import programs, system_images
 from holdfast_lab.embedded.layout import Folders
-from holdfast_lab.systems import LABEL, MADE_FOR, ExampleSystem
+from holdfast_lab.systems import LABEL, RESTORE_LABEL, ExampleSystem
 
 MODULE = "module.yaml"  # the file name by which a kustomization includes an operator's upstream manifests
 Object = dict[str, Any]
 _LOADER = getattr(yaml, "CSafeLoader", yaml.SafeLoader)  # ten times as fast, where it is installed
 
 
-def rendered(system: ExampleSystem, kubectl: Callable[..., str]) -> list[Object]:
+def render_system(system: ExampleSystem, kubectl: Callable[..., str]) -> list[Object]:
     """Render a system's Kubernetes objects, labelling its namespace and workloads with its name.
 
     Exceptions from `kubectl` are passed on.
@@ -29,7 +29,7 @@ def rendered(system: ExampleSystem, kubectl: Callable[..., str]) -> list[Object]
         with system.with_variants() as variant:
             return _kustomize(system, variant, kubectl)
     program, module, path = (system.delivery["module"][key] for key in ("program", "name", "manifests"))
-    upstream = programs.manifests_of(system_images.PROGRAMS[program], module, path, Folders.of_user())
+    upstream = programs.manifests_of(system_images.PROGRAMS[program], module, path, Folders.for_current_user())
     with tempfile.TemporaryDirectory(prefix="holdfast-manifests-") as name:
         folder = Path(shutil.copytree(system.kustomization, Path(name) / "own"))
         shutil.copy(upstream, folder / MODULE)
@@ -44,9 +44,9 @@ def _kustomize(system: ExampleSystem, folder: Path, kubectl: Callable[..., str])
     for document in documents:
         if document["kind"] in ("Namespace", "Deployment", "StatefulSet"):
             document["metadata"].setdefault("labels", {})[LABEL] = system.name
-        if document["kind"] == "Namespace" and system.without:
-            omitted = ",".join(component.name for component in system.without)
-            document["metadata"].setdefault("annotations", {})[WITHOUT] = omitted
+        if document["kind"] == "Namespace" and system.omitted_components:
+            omitted = ",".join(component.name for component in system.omitted_components)
+            document["metadata"].setdefault("annotations", {})[OMITTED_PROGRAMS_ANNOTATION] = omitted
     if system.delivery.get("restores"):
         documents.append(_restore_namespace(system))
     return documents
@@ -54,17 +54,17 @@ def _kustomize(system: ExampleSystem, folder: Path, kubectl: Callable[..., str])
 
 def _restore_namespace(system: ExampleSystem) -> Object:
     """Return the manifest of the namespace into which the system's backups are restored."""
-    labels = {"holdfast.dev/restores": system.namespace, MADE_FOR: system.name}
+    labels = {"holdfast.dev/restores": system.namespace, RESTORE_LABEL: system.name}
     metadata = {"name": f"{system.namespace}-restore", "labels": labels}
     return {"apiVersion": "v1", "kind": "Namespace", "metadata": metadata}
 
 
-def of_kinds_of_its_own(documents: list[Object]) -> list[Object]:
+def find_custom_resources(documents: list[Object]) -> list[Object]:
     """Return the custom resources whose CRDs are among the same documents."""
     kinds = {item["spec"]["names"]["kind"] for item in documents if item["kind"] == "CustomResourceDefinition"}
     return [item for item in documents if item["kind"] in kinds]
 
 
-def outside_of_namespaces(documents: list[Object]) -> list[Object]:
+def find_cluster_scoped(documents: list[Object]) -> list[Object]:
     """Return the cluster-scoped objects, except for Namespaces."""
     return [item for item in documents if item["kind"] != "Namespace" and "namespace" not in item["metadata"]]

@@ -16,7 +16,7 @@ from pathlib import Path
 
 from holdfast.base.waiting import SYSTEM_CLOCK
 
-LOOK_EVERY_S = 0.5
+POLL_INTERVAL_S = 0.5
 
 
 def main(arguments: list[str]) -> None:
@@ -25,7 +25,7 @@ def main(arguments: list[str]) -> None:
     deadline = time.monotonic() + float(seconds)
     # When the run dies, this process is reparented, so its parent PID changes.
     while Path(marker).exists() and time.monotonic() < deadline and os.getppid() == int(run_pid):
-        SYSTEM_CLOCK.sleep(LOOK_EVERY_S)
+        SYSTEM_CLOCK.sleep(POLL_INTERVAL_S)
     if not Path(marker).exists():
         return  # already reverted
     # Imported late: most timers never need it, and the import would use CPU during the measurement.

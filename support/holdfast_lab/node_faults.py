@@ -15,16 +15,16 @@ from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.paths import state_dir
 
 # A separate nftables table disconnects a node, and deleting it reconnects it. `ip link down` would lose the routes.
-CUT_TABLE = "holdfast_cut"
-CUT = f"""
-table inet {CUT_TABLE} {{
+DISCONNECT_TABLE = "holdfast_cut"
+DISCONNECT_RULES = f"""
+table inet {DISCONNECT_TABLE} {{
     chain arriving {{ type filter hook prerouting priority -400; policy accept; iifname "eth0" drop; }}
     chain leaving {{ type filter hook postrouting priority 400; policy accept; oifname "eth0" drop; }}
 }}
 """
 
 
-class Engine(Protocol):
+class ContainerEngine(Protocol):
     """The operations on node containers that a container engine (Docker or podman) must provide."""
 
     @property
@@ -74,7 +74,7 @@ def _cancel_timers(prefix: str) -> None:
 class ContainerNodeFaults:
     """Powers off, disconnects and freezes node containers. Implements `holdfast.clusters.base.NodeFaults`."""
 
-    engine: Engine
+    engine: ContainerEngine
 
     def _require_node(self, name: str) -> str:
         """Return `name` if the cluster has a node with that name, and raise Refusal otherwise."""
@@ -128,17 +128,17 @@ class ContainerNodeFaults:
     def cut_off(self, node: str, *, back_after: float) -> None:
         """Drop all network traffic to and from a node, for at most `back_after` seconds."""
         # Also schedule the revert inside the node, so that it does not depend on the timer process.
-        revert_script = f"sleep {back_after:.1f}; nft delete table inet {CUT_TABLE}"
+        revert_script = f"sleep {back_after:.1f}; nft delete table inet {DISCONNECT_TABLE}"
         self.engine.execute(self._require_node(node), f"setsid sh -c '{revert_script}'", detached=True)
         self._start_revert_timer("reconnect", [node], back_after)
-        self.engine.execute(node, f"nft -f - <<'END'{CUT}END")
+        self.engine.execute(node, f"nft -f - <<'END'{DISCONNECT_RULES}END")
 
     def reconnect(self, node: str) -> None:
-        self.engine.execute(self._require_node(node), f"nft delete table inet {CUT_TABLE} 2>/dev/null || true")
+        self.engine.execute(self._require_node(node), f"nft delete table inet {DISCONNECT_TABLE} 2>/dev/null || true")
         _cancel_timers(f"reconnect-{node}")
 
     def is_connected(self, node: str) -> bool:
-        return CUT_TABLE not in self.engine.execute(self._require_node(node), "nft list tables")
+        return DISCONNECT_TABLE not in self.engine.execute(self._require_node(node), "nft list tables")
 
     def freeze(self, node: str, *, back_after: float) -> None:
         """Suspend every process of a node, for at most `back_after` seconds."""

@@ -9,7 +9,7 @@ from holdfast.base.errors import ExitCode, Refusal
 from holdfast.programs import cache
 from holdfast.programs.commands import CommandFailed
 from holdfast_lab import EMBEDDED
-from holdfast_lab.embedded.outside import Outside, OutsideServer
+from holdfast_lab.embedded.outside import ExternalServerManager, ExternalServerSpec
 from holdfast_lab.embedded.platform import EmbeddedProvider
 from holdfast_lab.provider import LabProvider
 from holdfast_lab.secret_values import Values
@@ -17,19 +17,19 @@ from holdfast_lab.systems import ExampleSystem
 
 
 @dataclass(frozen=True)
-class OutsideParts:
+class SystemExternalServers:
     """The external servers that a system lists under `outside` in its delivery.yaml."""
 
     system: ExampleSystem
     platform: LabProvider
 
     @property
-    def _servers(self) -> list[OutsideServer]:
+    def _servers(self) -> list[ExternalServerSpec]:
         entries = self.system.delivery.get("outside", {})
-        return [OutsideServer(name, self.system.folder / "outside", **entry) for name, entry in entries.items()]
+        return [ExternalServerSpec(name, self.system.folder / "outside", **entry) for name, entry in entries.items()]
 
     @property
-    def _manager(self) -> Outside | None:
+    def _manager(self) -> ExternalServerManager | None:
         """The manager of the external servers, or None if the system has none or the platform cannot run them."""
         return self.platform.outside if self._servers and isinstance(self.platform, EmbeddedProvider) else None
 
@@ -61,7 +61,7 @@ class OutsideParts:
             except CommandFailed as failed:
                 raise Refusal(
                     f"The servers of {self.system.name} cannot be started: {failed.output.strip()}.",
-                    f"Run `holdfast down {self.system.option}`, then the same command again.",
+                    f"Run `holdfast down {self.system.up_option}`, then the same command again.",
                     ExitCode.PLATFORM_FAILED,
                 ) from failed
 

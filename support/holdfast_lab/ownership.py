@@ -5,17 +5,17 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from holdfast.base.errors import ExitCode, Refusal
-from holdfast_lab.systems import LABEL, MADE_FOR, ExampleSystem, Object
+from holdfast_lab.systems import LABEL, RESTORE_LABEL, ExampleSystem, Object
 
 
-def is_ours(metadata: Object, system: ExampleSystem) -> bool:
+def belongs_to(metadata: Object, system: ExampleSystem) -> bool:
     """Return whether a namespace or workload was deployed as part of this system."""
     return bool((metadata.get("labels") or {}).get(LABEL) == system.name)
 
 
-def is_made_for(metadata: Object, system: ExampleSystem) -> bool:
+def is_restore_namespace(metadata: Object, system: ExampleSystem) -> bool:
     """Return whether a namespace was created for restoring this system's backups."""
-    return bool((metadata.get("labels") or {}).get(MADE_FOR) == system.name)
+    return bool((metadata.get("labels") or {}).get(RESTORE_LABEL) == system.name)
 
 
 def pods_of(workloads: Sequence[Object], pods: Sequence[Object]) -> list[str]:
@@ -25,7 +25,7 @@ def pods_of(workloads: Sequence[Object], pods: Sequence[Object]) -> list[str]:
     return [name for name, labels in labelled if any(selector <= labels for selector in selectors)]
 
 
-def refuse_foreign_namespace(namespaces: Sequence[Object], system: ExampleSystem) -> None:
+def require_no_foreign_namespace(namespaces: Sequence[Object], system: ExampleSystem) -> None:
     """Raise Refusal if a namespace that the system needs already exists, but was not created for it by holdfast.
 
     `namespaces` is the metadata of the cluster's namespaces.
@@ -33,7 +33,9 @@ def refuse_foreign_namespace(namespaces: Sequence[Object], system: ExampleSystem
     needed = [system.namespace]
     if system.delivery.get("restores"):
         needed.append(f"{system.namespace}-restore")
-    foreign = [item["name"] for item in namespaces if not (is_ours(item, system) or is_made_for(item, system))]
+    foreign = [
+        item["name"] for item in namespaces if not (belongs_to(item, system) or is_restore_namespace(item, system))
+    ]
     if taken := [name for name in needed if name in foreign]:
         raise Refusal(
             f"{system.name} needs the namespace {taken[0]}, which already exists and was not created by holdfast.",
@@ -42,12 +44,12 @@ def refuse_foreign_namespace(namespaces: Sequence[Object], system: ExampleSystem
         )
 
 
-def refuse_guests(workloads: Sequence[Object], system: ExampleSystem) -> None:
+def require_no_foreign_workloads(workloads: Sequence[Object], system: ExampleSystem) -> None:
     """Raise Refusal if deleting the system's namespace would also delete workloads that holdfast did not deploy.
 
     Earlier releases did not label their workloads, so the check is skipped if no workload has the label.
     """
-    foreign = [workload["metadata"]["name"] for workload in workloads if not is_ours(workload["metadata"], system)]
+    foreign = [workload["metadata"]["name"] for workload in workloads if not belongs_to(workload["metadata"], system)]
     if foreign and len(foreign) < len(workloads):
         raise Refusal(
             f"The namespace {system.namespace} must be deleted, but contains workloads that holdfast did not deploy: "

@@ -5,18 +5,18 @@ from __future__ import annotations
 from itertools import chain
 
 from holdfast_lab import EMBEDDED, kubeconfigs
-from holdfast_lab.docker import MAKERS, DockerProvider
+from holdfast_lab.docker import CLUSTER_TOOLS, DockerProvider
 from holdfast_lab.embedded.platform import EmbeddedProvider
 from holdfast_lab.provider import LabProvider
 
 
 def by_name(name: str) -> LabProvider:
     """Return the cluster provider for "k3d", "kind" or "embedded"."""
-    return EmbeddedProvider() if name == EMBEDDED else DockerProvider(MAKERS[name])
+    return EmbeddedProvider() if name == EMBEDDED else DockerProvider(CLUSTER_TOOLS[name])
 
 
 def default() -> str:
     """Return the name of the platform that already has a cluster, or else the first that this host can run."""
     with_cluster = (name for name, kubeconfig in kubeconfigs().items() if kubeconfig.exists())
-    supported = (name for name in MAKERS if all(need.present for need in by_name(name).doctor()))
+    supported = (name for name in CLUSTER_TOOLS if all(need.present for need in by_name(name).doctor()))
     return next(chain(with_cluster, supported), EMBEDDED)

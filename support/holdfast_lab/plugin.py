@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING, Any
 from holdfast.base.paths import default_example, examples_dir
 from holdfast.clusters.base import ClusterProvider
 from holdfast.clusters.lab import AddCommand, Lab
-from holdfast_lab import ADDABLE, WITHOUT, kubeconfigs, why_absent
+from holdfast_lab import OMITTED_PROGRAMS_ANNOTATION, OPTIONAL_PROGRAM_TAGS, kubeconfigs, missing_program_reason
 
 if TYPE_CHECKING:
     from holdfast.kube import Cluster
@@ -43,29 +43,33 @@ class ShippedLab(Lab):
 
         return platforms.default()
 
-    def delivered(self, cluster: Cluster) -> Mapping[str, str]:
+    def deployed_examples(self, cluster: Cluster) -> Mapping[str, str]:
         """Return the namespace of each example system that is deployed in the cluster, by system name."""
         from holdfast_lab import systems
 
-        return systems.delivered(cluster)
+        return systems.deployed_namespaces(cluster)
 
     def up_command(self, namespace: str) -> str:
         """Return the command that deploys the example system for this namespace, or "" if there is none."""
         from holdfast_lab import systems
 
-        system = systems.living_in(namespace)
-        return f"holdfast up {system.option}" if system else ""
+        system = systems.find_by_namespace(namespace)
+        return f"holdfast up {system.up_option}" if system else ""
 
-    def lacking(self, cluster: Cluster, namespace: str, tag: str) -> str:
+    def why_tag_unmet(self, cluster: Cluster, namespace: str, tag: str) -> str:
         """Return a skip reason if the example was deployed without the optional program that `tag` needs, or "".
 
         The profile cannot show this, because it lists optional programs even if they were not added.
         """
-        program = next((name for name, needed_by in ADDABLE.items() if needed_by == tag), "")
+        program = next((name for name, needed_by in OPTIONAL_PROGRAM_TAGS.items() if needed_by == tag), "")
         if not program:
             return ""
         annotations = cluster.get("namespaces", namespace)["metadata"].get("annotations") or {}
-        return why_absent(program) if program in annotations.get(WITHOUT, "").split(",") else ""
+        return (
+            missing_program_reason(program)
+            if program in annotations.get(OMITTED_PROGRAMS_ANNOTATION, "").split(",")
+            else ""
+        )
 
     def sabotages(self) -> Mapping[str, Sequence[tuple[str, str]]]:
         """Return, for each promise id, the (name, description) of the sabotages that must break it.
@@ -124,9 +128,9 @@ def _add_cluster_commands(add: AddCommand) -> None:
         action="extend",
         nargs="+",
         default=[],
-        choices=list(ADDABLE),
+        choices=list(OPTIONAL_PROGRAM_TAGS),
         metavar="PROGRAM",
-        help=f"compile and install optional programs now, not in the first run that needs them: {', '.join(ADDABLE)}",
+        help=f"compile and install optional programs now, not in the first run that needs them: {', '.join(OPTIONAL_PROGRAM_TAGS)}",
     )
     up.add_argument("--nodes", type=int, choices=(1, 3), default=3, help="number of nodes (default: %(default)s)")
     down_parser = add("down", "remove the local cluster, keeping cached programs and images", _lazy_command("down"))

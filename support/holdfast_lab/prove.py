@@ -16,23 +16,23 @@ from typing import Any
 
 from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.paths import examples_dir
-from holdfast.base.progress import Steps
-from holdfast.base.shortening import WHOLE
+from holdfast.base.progress import ProgressReporter
+from holdfast.base.shortening import FULL_MESSAGE_ATTACHMENT
 from holdfast.clusters import choice
 from holdfast.clusters.existing import EXISTING
 from holdfast.commands.test import run
 from holdfast.profiles import load_profile
 from holdfast.report import folders
-from holdfast.report.proofs import keep_proof
+from holdfast.report.proofs import store_proof
 from holdfast.report.stored_explanation import explanation_in
-from holdfast.report.verdict import result_of
+from holdfast.report.verdict import parse_result
 from holdfast.runner.conclusion import scenarios_by_promise
 from holdfast_lab import bring_up, delivery, platforms, provision, reservation, systems
-from holdfast_lab.sabotage import Sabotage, Saboteur, catalogue, together
+from holdfast_lab.sabotage import Sabotage, Saboteur, catalogue, combine_variants
 
 HARMLESS = "harmless"
 # Messages are cut to this length on the console. The report has the full text.
-SHOWN = 300
+MAX_MESSAGE_LENGTH = 300
 # The cause must appear within this many lines of a message. Further down, a reader would have to search for it.
 FIRST_LINES = 10
 
@@ -43,12 +43,12 @@ class PromiseOutcome:
 
     statuses: list[str] = field(default_factory=list)
     messages: list[str] = field(default_factory=list)
-    cut: list[str] = field(default_factory=list)  # the full text of messages that were shortened
+    full_messages: list[str] = field(default_factory=list)  # the full text of messages that were shortened
     # The scenario's message has only one line for each failed step after the first, so keep the steps' messages too.
-    of_steps: list[str] = field(default_factory=list)
+    step_messages: list[str] = field(default_factory=list)
 
     @property
-    def red(self) -> bool:
+    def has_failed(self) -> bool:
         """Whether any scenario failed. Errors, inconclusive results and skips do not count."""
         return "failed" in self.statuses
 
@@ -59,15 +59,15 @@ def outcomes(results: Path) -> dict[str, PromiseOutcome]:
     for path in sorted(results.glob("*-result.json")):
         stored = json.loads(path.read_text(encoding="utf-8"))
         failed_steps = [step for step in stored.get("steps", ()) if step.get("status") == "failed"]
-        for result in result_of({"name": "", **stored}).findings():
+        for result in parse_result({"name": "", **stored}).split_by_promise():
             for promise in result.promises:
                 outcome = by_promise.setdefault(promise, PromiseOutcome())
                 outcome.statuses.append(result.status)
                 if result.status == "failed":
                     # Rendered, because a proof is about what a person gets to read.
                     outcome.messages.append(str(result.explanation))
-                    outcome.of_steps += [str(explanation_in(step)) for step in failed_steps]
-                    outcome.cut += _unshortened_messages(stored, results)
+                    outcome.step_messages += [str(explanation_in(step)) for step in failed_steps]
+                    outcome.full_messages += _unshortened_messages(stored, results)
     return by_promise
 
 
@@ -76,7 +76,7 @@ def _unshortened_messages(stored: dict[str, Any], results: Path) -> list[str]:
     messages = []
     for part in (stored, *stored.get("steps", ())):
         for attachment in part.get("attachments", ()):
-            if attachment["name"] == WHOLE:
+            if attachment["name"] == FULL_MESSAGE_ATTACHMENT:
                 messages.append((results / attachment["source"]).read_text("utf-8"))
     return messages
 
@@ -99,11 +99,11 @@ def judge(sabotage: Sabotage, results: dict[str, PromiseOutcome], promises: Iter
     for promise in promises:
         if promise not in results:
             problems.append(f"{promise} was not tested")
-        elif not results[promise].red:
+        elif not results[promise].has_failed:
             problems.append(f"{promise} did not fail (status: {'/'.join(results[promise].statuses)})")
     messages: list[str] = []
     for outcome in results.values():
-        messages += [*outcome.messages, *outcome.cut, *outcome.of_steps]
+        messages += [*outcome.messages, *outcome.full_messages, *outcome.step_messages]
     if not any(_normalize(sabotage.named_cause) in _normalize(_first_lines(message)) for message in messages):
         problems.append(f"no message names the cause {sabotage.named_cause!r} in its first {FIRST_LINES} lines")
     return problems
@@ -128,45 +128,45 @@ def _unsuccessful_statuses(results: dict[str, PromiseOutcome]) -> dict[str, set[
 def prove(selectors: Sequence[str], selection: Sequence[str] = (), home: Path = systems.SHIPPED) -> int:
     """Apply each requested sabotage or harmless change, run the tests, and revert it.
 
-    See `variants` for the syntax of `selectors`. `selection` holds behave arguments that limit the scenarios. Return 0
+    See `select_variants` for the syntax of `selectors`. `selection` holds behave arguments that limit the scenarios. Return 0
     if every sabotage was caught with its cause named and no harmless change failed a test, otherwise 1.
     """
-    steps = Steps()
-    name = choice.settle(steps.say).platform.name
+    steps = ProgressReporter()
+    name = choice.choose_and_export(steps.say).platform.name
     if name == EXISTING:
         raise Refusal(
             "`holdfast prove` only sabotages example systems on a local cluster, but an existing cluster is selected.",
             "Use the embedded platform: HOLDFAST_PLATFORM=embedded.",
             ExitCode.UNSAFE_TARGET,
         )
-    platform, planned_runs = platforms.by_name(name), runs(variants(selectors, home))
+    platform, planned_runs = platforms.by_name(name), group_into_runs(select_variants(selectors, home))
     proved = []
     with reservation.reserved_for(f"the proof of {' '.join(selectors)}", steps.say):
         needed = dict.fromkeys(system for system, _ in planned_runs)
         _add_programs(planned_runs, selection, steps)
         platform.up(len(platform.status().nodes) or 3, lambda: delivery.archives(needed, steps))
         for system, group in groupby(planned_runs, key=lambda planned: planned[0]):
-            with delivery.only_awake(system, platform, steps):
+            with delivery.run_exclusively(system, platform, steps):
                 try:
                     proved += [
                         _prove_group(sabotages, Saboteur(system, platform, steps), selection) for _, sabotages in group
                     ]
                 finally:
-                    delivery.deliver(system, platform, steps)
+                    delivery.deploy(system, platform, steps)
     return ExitCode.OK if all(proved) else ExitCode.PROMISE_BROKEN
 
 
 def _add_programs(
     planned_runs: Iterable[tuple[systems.ExampleSystem, Sequence[Sabotage]]],
     selection: Sequence[str],
-    steps: Steps,
+    steps: ProgressReporter,
 ) -> None:
     """Build the optional programs that the planned runs need.
 
     This must happen first: a sabotage may target an optional program, and a skipped scenario proves nothing.
     """
     for system, sabotages in planned_runs:
-        bring_up.deliverable([system], steps)
+        bring_up.deployable_systems([system], steps)
         if system.home in (systems.SHIPPED, systems.SETUPS):
             sabotage = sabotages[0]
             profile = load_profile(_profile_path(sabotage) or system.name)
@@ -175,7 +175,9 @@ def _add_programs(
             provision.add_programs(scenarios, steps, also_for_smoke=bool(sabotage.must_fail))
 
 
-def variants(selectors: Sequence[str], home: Path = systems.SHIPPED) -> list[tuple[systems.ExampleSystem, Sabotage]]:
+def select_variants(
+    selectors: Sequence[str], home: Path = systems.SHIPPED
+) -> list[tuple[systems.ExampleSystem, Sabotage]]:
     """Return the selected sabotages and harmless changes, each with its system, sorted by system name.
 
     A selector is one of the following. Anything else raises Refusal.
@@ -188,7 +190,7 @@ def variants(selectors: Sequence[str], home: Path = systems.SHIPPED) -> list[tup
     A set-up with `only_by_name` is selected only by its own name, or by the full name of one of its variants.
     """
     by_selector: dict[str, list[tuple[systems.ExampleSystem, Sabotage]]] = {}
-    for system in systems.every(home):
+    for system in systems.all_systems(home):
         for sabotage in catalogue(system).values():
             for selector in _selectors_for(system, sabotage):
                 by_selector.setdefault(selector, []).append((system, sabotage))
@@ -212,14 +214,14 @@ def _selectors_for(system: systems.ExampleSystem, sabotage: Sabotage) -> list[st
     return selectors
 
 
-def runs(
+def group_into_runs(
     chosen: Iterable[tuple[systems.ExampleSystem, Sabotage]],
 ) -> list[tuple[systems.ExampleSystem, list[Sabotage]]]:
     """Group variants into test runs. Each sabotage runs alone, and compatible harmless changes share a run."""
     groups: list[tuple[systems.ExampleSystem, list[Sabotage]]] = []
     for system, variant in chosen:
         for group_system, group in groups:
-            if group_system == system and all(map(variant.agrees_with, group)):
+            if group_system == system and all(map(variant.is_compatible_with, group)):
                 group.append(variant)
                 break
         else:
@@ -233,9 +235,9 @@ def _prove_group(group: Sequence[Sabotage], saboteur: Saboteur, selection: Seque
     Return whether the tests behaved as expected: they caught the sabotage, or passed despite the harmless changes.
     """
     system, platform, steps = saboteur.system, saboteur.platform, saboteur.steps
-    sabotage = together(group)
+    sabotage = combine_variants(group)
     if not sabotage.overlays:  # with overlays, `apply` deploys the system itself
-        delivery.deliver(system, platform, steps)
+        delivery.deploy(system, platform, steps)
     promises = [promise for promise in sabotage.must_fail if promise in scenarios_by_promise()]
     if sabotage.must_fail and not promises:
         steps.say(f"{sabotage.id}: none of {', '.join(sabotage.must_fail)} is checked by a feature yet")
@@ -259,7 +261,7 @@ def _prove_group(group: Sequence[Sabotage], saboteur: Saboteur, selection: Seque
     _print_result(sabotage, results, problems, steps)
     failures: list[str] = []
     for promise, outcome in sorted(results.items()):
-        failures.extend(f"{promise}: {text}" for text in (*outcome.messages, *outcome.of_steps))
+        failures.extend(f"{promise}: {text}" for text in (*outcome.messages, *outcome.step_messages))
     if problems and len(group) > 1:
         commands = _retry_commands(group, _unsuccessful_statuses(results))
         steps.say(f"Any of these changes may have caused the failure. Try them one by one: {commands}")
@@ -268,7 +270,7 @@ def _prove_group(group: Sequence[Sabotage], saboteur: Saboteur, selection: Seque
         if promises and not problems:
             details = [_find_message_with_cause(sabotage, failures)]
         for variant in group:
-            keep_proof(variant.name, not problems, details)
+            store_proof(variant.name, not problems, details)
     if not problems:
         shutil.rmtree(run_dir, ignore_errors=True)  # so that the latest run is one of a healthy system again
     return not problems
@@ -300,12 +302,14 @@ def _find_message_with_cause(sabotage: Sabotage, failures: Sequence[str]) -> str
     return next((message for message in failures if _normalize(sabotage.named_cause) in _normalize(message)), "")
 
 
-def _print_result(sabotage: Sabotage, results: dict[str, PromiseOutcome], problems: list[str], steps: Steps) -> None:
+def _print_result(
+    sabotage: Sabotage, results: dict[str, PromiseOutcome], problems: list[str], steps: ProgressReporter
+) -> None:
     """Print whether the tests behaved as expected under the sabotage, followed by each failure message."""
     proved = "caught" if sabotage.must_fail else "no test failed"
     verdict = f"NOT PROVED: {'; '.join(problems)}" if problems else proved
     steps.say(f"{sabotage.id} ({sabotage.change}): {verdict}")
     for promise, outcome in sorted(results.items()):
         for message in outcome.messages:
-            summary = " | ".join(message.strip().splitlines())[:SHOWN]
+            summary = " | ".join(message.strip().splitlines())[:MAX_MESSAGE_LENGTH]
             steps.say(f"  {promise} failed: {summary}")

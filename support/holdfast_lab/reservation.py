@@ -7,7 +7,7 @@ from collections.abc import Callable, Iterator
 from contextlib import contextmanager, suppress
 
 from holdfast.base.errors import ExitCode, Refusal
-from holdfast.base.locks import UNNAMED, alone
+from holdfast.base.locks import UNKNOWN_HOLDER, exclusive_lock
 from holdfast.base.paths import state_dir
 
 UP = "holdfast up"
@@ -24,7 +24,7 @@ def reserved_for(activity: str, report: Callable[[str], object]) -> Iterator[Non
 
     def on_contention(holder: str) -> None:
         """Report that we are waiting for the lock's holder, or raise Refusal if it is not one to wait for."""
-        if not holder.startswith((UP, UNNAMED)):
+        if not holder.startswith((UP, UNKNOWN_HOLDER)):
             raise Refusal(
                 f"The cluster is in use by {holder}, and {activity} would interfere with it.",
                 "Wait for it to finish, or stop it with Ctrl-C.",
@@ -33,7 +33,7 @@ def reserved_for(activity: str, report: Callable[[str], object]) -> Iterator[Non
         report(f"waiting for {holder} to finish")
 
     try:
-        with alone(state_dir() / "in-use.lock", activity, on_contention):
+        with exclusive_lock(state_dir() / "in-use.lock", activity, on_contention):
             os.environ[HELD_VARIABLE] = "1"
             try:
                 yield

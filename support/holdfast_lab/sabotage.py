@@ -11,7 +11,7 @@ from typing import Any
 
 import yaml
 
-from holdfast.base.progress import Steps
+from holdfast.base.progress import ProgressReporter
 from holdfast.programs.commands import CommandFailed
 from holdfast_lab import delivery, kubectl
 from holdfast_lab.provider import LabProvider
@@ -53,7 +53,7 @@ class Sabotage:
         """
         return f"{self.id}.{self.suffix}" if self.suffix else self.id
 
-    def agrees_with(self, other: Sabotage) -> bool:
+    def is_compatible_with(self, other: Sabotage) -> bool:
         """Return whether both changes are harmless and can be applied together without conflict."""
         if self.must_fail or other.must_fail or self.profile != other.profile:
             return False
@@ -83,12 +83,12 @@ def _leaf_paths(body: Any, prefix: tuple[str, ...]) -> Iterator[tuple[str, ...]]
         yield from _leaf_paths(value, (*prefix, key))
 
 
-def together(variants: Sequence[Sabotage]) -> Sabotage:
+def combine_variants(variants: Sequence[Sabotage]) -> Sabotage:
     """Combine compatible variants into one that makes all their changes."""
     first, *others = variants
     if not others:
         return first
-    rest = together(others)
+    rest = combine_variants(others)
     return replace(
         first,
         id=f"{first.id}+{rest.id}",
@@ -126,7 +126,7 @@ class Saboteur:
 
     system: ExampleSystem
     platform: LabProvider
-    steps: Steps
+    steps: ProgressReporter
     _original_settings: Object = field(default_factory=dict)
 
     def _kubectl(self, *arguments: str, stdin: str | None = None, within: float = 60) -> str:
@@ -141,9 +141,9 @@ class Saboteur:
         with self.steps.step(f"changing the system: {sabotage.id}, {sabotage.change}", usually_s=usually_s):
             if sabotage.overlays:
                 delivery.remove(self.system, self.platform)
-                delivery.deliver(variant, self.platform, self.steps, broken=sabotage.id)
+                delivery.deploy(variant, self.platform, self.steps, sabotage_id=sabotage.id)
             else:
-                delivery.mark(self.system, self.platform, sabotage.id)
+                delivery.mark_sabotaged(self.system, self.platform, sabotage.id)
             replace(self, system=variant)._apply_steps(sabotage)
 
     def _apply_steps(self, sabotage: Sabotage) -> None:
@@ -157,7 +157,7 @@ class Saboteur:
         workloads = sabotage.restart
         if not workloads and any("switch" in step for step in sabotage.steps):
             workloads = self.system.delivery["switches"]["read_by"]
-        restart = [self.system.called(workload) for workload in workloads]
+        restart = [self.system.prefixed_name(workload) for workload in workloads]
         for workload in restart:
             self._kubectl("rollout", "restart", workload.lower())
         for workload in restart:
@@ -200,7 +200,7 @@ class Saboteur:
             case {"create": body}:
                 self._kubectl("create", "-f", "-", stdin=json.dumps(body))
             case {"delete": {"kind": kind, "name": name}}:
-                self._kubectl("delete", kind, self.system.called(name))
+                self._kubectl("delete", kind, self.system.prefixed_name(name))
             case {"scale": {"namespace": namespace, "name": name, "size": size}}:
                 self._scale(namespace, name, size)
             case {"database_config": settings}:
@@ -215,7 +215,7 @@ class Saboteur:
                 raise ValueError(f"unknown sabotage step: {step}")
 
     def _run_in_container(self, workload: str, container: str, command: str, stdin: str) -> None:
-        target = ["-c", container, self.system.called(workload).lower()]
+        target = ["-c", container, self.system.prefixed_name(workload).lower()]
         bounded = ["timeout", f"{SCRIPT_S:.0f}", *command.split()]  # otherwise it would outlive kubectl's timeout
         self._kubectl("exec", "-i", *target, "--", *bounded, stdin=stdin, within=SCRIPT_S + 10)
 
@@ -225,11 +225,13 @@ class Saboteur:
         self._patch({"kind": "configmap", "name": name, "body": {"data": settings}})
 
     def _read_configmap(self, configmap: str) -> Object:
-        return dict(json.loads(self._kubectl("get", "configmap", self.system.called(configmap), "-o", "json"))["data"])
+        return dict(
+            json.loads(self._kubectl("get", "configmap", self.system.prefixed_name(configmap), "-o", "json"))["data"]
+        )
 
     def _patch(self, patch: Object) -> None:
         """Run `kubectl patch` with the `kind`, `name`, `body` and optional `type` in `patch`."""
-        patch_type, name = patch.get("type", "merge"), self.system.called(patch["name"])
+        patch_type, name = patch.get("type", "merge"), self.system.prefixed_name(patch["name"])
         self._kubectl("patch", patch["kind"], name, f"--type={patch_type}", f"--patch={json.dumps(patch['body'])}")
 
     def _scale(self, namespace: str, name: str, size: int) -> None:
@@ -237,7 +239,7 @@ class Saboteur:
         flags = ["--namespace", namespace]  # overrides the system's namespace, because kubectl uses the last one
         workload = f"deployment/{name}"
         original_replicas = self._kubectl(*flags, "get", workload, "-o", "jsonpath={.spec.replicas}")
-        self._kubectl(*flags, "annotate", workload, f"{delivery.SIZE_BEFORE}={original_replicas}")
+        self._kubectl(*flags, "annotate", workload, f"{delivery.ORIGINAL_REPLICAS_ANNOTATION}={original_replicas}")
         self._kubectl(*flags, "scale", workload, f"--replicas={size}")
         self._kubectl(*flags, "rollout", "status", workload, f"--timeout={ROLLOUT_S}s", within=ROLLOUT_S + 5)
         if namespace == self.system.namespace:
@@ -246,9 +248,9 @@ class Saboteur:
     def remove(self, sabotage: Sabotage) -> None:
         """Revert a sabotage in place if possible. Otherwise remove the system, so that it can be redeployed."""
         with self.steps.step(f"reverting {sabotage.id}", usually_s=30):
-            delivery.restore_sizes(self.platform)
+            delivery.restore_replica_counts(self.platform)
             if self._is_reversible(sabotage) and not sabotage.spoils_data and self._revert_steps(sabotage):
-                delivery.unmark(self.system, self.platform)
+                delivery.unmark_sabotaged(self.system, self.platform)
             else:
                 delivery.remove(self.system, self.platform)
 

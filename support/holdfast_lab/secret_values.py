@@ -39,7 +39,7 @@ _KEY_USAGES = {"server": ExtendedKeyUsageOID.SERVER_AUTH, "client": ExtendedKeyU
 Values = dict[str, dict[str, str]]  # name of a Secret -> key -> value
 
 
-def generated(spec: Any) -> str:
+def generate_value(spec: Any) -> str:
     """Generate a secret value for a spec such as "random" or "rsa". Raises ValueError for an unknown spec."""
     match spec:
         case "random":
@@ -59,12 +59,12 @@ def generated(spec: Any) -> str:
     raise ValueError(f"unknown kind of secret in secrets.yaml: {spec}")
 
 
-def missing(specs: Mapping[str, Any], existing: Values, namespace: str) -> Values:
+def generate_missing(specs: Mapping[str, Any], existing: Values, namespace: str) -> Values:
     """Generate the Secret values that `specs` (from secrets.yaml) requires and that do not exist yet.
 
     The CA's key is not stored, so if one certificate needs renewal, all are reissued.
     """
-    authority = _CertificateAuthority(namespace) if certificates_due(specs, existing) else None
+    authority = _CertificateAuthority(namespace) if certificates_need_renewal(specs, existing) else None
     new_values: Values = {name: {} for name in specs}
     public_keys = []
     for name, keys in specs.items():
@@ -79,7 +79,7 @@ def missing(specs: Mapping[str, Any], existing: Values, namespace: str) -> Value
                 case {"public_of": source}:
                     public_keys.append((name, key, *source.split("/")))
                 case _ if key not in existing.get(name, {}):
-                    new_values[name][key] = generated(spec)
+                    new_values[name][key] = generate_value(spec)
     for name, key, source_secret, source_key in public_keys:
         if source_key in new_values[source_secret] or key not in existing.get(name, {}):
             new_values[name][key] = _public_key_pem(
@@ -88,7 +88,7 @@ def missing(specs: Mapping[str, Any], existing: Values, namespace: str) -> Value
     return {name: values for name, values in new_values.items() if values}
 
 
-def certificates_due(specs: Mapping[str, Any], existing: Values) -> bool:
+def certificates_need_renewal(specs: Mapping[str, Any], existing: Values) -> bool:
     """Return whether any certificate is missing or expires soon. Deliberately short-lived ones are allowed
     to expire.
     """

@@ -10,7 +10,7 @@ An example system is a folder under support/holdfast_examples/ with these files:
 - manifests/       The kustomization.
 - outside/         The files of its external servers; see embedded/outside.py.
 - without/         A folder for each optional program that it can run without. Each has a kustomize Component that
-                   removes the program, and may have a delivery.yaml that lists entries of `wait_for` as `absent`.
+                   removes the program, and may have a delivery.yaml that lists entries of `wait_forwarding_signals` as `absent`.
 - sabotages/       catalogue.yaml, harmless.yaml, and a folder for each variant that is deployed differently. Such a
                    folder holds only the differences: a kustomize Component, a delivery.yaml and a profile.yaml.
 
@@ -53,7 +53,7 @@ if TYPE_CHECKING:  # `up` does not need the client, whose import takes half a se
 
 # Label on a namespace, Deployment or StatefulSet: the name of the example system that it belongs to.
 LABEL = "holdfast.dev/system"
-MADE_FOR = "holdfast.dev/made-for"  # label on the namespace into which a system's backups are restored
+RESTORE_LABEL = "holdfast.dev/made-for"  # label on the namespace into which a system's backups are restored
 ALL = "all"
 SHIPPED = examples_dir()
 SETUPS = SHIPPED / "setups"
@@ -95,20 +95,20 @@ class ExampleSystem:
         return entries
 
     @property
-    def without(self) -> list[Path]:
+    def omitted_components(self) -> list[Path]:
         """The kustomize Components (folders under without/) that remove the optional programs that are not added."""
         return [folder for folder in sorted(self.folder.glob("without/*")) if not optional.is_added(folder.name)]
 
     @property
-    def consists_of(self) -> list[str]:
+    def required_programs(self) -> list[str]:
         """The names of the programs that must be built before this system can be deployed, such as its operator."""
         return [self.delivery["module"]["program"]] if "module" in self.delivery else []
 
     @property
-    def parts(self) -> list[str]:
+    def awaited_objects(self) -> list[str]:
         """The objects that must be ready before the system counts as deployed, each as Kind/name."""
         absent: list[str] = []
-        for folder in self.without:
+        for folder in self.omitted_components:
             for file in folder.glob("delivery.yaml"):
                 absent.extend(yaml.safe_load(file.read_text())["absent"])
         return [part for part in self.delivery["wait_for"] if part not in absent]
@@ -122,7 +122,7 @@ class ExampleSystem:
     def namespace(self) -> str:
         return str(self.delivery["namespace"])
 
-    def called(self, name: str) -> str:
+    def prefixed_name(self, name: str) -> str:
         """Return an object's name in the cluster, by adding the variant's prefix. Accepts `name` or `Kind/name`."""
         kind, slash, bare_name = name.rpartition("/")
         return f"{kind}{slash}{self.delivery.get('prefix', '')}{bare_name}"
@@ -138,7 +138,7 @@ class ExampleSystem:
         If the system has variants or omits optional programs, this is a temporary overlay on top of `base`.
         """
         base = base or self.kustomization
-        components = [*(path.parent for path in self._variant_files("kustomization.yaml")), *self.without]
+        components = [*(path.parent for path in self._variant_files("kustomization.yaml")), *self.omitted_components]
         if not (self.variants or components):
             yield base
             return
@@ -146,7 +146,7 @@ class ExampleSystem:
             overlay = Path(name).resolve()  # kustomize needs relative paths, and does not follow symlinks in them
             body = {
                 "namespace": self.namespace,
-                "namePrefix": self.called(""),
+                "namePrefix": self.prefixed_name(""),
                 "resources": [os.path.relpath(base, overlay)],
                 "components": [os.path.relpath(path, overlay) for path in components],
             }
@@ -169,7 +169,7 @@ class ExampleSystem:
         return str(folder / file)
 
     @property
-    def option(self) -> str:
+    def up_option(self) -> str:
         """The `holdfast up` option that deploys this system, such as `--with patroni`."""
         flag = "--with" if self.home == SETUPS else "--system"
         return f"{flag} {self.name}"
@@ -187,7 +187,7 @@ def _deep_merge(base: Any, override: Any) -> Any:
     return base | {key: _deep_merge(base.get(key), value) for key, value in override.items()}
 
 
-def known(home: Path = SHIPPED) -> list[str]:
+def system_names(home: Path = SHIPPED) -> list[str]:
     """Return the names of the example systems in a folder, by default those that ship with holdfast."""
     return sorted(path.parent.name.replace("_", "-") for path in home.glob("*/delivery.yaml"))
 
@@ -196,7 +196,7 @@ def named(name: str, home: Path = SHIPPED) -> list[ExampleSystem]:
     """Return a list with the named system or set-up, or all in `home` for `all`. Raises Refusal for an
     unknown name.
     """
-    names = known(home)
+    names = system_names(home)
     if name not in (ALL, *names):
         remedy = f"Choose one of: {', '.join(names)}, {ALL}."
         kind = "set-up" if home == SETUPS else "example system"
@@ -204,7 +204,7 @@ def named(name: str, home: Path = SHIPPED) -> list[ExampleSystem]:
     return [ExampleSystem(candidate, home) for candidate in names if name in (ALL, candidate)]
 
 
-def every(home: Path = SHIPPED) -> list[ExampleSystem]:
+def all_systems(home: Path = SHIPPED) -> list[ExampleSystem]:
     """Return all example systems in a folder. For the default folder, this includes the set-ups."""
     examples = named(ALL, home)
     if home == SHIPPED:
@@ -212,18 +212,18 @@ def every(home: Path = SHIPPED) -> list[ExampleSystem]:
     return examples
 
 
-def among(names: Iterable[str]) -> list[ExampleSystem]:
+def find_by_names(names: Iterable[str]) -> list[ExampleSystem]:
     """Return the example systems and set-ups with these names, ignoring other names, such as users' profiles."""
-    by_name = {system.name: system for system in every()}
+    by_name = {system.name: system for system in all_systems()}
     return [by_name[name] for name in dict.fromkeys(names) if name in by_name]
 
 
-def living_in(namespace: str) -> ExampleSystem | None:
+def find_by_namespace(namespace: str) -> ExampleSystem | None:
     """Return the example system or set-up that uses this namespace, or None."""
-    return next((system for system in every() if system.namespace == namespace), None)
+    return next((system for system in all_systems() if system.namespace == namespace), None)
 
 
-def delivered(cluster: Cluster) -> dict[str, str]:
+def deployed_namespaces(cluster: Cluster) -> dict[str, str]:
     """Return the namespace of each deployed example system by its name, including those that are scaled to zero."""
     namespaces = [item["metadata"] for item in cluster.list("namespaces", labels=LABEL)]
     return {metadata["labels"][LABEL]: metadata["name"] for metadata in namespaces}

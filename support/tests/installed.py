@@ -9,7 +9,7 @@ from pathlib import Path
 
 import pytest
 
-from holdfast.base.locks import alone
+from holdfast.base.locks import exclusive_lock
 from holdfast.base.paths import shipped_dir
 from holdfast.programs.toolchain import uv_command
 
@@ -22,7 +22,7 @@ def shared(folders: pytest.TempPathFactory) -> Path:
     """Return the `bin` folder of an installation that all tests and workers share. They must not change it."""
     base = folders.getbasetemp()
     folder = (base.parent if "PYTEST_XDIST_TESTRUNUID" in os.environ else base) / "installed"
-    with alone(folder.with_suffix(".lock")):
+    with exclusive_lock(folder.with_suffix(".lock")):
         if not (folder / "venv/bin/holdfast").exists():
             install(folder)
     return folder / "venv/bin"

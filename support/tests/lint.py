@@ -13,11 +13,11 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
-from holdfast.base.catalogue import promises, selections
-from holdfast.base.feature_files import Unreadable, read
+from holdfast.base.catalogue import promise_ids_by_tag, promises
+from holdfast.base.feature_files import UnreadableFeature, read
 from holdfast.base.paths import project_dir
 from holdfast.base.topics import TOPICS
-from holdfast.runner.shared_faults import owners
+from holdfast.runner.shared_faults import promises_of_then_steps
 from holdfast.runner.tags import find, promise_ids
 from support.tests.step_lint import check_steps
 
@@ -73,7 +73,7 @@ def check_features(folder: Path) -> list[Finding]:
     for file in files:
         try:
             feature = read(file)
-        except Unreadable as error:
+        except UnreadableFeature as error:
             findings.append(Finding(str(file.relative_to(folder.parent)), error.line, f"cannot be read: {error.why}"))
             continue
         path = str(file.relative_to(folder.parent))
@@ -192,7 +192,7 @@ class _FeatureLinter:
         if (
             len(shared) > 1
             and "smoke" not in written_tags
-            and not all(map(owners, getattr(scenario, "scenarios", [scenario])))
+            and not all(map(promises_of_then_steps, getattr(scenario, "scenarios", [scenario])))
         ):
             yield self._finding(scenario.line, "each Then needs a promise, and each promise a Then: see `judged_by`")
         for table in tables or [None]:
@@ -224,7 +224,7 @@ class _FeatureLinter:
         quiet = [item for item in self.written if not {"disruptive", "destructive"} & _all_tags(item)]
         smoke = [item for item in self.written if "smoke" in _all_tags(item)]
         # The steps of the shop's own smoke script are all @smoke, however many they are.
-        scripted = set(selections()["jewelry-shop.smoke"])
+        scripted = set(promise_ids_by_tag()["jewelry-shop.smoke"])
         additional = [item for item in smoke if scripted.isdisjoint(_all_tags(item))]
         if len(additional) > _SMOKE_PER_FEATURE or (quiet and not smoke):
             yield self._finding(

@@ -18,9 +18,9 @@ from typing import Literal
 
 from holdfast.base.errors import Refusal
 from holdfast.base.paths import project_dir
-from holdfast.base.progress import Steps
+from holdfast.base.progress import ProgressReporter
 from holdfast.clusters.load_generator import VEGETA
-from holdfast.profiles import USUAL
+from holdfast.profiles import DEFAULT_PROFILE
 from holdfast.programs import conda, toolchain
 from holdfast.programs.commands import CommandFailed, run
 from holdfast.programs.go import Go
@@ -50,7 +50,7 @@ def fails_first_command(sources: Sequence[Source]) -> bool:
     return "always" in lacking or {"prebuilt", "compiled"} <= lacking
 
 
-def gone_among(pins: Sequence[str], resolve: Callable[[Sequence[str]], object]) -> list[str]:
+def find_unavailable_pins(pins: Sequence[str], resolve: Callable[[Sequence[str]], object]) -> list[str]:
     """Return "pin: error" for each pin that `resolve` fails on. Bisects, since clients report only the
     first failure.
     """
@@ -60,7 +60,7 @@ def gone_among(pins: Sequence[str], resolve: Callable[[Sequence[str]], object]) 
         if len(pins) == 1:
             return [f"{pins[0]}: {failed}"]
         half = len(pins) // 2
-        return [*gone_among(pins[:half], resolve), *gone_among(pins[half:], resolve)]
+        return [*find_unavailable_pins(pins[:half], resolve), *find_unavailable_pins(pins[half:], resolve)]
     return []
 
 
@@ -76,19 +76,21 @@ def python(name: str, need: Need, pins: Sequence[str], scratch: Path) -> Source:
         scratch / "packages",
     ]
     uv = toolchain.uv() or "uv"
-    gone = gone_among(pins, lambda some: run([uv, "pip", "install", "--python", sys.executable, *flags, *some]))
+    gone = find_unavailable_pins(
+        pins, lambda some: run([uv, "pip", "install", "--python", sys.executable, *flags, *some])
+    )
     return Source(name, need, len(pins), gone)
 
 
 def go_modules(folder: Path, need: Need, scratch: Path) -> Source:
     """Check that the modules required by the go.mod in `folder` are available."""
-    go = Go.for_module(folder, scratch, Steps())
-    go_mod = json.loads(go.ask("mod", "edit", "-json"))
+    go = Go.for_module(folder, scratch, ProgressReporter())
+    go_mod = json.loads(go.run_query("mod", "edit", "-json"))
     replaced = {module["Old"]["Path"]: module["New"] for module in go_mod.get("Replace") or ()}
     pins = ["{Path}@{Version}".format(**replaced.get(module["Path"], module)) for module in go_mod["Require"]]
     # Run outside the module, so that one unavailable module does not abort the query for the others.
     template = "{{if .Error}}{{.Path}}@{{.Version}}: {{printf `%q` .Error.Err}}{{end}}"
-    listed = Go(go.program, scratch, scratch).ask("list", "-m", "-e", "-f", template, *pins)
+    listed = Go(go.program, scratch, scratch).run_query("list", "-m", "-e", "-f", template, *pins)
     return Source(f"Go modules of {folder.name}", need, len(pins), list(filter(None, listed.splitlines())))
 
 
@@ -112,12 +114,12 @@ def _check_python(scratch: Path) -> Iterator[Source]:
 
 def _recipes() -> list[tuple[images.Recipe, Need]]:
     """Return each image's recipe and when it is needed. Those that the first command needs come last."""
-    common, observer, first = system_images.COMMON, system_images.OBSERVER, ExampleSystem(USUAL).folder
-    shared = system_images.entries(common)
+    common, observer, first = system_images.COMMON, system_images.OBSERVER, ExampleSystem(DEFAULT_PROFILE).folder
+    shared = system_images.read_images_yaml(common)
     listed: list[tuple[Path, dict[str, object], Need]] = [(common, entry, "later") for entry in shared.values()]
     for folder in [*(file.parent for file in common.parent.rglob("images.yaml")), observer, first]:
         need: Need = "always" if folder in (observer, first) else "later"
-        for entry in system_images.entries(folder) if folder != common else ():
+        for entry in system_images.read_images_yaml(folder) if folder != common else ():
             listed += [(common, shared[name], need) for name in entry.get("common", [])] or [(folder, entry, need)]
     recipes = [(system_images.recipe(folder, entry), need) for folder, entry, need in listed]
     return sorted(recipes, key=lambda pair: pair[1] == "always")
@@ -141,18 +143,18 @@ def _check_conda_specs(name: str, need: Need, specs: Sequence[str], scratch: Pat
     if client:
         command: list[str | Path] = [client, "create", "--dry-run", "--yes", "--quiet", "--prefix", scratch / "prefix"]
         empty = {"CONDA_PKGS_DIRS": str(scratch / "conda")}
-        gone = gone_among(specs, lambda subset: run([*command, *conda.CHANNEL, *subset], env=empty))
+        gone = find_unavailable_pins(specs, lambda subset: run([*command, *conda.CHANNEL, *subset], env=empty))
     return Source(name, need, len(specs), gone)
 
 
-def of_images(key: str) -> dict[str, Sequence[str]]:
+def image_package_specs(key: str) -> dict[str, Sequence[str]]:
     """Return the packages that images list under `key` ("conda" or "maven"), by fixture or optional program."""
     folders = sorted(file.parent for file in system_images.COMMON.parent.rglob("images.yaml"))
     specs: dict[str, Sequence[str]] = {}
     for folder in folders:
         if folder == system_images.COMMON:
             continue
-        for entry in system_images.entries(folder):
+        for entry in system_images.read_images_yaml(folder):
             if packages := system_images.packages(folder, entry).get(key):
                 specs[packages.name] = packages.specs
     return specs
@@ -161,15 +163,15 @@ def of_images(key: str) -> dict[str, Sequence[str]]:
 def _check_conda_forge(scratch: Path) -> Iterator[Source]:
     """Check each conda environment separately, as it is installed. They share the channel's index, so go in turn."""
     yield _check_conda_specs("conda-forge", "prebuilt", prebuilt.SPECS, scratch)
-    for name, specs in {**of_images("conda"), **WITHOUT_SETUP}.items():
+    for name, specs in {**image_package_specs("conda"), **WITHOUT_SETUP}.items():
         yield _check_conda_specs(f"conda-forge, {name}", "later", specs, scratch)
 
 
 def _check_maven(scratch: Path) -> Iterator[Source]:
-    for name, specs in of_images("maven").items():
+    for name, specs in image_package_specs("maven").items():
         gone = [f"not asked: {maven.MISSING}"]
         if shutil.which(maven.CLIENT):
-            gone = gone_among(specs, lambda some: maven.copy(some, scratch / "jars"))
+            gone = find_unavailable_pins(specs, lambda some: maven.download_jars(some, scratch / "jars"))
         yield Source(f"Maven Central, {name}", "later", len(specs), gone)
 
 

@@ -24,7 +24,7 @@ README = SUPPORT / "docs" / "profile-reference.md"
 MARK = "<!-- Everything below is made by `python -m support.tests.profile_reference`. -->\n"
 
 
-def renewed(text: str, system: str = "") -> str:
+def with_regenerated_tables(text: str, system: str = "") -> str:
     """Return the page `text` with regenerated tables. With `system`, generate only the table of its `own` keys."""
     tables = _table("The keys of `own`", own_sections()[system], "##") if system else _tables()
     return text.partition(MARK)[0] + MARK + "\n" + "\n".join(tables)
@@ -97,4 +97,4 @@ def _escape_markdown(text: str | None) -> str:
 
 if __name__ == "__main__":
     for name, page in {"": README, **{name: readme_of(name) for name in own_sections()}}.items():
-        page.write_text(renewed(page.read_text(encoding="utf-8"), name), encoding="utf-8")
+        page.write_text(with_regenerated_tables(page.read_text(encoding="utf-8"), name), encoding="utf-8")

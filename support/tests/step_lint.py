@@ -68,7 +68,9 @@ def _can_fail(part: ast.AST) -> bool:
     if not isinstance(part, ast.Call):
         return False
     name = part.func.id if isinstance(part.func, ast.Name) else getattr(part.func, "attr", "")
-    return name in ("expect", "eventually", "throughout") or name.startswith(("assert_", "require_", "demand_", "await_"))
+    return name in ("expect", "eventually", "throughout") or name.startswith(
+        ("assert_", "require_", "demand_", "await_")
+    )
 
 
 def _is_step(node: ast.FunctionDef) -> bool:

@@ -47,14 +47,14 @@ class Promise:
 
 
 @dataclass(frozen=True, slots=True)
-class Part:
+class DocumentItem:
     """An item in a product owner's requirements document, and the promises that cover it."""
 
     system: str
     group: str  # the document's own heading
     name: str
     promises: tuple[str, ...]
-    how: str = ""  # how the tests deviate from the document
+    deviation: str = ""  # how the tests deviate from the document
     tag: str = ""  # the tag that selects only its scenarios
     tag_is_fallback: bool = False  # written as `fallback_tag`: a team's own tag of the same name wins
     includes: str = ""  # the heading under which the document lists the tests of this script
@@ -65,7 +65,7 @@ class Part:
 def promises(folder: Path | None = None) -> Mapping[str, Promise]:
     """Return the promises of all catalogues by id. Raises Refusal if a catalogue is invalid."""
     by_id: dict[str, Promise] = {}
-    for system, body in _catalogues(folder):
+    for system, body in _load_catalogues(folder):
         for entry in body["requirements"]:
             texts = {key: entry[key] for key in _PROMISE_TEXT_KEYS if key in entry}
             judged_by, formerly = tuple(entry.get("judged_by", ())), entry.get("formerly", {})
@@ -74,32 +74,32 @@ def promises(folder: Path | None = None) -> Mapping[str, Promise]:
     return by_id
 
 
-def document(folder: Path | None = None) -> list[Part]:
+def document_items(folder: Path | None = None) -> list[DocumentItem]:
     """Return every item of the requirements documents that the catalogues map to promises, in document order.
 
     In a catalogue, an item is a list of promise ids, or `{ids: [...], how: ..., tag: ...}`.
     """
     all_parts = []
-    for system, body in _catalogues(folder):
+    for system, body in _load_catalogues(folder):
         for group, parts in body.get("document", {}).items():
             for name, entry in parts.items():
                 all_parts.append(_build_part(system, str(group), str(name), entry, body["document"]))
     return all_parts
 
 
-def _build_part(system: str, group: str, name: str, entry: Any, groups: Mapping[str, Any]) -> Part:
+def _build_part(system: str, group: str, name: str, entry: Any, groups: Mapping[str, Any]) -> DocumentItem:
     """Build a part from its YAML. Its promises are its own `ids` and those under the heading that it `includes`."""
     keys = entry if isinstance(entry, dict) else {}
     ids = _listed_ids(entry)
     if "includes" in keys:
         for included in groups[keys["includes"]].values():
             ids += _listed_ids(included)
-    return Part(
+    return DocumentItem(
         system,
         group,
         name,
         tuple(dict.fromkeys(ids)),
-        how=keys.get("how", ""),
+        deviation=keys.get("how", ""),
         tag=keys.get("tag") or keys.get("fallback_tag", ""),
         tag_is_fallback="fallback_tag" in keys,
         includes=keys.get("includes", ""),
@@ -112,7 +112,7 @@ def _listed_ids(entry: Any) -> list[str]:
     return list(entry.get("ids", ()) if isinstance(entry, dict) else entry)
 
 
-def selections(disabled_fallbacks: Collection[str] = ()) -> Mapping[str, Sequence[str]]:
+def promise_ids_by_tag(disabled_fallbacks: Collection[str] = ()) -> Mapping[str, Sequence[str]]:
     """Return the tags that stand for several promises, with their ids: the priorities and the tags of scripts.
 
     A fallback tag gives way if any catalogue has the same name as a tag, a priority or an id.
@@ -121,7 +121,7 @@ def selections(disabled_fallbacks: Collection[str] = ()) -> Mapping[str, Sequenc
     fallbacks: dict[str, list[str]] = {}
     for promise in promises().values():
         regular.setdefault(promise.priority, []).append(promise.id)
-    for part in document():
+    for part in document_items():
         if not part.tag_is_fallback:
             regular[part.tag] = list(part.promises)
         elif part.tag not in disabled_fallbacks and part.tag not in promises():
@@ -130,7 +130,7 @@ def selections(disabled_fallbacks: Collection[str] = ()) -> Mapping[str, Sequenc
 
 
 @cache
-def _catalogues(folder: Path | None) -> Sequence[tuple[str, Any]]:
+def _load_catalogues(folder: Path | None) -> Sequence[tuple[str, Any]]:
     """Return the system name and validated content of each catalogue file. Raises Refusal for an invalid one.
 
     Without a folder, read the shipped catalogues and those of the workspace.
@@ -156,7 +156,7 @@ def _read_catalogue(file: Path, file_by_id: dict[str, str]) -> Any:
     try:
         parsed = yaml_files.read(file, unquoted=lambda value, text, _: "" if value is None else text)
         mistake = next(parsed.mistakes("it"), "") or next(_validate_catalogue(parsed.body, file.name, file_by_id), "")
-    except yaml_files.Unreadable as error:
+    except yaml_files.UnreadableYaml as error:
         mistake = f"{error}."
     if mistake:
         raise _invalid_catalogue_error(file, mistake)
@@ -164,7 +164,7 @@ def _read_catalogue(file: Path, file_by_id: dict[str, str]) -> Any:
 
 
 def _document_entries(groups: Mapping[str, Any]) -> Iterator[tuple[str, Any]]:
-    """Yield the name and the YAML value of each item under all headings of a catalogue's `document`."""
+    """Yield the name and the YAML value of each item under all headings of a catalogue's `document_items`."""
     for parts in groups.values():
         yield from parts.items()
 
@@ -224,7 +224,7 @@ def _has_only_strings(collection: Any) -> bool:
 
 
 def _validate_document(groups: Any) -> Iterator[str]:
-    """Yield a message for each error in a catalogue's `document` section."""
+    """Yield a message for each error in a catalogue's `document_items` section."""
     if not isinstance(groups, dict) or not all(isinstance(parts, dict) for parts in groups.values()):
         yield "`document` must map each heading to its named parts, such as {Heading: {Part: [WB-900]}}."
         return

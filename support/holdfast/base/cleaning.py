@@ -12,7 +12,7 @@ Action = Callable[[], None]
 
 
 @dataclass(frozen=True, slots=True)
-class Undone:
+class CleanupResult:
     """The result of one cleanup action. `kept` means that it was skipped because the user wants to keep the data."""
 
     name: str
@@ -53,24 +53,24 @@ class CleanUps:
         self._stack.append(_RegisteredAction(name, action, keepable))
         self.registered += 1
 
-    def renew(self, name: str, action: Action) -> None:
+    def add_or_replace(self, name: str, action: Action) -> None:
         """Replace any action of this name with a new one, which will run before all that are registered so far."""
         self._stack = [entry for entry in self._stack if entry.name != name]
         self.add(name, action)
 
-    def run(self, *, keep: bool = False) -> list[Undone]:
+    def run(self, *, keep: bool = False) -> list[CleanupResult]:
         """Run all cleanup actions, newest first, even if some fail. With `keep`, skip the keepable ones."""
-        results: list[Undone] = []
+        results: list[CleanupResult] = []
         while self._stack:
             entry = self._stack.pop()
             if keep and entry.keepable:
-                results.append(Undone(entry.name, 0.0, kept=True))
+                results.append(CleanupResult(entry.name, 0.0, kept=True))
                 continue
             results.append(_run_action(entry))
         return results
 
 
-def raise_first(results: list[Undone]) -> None:
+def raise_cleanup_errors(results: list[CleanupResult]) -> None:
     """Raise the first broken promise among the cleanup results, or CleanUpFailed if there are only other errors."""
     errors = [(entry.name, entry.error) for entry in results if entry.error]
     for _, error in errors:
@@ -83,11 +83,11 @@ def raise_first(results: list[Undone]) -> None:
         raise CleanUpFailed(explanation) from errors[0][1]
 
 
-def _run_action(entry: _RegisteredAction) -> Undone:
+def _run_action(entry: _RegisteredAction) -> CleanupResult:
     """Run one cleanup action, and return its duration and any exception that it raised."""
     started = time.monotonic()
     try:
         entry.action()
     except Exception as error:  # raised later, after the other actions have run
-        return Undone(entry.name, time.monotonic() - started, error)
-    return Undone(entry.name, time.monotonic() - started)
+        return CleanupResult(entry.name, time.monotonic() - started, error)
+    return CleanupResult(entry.name, time.monotonic() - started)

@@ -185,7 +185,7 @@ def explanation_of(error: BaseException) -> Explanation:
     return shorten(explanation) if isinstance(error, Broken) else explanation
 
 
-def whole_of(error: BaseException | None) -> str:
+def full_messages_of(error: BaseException | None) -> str:
     """Return the full text of each shortened message in this error's chain of causes, or "" if none was shortened."""
     messages = []
     while error is not None:

@@ -17,7 +17,7 @@ from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import KW_ONLY, dataclass, field, replace
 from typing import Any, Protocol, TypeGuard, runtime_checkable
 
-from holdfast.base.timeline import Sight, render_timeline
+from holdfast.base.timeline import TimelineEntry, render_timeline
 
 # The labels of the fields.
 KNOWN = "Known"
@@ -172,7 +172,7 @@ class Explanation:
     context: Sequence[Detail] = ()  # what a reader needs to understand the observations, such as the request
     observations: Sequence[str] = ()  # the most important first
     details: Sequence[Detail] = ()
-    timeline: Sequence[Sight] = ()
+    timeline: Sequence[TimelineEntry] = ()
     remedies: Sequence[str] = ()  # what to do when no finding has a fix, such as correcting the profile
     notes: Sequence[Detail] = ()  # what else happened, such as a failed clean-up
     advice: Advice = Advice()
@@ -239,7 +239,7 @@ class Explanation:
         """Return the texts of all entries with this label, including those quoted from another error."""
         return [entry.text for entry in self.entries() if entry.label == label]
 
-    def under(self, headline: str, label: str = "") -> Explanation:
+    def with_headline(self, headline: str, label: str = "") -> Explanation:
         """Return a copy with a new headline. The old one becomes its first context, with this label."""
         return replace(self, headline=headline, context=[Detail(label, self.headline), *self.context])
 
@@ -255,13 +255,13 @@ class Explanation:
         """Return a copy that quotes another error in its notes, and has the findings and advice of both."""
         return replace(
             self,
-            notes=[*self.notes, *replace(later, advice=Advice()).quoted(label)],
+            notes=[*self.notes, *replace(later, advice=Advice()).as_details(label)],
             findings=[*self.findings, *later.findings],
             blames_settings=self.blames_settings if self.observations else later.blames_settings,
             advice=self.advice + later.advice,
         )
 
-    def quoted(self, label: str = "") -> list[Detail]:
+    def as_details(self, label: str = "") -> list[Detail]:
         """Return this explanation as details to embed in another one. The headline gets the given label."""
         return [Detail(label, self.headline), *self.entries()]
 

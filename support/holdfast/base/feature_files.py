@@ -15,9 +15,9 @@ from behave.parser import Parser, ParserError, State
 
 from holdfast.base import own_needs
 from holdfast.base.feature_settings import configured_files, configured_language
-from holdfast.base.paths import feature_dirs, is_own, shipped_dir, workspace_dir
-from holdfast.base.releases import table
-from holdfast.base.topics import ALL, TOPICS
+from holdfast.base.paths import feature_dirs, is_user_feature, shipped_dir, workspace_dir
+from holdfast.base.releases import upgrade_table
+from holdfast.base.topics import SHIPPED_TOPIC_PREFIX, TOPICS
 
 _BYTE_ORDER_MARKS = (
     ((codecs.BOM_UTF32_LE, codecs.BOM_UTF32_BE), "utf-32"),
@@ -27,7 +27,7 @@ _BYTE_ORDER_MARKS = (
 _KEYWORD = re.compile(r"^(\s*)[\u200b\u2060\ufeff]*([^\s|]+)\s+")
 
 
-class Unreadable(Exception):
+class UnreadableFeature(Exception):
     """A feature file cannot be parsed. The message gives the file, the line and the reason."""
 
     def __init__(self, file: Path, line: int, why: str) -> None:
@@ -37,7 +37,7 @@ class Unreadable(Exception):
         self.why = why
 
 
-class Described(str):
+class DescriptionLine(str):
     """A line of a feature's or scenario's description, with its line number."""
 
     line: int
@@ -51,12 +51,12 @@ class _Parser(Parser):  # type: ignore[misc]
         if self.state != State.MULTILINE_TEXT:
             line = _KEYWORD.sub(r"\1\2 ", line, count=1)
             if line.lstrip().startswith("|") and not line.rstrip().endswith("|"):
-                raise Unreadable(Path(self.filename), self.line, 'a table row must end with "|"')
+                raise UnreadableFeature(Path(self.filename), self.line, 'a table row must end with "|"')
         element = self.statement or self.feature
         previous_length = len(element.description) if element else 0
         super().action(line)
         if element and len(element.description) > previous_length:
-            element.description[-1] = described = Described(element.description[-1])
+            element.description[-1] = described = DescriptionLine(element.description[-1])
             described.line = self.line
 
     def parse_tags(self, line: str) -> list[Any]:
@@ -65,23 +65,25 @@ class _Parser(Parser):  # type: ignore[misc]
         In a shipped feature, a topic tag gets the prefix "all." if the team's features use the same tag.
         """
         tags = super().parse_tags(line)
-        new_names = dict(table("tags"))
-        if TOPICS.keys() & tags and not is_own(self.filename):
-            for topic in teams_topics():
-                new_names[topic] = ALL + topic
+        new_names = dict(upgrade_table("tags"))
+        if TOPICS.keys() & tags and not is_user_feature(self.filename):
+            for topic in team_topic_tags():
+                new_names[topic] = SHIPPED_TOPIC_PREFIX + topic
         return [type(tag)(new_names.get(tag, tag), tag.line) for tag in tags]
 
     def parse(self, text: str, filename: str) -> Any:
         """Parse a feature, and add its tags from own_needs.yaml. Raises Unreadable for an unclosed doc string."""
         feature = super().parse(text, filename)
         if self.state == State.MULTILINE_TEXT:
-            raise Unreadable(Path(filename), self.multiline_start, f"{self.multiline_terminator} is never closed")
+            raise UnreadableFeature(
+                Path(filename), self.multiline_start, f"{self.multiline_terminator} is never closed"
+            )
         if feature:
-            own_needs.add_to(feature, Path(filename))
+            own_needs.add_needs_tags(feature, Path(filename))
         return feature
 
 
-def teams_topics() -> frozenset[str]:
+def team_topic_tags() -> frozenset[str]:
     """Return the topic tags, such as "failover", that the team's own features use."""
     return _find_topic_tags(workspace_dir() / "features")
 
@@ -90,14 +92,14 @@ def teams_topics() -> frozenset[str]:
 def _find_topic_tags(folder: Path) -> frozenset[str]:
     """Return the topic tags in the team's features below a folder. It searches the text, so malformed files count."""
     tags: set[str] = set()
-    for file in filter(is_own, _find_feature_files(folder)):
+    for file in filter(is_user_feature, _find_feature_files(folder)):
         with contextlib.suppress(OSError):
-            for line in re.findall(r"^\s*@[^#\n]*", text_of(file, errors="replace"), re.MULTILINE):
+            for line in re.findall(r"^\s*@[^#\n]*", read_unicode_text(file, errors="replace"), re.MULTILINE):
                 tags.update(re.findall(r"@([^\s@]+)", line))
     return frozenset(tags & TOPICS.keys())
 
 
-def text_of(file: Path, errors: str = "strict") -> str:
+def read_unicode_text(file: Path, errors: str = "strict") -> str:
     """Return a file's text, decoded as UTF-8 unless a byte order mark says otherwise."""
     data = file.read_bytes()
     for marks, encoding in _BYTE_ORDER_MARKS:
@@ -112,32 +114,32 @@ def read(file: Path, language: str | None = None) -> Any:
     if language != "en" and file.absolute().is_relative_to(shipped_dir() / "features"):
         language = language if workspace_dir() == shipped_dir() else "en"  # a team's setting is for its own files
     try:
-        text = text_of(file)
+        text = read_unicode_text(file)
         if "\0" in text:  # UTF-16 without a byte order mark
-            raise Unreadable(file, 1, "it is not UTF-8")
+            raise UnreadableFeature(file, 1, "it is not UTF-8")
         with contextlib.redirect_stdout(io.StringIO()):  # behave prints a line of its own about a malformed table
             return _Parser(language).parse(text, str(file))
     except ParserError as error:
         line = error.line or 1
         line_text = "".join(text.splitlines()[line - 1 : line]).strip()
-        raise Unreadable(file, line, f'"{line_text}" does not belong there') from error
-    except own_needs.Misfit as error:
-        raise Unreadable(file, 1, str(error)) from error
+        raise UnreadableFeature(file, line, f'"{line_text}" does not belong there') from error
+    except own_needs.NeedsFileError as error:
+        raise UnreadableFeature(file, 1, str(error)) from error
     except UnicodeDecodeError as error:
         line = error.object[: error.start].count(b"\n") + 1
-        raise Unreadable(file, line, "it is not UTF-8") from error
+        raise UnreadableFeature(file, line, "it is not UTF-8") from error
     except KeyError as error:
-        raise Unreadable(file, 1, f"behave does not know its language {error}") from error
+        raise UnreadableFeature(file, 1, f"behave does not know its language {error}") from error
     except OSError as error:
-        raise Unreadable(file, 1, str(error.strerror)) from error
+        raise UnreadableFeature(file, 1, str(error.strerror)) from error
 
 
-def shared(file: Path, language: str | None = None) -> Any:
+def read_cached(file: Path, language: str | None = None) -> Any:
     """Parse a feature file with caching. Callers share the result, so they must neither run nor change it."""
     try:
         return _parse_cached(file.absolute(), language or configured_language(), file.read_bytes(), Path.cwd())
     except OSError as error:
-        raise Unreadable(file, 1, str(error.strerror)) from error
+        raise UnreadableFeature(file, 1, str(error.strerror)) from error
 
 
 @lru_cache(maxsize=1024)
@@ -166,19 +168,19 @@ def _readable_features(files: Iterable[Path]) -> Iterator[tuple[Path, Any]]:
     """Yield the path and cached feature of each file, skipping empty and malformed ones."""
     for file in files:
         try:
-            feature = shared(file)
-        except Unreadable:
+            feature = read_cached(file)
+        except UnreadableFeature:
             continue
         if feature is not None:
             yield file, feature
 
 
-def unreadable(folder: Path | None = None) -> Iterator[Unreadable]:
+def find_parse_errors(folder: Path | None = None) -> Iterator[UnreadableFeature]:
     """Yield the parse error of each malformed feature file below a folder."""
     for file in _find_feature_files(folder):
         try:
-            shared(file)
-        except Unreadable as error:
+            read_cached(file)
+        except UnreadableFeature as error:
             yield error
 
 

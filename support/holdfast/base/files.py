@@ -4,7 +4,7 @@ import os
 from pathlib import Path
 
 
-def write_whole(file: Path, text: str) -> Path:
+def write_atomically(file: Path, text: str) -> Path:
     """Write a file atomically and return its path. Nobody sees a partial file, even if the process is killed."""
     file.parent.mkdir(parents=True, exist_ok=True)
     temporary = file.with_name(f".{file.name}.{os.getpid()}.tmp")  # the workers of a run may write the same file

@@ -3,16 +3,16 @@
 from __future__ import annotations
 
 
-def bracketed(host: str) -> str:
+def bracket_ipv6(host: str) -> str:
     """Put an IPv6 address in brackets. Return any other host, with or without a port, unchanged."""
     return f"[{host}]" if host.count(":") > 1 and not host.startswith("[") else host
 
 
 def with_port(host: str, port: int) -> str:
     """Return `host:port`, with an IPv6 address in brackets."""
-    return f"{bracketed(host)}:{port}"
+    return f"{bracket_ipv6(host)}:{port}"
 
 
-def is_address(hostname: str) -> bool:
+def is_ip_address(hostname: str) -> bool:
     """Return whether a host, given without brackets or port, is an IP address."""
     return ":" in hostname or hostname.replace(".", "").isdigit()

@@ -15,7 +15,7 @@ from types import FrameType
 from typing import Protocol
 
 SIGNALS = (signal.SIGINT, signal.SIGTERM)
-ONCE_MORE = "Press Ctrl-C again to exit immediately; the cluster then reverts the faults by itself."
+SECOND_INTERRUPT_HINT = "Press Ctrl-C again to exit immediately; the cluster then reverts the faults by itself."
 CALLER_VARIABLE = "HOLDFAST_CALLER"  # PID of the parent process with which a run must end
 _PR_SET_PDEATHSIG = 1  # of prctl(2)
 _DEBOUNCE_S = 1.0  # signals this close together count as one: `timeout` signals a process and then its group
@@ -41,14 +41,14 @@ def debounced(handler: Handler) -> Handler:
     return handle
 
 
-def raised(number: int, _frame: FrameType | None) -> None:
+def raise_keyboard_interrupt(number: int, _frame: FrameType | None) -> None:
     """Handle a signal by raising KeyboardInterrupt, which makes behave end the scenario cleanly."""
     _STOPPING.set()
     raise KeyboardInterrupt(signal.Signals(number).name)
 
 
 @contextmanager
-def handled_by(handler: Handler, *, override_ignored: bool = True) -> Iterator[None]:
+def handle_signals(handler: Handler, *, override_ignored: bool = True) -> Iterator[None]:
     """Install a handler for SIGINT and SIGTERM during the block. Call this only in the main thread.
 
     A shell that starts a program in the background may have set these signals to be ignored. They are handled anyway,
@@ -67,18 +67,18 @@ def handled_by(handler: Handler, *, override_ignored: bool = True) -> Iterator[N
 
 
 @contextmanager
-def put_off(on_signal: Callable[[str], object]) -> Iterator[None]:
+def defer_signals(on_signal: Callable[[str], object]) -> Iterator[None]:
     """Defer SIGINT or SIGTERM until the block ends, then call `on_signal` with its name. A second signal raises."""
     caught: list[str] = []
 
     def record_signal(number: int, frame: FrameType | None) -> None:
         if caught:
-            raised(number, frame)
+            raise_keyboard_interrupt(number, frame)
         caught.append(signal.Signals(number).name)
         _STOPPING.set()
-        sys.stderr.write(f"Cleaning up first. {ONCE_MORE}\n")
+        sys.stderr.write(f"Cleaning up first. {SECOND_INTERRUPT_HINT}\n")
 
-    with handled_by(record_signal, override_ignored=False):  # parallel workers must keep ignoring Ctrl-C
+    with handle_signals(record_signal, override_ignored=False):  # parallel workers must keep ignoring Ctrl-C
         try:
             yield
         finally:  # even if the cleanup failed, so that no further scenario starts
@@ -87,7 +87,7 @@ def put_off(on_signal: Callable[[str], object]) -> Iterator[None]:
                 on_signal(caught[0])
 
 
-def end_with_caller() -> None:
+def terminate_with_parent() -> None:
     """Ask the kernel to send this process SIGTERM when its parent dies (PR_SET_PDEATHSIG; Linux only)."""
     caller = os.environ.pop(CALLER_VARIABLE, "")
     if caller and sys.platform == "linux":
@@ -106,7 +106,7 @@ class Child(Protocol):
         """Wait for the process, and return its exit code, or the negated number of the signal that killed it."""
 
 
-def wait_for(process: Child) -> tuple[int, bool]:
+def wait_forwarding_signals(process: Child) -> tuple[int, bool]:
     """Wait for a child in its own process group. Return its exit code, and whether this process was interrupted.
 
     Each SIGINT or SIGTERM, including Ctrl-C from a terminal, is forwarded to the child as one SIGTERM. However a run is
@@ -119,5 +119,5 @@ def wait_for(process: Child) -> tuple[int, bool]:
         interrupted = True
         process.terminate()
 
-    with handled_by(forward_signal):
+    with handle_signals(forward_signal):
         return process.wait(), interrupted

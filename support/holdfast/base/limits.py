@@ -35,11 +35,11 @@ class Limits:
         return [f"{field.name} {getattr(self, field.name):g} s" for field in fields(self)]
 
 
-def patiently(seconds: float) -> float:
+def scale_timeout(seconds: float) -> float:
     """Multiply a timeout by HOLDFAST_PATIENCE, for use outside a run. Raises Refusal if that variable is invalid."""
     return seconds * patience_from(os.environ)
 
 
-def api_call_s() -> float:
+def api_timeout_s() -> float:
     """Return the timeout in seconds for a Kubernetes API call. HOLDFAST_PATIENCE can only lengthen it."""
-    return max(Limits().connect, patiently(Limits().connect))
+    return max(Limits().connect, scale_timeout(Limits().connect))

@@ -8,7 +8,7 @@ from contextlib import contextmanager
 
 
 @contextmanager
-def loading() -> Iterator[None]:
+def gc_paused() -> Iterator[None]:
     """Pause the garbage collector during the block, then exclude all existing objects from later collections.
 
     This saves time at exit, and keeps a forked worker from copying memory pages just to scan them.

@@ -9,17 +9,19 @@ from contextlib import contextmanager
 from pathlib import Path
 from typing import IO
 
-UNNAMED = "another holdfast command"
+UNKNOWN_HOLDER = "another holdfast command"
 
 
 @contextmanager
-def alone(path: Path, description: str = UNNAMED, met: Callable[[str], object] = lambda _: None) -> Iterator[None]:
+def exclusive_lock(
+    path: Path, description: str = UNKNOWN_HOLDER, on_contention: Callable[[str], object] = lambda _: None
+) -> Iterator[None]:
     """Hold an exclusive lock on a file during the block, and then delete the file.
 
-    `description` is written into the file with the PID. If another process holds the lock, `met` is called with that
+    `description` is written into the file with the PID. If another process holds the lock, `on_contention` is called with that
     process's description, and may raise an error. Otherwise this waits for the lock.
     """
-    with _open_locked(path, met) as file:
+    with _open_locked(path, on_contention) as file:
         file.truncate(0)
         file.write(f"{description} (process {os.getpid()})")
         file.flush()
@@ -40,7 +42,7 @@ def _open_locked(path: Path, on_contention: Callable[[str], object]) -> Iterator
                 fcntl.flock(file, fcntl.LOCK_EX | fcntl.LOCK_NB)
             except BlockingIOError:
                 file.seek(0)
-                on_contention(file.read().strip() or UNNAMED)
+                on_contention(file.read().strip() or UNKNOWN_HOLDER)
                 fcntl.flock(file, fcntl.LOCK_EX)
             if _is_same_file(path, file):
                 yield file

@@ -14,11 +14,11 @@ FILE = "own_needs.yaml"
 _EVERY_SCENARIO = "every scenario"
 
 
-class Misfit(Exception):
+class NeedsFileError(Exception):
     """own_needs.yaml is invalid or does not match a feature. The message is a clause for use in a longer one."""
 
 
-def add_to(feature: Any, file: Path) -> None:
+def add_needs_tags(feature: Any, file: Path) -> None:
     """Add tags to a feature, its scenarios and their Examples, from own_needs.yaml in its folder or the one above.
 
     Raises Misfit if that file is invalid or names an unknown scenario, so that a renamed scenario cannot silently lose
@@ -34,25 +34,25 @@ def add_to(feature: Any, file: Path) -> None:
             for examples in getattr(scenario, "examples", ()):
                 elements[f"{scenario.name} / {examples.name}"] = examples
     relative_path = file.absolute().relative_to(folder).as_posix()
-    for name, keys in table_in(folder).get(relative_path, {}).items():
+    for name, keys in read_needs_file(folder).get(relative_path, {}).items():
         if name not in elements:
-            raise Misfit(f'it has no scenario "{name}". Rename or remove that in {folder / FILE}, too')
+            raise NeedsFileError(f'it has no scenario "{name}". Rename or remove that in {folder / FILE}, too')
         element = elements[name]
         element.tags = [*element.tags, *(Tag(f"needs.own.{key}", element.line) for key in keys)]
 
 
 @cache
-def table_in(folder: Path) -> dict[str, dict[str, list[str]]]:
+def read_needs_file(folder: Path) -> dict[str, dict[str, list[str]]]:
     """Read a folder's own_needs.yaml as {feature file: {scenario: keys of the profile's `own`}}. Raises Misfit."""
     try:
         document = yaml_files.read(folder / FILE)
-    except yaml_files.Unreadable as error:
-        raise Misfit(f"in {folder / FILE}, {error}") from error
+    except yaml_files.UnreadableYaml as error:
+        raise NeedsFileError(f"in {folder / FILE}, {error}") from error
     if mistake := next(document.mistakes("it"), ""):
-        raise Misfit(f"in {folder / FILE}, {mistake.removesuffix('.')}")
+        raise NeedsFileError(f"in {folder / FILE}, {mistake.removesuffix('.')}")
     table: Any = document.body or {}
     if not isinstance(table, dict) or not all(_is_dict_of_lists(scenarios) for scenarios in table.values()):
-        raise Misfit(f"{folder / FILE} needs the form `x.feature: {{Name of a scenario: [key, ...]}}`")
+        raise NeedsFileError(f"{folder / FILE} needs the form `x.feature: {{Name of a scenario: [key, ...]}}`")
     return dict(table)
 
 

@@ -103,7 +103,7 @@ def feature_dirs() -> list[Path]:
     return [folder for folder in dict.fromkeys([*shipped_features(), workspace_dir() / "features"]) if folder.is_dir()]
 
 
-def is_own(feature_file: str | Path) -> bool:
+def is_user_feature(feature_file: str | Path) -> bool:
     """Return whether a feature file is the user's rather than a shipped one."""
     path = Path(os.path.abspath(feature_file))
     return not any(path.is_relative_to(folder) for folder in shipped_features())

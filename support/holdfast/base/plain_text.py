@@ -13,8 +13,8 @@ from typing import Any
 
 from holdfast.base import explanation as labels
 from holdfast.base.explanation import Advice, Detail, Explanation, RunStop, Suggestion
-from holdfast.base.shortening import clauses, is_cut, shorten_observations, shorten_timeline
-from holdfast.base.timeline import Sight, render_timeline
+from holdfast.base.shortening import is_cut, shorten_observations, shorten_timeline, split_clauses
+from holdfast.base.timeline import TimelineEntry, render_timeline
 
 SEEN, TIMELINE = "Seen:      ", "Timeline:  "
 CHANGE, PROVE, LOOK_AT = "Change:    ", "Prove:     ", "Look at:   "
@@ -59,7 +59,7 @@ def parse_message(message: str) -> Explanation:
 
     if any(entry.label == labels.SEEN for entry in entries):
         fields["context"] = _take_until(entries, labels.SEEN)
-        fields["observations"] = clauses(entries.pop(0).text)
+        fields["observations"] = split_clauses(entries.pop(0).text)
     details = _take_until(entries, labels.REMEDY)
     if details and details[-1].label == labels.TIMELINE and (timeline := _parse_timeline(details[-1].text)):
         fields["timeline"] = timeline
@@ -172,14 +172,14 @@ def _take_until(entries: list[Detail], label: str) -> list[Detail]:
     return taken
 
 
-def _parse_timeline(text: str) -> list[Sight]:
+def _parse_timeline(text: str) -> list[TimelineEntry]:
     """Parse a rendered timeline into its entries. Return an empty list if the text is in another format."""
     timeline = []
     for part in _TIMELINE_SEPARATOR.split(text):
         match = _TIMELINE_ENTRY.fullmatch(part)
         if match is None:
             return []
-        timeline.append(Sight(float(match["at"]), match["text"], after_gap=bool(match["gap"])))
+        timeline.append(TimelineEntry(float(match["at"]), match["text"], after_gap=bool(match["gap"])))
     return timeline
 
 

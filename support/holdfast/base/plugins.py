@@ -52,7 +52,7 @@ class Plugins(Mapping[str, T]):
         """Return the package that contains a plugin's module, or "" for a top-level module."""
         return self._points[name].module.rpartition(".")[0]
 
-    def beside(self, file: str) -> dict[str, Path]:
+    def find_files(self, file: str) -> dict[str, Path]:
         """Find the file of this name in each plugin's package without loading the plugin. Return paths by
         module name.
         """
@@ -73,7 +73,7 @@ class Plugins(Mapping[str, T]):
         return len(self._points)
 
 
-def installed_points() -> list[EntryPoint]:
+def installed_entry_points() -> list[EntryPoint]:
     """Return the entry points of all installed holdfast plugins."""
     all_points = entry_points()
     plugin_points: list[EntryPoint] = []

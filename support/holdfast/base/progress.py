@@ -10,15 +10,15 @@ from contextlib import contextmanager
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, TextIO, cast
 
-from holdfast.base.terminal import HEARTBEAT, inert, is_live, write
-from holdfast.base.terminal import words as words
+from holdfast.base.terminal import HEARTBEAT, escape_for_terminal, is_interactive_terminal, write
+from holdfast.base.terminal import format_elapsed as format_elapsed
 
 if TYPE_CHECKING:
     from rich.console import Console
 
 
 @dataclass
-class Steps:
+class ProgressReporter:
     """Shows which step runs, how long it usually takes and, when it is done, how long it took."""
 
     console: Console | None = None  # replaces stderr
@@ -36,9 +36,9 @@ class Steps:
     def say(self, text: str) -> None:
         """Print a permanent line, above the progress bar if there is one."""
         if console := self._live_console or self.console:
-            console.print(inert(text), markup=False)
+            console.print(escape_for_terminal(text), markup=False)
         else:
-            write(sys.stderr, f"{inert(text)}\n")  # `rich` redirects stderr while another bar is shown
+            write(sys.stderr, f"{escape_for_terminal(text)}\n")  # `rich` redirects stderr while another bar is shown
 
     @contextmanager
     def step(self, title: str, usually_s: float) -> Iterator[None]:
@@ -46,17 +46,17 @@ class Steps:
         started = time.monotonic()
         try:
             # A terminal has one live line: background threads print plain lines above it.
-            if is_live(self._stream) and threading.current_thread() is threading.main_thread():
+            if is_interactive_terminal(self._stream) and threading.current_thread() is threading.main_thread():
                 with self._show_progress_bar(title, usually_s):
                     yield
             else:
-                self.say(f"... {title} (usually {words(usually_s)})")
+                self.say(f"... {title} (usually {format_elapsed(usually_s)})")
                 with HEARTBEAT.during(title):
                     yield
         except BaseException:
-            self.say(f"  x {title}: failed after {words(time.monotonic() - started)}")
+            self.say(f"  x {title}: failed after {format_elapsed(time.monotonic() - started)}")
             raise
-        self.say(f" ok {title} ({words(time.monotonic() - started)})")
+        self.say(f" ok {title} ({format_elapsed(time.monotonic() - started)})")
 
     @contextmanager
     def _show_progress_bar(self, title: str, usually_s: float) -> Iterator[None]:
@@ -71,12 +71,12 @@ class Steps:
             TextColumn("{task.description}"),
             BarColumn(bar_width=None, pulse_style="cyan"),
             TimeElapsedColumn(),
-            TextColumn(f"usually {words(usually_s)}"),
+            TextColumn(f"usually {format_elapsed(usually_s)}"),
         )
         self._live_console = console
         try:
             with Progress(*columns, console=console, transient=True) as progress:
-                progress.add_task(inert(title), total=None)
+                progress.add_task(escape_for_terminal(title), total=None)
                 yield
         finally:
             self._live_console = outer

@@ -17,7 +17,7 @@ def _load_upgrade_files() -> list[dict[str, Any]]:
 
 
 @cache
-def table(name: str) -> dict[str, Any]:
+def upgrade_table(name: str) -> dict[str, Any]:
     """Return one old-to-new mapping, such as "tags", merged from all upgrade.yaml files. Do not modify the result."""
     merged: dict[str, Any] = {}
     for document in _load_upgrade_files():
@@ -25,9 +25,9 @@ def table(name: str) -> dict[str, Any]:
     return merged
 
 
-def moved_feature(path: str) -> str:
+def moved_feature_hint(path: str) -> str:
     """Return a message that says where a feature file of release c1a437c has moved, or "" for any other path."""
-    for old_path, new_path in table("features").items():
+    for old_path, new_path in upgrade_table("features").items():
         if f"/{old_path}" in f"/{Path(path).as_posix()}":
             return f"Its scenarios have moved to {new_path}; line numbers have changed too. "
     return ""

@@ -23,7 +23,7 @@ _MIN_REQUEST_RATE = 10.0  # requests per second; fewer would give too few sample
 
 
 @dataclass(frozen=True, slots=True)
-class Settings:
+class RunSettings:
     """The settings of one run, read from environment variables."""
 
     patience: float  # multiplies every technical timeout
@@ -31,7 +31,7 @@ class Settings:
     run: str  # the run's id, which is part of the name of everything that it creates
     worker: str = ""  # this worker's number in a parallel run, otherwise empty
 
-    def pace(self, usual: float) -> float:
+    def scale_rate(self, usual: float) -> float:
         """Return the usual requests per second, reduced for a slow host so that overload does not distort
         the result.
         """
@@ -42,13 +42,13 @@ class Settings:
         return [f"{name} {value}" for name, value in asdict(self).items() if name != "worker"]
 
 
-def settings_from(environment: Mapping[str, str] | None = None) -> Settings:
+def settings_from(environment: Mapping[str, str] | None = None) -> RunSettings:
     """Read the settings from the environment (default: `os.environ`). Raises Refusal for an invalid value."""
     variables = os.environ if environment is None else environment
-    return Settings(
+    return RunSettings(
         patience=patience_from(variables),
         keep=_validate_keep(variables.get("KEEP") or "none"),
-        run=_validate_run_id(variables.get("HOLDFAST_RUN") or new_run()),
+        run=_validate_run_id(variables.get("HOLDFAST_RUN") or new_run_id()),
         worker=variables.get(WORKER_VARIABLE, ""),
     )
 
@@ -84,6 +84,6 @@ def _validate_run_id(text: str) -> str:
     return text
 
 
-def new_run() -> str:
+def new_run_id() -> str:
     """Return a new random run id."""
     return "".join(secrets.choice(sorted(_RUN_ID_CHARACTERS)) for _ in range(_RUN_ID_LENGTH))

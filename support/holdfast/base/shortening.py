@@ -7,10 +7,10 @@ from collections.abc import Iterable, Sequence
 from dataclasses import replace
 
 from holdfast.base.explanation import Explanation
-from holdfast.base.timeline import Sight
+from holdfast.base.timeline import TimelineEntry
 
-MORE = "… (the rest is attached)"
-WHOLE = "Everything that was seen"  # the name of that attachment
+TRUNCATION_NOTE = "… (the rest is attached)"
+FULL_MESSAGE_ATTACHMENT = "Everything that was seen"  # the name of that attachment
 
 _LINE_LENGTH = 360  # three rows of a terminal
 _CLAUSE_LENGTH = 240  # so that a quoted page leaves room for the next observation
@@ -41,17 +41,17 @@ def shorten_observations(observations: Iterable[str], headline: str) -> list[str
     """Shorten a failure's observations: drop what the headline says, merge duplicates, and truncate the rest."""
     new_clauses = []
     for observation in observations:
-        for clause in clauses(observation):
-            if len(clause) < _DISTINCTIVE_LENGTH or not says(headline, clause):
+        for clause in split_clauses(observation):
+            if len(clause) < _DISTINCTIVE_LENGTH or not contains_phrase(headline, clause):
                 new_clauses.append(clause)
-    return _fit_on_line(merged(new_clauses))
+    return _fit_on_line(merge_complaints(new_clauses))
 
 
-def shorten_timeline(entries: Sequence[Sight], observations: Sequence[str]) -> list[Sight]:
+def shorten_timeline(entries: Sequence[TimelineEntry], observations: Sequence[str]) -> list[TimelineEntry]:
     """Keep the first timeline entry and the last ones, or none if they would only repeat the observations."""
     observed = "; ".join(observations)
 
-    def is_repetition(entry: Sight) -> bool:
+    def is_repetition(entry: TimelineEntry) -> bool:
         return len(entry.text) >= _DISTINCTIVE_LENGTH and observed.startswith(entry.text.removesuffix("…"))
 
     if all(is_repetition(entry) for entry in entries):
@@ -66,7 +66,7 @@ def shorten_timeline(entries: Sequence[Sight], observations: Sequence[str]) -> l
     return short
 
 
-def merged(complaints: Sequence[str]) -> list[str]:
+def merge_complaints(complaints: Sequence[str]) -> list[str]:
     """Remove duplicate messages, and combine those that differ only in the pod or node name at their start."""
     names_by_text: dict[str, list[str]] = {}
     for complaint in dict.fromkeys(complaints):
@@ -77,12 +77,12 @@ def merged(complaints: Sequence[str]) -> list[str]:
     return [_with_names(names, text) for text, names in names_by_text.items()]
 
 
-def says(text: str, phrase: str) -> bool:
+def contains_phrase(text: str, phrase: str) -> bool:
     """Return whether the phrase occurs in the text, other than as part of a longer name or number."""
     return bool(re.search(rf"(?<![\w-]){re.escape(phrase)}(?![\w-]|\.\d)", text))
 
 
-def clauses(text: str) -> list[str]:
+def split_clauses(text: str) -> list[str]:
     """Split a sentence at each semicolon outside of brackets."""
     parts = []
     depth = start = 0
@@ -114,8 +114,8 @@ def _fit_on_line(observations: list[str]) -> list[str]:
     kept: list[str] = []
     for observation in observations:
         short = _truncate(observation, _CLAUSE_LENGTH)
-        if kept and len("; ".join([*kept, short, MORE])) > _LINE_LENGTH:
-            return [*kept, MORE]
+        if kept and len("; ".join([*kept, short, TRUNCATION_NOTE])) > _LINE_LENGTH:
+            return [*kept, TRUNCATION_NOTE]
         kept.append(short)
     return kept
 

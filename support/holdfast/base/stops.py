@@ -9,17 +9,17 @@ from contextvars import ContextVar
 from dataclasses import asdict, dataclass
 from pathlib import Path
 
-from holdfast.base.files import write_whole
+from holdfast.base.files import write_atomically
 
-BECAUSE = "The run was stopped, because"
+STOP_REASON_PREFIX = "The run was stopped, because"
 _OVERLOADED = "run.overloaded-"
-STOPPED = f"Inconclusive: {BECAUSE}"  # how the message of a stopped scenario begins
+STOPPED = f"Inconclusive: {STOP_REASON_PREFIX}"  # how the message of a stopped scenario begins
 # Called before an API call is repeated. While a fault is injected, it raises once a stop condition has tripped.
 BEFORE_REPEAT: ContextVar[Callable[[], None]] = ContextVar("before_repeat", default=lambda: None)
 
 
 @dataclass(frozen=True, slots=True)
-class Trip:
+class TrippedCondition:
     """A stop condition that was met, or that could not be evaluated."""
 
     words: str  # for a product owner, such as: "errors" was 0.31, above its limit of 0.05
@@ -27,7 +27,7 @@ class Trip:
     at: float  # when the reading began, on the monotonic clock, which all processes of a machine share
 
 
-class StopNote:
+class StopMarker:
     """A file in the results folder that records a tripped stop condition. Workers can read it without the
     API server.
     """
@@ -35,15 +35,15 @@ class StopNote:
     def __init__(self, results: Path) -> None:
         self._file = results / "run.stopped"
 
-    def write(self, trip: Trip) -> None:
+    def write(self, trip: TrippedCondition) -> None:
         """Record a tripped stop condition, unless one is recorded already."""
         if not self._file.exists():
-            write_whole(self._file, json.dumps(asdict(trip)))
+            write_atomically(self._file, json.dumps(asdict(trip)))
 
-    def read(self) -> Trip | None:
+    def read(self) -> TrippedCondition | None:
         """Return the recorded stop condition, or None if none has tripped."""
         try:
-            return Trip(**json.loads(self._file.read_text(encoding="utf-8")))
+            return TrippedCondition(**json.loads(self._file.read_text(encoding="utf-8")))
         except FileNotFoundError:
             return None
 
@@ -53,6 +53,6 @@ class StopNote:
             file.unlink(missing_ok=True)
 
 
-def overload_note(results: Path, target: str) -> Path:
+def overload_marker(results: Path, target: str) -> Path:
     """Return the path of the marker file that exists once holdfast's own traffic has overloaded this target."""
     return results / f"{_OVERLOADED}{hashlib.sha256(target.encode()).hexdigest()[:16]}"

@@ -14,7 +14,7 @@ from typing import TextIO
 
 HEARTBEAT_THREAD = "heartbeat"
 QUIET_S = 20.0  # CI systems and people mistake half a minute without output for a hang
-_LOOK_S = 1.0
+_POLL_INTERVAL_S = 1.0
 # Control characters except tab and newline, Unicode line breaks, and bidirectional overrides.
 _CONTROL_CHARACTERS = re.compile("[\x00-\x08\x0b-\x1f\x7f-\x9f\u2028-\u202e\u2066-\u2069]")
 # GitHub reads `::name::` at the start of a line; it, Azure and TeamCity read `##name[` anywhere.
@@ -23,19 +23,19 @@ _CI_COMMANDS = re.compile(r"^(?!::add-mask::)([^\S\n]*:)(?=:)|(#)(?=#\w*\[)", re
 _activities: list[str] = []
 
 
-def words(seconds: float) -> str:
+def format_elapsed(seconds: float) -> str:
     """Format a duration as `4 s` or `5 min 12 s`."""
     rounded = round(seconds)
     return f"{rounded} s" if rounded < 60 else f"{rounded // 60} min {rounded % 60} s"
 
 
-def inert(text: str) -> str:
+def escape_for_terminal(text: str) -> str:
     """Escape text so that neither a terminal nor a CI system interprets any of it as a command."""
     escaped = _CONTROL_CHARACTERS.sub(lambda match: ascii(match[0])[1:-1], text.replace("\r\n", "\n"))
     return _CI_COMMANDS.sub(r"\g<0> ", escaped)
 
 
-def is_live(stream: TextIO) -> bool:
+def is_interactive_terminal(stream: TextIO) -> bool:
     """Return whether the stream is an interactive terminal that can redraw a line, outside of CI."""
     in_ci = os.environ.get("CI", "").lower() not in ("", "0", "false")
     return stream.isatty() and not in_ci and os.environ.get("TERM", "") not in ("", "dumb", "unknown")
@@ -43,7 +43,7 @@ def is_live(stream: TextIO) -> bool:
 
 def write(stream: TextIO, text: str) -> bool:
     """Write and flush text. Return False if that fails, as after `| head`; later output is then discarded."""
-    HEARTBEAT.heard()
+    HEARTBEAT.record_output()
     with contextlib.suppress(OSError, AttributeError):  # not every stream is a file
         os.set_blocking(stream.fileno(), True)  # another program may have changed that; a slow reader would lose lines
     try:
@@ -82,7 +82,7 @@ class Heartbeat:
         self._last_output_at = time.monotonic()
         self._thread: tuple[threading.Thread, threading.Event] | None = None
 
-    def heard(self) -> None:
+    def record_output(self) -> None:
         """Record that output was just written, which postpones the next heartbeat line."""
         self._last_output_at = time.monotonic()
 
@@ -94,8 +94,8 @@ class Heartbeat:
         """
         with self._lock:
             self._active_blocks += 1
-            if self._thread is None and not is_live(sys.stderr):
-                self.heard()
+            if self._thread is None and not is_interactive_terminal(sys.stderr):
+                self.record_output()
                 stop = threading.Event()
                 self._thread = (
                     threading.Thread(target=self._print_when_quiet, args=(stop,), name=HEARTBEAT_THREAD, daemon=True),
@@ -120,14 +120,14 @@ class Heartbeat:
         try:
             yield
         finally:
-            self.heard()
+            self.record_output()
             self._muted -= 1
 
     def _print_when_quiet(self, stop: threading.Event) -> None:
         """Print "... still <activity>" after each long period without output, until `stop` is set."""
-        while not stop.wait(_LOOK_S):
+        while not stop.wait(_POLL_INTERVAL_S):
             if not self._muted and time.monotonic() - self._last_output_at >= QUIET_S:
-                write(sys.stderr, inert(f"... still {current_activity() or 'working'}\n"))
+                write(sys.stderr, escape_for_terminal(f"... still {current_activity() or 'working'}\n"))
 
 
 HEARTBEAT = Heartbeat()

@@ -10,7 +10,7 @@ _MAX_ENTRY_LENGTH = 300  # characters; a whole object belongs in an attachment
 
 
 @dataclass(frozen=True, slots=True)
-class Sight:
+class TimelineEntry:
     """What one poll observed."""
 
     at: float  # seconds since the wait began
@@ -22,7 +22,7 @@ class Sight:
 class Timeline:
     """The distinct observations of one wait, in order."""
 
-    sights: list[Sight] = field(default_factory=list)
+    sights: list[TimelineEntry] = field(default_factory=list)
 
     def add(self, at: float, text: str) -> None:
         """Record an observation, unless it equals the previous one."""
@@ -30,7 +30,7 @@ class Timeline:
             text = text[:_MAX_ENTRY_LENGTH] + "…"
         if self.sights and self.sights[-1].text == text:
             return
-        self.sights.append(Sight(at, text))
+        self.sights.append(TimelineEntry(at, text))
         if len(self.sights) > _MAX_ENTRIES:
             del self.sights[_MAX_ENTRIES // 2]  # the beginning and the end matter most
 
@@ -38,7 +38,7 @@ class Timeline:
         return render_timeline(self.sights)
 
 
-def render_timeline(entries: Iterable[Sight]) -> str:
+def render_timeline(entries: Iterable[TimelineEntry]) -> str:
     """Return the observations on one line, each with its time."""
     parts = []
     for entry in entries:

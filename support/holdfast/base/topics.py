@@ -7,4 +7,4 @@ TOPICS = {
 }
 # Where a team's own features have one of these tags, the shipped ones have it with this prefix. The team's
 # `--tags @failover` would otherwise inject faults that it never asked for.
-ALL = "all."
+SHIPPED_TOPIC_PREFIX = "all."

@@ -20,7 +20,7 @@ from holdfast.base.timeline import Timeline
 
 T = TypeVar("T")
 
-_FIRST_PAUSE = 0.25  # short, so that a quick recovery is noticed quickly
+_FIRST_INTERVAL_S = 0.25  # short, so that a quick recovery is noticed quickly
 _MAX_INTERVAL_S = 2.0  # spares the system during a long wait
 _CHEAP_POLL_INTERVAL_S = 0.5  # the longest interval between polls that take almost no time
 _IDLE_FACTOR = 3  # times a poll's duration, so that polling takes a quarter of the time
@@ -52,11 +52,11 @@ class _SystemClock:
 SYSTEM_CLOCK: Clock = _SystemClock()
 
 
-_NOT_COUNTED: list[float] = []  # seconds of each block under `not_counted`
+_NOT_COUNTED: list[float] = []  # seconds of each block under `excluded_from_timeouts`
 
 
 @contextmanager
-def not_counted(clock: Clock = SYSTEM_CLOCK) -> Iterator[None]:
+def excluded_from_timeouts(clock: Clock = SYSTEM_CLOCK) -> Iterator[None]:
     """Exclude the block's duration from the timeout of any running `eventually`. Use it for holdfast's own setup."""
     began = clock.now()
     try:
@@ -65,11 +65,11 @@ def not_counted(clock: Clock = SYSTEM_CLOCK) -> Iterator[None]:
         _NOT_COUNTED.append(clock.now() - began)
 
 
-_SLOW_CALLS: list[float] = []  # seconds of each slow block under `api_call`
+_SLOW_CALLS: list[float] = []  # seconds of each slow block under `timed_api_call`
 
 
 @contextmanager
-def api_call(clock: Clock = SYSTEM_CLOCK) -> Iterator[None]:
+def timed_api_call(clock: Clock = SYSTEM_CLOCK) -> Iterator[None]:
     """Time a call to the API server, so that a poll which it delays past the deadline counts as inconclusive.
 
     A poll that is slow because of its own work, such as reading back thousands of records, does not count as late.
@@ -83,7 +83,7 @@ def api_call(clock: Clock = SYSTEM_CLOCK) -> Iterator[None]:
 
 
 class _WaitClock:
-    """A clock for one wait, which excludes the `not_counted` blocks that have ended since the wait began."""
+    """A clock for one wait, which excludes the `excluded_from_timeouts` blocks that have ended since the wait began."""
 
     def __init__(self, clock: Clock) -> None:
         self._clock, self._earlier_blocks = clock, len(_NOT_COUNTED)
@@ -112,13 +112,15 @@ class Deadline:
         return self._clock.now() >= self.end
 
 
-class OwnTrouble(Exception):
+class ClusterConnectionError(Exception):
     """holdfast's own connection to the cluster is slow, throttled or broken. The platform under test may be fine."""
 
 
-def is_own_trouble(error: BaseException | None) -> bool:
+def is_cluster_connection_error(error: BaseException | None) -> bool:
     """Return whether the error, or one of its causes, is a failure of holdfast's own connection to the cluster."""
-    return error is not None and (isinstance(error, OwnTrouble) or is_own_trouble(error.__cause__))
+    return error is not None and (
+        isinstance(error, ClusterConnectionError) or is_cluster_connection_error(error.__cause__)
+    )
 
 
 Observe = Callable[[Deadline], T]
@@ -165,7 +167,7 @@ def eventually(
         poller.raise_if_delayed(reason, within)
         remark(f"{reason}: the check only passed at the last poll, after {poller.elapsed:.1f} s of {within:g} s")
         return poller.last
-    if is_own_trouble(poller.error) and poller.observed_at < within - _MAX_POLL_OFFSET_S:
+    if is_cluster_connection_error(poller.error) and poller.observed_at < within - _MAX_POLL_OFFSET_S:
         raise _inconclusive(f"{reason}: nothing could be observed after {poller.observed_at:.1f} s.", poller.error)
     if poller.matching_for >= 0 and poller.connection_error:
         detail = f"the check passed for the last {poller.matching_for:.1f} s, but nothing could be observed before that"
@@ -179,7 +181,7 @@ def throughout(
     during: float,
     reason: str,
     *,
-    every: float = _FIRST_PAUSE,
+    every: float = _FIRST_INTERVAL_S,
     clock: Clock = SYSTEM_CLOCK,
 ) -> T:
     """Check that `observe` keeps matching for `during` seconds, polling at the interval `every`. Return the last value.
@@ -199,12 +201,12 @@ def throughout(
         clock.sleep(deadline.left(at_most=every))
 
 
-def steadily(seconds: float, clock: Clock = SYSTEM_CLOCK) -> Callable[[Deadline], None]:
+def fixed_interval(seconds: float, clock: Clock = SYSTEM_CLOCK) -> Callable[[Deadline], None]:
     """Return a `pause` function for `eventually` with a fixed poll interval, for short waits where timing matters."""
     return lambda deadline: clock.sleep(deadline.left(at_most=seconds))
 
 
-def briskly(seconds: float) -> Callable[[Deadline], None]:
+def adaptive_interval(seconds: float) -> Callable[[Deadline], None]:
     """Return a `pause` function for `eventually` that waits `seconds`, or as long as a slower poll took (up
     to 2 s).
     """
@@ -222,7 +224,7 @@ def briskly(seconds: float) -> Callable[[Deadline], None]:
 
 def _backoff_pause(clock: Clock) -> Callable[[Deadline], None]:
     """Return a `pause` function with exponential backoff, which only reaches long intervals if polls are slow."""
-    pause, poll_started = _FIRST_PAUSE, clock.now()
+    pause, poll_started = _FIRST_INTERVAL_S, clock.now()
 
     def wait(deadline: Deadline) -> None:
         nonlocal pause, poll_started
@@ -237,7 +239,7 @@ def _inconclusive(headline: str, last_error: Exception | None) -> Unknown:
     """Return the error for a wait whose polls failed. It keeps the fields of the last poll's error."""
     if last_error is None:
         return Unknown(headline)
-    return Unknown(explanation_of(last_error).under(headline, LAST_ERROR))
+    return Unknown(explanation_of(last_error).with_headline(headline, LAST_ERROR))
 
 
 def _describe_value(value: object) -> str:
@@ -290,7 +292,7 @@ class _Poller(Generic[T]):
             if isinstance(error, AccessDenied) and error.certain:
                 raise
             self.error, self._matching_since = error, float("inf")
-            self.connection_error = error if is_own_trouble(error) else None
+            self.connection_error = error if is_cluster_connection_error(error) else None
             self.timeline.add(self.elapsed, f"({error})")
             return
         self.error, self.observed_at = None, self.elapsed
@@ -341,6 +343,6 @@ class _Poller(Generic[T]):
             explanation = explain_mismatch(headline, self._matcher, self.last)
         if self.error:
             last_error = explanation_of(self.error)
-            quoted = replace(last_error, advice=Advice()).quoted(LAST_ERROR)
+            quoted = replace(last_error, advice=Advice()).as_details(LAST_ERROR)
             explanation = replace(explanation, details=[*quoted, *explanation.details], advice=last_error.advice)
         return Broken(replace(explanation, timeline=self.timeline.sights), self.timeline)

@@ -18,10 +18,10 @@ from typing import Any
 import yaml
 
 MEGABYTE = 1_000_000
-MOST_VALUES = 100_000  # keys and values, with aliases expanded; more would take over a second to reject
-MOST_LEVELS = 50  # a profile has six; libyaml's composer recurses without a bound
+MAX_VALUES = 100_000  # keys and values, with aliases expanded; more would take over a second to reject
+MAX_LEVELS = 50  # a profile has six; libyaml's composer recurses without a bound
 
-Place = tuple[str, ...]  # the path of keys from the root of the document
+YamlKeyPath = tuple[str, ...]  # the path of keys from the root of the document
 
 _TAG = "tag:yaml.org,2002:"
 _IMPLICIT_TYPES = {
@@ -52,14 +52,14 @@ _HINTS = {
 }
 
 
-class Unreadable(Exception):
+class UnreadableYaml(Exception):
     """A YAML file cannot be read. The message is a clause, and quotes no value, since the file may hold
     credentials.
     """
 
 
-class TooManyValues(Unreadable):
-    """The file has more keys and values than `MOST_VALUES`."""
+class TooManyValues(UnreadableYaml):
+    """The file has more keys and values than `MAX_VALUES`."""
 
 
 # Prefer the C loader: the Python one needs half a second per catalogue, and rejects tabs that kubectl accepts.
@@ -69,62 +69,64 @@ class _Loader(getattr(yaml, "CSafeLoader", yaml.SafeLoader)):  # type: ignore[mi
     }
 
 
-def as_it_is(value: Any, _text: str, _place: Place) -> Any:
+def keep_parsed_value(value: Any, _text: str, _place: YamlKeyPath) -> Any:
     """Return an unquoted YAML value unchanged. This is the default conversion."""
     return value
 
 
 @dataclass(slots=True)
-class Document:
+class YamlDocument:
     """The parsed content of a YAML file, with its duplicate keys and the position of any second document."""
 
     body: Any = None
     # Duplicate keys, of which YAML silently keeps the last: (earlier line, line, key) -> the path of the mapping.
-    doubled: dict[tuple[int, int, str], Place] = field(default_factory=dict)
-    second: int = 0  # the line where a second non-empty document begins, or 0
+    duplicate_keys: dict[tuple[int, int, str], YamlKeyPath] = field(default_factory=dict)
+    second_document_line: int = 0  # the line where a second non-empty document begins, or 0
 
     def mistakes(self, root_name: str) -> Iterator[str]:
         """Yield a message for each duplicate key and for a second document. `root_name` names the top level
         in them.
         """
-        for (earlier, line, key), key_path in self.doubled.items():
+        for (earlier, line, key), key_path in self.duplicate_keys.items():
             yield f"{'.'.join(key_path) or root_name} has the key {key!r} twice, in lines {earlier} and {line}."
-        if self.second:
-            yield f"a second document begins in line {self.second}: remove the `---` before it, or make two files."
+        if self.second_document_line:
+            yield f"a second document begins in line {self.second_document_line}: remove the `---` before it, or make two files."
 
 
-def read(file: Path, max_bytes: int = MEGABYTE, unquoted: Callable[[Any, str, Place], Any] = as_it_is) -> Document:
+def read(
+    file: Path, max_bytes: int = MEGABYTE, unquoted: Callable[[Any, str, YamlKeyPath], Any] = keep_parsed_value
+) -> YamlDocument:
     """Parse the first YAML document in a file. Raises Unreadable.
 
     `unquoted` converts each unquoted scalar. It receives the parsed value, the original text and the key path, and
     returns the value to use or raises ValueError.
     """
-    data = head_of(file, max_bytes + 1)
+    data = read_first_bytes(file, max_bytes + 1)
     if len(data) > max_bytes:
-        raise Unreadable(f"it is larger than the limit of {max_bytes / MEGABYTE:g} MB")
+        raise UnreadableYaml(f"it is larger than the limit of {max_bytes / MEGABYTE:g} MB")
     text = _decode(data)
     try:
         _check_size_limits(text, max_bytes)
         roots = [node for node in yaml.compose_all(text, _Loader) if node.value != ""]
     except yaml.MarkedYAMLError as error:
-        raise Unreadable(_describe_syntax_error(error, text)) from error
+        raise UnreadableYaml(_describe_syntax_error(error, text)) from error
     except yaml.reader.ReaderError as error:
         line = text.count("\n", 0, max(0, text.find(chr(error.character)))) + 1
-        raise Unreadable(f"line {line} has the control character U+{error.character:04X}: remove it") from error
-    document = Document(second=_line_of(roots[1]) if roots[1:] else 0)
+        raise UnreadableYaml(f"line {line} has the control character U+{error.character:04X}: remove it") from error
+    document = YamlDocument(second_document_line=_line_of(roots[1]) if roots[1:] else 0)
     document.body = _Builder(document, unquoted).value(roots[0], ()) if roots else None
     return document
 
 
-def head_of(file: Path, max_bytes: int) -> bytes:
+def read_first_bytes(file: Path, max_bytes: int) -> bytes:
     """Read up to `max_bytes` from a file. Raises Unreadable, also for a pipe, because it could be read only once."""
     try:
         if stat.S_ISFIFO(file.stat().st_mode):
-            raise Unreadable("it is a pipe, which can be read only once: save it as a file")
+            raise UnreadableYaml("it is a pipe, which can be read only once: save it as a file")
         with file.open("rb") as stream:
             return stream.read(max_bytes)
     except OSError as error:
-        raise Unreadable(f"it cannot be read: {error.strerror}") from error
+        raise UnreadableYaml(f"it cannot be read: {error.strerror}") from error
 
 
 def _decode(data: bytes) -> str:
@@ -134,7 +136,7 @@ def _decode(data: bytes) -> str:
         text = data.decode(encoding)
     except UnicodeDecodeError as error:
         line = data.count(b"\n", 0, error.start) + 1
-        raise Unreadable(f"line {line} is in an unknown encoding: save the file as UTF-8") from error
+        raise UnreadableYaml(f"line {line} is in an unknown encoding: save the file as UTF-8") from error
     if text.lstrip().startswith("{"):  # JSON escapes an emoji as a surrogate pair, which libyaml refuses
         return _PAIR.sub(lambda match: json.loads(f'"{match[1]}"') if match[1] else match[0], text)
     return text
@@ -165,7 +167,9 @@ def _check_size_limits(text: str, max_characters: int) -> None:
         elif isinstance(event, yaml.AliasEvent):
             if not (size := anchors.get(event.anchor or "")):
                 problem = "is inside its own anchor" if event.anchor in anchors else "has no anchor before it"
-                raise Unreadable(f"the alias in line {_line_of(event)} {problem}; text that begins with * needs quotes")
+                raise UnreadableYaml(
+                    f"the alias in line {_line_of(event)} {problem}; text that begins with * needs quotes"
+                )
             alias_values, alias_characters, alias_levels = size
             values += alias_values
             characters += alias_characters
@@ -184,11 +188,11 @@ def _check_size_limits(text: str, max_characters: int) -> None:
             values += 1
         if stack and level > stack[-1].deepest_level:
             stack[-1].deepest_level = level
-        if level > MOST_LEVELS:
-            raise Unreadable(f"line {_line_of(event)} is nested deeper than the limit of {MOST_LEVELS} levels")
-        if values > MOST_VALUES or characters > max_characters:
-            limit = f"{MOST_VALUES:,} keys and values" if values > MOST_VALUES else f"{max_characters / MEGABYTE:g} MB"
-            error_class = TooManyValues if values > MOST_VALUES else Unreadable
+        if level > MAX_LEVELS:
+            raise UnreadableYaml(f"line {_line_of(event)} is nested deeper than the limit of {MAX_LEVELS} levels")
+        if values > MAX_VALUES or characters > max_characters:
+            limit = f"{MAX_VALUES:,} keys and values" if values > MAX_VALUES else f"{max_characters / MEGABYTE:g} MB"
+            error_class = TooManyValues if values > MAX_VALUES else UnreadableYaml
             raise error_class(f"at line {_line_of(event)} it exceeds the limit of {limit}, with aliases expanded")
 
 
@@ -222,10 +226,10 @@ def _line_of(node: Any) -> int:
 class _Builder:
     """Converts YAML nodes to JSON-compatible Python values, with all keys as strings."""
 
-    document: Document
-    unquoted: Callable[[Any, str, Place], Any]
+    document: YamlDocument
+    unquoted: Callable[[Any, str, YamlKeyPath], Any]
 
-    def value(self, node: yaml.Node, key_path: Place) -> Any:
+    def value(self, node: yaml.Node, key_path: YamlKeyPath) -> Any:
         """Convert a YAML node and its children to Python values. Raises Unreadable for an unsupported tag."""
         tag = node.tag.removeprefix(_TAG)
         if isinstance(node, yaml.MappingNode) and tag == "map":
@@ -236,40 +240,40 @@ class _Builder:
             value = _SCALAR_PARSERS[tag](node.value + "")
         except (KeyError, ValueError, TypeError) as error:
             problem = "has a tag that cannot be read; text that begins with ! needs quotes"
-            raise Unreadable(f"line {_line_of(node)} {problem}") from error
+            raise UnreadableYaml(f"line {_line_of(node)} {problem}") from error
         return value if tag == "binary" else self._convert_unquoted(value, node, key_path)
 
-    def _convert_unquoted(self, value: Any, node: Any, key_path: Place) -> Any:
+    def _convert_unquoted(self, value: Any, node: Any, key_path: YamlKeyPath) -> Any:
         """Apply the caller's `unquoted` conversion to a scalar, unless it is quoted."""
         try:
             return value if node.style else self.unquoted(value, node.value, key_path)
         except ValueError as error:
-            raise Unreadable(f"line {_line_of(node)} {error}") from error
+            raise UnreadableYaml(f"line {_line_of(node)} {error}") from error
 
-    def _build_mapping(self, node: yaml.MappingNode, key_path: Place) -> dict[str, Any]:
+    def _build_mapping(self, node: yaml.MappingNode, key_path: YamlKeyPath) -> dict[str, Any]:
         """Convert a mapping node to a dict, applying `<<` merges and recording duplicate keys."""
         merged: dict[str, Any] = {}
         explicit: dict[str, Any] = {}
         lines: dict[str, int] = {}
         for key, value in node.value:
             if not isinstance(key, yaml.ScalarNode):
-                raise Unreadable(f"line {_line_of(key)} has brackets where a key belongs; such text needs quotes")
+                raise UnreadableYaml(f"line {_line_of(key)} has brackets where a key belongs; such text needs quotes")
             if key.tag == f"{_TAG}merge":
                 merged |= self._resolve_merge(value, key_path)
                 continue
             name = key.value
             self._convert_unquoted(name, key, key_path)  # only to raise an error for an invalid key
             if name in lines:
-                self.document.doubled.setdefault((lines[name], _line_of(key), name), key_path)
+                self.document.duplicate_keys.setdefault((lines[name], _line_of(key), name), key_path)
             explicit[name], lines[name] = self.value(value, (*key_path, name)), _line_of(key)
         return merged | explicit
 
-    def _resolve_merge(self, node: yaml.Node, key_path: Place) -> dict[str, Any]:
+    def _resolve_merge(self, node: yaml.Node, key_path: YamlKeyPath) -> dict[str, Any]:
         """Return the entries that a `<<` merge key adds. If several mappings have a key, the first one wins."""
         value = self.value(node, key_path)
         mappings = value if isinstance(value, list) else [value]
         if not all(isinstance(mapping, dict) for mapping in mappings):
-            raise Unreadable(f"line {_line_of(node)} has no keys that << could merge")
+            raise UnreadableYaml(f"line {_line_of(node)} has no keys that << could merge")
         merged: dict[str, Any] = {}
         for mapping in reversed(mappings):
             merged.update(mapping)

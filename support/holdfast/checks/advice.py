@@ -12,9 +12,9 @@ from holdfast.base.plain_text import as_explanation
 from holdfast.base.waiting import Deadline
 from holdfast.checks.web.customers import Customers
 from holdfast.discovery import namespace
-from holdfast.discovery.changes import mended
-from holdfast.discovery.declared import declared_in, entries_in
-from holdfast.discovery.discover import described
+from holdfast.discovery.changes import with_fixes
+from holdfast.discovery.discover import classify_workloads
+from holdfast.discovery.profile_findings import components_by_entry, findings_by_entry
 from holdfast.discovery.workload import workloads
 from holdfast.failover.base_store import BaseStore
 from holdfast.failover.led_store import LedStore, takeover_budget
@@ -22,7 +22,7 @@ from holdfast.findings import rules
 from holdfast.findings.commands import kubectl
 from holdfast.findings.finding import Finding
 from holdfast.profiles.workload import WorkloadSection
-from holdfast.scenario.guards.safety import LOOK_S
+from holdfast.scenario.guards.safety import MEMBER_QUERY_TIMEOUT_S
 from holdfast.scenario.injection.injector import find_injector
 from holdfast.scenario.judging.blame import is_cited
 from holdfast.scenario.platform.installation import Installation
@@ -47,7 +47,7 @@ class Assessment:
 
     @cached_property
     def _namespace(self) -> namespace.Namespace:
-        return namespace.read(self._system.cluster, self._system.namespace)
+        return namespace.read_namespace(self._system.cluster, self._system.namespace)
 
     @property
     def _stores(self) -> dict[str, BaseStore]:
@@ -62,15 +62,15 @@ class Assessment:
         system = self._system
         findings: list[Finding] = []
         if system.is_website:
-            declared = declared_in(self._namespace, system.profile)
+            declared = findings_by_entry(self._namespace, system.profile)
             for name in (system.subject, *system.profile.site.workloads):
                 findings.extend(finding for finding in declared.get(name, ()) if finding.rule is not rules.ONE_NODE)
         else:
             for store in self._stores.values():
-                findings.extend(store.findings(Deadline(LOOK_S)))
+                findings.extend(store.findings(Deadline(MEMBER_QUERY_TIMEOUT_S)))
         return [finding for finding in findings if finding.is_lasting]
 
-    def bearing_on(
+    def relevant_findings(
         self, promises: Collection[str], message: Explanation | str, blamed: Sequence[Finding]
     ) -> list[Finding]:
         """Return the findings whose fixes are suggested for a failed step.
@@ -88,7 +88,7 @@ class Assessment:
             relevant.extend(finding for finding in self.findings if finding.rule.hidden_by_single_replica)
         return relevant
 
-    def settings(self) -> str:
+    def settings_fingerprint(self) -> str:
         """Return a text that changes when a finding is fixed, even if only in a running server."""
         codes = {finding.code for finding in self.findings}
         parts = sorted(codes - {rules.ONE_NODE.code, rules.OUTDATED_PODS.code})
@@ -117,18 +117,18 @@ class Assessment:
         """Add this installation's fix to a finding whose `about` names an entry of the profile."""
         of_workload = finding.of(self._system.profile.entry(finding.about).name)
         if store := self._stores.get(finding.about):
-            return store.mended([of_workload])[0]
-        entries = entries_in(
-            self._namespace, self._system.profile, described(self._namespace, workloads(self._namespace))
+            return store.with_fixes([of_workload])[0]
+        entries = components_by_entry(
+            self._namespace, self._system.profile, classify_workloads(self._namespace, workloads(self._namespace))
         )
-        return mended(entries.get(finding.about), [of_workload])[0]
+        return with_fixes(entries.get(finding.about), [of_workload])[0]
 
 
 def logs_to_read(world: World, since: datetime) -> list[Suggestion]:
     """Suggest which logs to read: first unhealthy pods, then workloads that the fault hit, then those under test."""
     system = world.installation
     injector = find_injector(world)
-    hit_pods = injector.restarts.explained if injector else set()
+    hit_pods = injector.restarts.hit_pods if injector else set()
     subjects = _tested_entries(world)
     of_unhealthy, of_hit, of_subjects, of_others = [], [], [], []
     for name, entry in system.profile.entries.items():

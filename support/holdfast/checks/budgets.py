@@ -14,7 +14,7 @@ from holdfast.scenario.platform.installation import Installation
 from holdfast.scenario.platform.workloads import Pod
 
 
-def covering(budgets: Sequence[Json], pods: Sequence[Pod]) -> list[Json]:
+def budgets_selecting(budgets: Sequence[Json], pods: Sequence[Pod]) -> list[Json]:
     """Return the PodDisruptionBudgets that select any of the pods.
 
     An empty selector matches every pod, and a missing selector matches none.
@@ -23,7 +23,7 @@ def covering(budgets: Sequence[Json], pods: Sequence[Pod]) -> list[Json]:
     return [budget for budget in selecting if any(selects(budget["spec"]["selector"], pod.labels) for pod in pods)]
 
 
-def unprotected(system: Installation, workload: str, node: str) -> list[Finding]:
+def find_drain_risks(system: Installation, workload: str, node: str) -> list[Finding]:
     """Return the reasons why draining the node may leave the workload without a ready pod. Call it before the drain."""
     return [finding.of(workload) for finding in _detect_drain_risks(system, workload, node)]
 
@@ -39,7 +39,7 @@ def _detect_drain_risks(system: Installation, workload: str, node: str) -> list[
     all_budgets = try_list(system.cluster, "poddisruptionbudgets", system.namespace)
     if all_budgets is None:
         return [rules.ONE_NODE.found(placement)]
-    budgets = covering(all_budgets, pods)
+    budgets = budgets_selecting(all_budgets, pods)
     if not budgets:
         names = ", ".join(budget["metadata"]["name"] for budget in all_budgets)
         others = f" (there are: {names})" if all_budgets else ""

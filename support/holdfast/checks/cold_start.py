@@ -10,7 +10,7 @@ from hamcrest import equal_to
 from holdfast.base.expect import expect
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import SYSTEM_CLOCK
-from holdfast.failover.failover import Failover, begin
+from holdfast.failover.failover import Failover, prepare_failover
 from holdfast.failover.led_store import store_of
 from holdfast.faults.crashes import PodsKilled
 from holdfast.faults.nodes import ClusterPowerOff
@@ -38,9 +38,9 @@ class ColdStart:
 
 def _prepare_cold_start(world: World) -> tuple[Failover, ColdStart]:
     """Open an incident for the database, and record the pods' restart counts before the outage."""
-    incident = begin(world, DATABASE)
+    incident = prepare_failover(world, DATABASE)
     system = world.installation
-    incident.causes = store_of(system, DATABASE).not_persistent()
+    incident.causes = store_of(system, DATABASE).ephemeral_data_risks()
     start = ColdStart({pod.uid: pod.restarts for pod in all_pods(system)}, incident.causes)
     world.things.put(start)
     return incident, start
@@ -51,7 +51,7 @@ def delete_everything(world: World) -> Failover:
     incident, start = _prepare_cold_start(world)
     system = world.installation
     pods = all_pods(system)
-    incident.strike(PodsKilled(system.namespace, [pod.name for pod in pods]), recovery_budget.delivered(), pods)
+    incident.strike(PodsKilled(system.namespace, [pod.name for pod in pods]), recovery_budget.startup_budget(), pods)
     start.since = incident.at
     return incident
 
@@ -64,7 +64,7 @@ def cut_all_power(world: World, seconds: float) -> Failover:
     incident, start = _prepare_cold_start(world)
     incident.missing = "missing after the power was back"
     fault, fault_injector = ClusterPowerOff(node_faults(world), POWER_BACK_S), injector(world)
-    incident.bar = recovery_budget.delivered()
+    incident.recovery_budget = recovery_budget.startup_budget()
     incident.injection = fault_injector.inject(
         fault, [_FinalJournalReader(incident.traffic.run)], all_pods(world.installation)
     )
@@ -88,7 +88,7 @@ class _FinalJournalReader:
         return at
 
 
-def demand_whole(world: World, limit: float) -> None:
+def assert_cold_start_recovery(world: World, limit: float) -> None:
     """Raise Broken unless the system is healthy within `limit` seconds, accepts writes, and has no crash loops."""
     start, system = world.things.get(ColdStart), world.installation
 
@@ -99,8 +99,8 @@ def demand_whole(world: World, limit: float) -> None:
     remaining_s = max(0.0, limit - (SYSTEM_CLOCK.now() - start.since))
     reason = f"The system has not started again by itself within {limit:g} s"
     world.eventually(lambda deadline: read_system_health(system, deadline), matcher, remaining_s, reason)
-    expect(system.refused_write(), equal_to(""), "The system has restarted, but it does not accept new data")
-    expect(restarted(system, start), at_most_once(), "A pod restarted more than once after the outage")
+    expect(system.try_write(), equal_to(""), "The system has restarted, but it does not accept new data")
+    expect(count_restarts(system, start), restarted_at_most_once(), "A pod restarted more than once after the outage")
 
 
 @dataclass(frozen=True, slots=True)
@@ -110,13 +110,13 @@ class RestartCounts:
     times: Mapping[str, int]
 
 
-def restarted(system: Installation, start: ColdStart) -> RestartCounts:
+def count_restarts(system: Installation, start: ColdStart) -> RestartCounts:
     """Count each pod's restarts since the cold start, except for the one that the power cut itself caused."""
     expected = {uid: count + 1 for uid, count in start.restarts.items()}
     return RestartCounts({pod.name: max(0, pod.restarts - expected.get(pod.uid, 0)) for pod in all_pods(system)})
 
 
-def at_most_once() -> ComplaintMatcher[RestartCounts]:
+def restarted_at_most_once() -> ComplaintMatcher[RestartCounts]:
     """Match if there are pods, and none has restarted more than once."""
 
     def complaints(counts: RestartCounts) -> list[str]:

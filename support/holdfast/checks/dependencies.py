@@ -13,9 +13,9 @@ from holdfast.base.explanation import Explanation
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import SYSTEM_CLOCK
 from holdfast.checks import served
-from holdfast.checks.web.visitors import Visitors
+from holdfast.checks.web.visitors import PageTraffic
 from holdfast.failover import failover, failures
-from holdfast.failover.base_store import any_store_of, begin_writing
+from holdfast.failover.base_store import begin_writing, find_any_store
 from holdfast.failover.external import provider
 from holdfast.failover.external.provider import ProviderFailover
 from holdfast.faults import means
@@ -25,12 +25,12 @@ from holdfast.profiles.stores import NO_PODS
 from holdfast.scenario.incident import Incident, incident_of
 from holdfast.scenario.injection.hits import Hit, Whom
 from holdfast.scenario.injection.injector import injector, unexplained_restarts
-from holdfast.scenario.judging.judgement import Judged
+from holdfast.scenario.judging.judgement import ExplainedVerdict
 from holdfast.scenario.platform.installation import Installation
 from holdfast.scenario.platform.workloads import PodLoss
 from holdfast.scenario.traffic import OUTSIDE, Traffic
 from holdfast.scenario.traffic.traffic_guard import guard_of
-from holdfast.scenario.traffic.watch import FULL_STRENGTH_S
+from holdfast.scenario.traffic.watch import FULL_RECOVERY_S
 from holdfast.scenario.world import World
 from holdfast.verdicts.downtime import Moment, downtime
 
@@ -62,7 +62,7 @@ def used_store(system: Installation, name: str, noun: str) -> str:
     return name
 
 
-def crash_of(name: str = "", noun: str = "") -> Hit:
+def declare_crash(name: str = "", noun: str = "") -> Hit:
     """Declare to the safety guards that `crash` will hit the primary of this store.
 
     Once the store has been resolved, "the database" or "the cache" refers to it in later steps.
@@ -70,16 +70,16 @@ def crash_of(name: str = "", noun: str = "") -> Hit:
 
     def select(system: Installation) -> list[str]:
         used = used_store(system, name, noun)
-        system.stores_meant[system.profile.stores[used].noun] = used
+        system.store_names_by_noun[system.profile.stores[used].noun] = used
         return [used]
 
     return Hit(means.CRASH, Whom.PRIMARY, select)
 
 
-def failover_of(system: Installation, name: str, noun: str) -> Hit:
+def declare_failover(system: Installation, name: str, noun: str) -> Hit:
     """Declare to the safety guards which store `fail_over` will hit."""
-    chosen = crash_of(name, noun)
-    return replace(provider.hit_of(system, chosen.workloads(system)[0]), of=chosen.of)
+    chosen = declare_crash(name, noun)
+    return replace(provider.declare_provider_failover(system, chosen.workloads(system)[0]), of=chosen.of)
 
 
 def crash(world: World, name: str = "", noun: str = "") -> None:
@@ -88,7 +88,7 @@ def crash(world: World, name: str = "", noun: str = "") -> None:
     Without a name, the store is the only one that it uses.
     """
     system = world.installation
-    (name,) = crash_of(name, noun).workloads(system)
+    (name,) = declare_crash(name, noun).workloads(system)
     entry = system.profile.stores[name]
     if not entry.has_pods:
         raise Skipped(NO_PODS)
@@ -99,8 +99,8 @@ def crash(world: World, name: str = "", noun: str = "") -> None:
 
 def fail_over(world: World, name: str, noun: str) -> None:
     """Ask the provider of a managed store that the website uses to fail it over."""
-    crash_of(name, noun).workloads(world.installation)
-    provider.admit(world, noun)
+    declare_crash(name, noun).workloads(world.installation)
+    provider.require_failover_allowed(world, noun)
     _start_store_writer(world, noun, "failed over")
     world.incident = provider.fail_over(world, noun)
 
@@ -108,7 +108,7 @@ def fail_over(world: World, name: str, noun: str) -> None:
 def _start_store_writer(world: World, noun: str, event: str = "crashed") -> None:
     """Start a light stream of writes directly to the store, to measure when it recovers."""
     injector(world)  # raises if faults are not allowed, before anything is written
-    store = any_store_of(world.installation, noun)
+    store = find_any_store(world.installation, noun)
     if (traffic := world.find_traffic()) and (traffic.run.read().is_slow or traffic.run.journal.is_ramping):
         guard_of(world).warm_up()  # first, because it may take longer than the writer runs
     with limit_writers(light=True):
@@ -122,12 +122,12 @@ def _stop_writer(writer: Traffic) -> None:
     writer.stop_all()
 
 
-def judge_after_return(world: World, limit: float) -> Judged:
+def judge_after_store_recovery(world: World, limit: float) -> ExplainedVerdict:
     """Judge whether the website recovered within `limit` seconds after its store accepted writes again."""
     incident, dependency = incident_of(world), world.things.get(Dependency)
     recovery = _await_store_recovery(incident, dependency)
     began = "command began" if isinstance(incident, ProviderFailover) else "crash"
-    when = f"{recovery.after - incident.fault:.1f} to {recovery.before - incident.fault:.1f} s after the {began}"
+    when = f"{recovery.earliest - incident.fault_started_at:.1f} to {recovery.latest - incident.fault_started_at:.1f} s after the {began}"
     judged = incident.judge(
         limit, recovery, figures=[(f"{dependency.noun} back", when)], after=f"the {dependency.noun} was back"
     )
@@ -145,9 +145,9 @@ def _detect_stale_connections(incident: Incident, recovery: Moment) -> list[str]
     if not isinstance(incident, ProviderFailover):
         return []
     traffic, system = incident.traffic, incident.system
-    texts = [attempt.error for attempt in traffic.attempts(*traffic.judged_probes) if attempt.start > recovery.before]
-    since = max(1, int(SYSTEM_CLOCK.now() - traffic.run.to_suite_time(recovery.before)))
-    for name in system.serving:
+    texts = [attempt.error for attempt in traffic.attempts(*traffic.judged_probes) if attempt.start > recovery.latest]
+    since = max(1, int(SYSTEM_CLOCK.now() - traffic.run.to_suite_time(recovery.latest)))
+    for name in system.website_workloads:
         with contextlib.suppress(ApiError):
             read = partial(system.cluster.logs, container=system.profile.entry(name).container or None, since_s=since)
             texts += [read(system.namespace, pod.name, tail=_LOG_TAIL_LINES) for pod in system.parts.ready_pods(name)]
@@ -161,7 +161,7 @@ def _describe_remaining_failures(incident: Incident, dependency: Dependency, lim
     traffic = incident.traffic
     if OUTSIDE in traffic.specification.peer_probes:
         inside = [probe for probe in traffic.endpoint_probes if probe != OUTSIDE]
-        kinds = {incident.way(probe, limit, recovery).verdict.kind for probe in inside}
+        kinds = {incident.measure_endpoint(probe, limit, recovery).verdict.kind for probe in inside}
         if "broken" not in kinds:
             served_inside = ", while those from inside are served" if kinds == {"kept"} else ""
             return f"requests from outside the cluster go on failing{served_inside}"
@@ -176,33 +176,35 @@ def _await_store_recovery(incident: Incident, dependency: Dependency) -> Moment:
     writer.specification = replace(writer.specification, min_successes=_WRITES_TO_PROVE_RECOVERY, max_rate=0.0)
     clock_offset = writer.run.to_suite_time(0.0) - incident.traffic.run.to_suite_time(0.0)
     by_provider = incident if isinstance(incident, ProviderFailover) else None
-    writer.settle(incident.in_effect - clock_offset, by_provider.patience if by_provider else FULL_STRENGTH_S)
+    writer.settle(
+        incident.injected_at - clock_offset, by_provider.recovery_timeout_s if by_provider else FULL_RECOVERY_S
+    )
     writer.run.read()
     writes = []
     for write in writer.run.journal.attempts(writer.leading):
         if write.start < writer.fault_watch.settled_until:
-            writes.append(write.moved(clock_offset))
+            writes.append(write.shifted_by(clock_offset))
 
-    bounds = downtime(writes, incident.fault)
+    bounds = downtime(writes, incident.fault_started_at)
     if not bounds.recovered:
-        if by_provider and writer.run.journal.ended and bounds.lower <= by_provider.asked.back_within:
+        if by_provider and writer.run.journal.ended and bounds.lower <= by_provider.provider_fault.back_within:
             raise Unknown(
                 f"holdfast stopped writing before the {dependency.noun}'s time to recover was up; "
                 f"it was down for {bounds}"
             )
-        observations = list(by_provider.misled()) if by_provider else []
+        observations = list(by_provider.address_problems()) if by_provider else []
         observations.append(f"no write confirmed for {bounds}")
         raise Broken(Explanation(f"The {dependency.noun} did not come back by itself.", observations=observations))
 
-    last_outage = max(bounds.outages, key=lambda outage: outage.back, default=None)
+    last_outage = max(bounds.outages, key=lambda outage: outage.recovered_at, default=None)
     if last_outage:
-        return Moment(min(last_outage.last_failed, last_outage.back), last_outage.back)
-    return by_provider.moved if by_provider else Moment(incident.fault, incident.in_effect)
+        return Moment(min(last_outage.last_failed, last_outage.recovered_at), last_outage.recovered_at)
+    return by_provider.failover_moment if by_provider else Moment(incident.fault_started_at, incident.injected_at)
 
 
 def _describe_restarts(world: World) -> list[str]:
     """Return a message for each of the website's pods that was restarted or replaced since the fault."""
-    workloads = [served.lives(incident_of(world), name) for name in world.installation.serving]
+    workloads = [served.find_restarted_pods(incident_of(world), name) for name in world.installation.website_workloads]
     if not any(workload.number for workload in workloads):
         raise Unknown("there were no pods before the fault, so restarts cannot be checked")
     changed: list[str] = []
@@ -217,7 +219,7 @@ def _describe_restarts(world: World) -> list[str]:
     return messages
 
 
-def demand_no_restart(world: World) -> None:
+def assert_website_not_restarted(world: World) -> None:
     """Raise Broken if a pod of the website has restarted since the fault.
 
     Raise Skipped if the tested page turned out not to need the store that was down.
@@ -229,10 +231,10 @@ def demand_no_restart(world: World) -> None:
     expect(_describe_restarts(world), no_restarts, "An instance of the website did not keep running")
     traffic, dependency = incident.traffic, world.things.find(Dependency)
     if not dependency or any(
-        not attempt.ok for attempt in traffic.attempts(traffic.leading) if attempt.end >= incident.fault
+        not attempt.ok for attempt in traffic.attempts(traffic.leading) if attempt.end >= incident.fault_started_at
     ):
         return
-    if isinstance(traffic, Visitors):
+    if isinstance(traffic, PageTraffic):
         raise Skipped(
             f"the tested page does not need the {dependency.noun}: name a `journey` or a `page` that needs it"
         )
@@ -240,4 +242,4 @@ def demand_no_restart(world: World) -> None:
 
 
 # Maps a step's wording for the start of the recovery time to the function that judges it.
-MOMENTS = {**failover.MOMENTS, "after it is back": judge_after_return}
+MOMENTS = {**failover.JUDGES_BY_START_MOMENT, "after it is back": judge_after_store_recovery}

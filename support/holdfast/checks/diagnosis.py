@@ -24,7 +24,7 @@ from holdfast.observer.install import NotInstalled
 from holdfast.observer.observer import ObserverError
 from holdfast.profiles.stores import DATABASE
 from holdfast.report.redaction import redact
-from holdfast.scenario.guards.safety import LOOK_S
+from holdfast.scenario.guards.safety import MEMBER_QUERY_TIMEOUT_S
 from holdfast.scenario.platform.installation import Installation
 from holdfast.scenario.platform.services import endpoints_without_listener
 from holdfast.scenario.platform.store_abilities import DiagnosesFailover
@@ -47,12 +47,12 @@ class AreaDiagnosis:
     """The observed state of one area of the system, such as its Ingresses, and the problems found there."""
 
     area: str
-    seen: Sequence[str]
+    observations: Sequence[str]
     causes: Sequence[str] = field(default_factory=tuple)
 
     def lines(self) -> list[str]:
         """Return one line for each cause, followed by the observations."""
-        return [*(Detail(CAUSE, complaint_text(cause)).inline() for cause in self.causes), *self.seen]
+        return [*(Detail(CAUSE, complaint_text(cause)).inline() for cause in self.causes), *self.observations]
 
     def __str__(self) -> str:
         return "; ".join(self.lines())
@@ -64,7 +64,7 @@ def diagnose(system: Installation, area: str) -> AreaDiagnosis:
     return AreaDiagnosis(area, observations, causes)
 
 
-def faults_of_others(system: Installation) -> list[str]:
+def describe_faults_of_other_runs(system: Installation) -> list[str]:
     """Describe the active faults of other runs in this namespace or on a node. Return [] if they cannot be read."""
     try:
         records = intents.read_all(system.cluster)
@@ -109,20 +109,20 @@ def logged_errors(system: Installation) -> list[str]:
     return list(last_errors.values())
 
 
-Look = tuple[Sequence[str], Sequence[str]]
+ObservationsAndCauses = tuple[Sequence[str], Sequence[str]]
 
 
-def _check_workloads(system: Installation) -> Look:
+def _check_workloads(system: Installation) -> ObservationsAndCauses:
     """Report unhealthy workloads, failed readiness probes, and Services that select unexpected pods."""
     states = system.parts.states()
     unexpected_endpoints: list[str] = []
-    for service in system.addresses.read():
-        unexpected_endpoints.extend(service.intrusions())
+    for service in system.service_reader.read():
+        unexpected_endpoints.extend(service.describe_foreign_pods())
     causes: list[str] = []
     for state in states:
         causes.extend(state.complaints())
     for state in states:
-        for pod in state.living:
+        for pod in state.active_pods:
             if not pod.ready and not pod.trouble:
                 causes.extend(_last_readiness_failure(system, pod))
     return [str(state) for state in states], [*causes, *dict.fromkeys(unexpected_endpoints)]
@@ -135,14 +135,14 @@ def _last_readiness_failure(system: Installation, pod: Pod) -> list[str]:
     return messages[-1:]
 
 
-def _check_services(system: Installation) -> Look:
+def _check_services(system: Installation) -> ObservationsAndCauses:
     """Report Service endpoints on whose port nothing is listening."""
-    services = system.addresses.read()
-    endpoints = list(chain.from_iterable(service.arrivals for service in services))
+    services = system.service_reader.read()
+    endpoints = list(chain.from_iterable(service.endpoints for service in services))
     return [str(service) for service in services], endpoints_without_listener(system.observer, endpoints)
 
 
-def _check_ingresses(system: Installation) -> Look:
+def _check_ingresses(system: Installation) -> ObservationsAndCauses:
     """Report Ingresses that route a website's host to a Service or port that does not exist."""
     hosts = {site.host.partition(":")[0] for site in system.profile.web.values()}
     ingresses = system.cluster.list("ingresses", system.namespace) if hosts else []
@@ -172,13 +172,13 @@ def _service_backends(ingress: Json, hosts: set[str]) -> Iterator[Json]:
                 yield path["backend"]["service"]
 
 
-def _check_databases(system: Installation) -> Look:
+def _check_databases(system: Installation) -> ObservationsAndCauses:
     """Try one write as a client, and report whether the members of each database agree on their primary."""
-    write_error = system.refused_write()
+    write_error = system.try_write()
     observations = [f"a write by a customer: {write_error or 'confirmed'}"]
     causes = [write_error] if write_error else []
     for database in _databases(system):
-        view = database.leadership(Deadline(LOOK_S))
+        view = database.leadership(Deadline(MEMBER_QUERY_TIMEOUT_S))
         observations.append(str(view))
         causes += [*view.disputes, *view.gaps]
     return observations, causes
@@ -188,7 +188,7 @@ def _databases(system: Installation) -> list[Store]:
     return [store for store in system.components if isinstance(store, Store) and store.entry.noun == DATABASE]
 
 
-def _check_autoscaler(system: Installation) -> Look:
+def _check_autoscaler(system: Installation) -> ObservationsAndCauses:
     """Report the HorizontalPodAutoscaler's replica counts, and anything that stops it from scaling."""
     body = system.cluster.get("horizontalpodautoscalers", system.profile.autoscaler.name, system.namespace)
     blocking = [
@@ -230,7 +230,7 @@ def _metrics_api_problem(system: Installation) -> str:
     return "" if available.get("status") == "True" else f"metrics API not available ({available.get('reason', '')})"
 
 
-def _check_failover_settings(system: Installation, limit: float = PROMISED_TAKEOVER_S) -> Look:
+def _check_failover_settings(system: Installation, limit: float = PROMISED_TAKEOVER_S) -> ObservationsAndCauses:
     """Report database settings that prevent a failover, or let it take longer than `limit` seconds."""
     observations: list[str] = []
     causes: list[str] = []
@@ -242,7 +242,7 @@ def _check_failover_settings(system: Installation, limit: float = PROMISED_TAKEO
     return observations, causes
 
 
-def _check_network_policies(system: Installation) -> Look:
+def _check_network_policies(system: Installation) -> ObservationsAndCauses:
     """Report which pods the NetworkPolicies select, and which workloads they cut off completely."""
     policies = system.cluster.list("networkpolicies", system.namespace)
     pods = all_pods(system)
@@ -275,7 +275,7 @@ def _describe_isolated_workloads(system: Installation, policies: Sequence[Json])
                 yield f"{message}: network policy {', '.join(policy['metadata']['name'] for policy in applicable)}"
 
 
-_CHECKS_BY_AREA: Mapping[str, Callable[[Installation], Look]] = {
+_CHECKS_BY_AREA: Mapping[str, Callable[[Installation], ObservationsAndCauses]] = {
     "parts": _check_workloads,
     "addresses": _check_services,
     "entrance": _check_ingresses,

@@ -11,9 +11,9 @@ from holdfast.checks.autoscaler import autoscaler
 from holdfast.checks.configuration import configuration, in_use
 from holdfast.checks.quota import capacity, quota, usage
 from holdfast.checks.workloads import readiness, restarts
-from holdfast.failover.base_store import BaseStore, any_store_of, no_leader
+from holdfast.failover.base_store import BaseStore, find_any_store, no_primary_skip
 from holdfast.failover.external.store import OutsideStore
-from holdfast.failover.health_checks import Leader, Servers
+from holdfast.failover.health_checks import InspectedMembers, InspectedPrimary
 from holdfast.failover.store import Store
 from holdfast.scenario.platform.installation import Installation
 from holdfast.scenario.platform.workloads import Workload
@@ -23,14 +23,14 @@ LookUp = Callable[[World], object]  # returns the object that the following Then
 
 _READERS: Mapping[str, Callable[[Installation], object]] = {
     "the parts of the system": readiness.read,
-    "the restarts of all parts": restarts.read_lives,
-    "the internal addresses": readiness.look_up,
+    "the restarts of all parts": restarts.read_container_snapshot,
+    "the internal addresses": readiness.read_service_endpoints,
     "the disks": volumes.read_claims,
     "the resource limits": quota.read_quota,
-    "the needs of the busiest day": capacity.add_up,
+    "the needs of the busiest day": capacity.compute_peak_need,
     "the rules of the automatic scaling": autoscaler.read_rules,
     "the settings and passwords": configuration.read_configuration,
-    "the settings and passwords in use": in_use.ask_instances,
+    "the settings and passwords in use": in_use.read_running_configuration,
     "the processor and memory figures": usage.read,
 }
 
@@ -45,18 +45,18 @@ SUBJECTS: Mapping[str, LookUp] = {phrase: _as_lookup(read) for phrase, read in _
 
 def servers_of(noun: str) -> LookUp:
     """Return a function that looks up all members of the store that steps call `noun`, such as "cache"."""
-    return lambda world: Servers(any_store_of(world.installation, noun))
+    return lambda world: InspectedMembers(find_any_store(world.installation, noun))
 
 
 def leader_of(name: str) -> LookUp:
     """Return a function that looks up the primary of the named store. It raises Unknown if there is no primary."""
 
-    def look_up(world: World) -> Leader:
+    def look_up(world: World) -> InspectedPrimary:
         store = world.the(Workload, name)
         if isinstance(store, BaseStore) and not store.entry.has_leader:
-            raise no_leader(name)
+            raise no_primary_skip(name)
         if not isinstance(store, Store | OutsideStore):
             raise Unknown(f"{the(name)} has no leader")
-        return Leader(store)
+        return InspectedPrimary(store)
 
     return look_up

@@ -8,38 +8,38 @@ from statistics import fmean, median
 from hamcrest import equal_to
 
 from holdfast.base.errors import Unknown
-from holdfast.base.progress import Steps
-from holdfast.checks.served import Served
+from holdfast.base.progress import ProgressReporter
+from holdfast.checks.served import RequestStatistics
 from holdfast.clusters import load_generator
-from holdfast.faults.load import Rush
+from holdfast.faults.load import LoadSpikeFault
 from holdfast.observer.load import LoadResult, LoadRun
 from holdfast.report.attach import attach_table
 from holdfast.scenario.injection.injector import injector
-from holdfast.scenario.traffic.response_times import NORMAL, answers_of
+from holdfast.scenario.traffic.response_times import NORMAL, summarise_response_times
 from holdfast.scenario.world import World
 
 _GENERATOR_OVERHEAD_S = 60.0  # for the load generator to start and stop
 
 
-def ramp_up(world: World, clients: int) -> Served:
+def ramp_up(world: World, clients: int) -> RequestStatistics:
     """Ramp the load up to this many clients, wait until it ends, and return the request statistics.
 
     Raise Unknown if the load generator fell behind its schedule.
     """
     system, fault_injector = world.installation, injector(world)
-    generator = load_generator.provide(system.cluster, system.profile.observer, Steps())
-    load = LoadRun(system.cluster, system.crowd(clients), generator, system.run)
-    injection = fault_injector.inject(Rush(system.namespace, load), [], [])
+    generator = load_generator.install_load_generator(system.cluster, system.profile.observer, ProgressReporter())
+    load = LoadRun(system.cluster, system.load_plan(clients), generator, system.run)
+    injection = fault_injector.inject(LoadSpikeFault(system.namespace, load), [], [])
     within = load.plan.seconds + _GENERATOR_OVERHEAD_S
     world.eventually(
-        lambda _: load.over(), equal_to(True), within, "The load test did not end in time", must_take_it=True
+        lambda _: load.has_finished(), equal_to(True), within, "The load test did not end in time", must_take_it=True
     )
     result = load.read()
     fault_injector.end(injection)
-    return served_under(result, load.plan.seconds, load.plan.grows)
+    return summarize_load(result, load.plan.seconds, load.plan.grows)
 
 
-def served_under(result: LoadResult, seconds: float, grows: float = 0.0) -> Served:
+def summarize_load(result: LoadResult, seconds: float, grows: float = 0.0) -> RequestStatistics:
     """Compute the latency and errors of a load test that lasted `seconds`, and attach them to the report.
 
     Latency counts from each request's scheduled start. The peak, which begins after `grows` seconds, is also judged
@@ -48,7 +48,7 @@ def served_under(result: LoadResult, seconds: float, grows: float = 0.0) -> Serv
     verdict = result.judge()
     if verdict.kind == "invalid":
         raise Unknown(f"the load generator did not keep its schedule: {verdict.reason}")
-    answers_of("a growing crowd", NORMAL, result.attempts).attach()
+    summarise_response_times("a growing crowd", NORMAL, result.attempts).attach()
     failed = [attempt.error for attempt in result.attempts if not attempt.ok]
     latencies = sorted(attempt.end - attempt.planned for attempt in result.attempts if attempt.ok) or [inf]
     p95, p99 = (latencies[int(len(latencies) * share)] for share in (0.95, 0.99))
@@ -74,4 +74,6 @@ def served_under(result: LoadResult, seconds: float, grows: float = 0.0) -> Serv
         f"the median response time was {median(latencies):.2f} s"  # distinguishes a few slow pages from a slow website
     )
     # needed=0: result.judge() has checked the sample size.
-    return Served(len(result.attempts), len(failed), errors, max(p95, peak_p95), needed=0, causes=[median_note])
+    return RequestStatistics(
+        len(result.attempts), len(failed), errors, max(p95, peak_p95), needed=0, causes=[median_note]
+    )

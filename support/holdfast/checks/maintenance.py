@@ -10,11 +10,11 @@ from typing import cast
 from holdfast.base.errors import Broken, ExitCode, Refusal, Skipped, Unknown
 from holdfast.base.explanation import Explanation
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
-from holdfast.base.waiting import SYSTEM_CLOCK, Deadline, briskly
-from holdfast.checks import budgets, places
-from holdfast.checks.workloads.replacement import begin_to_count
-from holdfast.failover.base_store import BaseStore, any_store_of
-from holdfast.failover.failover import begin, begin_any
+from holdfast.base.waiting import SYSTEM_CLOCK, Deadline, adaptive_interval
+from holdfast.checks import budgets, failure_domains
+from holdfast.checks.workloads.replacement import start_counting_requests
+from holdfast.failover.base_store import BaseStore, find_any_store
+from holdfast.failover.failover import prepare_failover, prepare_store_incident
 from holdfast.faults import means
 from holdfast.faults.drain import NodeDrained, why_no_drain
 from holdfast.faults.node_agent.fault import JobSettings
@@ -25,14 +25,14 @@ from holdfast.report.attach import attach_table
 from holdfast.report.caveats import attach_caveat
 from holdfast.scenario.incident import Incident
 from holdfast.scenario.injection import disturbances
-from holdfast.scenario.injection.hits import Hit, Select, Whom, store, website
-from holdfast.scenario.injection.victim import Victim, VictimAction, strike
+from holdfast.scenario.injection.hits import Hit, Whom, WorkloadSelector, store, website
+from holdfast.scenario.injection.victim import Victim, VictimAction, incident_action
 from holdfast.scenario.platform.installation import Installation
 from holdfast.scenario.platform.store_workload import StoreWorkload
 from holdfast.scenario.world import World
 
 EMPTIED = "is emptied for maintenance"
-LONGEST_S = 480.0  # the five minutes that are promised for the drain, plus time to judge it
+MAX_CORDON_S = 480.0  # the five minutes that are promised for the drain, plus time to judge it
 _TERMINATION_WAIT_S = 300.0  # how long terminating pods may take before the next step begins
 _REFUSED_EVICTION_WAIT_S = 60.0  # an operator may refuse an eviction until it has moved its primary
 _BUDGET = "DisruptionBudget"
@@ -45,9 +45,9 @@ class Drain:
     fault: NodeDrained
     at: float
 
-    def own(self) -> list[str]:
+    def remaining_pods(self) -> list[str]:
         """Return the names of the tested system's pods that are still on the node."""
-        return [name for namespace, name in self.fault.staying if self.fault.is_own((namespace, name))]
+        return [name for namespace, name in self.fault.remaining_pods if self.fault.is_system_pod((namespace, name))]
 
     def blocked(self) -> set[str]:
         """Return the pods whose eviction was refused. An operator may take minutes to act on a deferred one."""
@@ -60,7 +60,7 @@ class Drain:
         Raise Unknown if an eviction failed for a reason other than a PodDisruptionBudget or a webhook's deferral.
         """
         reasons = []
-        for name in self.own():
+        for name in self.remaining_pods():
             error = self.fault.refused.get((self.fault.namespace, name))
             if error is None:
                 reasons.append(f"{name} is still terminating")
@@ -74,10 +74,10 @@ class Drain:
         return reasons
 
 
-def observe_from_elsewhere(world: World, hits: Iterable[Hit]) -> None:
+def avoid_drained_observers(world: World, hits: Iterable[Hit]) -> None:
     """Before a scenario starts, prefer an observer pod that is not on a node which the scenario will drain."""
     system = world.installation
-    if observer := world.suite.observer.made:
+    if observer := world.suite.observer.cached_value:
         observer.avoided = ()
     with contextlib.suppress(Exception):  # the scenario's steps meet the same trouble, and report it
         drains = [hit for hit in hits if hit.means is means.DRAIN]
@@ -88,22 +88,22 @@ def observe_from_elsewhere(world: World, hits: Iterable[Hit]) -> None:
 def _node_to_drain(system: Installation, drain: Hit) -> str:
     """Return the name of the node that a planned drain would choose now."""
     if drain.whom is Whom.NODE_OF_WEBSITE:
-        return places.node_with_website(system)[0]
+        return failure_domains.node_with_website(system)[0]
     chosen = cast(BaseStore, system.the(StoreWorkload, *drain.workloads(system)))
     return (chosen.member_to_lose() if drain.whom is Whom.NODE_OF_MEMBER else chosen.leading_pod()).node
 
 
-def demand_node(world: World, *, red: bool) -> None:
+def require_drained_node_exists(world: World, *, scenario_failed: bool) -> None:
     """Raise Refusal if someone deleted the drained node while it was cordoned.
 
-    If the scenario has failed (`red`), a deletion after the drain counts too.
+    If the scenario has failed (`scenario_failed`), a deletion after the drain counts too.
     """
     if not (drain := world.things.find(Drain)):
         return
-    if red or not drain.fault.is_over:
+    if scenario_failed or not drain.fault.is_over:
         with contextlib.suppress(ApiError):
             drain.fault.node(world.installation.cluster)
-    if drain.fault.vanished:
+    if drain.fault.node_vanished:
         raise Refusal(
             f"Inconclusive: somebody else has removed the node {drain.fault.machine} that was drained.",
             "Find out what removed it, such as a node autoscaler or an upgrade, and run the scenario again.",
@@ -111,35 +111,35 @@ def demand_node(world: World, *, red: bool) -> None:
         )
 
 
-def empty_leaders_node(world: World, noun: str) -> Incident:
+def drain_primary_node(world: World, noun: str) -> Incident:
     """Drain the node that runs the primary of the store that steps call `noun`, such as "database"."""
     _skip_unless_drain_allowed(world)
-    incident = begin(world, noun)
+    incident = prepare_failover(world, noun)
     incident.missing = "missing after the maintenance"
     return _drain_node(incident, incident.leader.node)
 
 
-def empty_members_node(world: World, noun: str) -> Incident:
+def drain_member_node(world: World, noun: str) -> Incident:
     """Drain the node that runs one member of a store, whatever that member's role."""
     _skip_unless_drain_allowed(world)
-    incident = begin_any(world, noun)
+    incident = prepare_store_incident(world, noun)
     incident.missing = "missing after the maintenance"
-    return _drain_node(incident, any_store_of(world.installation, noun).member_to_lose().node)
+    return _drain_node(incident, find_any_store(world.installation, noun).member_to_lose().node)
 
 
-def empty_websites_node(world: World) -> Incident:
-    """Drain a node whose pods receive the website's traffic. `places.choose` says which one."""
+def drain_website_node(world: World) -> Incident:
+    """Drain a node whose pods receive the website's traffic. `failure_domains.choose_domain` says which one."""
     _skip_unless_drain_allowed(world)
     system = world.installation
     # A rate that all pods can take may overload the remaining ones, for as long as the drain lasts.
     world.traffic.specification = replace(world.traffic.specification, dense_during_fault=False)
-    node, only_there = places.node_with_traffic(world)
-    begin_to_count(world)
+    node, only_there = failure_domains.node_with_traffic(world)
+    start_counting_requests(world)
     causes: list[str] = []
-    for name in system.serving:
-        causes.extend(budgets.unprotected(system, name, node))
-    causes += [f"{name} was on {node}" for name in only_there if name not in system.serving]
-    return _drain_node(places.LostPlace(world, world.traffic, None, causes=causes), node)
+    for name in system.website_workloads:
+        causes.extend(budgets.find_drain_risks(system, name, node))
+    causes += [f"{name} was on {node}" for name in only_there if name not in system.website_workloads]
+    return _drain_node(failure_domains.LostFailureDomain(world, world.traffic, None, causes=causes), node)
 
 
 def _skip_unless_drain_allowed(world: World) -> None:
@@ -156,7 +156,7 @@ def _drain_node(incident: Incident, node: str) -> Incident:
     pods = disturbances.system_pods_on(world, [node])
     settings = JobSettings(system.run, system.profile.observer)
     evict_other_teams = bool(system.profile.allow.drain)
-    fault = NodeDrained(settings, node, system.namespace, [pod.name for pod in pods], LONGEST_S, evict_other_teams)
+    fault = NodeDrained(settings, node, system.namespace, [pod.name for pod in pods], MAX_CORDON_S, evict_other_teams)
     if not evict_other_teams:
         disturbances.report_spared_pods(system, [node], pods)
     incident.strike(fault, hit=pods).ends_early = True
@@ -164,22 +164,24 @@ def _drain_node(incident: Incident, node: str) -> Incident:
     world.things.put(drain)
 
     def pods_to_wait_for(_: Deadline) -> list[str]:
-        if fault.vanished:
+        if fault.node_vanished:
             return []
         waited = SYSTEM_CLOCK.now() - drain.at
         stuck = drain.blocked() if waited > _REFUSED_EVICTION_WAIT_S else set()
-        return [name for name in drain.own() if name not in stuck] if waited < _TERMINATION_WAIT_S else []
+        return [name for name in drain.remaining_pods() if name not in stuck] if waited < _TERMINATION_WAIT_S else []
 
     none_left: ComplaintMatcher[list[str]] = without_complaints("no eviction in progress", list)
     reason = "The node drain did not finish in time"
-    world.eventually(pods_to_wait_for, none_left, LONGEST_S, reason, pause=briskly(0.5), must_take_it=True)
-    if drain.own():
+    world.eventually(pods_to_wait_for, none_left, MAX_CORDON_S, reason, pause=adaptive_interval(0.5), must_take_it=True)
+    if drain.remaining_pods():
         incident.traffic.lower_rate()
-        world.remarks.append(f"The node was not empty yet when the next step began: {', '.join(drain.own())}.")
+        world.remarks.append(
+            f"The node was not empty yet when the next step began: {', '.join(drain.remaining_pods())}."
+        )
     return incident
 
 
-def demand_empty(world: World, limit: float) -> None:
+def assert_node_drained(world: World, limit: float) -> None:
     """Raise Broken unless all of the system's pods have left the drained node within `limit` seconds.
 
     Pods of other teams that stay on the node only cause a note in the report.
@@ -187,39 +189,42 @@ def demand_empty(world: World, limit: float) -> None:
     drain = world.things.get(Drain)
     fault = drain.fault
     reason = f"The machine could not be emptied for maintenance within {limit:g} s"
-    if limit > LONGEST_S - _REFUSED_EVICTION_WAIT_S:
+    if limit > MAX_CORDON_S - _REFUSED_EVICTION_WAIT_S:
         raise Unknown(
-            f"holdfast abandons a drain after {LONGEST_S - _REFUSED_EVICTION_WAIT_S:g} s: use a limit of at most that"
+            f"holdfast abandons a drain after {MAX_CORDON_S - _REFUSED_EVICTION_WAIT_S:g} s: use a limit of at most that"
         )
     gone: ComplaintMatcher[Sequence[str]] = without_complaints("no pod of the system on the node", list)
     left = max(0.0, limit - (SYSTEM_CLOCK.now() - drain.at))
     world.eventually(lambda _: drain.obstacles(), gone, left, reason, must_take_it=True)
-    took = (fault.emptied or SYSTEM_CLOCK.now()) - drain.at
+    took = (fault.emptied_at or SYSTEM_CLOCK.now()) - drain.at
     rows = [("node", fault.machine), ("evicted", ", ".join(fault.pods)), ("empty after", f"{took:.0f} s")]
     attach_table("The drain", ["figure", "value"], [*rows, ("promised", f"{limit:g} s")])
     if took > limit:
         raise Broken(Explanation(f"{reason}.", observations=[f"{fault.machine} was empty after {took:.0f} s"]))
-    if held := ["/".join(pod) for pod in fault.staying if pod in fault.refused]:
+    if held := ["/".join(pod) for pod in fault.remaining_pods if pod in fault.refused]:
         attach_caveat(f"Pods of other teams could not be evicted from {fault.machine}: {', '.join(held)}.")
 
 
 def victims(nouns: Iterable[str]) -> list[Victim]:
     """Return the drain targets that steps can name: a website's node, and that of each store's primary or member."""
 
-    def drain_target(name: str, action: VictimAction, whom: Whom, select: Select) -> Victim:
-        return Victim(name, {EMPTIED: action.hitting(Hit(means.DRAIN, whom, select, LONGEST_S))})
+    def drain_target(name: str, action: VictimAction, whom: Whom, select: WorkloadSelector) -> Victim:
+        return Victim(name, {EMPTIED: action.hitting(Hit(means.DRAIN, whom, select, MAX_CORDON_S))})
 
     targets = [
         drain_target(
-            "a machine with an instance of the website", strike(empty_websites_node), Whom.NODE_OF_WEBSITE, website
+            "a machine with an instance of the website",
+            incident_action(drain_website_node),
+            Whom.NODE_OF_WEBSITE,
+            website,
         )
     ]
     for noun in nouns:
         leading, any_member = (f"the machine of {which} {member_of(noun)}" for which in ("the leading", "one"))
         targets += [
-            drain_target(leading, strike(empty_leaders_node, noun), Whom.NODE_OF_PRIMARY, store(noun)),
+            drain_target(leading, incident_action(drain_primary_node, noun), Whom.NODE_OF_PRIMARY, store(noun)),
             replace(
-                drain_target(any_member, strike(empty_members_node, noun), Whom.NODE_OF_MEMBER, store(noun)),
+                drain_target(any_member, incident_action(drain_member_node, noun), Whom.NODE_OF_MEMBER, store(noun)),
                 yields=True,
             ),
         ]

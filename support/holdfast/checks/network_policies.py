@@ -13,7 +13,14 @@ from holdfast.base.english import the
 from holdfast.base.errors import Skipped, Unknown
 from holdfast.base.hosts import with_port
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
-from holdfast.clients.reachability import ConnectionTarget, How, Outcome, Tried, knock, try_targets
+from holdfast.clients.reachability import (
+    ConnectionOutcome,
+    ConnectionResult,
+    ConnectionTarget,
+    TargetProtocol,
+    try_targets,
+    try_tcp_connects,
+)
 from holdfast.kube import ApiError
 from holdfast.observer import install
 from holdfast.observer.probe_pods import CONTAINER, ProbePod, ProbePods
@@ -30,7 +37,7 @@ _BLOCKED_AFTER_S = 5.0  # an open connection responds at once
 _MAX_PARALLEL_CALLERS = 6  # each caller starts a shell in its container
 _HEALTH_TIMEOUT_S = 5.0  # for the observer's check that a protected target is up
 # The display names of the targets that are not entries of the profile.
-SUPERVISOR, NAMES, PLATFORM = "database supervisor", "name service", "Kubernetes API"
+SUPERVISOR, DNS_SERVICE, KUBERNETES_API = "database supervisor", "name service", "Kubernetes API"
 
 
 @dataclass(frozen=True, slots=True)
@@ -38,7 +45,7 @@ class Destination:
     """One address and port that a caller tries."""
 
     part: str  # an entry of the profile, or one of the three above
-    way: ConnectionTarget
+    endpoint: ConnectionTarget
     pod: str = ""  # the pod behind it, when it is one
 
 
@@ -59,7 +66,7 @@ class ConnectionAttempt:
 
     caller: CallingContainer
     target: Destination
-    tried: Tried
+    tried: ConnectionResult
 
     def __str__(self) -> str:
         return f"{self.caller.pod} -> {self.tried}"
@@ -83,7 +90,9 @@ class ConnectionAttempts(TimedResponses):
         return problems or _require_all_attempted(self)
 
     def __str__(self) -> str:
-        counts = {outcome: sum(attempt.tried.outcome is outcome for attempt in self.all) for outcome in Outcome}
+        counts = {
+            outcome: sum(attempt.tried.outcome is outcome for attempt in self.all) for outcome in ConnectionOutcome
+        }
         return f"{len(self.all)} connections tried: " + ", ".join(
             f"{number} {outcome}" for outcome, number in counts.items()
         )
@@ -96,7 +105,7 @@ class Callers:
     all: Sequence[CallingContainer]
 
 
-def try_every_needed_way(system: Installation) -> ConnectionAttempts:
+def try_required_connections(system: Installation) -> ConnectionAttempts:
     """Connect from every ready pod to everything that its workload needs, in each target's protocol.
 
     Raise Unknown if a workload has no ready pod, or if exec into a container fails.
@@ -143,12 +152,12 @@ def probe_pod_inside(system: Installation) -> Callers:
     block it.
     """
     probe_pods = ProbePods(system.cluster, system.run, system.clean_up, system.profile.observer)
-    pod = probe_pods.add_free("a probe pod inside the namespace", system.namespace, "inside")
+    pod = probe_pods.add_with_open_egress("a probe pod inside the namespace", system.namespace, "inside")
     probe_pods.wait([pod])
     return Callers([_as_caller(pod)])
 
 
-def try_every_inner_way(system: Installation, callers: Callers) -> ConnectionAttempts:
+def try_stores_and_application(system: Installation, callers: Callers) -> ConnectionAttempts:
     """Connect from each caller to the stores and the application, by pod IP and by Service name.
 
     Raise Unknown if a target is down, because a failed connection to it proves nothing about NetworkPolicies.
@@ -163,7 +172,7 @@ def try_every_store(system: Installation, callers: Callers) -> ConnectionAttempt
     return _try_forbidden(system, [(caller, targets) for caller in callers.all])
 
 
-def try_what_is_not_needed(system: Installation) -> ConnectionAttempts:
+def try_unneeded_stores(system: Installation) -> ConnectionAttempts:
     """Connect from each workload to the stores that it does not need, which NetworkPolicies should block.
 
     The callers are all ready pods of the workload behind the Ingress, and one pod of every other workload.
@@ -185,9 +194,9 @@ def _try_forbidden(
     """Try connections that should be blocked, after checking that their target pods are up."""
     pod_targets = {}
     for _, targets in plan:
-        pod_targets.update({target.way: target for target in targets if target.pod})
+        pod_targets.update({target.endpoint: target for target in targets if target.pod})
     _require_targets_up(system, pod_targets)
-    return _try_connections(system, plan, knock, _BLOCKED_AFTER_S)
+    return _try_connections(system, plan, try_tcp_connects, _BLOCKED_AFTER_S)
 
 
 def _require_targets_up(system: Installation, targets: Mapping[ConnectionTarget, Destination]) -> None:
@@ -195,12 +204,12 @@ def _require_targets_up(system: Installation, targets: Mapping[ConnectionTarget,
 
     def check_health(target: Destination) -> str:
         if target.part == SUPERVISOR:
-            url = f"http://{with_port(target.way.host, target.way.port)}/liveness"
+            url = f"http://{with_port(target.endpoint.host, target.endpoint.port)}/liveness"
             status = system.observer.ask_http(url, within=_HEALTH_TIMEOUT_S).status
             problem = "" if status == 200 else f"answers {status or 'nothing'}"
         else:
-            problem = system.exchanges[target.part](target.way.host, _HEALTH_TIMEOUT_S)
-        return f"{target.way.name} {problem}" if problem else ""
+            problem = system.health_checks[target.part](target.endpoint.host, _HEALTH_TIMEOUT_S)
+        return f"{target.endpoint.name} {problem}" if problem else ""
 
     with ThreadPoolExecutor(_MAX_PARALLEL_CALLERS) as pool:
         dead = [problem for problem in pool.map(check_health, targets.values()) if problem]
@@ -208,20 +217,20 @@ def _require_targets_up(system: Installation, targets: Mapping[ConnectionTarget,
         raise Unknown(f"NetworkPolicies cannot be tested, because the observer found targets down: {'; '.join(dead)}")
 
 
-Trying = Callable[..., list[Tried]]
+ConnectFunction = Callable[..., list[ConnectionResult]]
 
 
 def _try_connections(
     system: Installation,
     plan: Sequence[tuple[CallingContainer, Sequence[Destination]]],
-    connect: Trying,
+    connect: ConnectFunction,
     timeout_s: float,
 ) -> ConnectionAttempts:
     """Connect from each caller to its destinations, in parallel, and attach the results to the report."""
 
     def connect_from_caller(task: tuple[CallingContainer, Sequence[Destination]]) -> list[ConnectionAttempt]:
         caller, targets = task
-        endpoints = [target.way for target in targets]
+        endpoints = [target.endpoint for target in targets]
         try:
             results = connect(system.cluster, caller.namespace, caller.pod, caller.container, endpoints, timeout_s)
         except ApiError as error:
@@ -267,7 +276,7 @@ def _allowed_targets(system: Installation, workload: str) -> set[str]:
     entry = system.profile.entry(workload)
     allowed = set(entry.reaches or ())
     if _manager_port(entry) and workload in allowed:
-        allowed |= {SUPERVISOR, PLATFORM}
+        allowed |= {SUPERVISOR, KUBERNETES_API}
     return allowed
 
 
@@ -275,11 +284,15 @@ def _required_destinations(system: Installation, workload: str, pods: Mapping[st
     """Return the addresses that a workload must be able to reach, including DNS."""
     needs = _allowed_targets(system, workload)
     any_service = next(chain.from_iterable(entry.services for entry in system.profile.entries.values()))
-    destinations = [Destination(NAMES, ConnectionTarget(NAMES, f"{any_service}.{system.namespace}", 53, "name"))]
-    if PLATFORM in needs:
+    destinations = [
+        Destination(DNS_SERVICE, ConnectionTarget(DNS_SERVICE, f"{any_service}.{system.namespace}", 53, "name"))
+    ]
+    if KUBERNETES_API in needs:
         # Every cluster has this name, and any pod may read /version.
         destinations.append(
-            Destination(PLATFORM, ConnectionTarget(PLATFORM, "kubernetes.default", 443, "https", "/version"))
+            Destination(
+                KUBERNETES_API, ConnectionTarget(KUBERNETES_API, "kubernetes.default", 443, "https", "/version")
+            )
         )
     for name in sorted(needs & set(system.profile.entries)):
         destinations += _client_destinations(
@@ -294,7 +307,7 @@ def _client_destinations(system: Installation, name: str, pods: Sequence[Pod], *
     With `from_peer`, the client is another member of the same store, which always uses pod IPs.
     """
     entry = system.profile.entry(name)
-    protocol: How = entry.speaks if isinstance(entry, Server) else "http"
+    protocol: TargetProtocol = entry.speaks if isinstance(entry, Server) else "http"
     if isinstance(entry, Server) and (entry.by_pod or from_peer):
         managers = [
             _pod_destination(pod, SUPERVISOR, entry.manager_port, "http", "/liveness")
@@ -323,9 +336,9 @@ def _service_ports(entry: WorkloadSection) -> list[tuple[str, int]]:
 def _store_targets(system: Installation) -> list[Destination]:
     """Return all addresses of the stores in the cluster. Raise Skipped if every store is outside the cluster."""
     stores = [name for name, entry in system.profile.entries.items() if isinstance(entry, Server)]
-    if system.profile.outside and not stores:
+    if system.profile.external_stores and not stores:
         raise Skipped("no NetworkPolicy guards a store outside the cluster")
-    for name in system.profile.outside:
+    for name in system.profile.external_stores:
         attach_caveat(f"Who can reach {the(name)} was not tried: no NetworkPolicy guards a store outside the cluster.")
     return list(chain.from_iterable(_all_destinations(system, name) for name in stores))
 
@@ -345,17 +358,21 @@ def _all_destinations(system: Installation, name: str) -> list[Destination]:
     ]
 
 
-def _pod_destination(pod: Pod, workload: str, port: int, protocol: How = "http", path: str = "/") -> Destination:
+def _pod_destination(
+    pod: Pod, workload: str, port: int, protocol: TargetProtocol = "http", path: str = "/"
+) -> Destination:
     return Destination(workload, ConnectionTarget(f"{pod.name}:{port}", pod.ip, port, protocol, path), pod.name)
 
 
-def _service_destination(workload: str, name: str, port: int, protocol: How = "http", path: str = "/") -> Destination:
+def _service_destination(
+    workload: str, name: str, port: int, protocol: TargetProtocol = "http", path: str = "/"
+) -> Destination:
     return Destination(workload, ConnectionTarget(f"{name}:{port}", name, port, protocol, path))
 
 
 def _require_all_attempted(attempts: ConnectionAttempts) -> list[str]:
     """Raise Unknown if any connection could not be attempted. Otherwise return an empty list of problems."""
-    invalid = [str(attempt) for attempt in attempts.all if attempt.tried.outcome is Outcome.INVALID]
+    invalid = [str(attempt) for attempt in attempts.all if attempt.tried.outcome is ConnectionOutcome.INVALID]
     if invalid:
         raise Unknown(f"some connections could not be tried, so nothing is known of them: {'; '.join(invalid)}")
     return []
@@ -363,16 +380,18 @@ def _require_all_attempted(attempts: ConnectionAttempts) -> list[str]:
 
 def _describe_connection_problem(attempt: ConnectionAttempt, limit: float) -> str:
     """Describe a required connection that failed or took over `limit` seconds. Return "" for any other."""
-    if attempt.tried.outcome is Outcome.INVALID:
+    if attempt.tried.outcome is ConnectionOutcome.INVALID:
         return ""
-    if attempt.tried.outcome is Outcome.ANSWERED and _is_valid_response(attempt.target.way.how, attempt.tried.said):
+    if attempt.tried.outcome is ConnectionOutcome.ANSWERED and _is_valid_response(
+        attempt.target.endpoint.protocol, attempt.tried.output
+    ):
         return f"{attempt} is late" if attempt.tried.seconds > limit else ""
     if attempt.caller.part == attempt.target.part:
         return f"{attempt.target.part}s cannot reach each other: {attempt}"
     return f"{attempt.caller.title} cannot reach the {attempt.target.part}: {attempt}"
 
 
-def _is_valid_response(protocol: How, response: str) -> bool:
+def _is_valid_response(protocol: TargetProtocol, response: str) -> bool:
     """Return whether the response shows that a server of the expected protocol was reached."""
     match protocol:
         case "sql":
@@ -386,14 +405,16 @@ def _is_valid_response(protocol: How, response: str) -> bool:
     return bool(response)
 
 
-def are_closed() -> ComplaintMatcher[ConnectionAttempts]:
+def are_all_blocked() -> ComplaintMatcher[ConnectionAttempts]:
     """Match if every connection was blocked. Raise Unknown if one could not be attempted."""
 
     def complaints(attempts: ConnectionAttempts) -> list[str]:
         if not attempts.all:
             return ["no connection was tried"]
         opened = [
-            _describe_open_connection(attempt) for attempt in attempts.all if attempt.tried.outcome is Outcome.ANSWERED
+            _describe_open_connection(attempt)
+            for attempt in attempts.all
+            if attempt.tried.outcome is ConnectionOutcome.ANSWERED
         ]
         return opened or _require_all_attempted(attempts)
 
@@ -413,11 +434,11 @@ _PROBE_POD_CALLERS: Mapping[str, Callable[[Installation], Callers]] = {
 }
 _PROBE_POD_TARGETS: Mapping[str, Callable[[Installation, Callers], ConnectionAttempts]] = {
     "the database and the cache": try_every_store,
-    "the database, the cache and the application": try_every_inner_way,
+    "the database, the cache and the application": try_stores_and_application,
 }
 _WORKLOAD_TARGETS: Mapping[str, Callable[[Installation], ConnectionAttempts]] = {
-    "what they need": try_every_needed_way,
-    "the databases and caches that they do not need": try_what_is_not_needed,
+    "what they need": try_required_connections,
+    "the databases and caches that they do not need": try_unneeded_stores,
 }
 CALLERS, TARGETS = (_ALL_WORKLOADS, *_PROBE_POD_CALLERS), (*_PROBE_POD_TARGETS, *_WORKLOAD_TARGETS)
 

@@ -11,9 +11,9 @@ from holdfast.base.errors import Unknown
 from holdfast.base.explanation import Explanation
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import SYSTEM_CLOCK, Deadline
-from holdfast.checks import places
+from holdfast.checks import failure_domains
 from holdfast.checks.web.reach.proof import has_website_traffic, nodes_with_traffic
-from holdfast.checks.workloads.replacement import await_full_number
+from holdfast.checks.workloads.replacement import await_all_replicas
 from holdfast.failover import failures
 from holdfast.failover.store import Store
 from holdfast.faults import means
@@ -23,16 +23,16 @@ from holdfast.kube import Json, control_plane
 from holdfast.kube.workloads import claims_of
 from holdfast.observer.placement import CONTROL_PLANE
 from holdfast.profiles.stores import DATABASE, Server
-from holdfast.report.attach import attach_figures
+from holdfast.report.attach import attach_measurements
 from holdfast.scenario.incident import Incident
-from holdfast.scenario.injection.hits import Hit, Hits, Select, Whom, everything, store, website
+from holdfast.scenario.injection.hits import Hit, Hits, Whom, WorkloadSelector, all_workloads, store, website
 from holdfast.scenario.injection.injector import affected_by_loss_of, injector, warm_up
-from holdfast.scenario.injection.lost_nodes import node_lost
+from holdfast.scenario.injection.lost_nodes import node_loss_fault
 from holdfast.scenario.injection.victim import VictimAction
-from holdfast.scenario.judging.blame import blamed
+from holdfast.scenario.judging.blame import record_causes
 from holdfast.scenario.judging.judgement import MeasuredEndpoint
 from holdfast.scenario.platform.installation import Installation
-from holdfast.scenario.platform.workloads import PartState, Pod, Workload
+from holdfast.scenario.platform.workloads import Pod, Workload, WorkloadState
 from holdfast.scenario.traffic import THROUGH, Traffic
 from holdfast.scenario.traffic.spec import TrafficSpec
 from holdfast.scenario.world import World
@@ -49,14 +49,14 @@ NODE_BACK_S = 400.0  # the node is powered on again by then, even if holdfast ha
 
 
 @dataclass(frozen=True, slots=True)
-class DoomedNode:
+class TargetNode:
     """The node that the scenario will power off."""
 
     name: str
     pods: Mapping[str, Sequence[Pod]]  # its pods of each workload that should run on it, by name in the profile
 
     @property
-    def lacking(self) -> list[str]:
+    def missing_workloads(self) -> list[str]:
         """The workloads that should have a pod on this node, but have none."""
         return [name for name, pods in self.pods.items() if not pods]
 
@@ -69,8 +69,8 @@ class DoomedNode:
 class LostNode(Incident):
     """The loss of a node under traffic. Its `leader` is the database's primary, if there is a database."""
 
-    node: DoomedNode
-    entrances: Sequence[str] = field(kw_only=True)  # the remaining ingress nodes
+    node: TargetNode
+    ingress_nodes: Sequence[str] = field(kw_only=True)  # the remaining ingress nodes
 
     def settle(self, limit: float = 0.0, since: Moment | None = None) -> None:
         """Wait until requests succeed steadily again, including the slower probes through each remaining
@@ -78,22 +78,22 @@ class LostNode(Incident):
         """
         deadline = Deadline(limit + self.world.suite.limits.settle)
         Incident.settle(self, limit, since)
-        if self.entrances and not self.traffic.running_probes.stopped and not self.traffic.fault_watch.given_up:
+        if self.ingress_nodes and not self.traffic.running_probes.stopped and not self.traffic.fault_watch.given_up:
             run = self.traffic.running_probes.extra_runs[-1]
-            first, *others = (f"{THROUGH}-{name}" for name in self.entrances)
+            first, *others = (f"{THROUGH}-{name}" for name in self.ingress_nodes)
             traffic = Traffic(
                 run, "", first, specification=TrafficSpec(peer_probes=others, min_successes=_MIN_INGRESS_REQUESTS)
             )
             traffic.settle(run.marks[self.injection.before], deadline.left())
 
-    def other_ways(self, ways: Sequence[MeasuredEndpoint], limit: float) -> Sequence[MeasuredEndpoint]:
+    def extra_endpoints(self, ways: Sequence[MeasuredEndpoint], limit: float) -> Sequence[MeasuredEndpoint]:
         """Measure and judge the downtime through each remaining ingress node."""
         del ways
-        if not self.entrances:  # clients use a Service
+        if not self.ingress_nodes:  # clients use a Service
             return ()
         self.traffic.stop_all()
         run, endpoints = self.traffic.running_probes.extra_runs[-1], []
-        for name in self.entrances:
+        for name in self.ingress_nodes:
             probe, fault = f"{THROUGH}-{name}", run.marks[self.injection.before]
             measurement, attempts = measure(run.journal, probe, fault), run.journal.attempts(probe)
             endpoints.append(
@@ -110,39 +110,39 @@ class LostNode(Incident):
     def explain(self, seen: Measurement, limit: float) -> Sequence[str]:
         """Return the likely causes of the downtime, starting with workloads that ran only on the lost node."""
         del seen, limit
-        before = {name: self.instances.get(name, ()) for name in self.system.serving}
+        before = {name: self.ready_pods_before.get(name, ()) for name in self.system.website_workloads}
         alone = [name for name, pods in before.items() if pods and {pod.node for pod in pods} == {self.node.name}]
         crowded = [rules.ONE_NODE.found(f"every pod was on the lost node: {name}").of(name) for name in alone]
-        return blamed(self.world, [*crowded, *self.causes])
+        return record_causes(self.world, [*crowded, *self.causes])
 
 
-def node_to_lose(world: World) -> DoomedNode:
+def prepare_target_node(world: World) -> TargetNode:
     """Choose a worker node, and arrange that it runs a pod of every replicated workload but not the database's primary.
 
     If necessary, switch the database over, or delete pods until a replacement is scheduled there. Raise Unknown if that
     does not work.
     """
-    workloads = spread(world.installation)
-    candidates = sorted(_worker_nodes(world.installation, workloads), key=lambda node: len(node.lacking))
+    workloads = replicated_workloads(world.installation)
+    candidates = sorted(_worker_nodes(world.installation, workloads), key=lambda node: len(node.missing_workloads))
     if not candidates:
         raise Unknown("the cluster has no worker node to power off")
     leader = world.installation.database.leading_pod()
-    preferred = [node for node in candidates if not node.lacking] or candidates
+    preferred = [node for node in candidates if not node.missing_workloads] or candidates
     chosen = next((node for node in preferred if node.name != leader.node), preferred[0])
     if chosen.name == leader.node:
-        failures.hand_over(world, {leader.node})
+        failures.switch_over_avoiding(world, {leader.node})
     return _move_missing_workloads(world, chosen)
 
 
-def _move_missing_workloads(world: World, chosen: DoomedNode) -> DoomedNode:
+def _move_missing_workloads(world: World, chosen: TargetNode) -> TargetNode:
     """Move a pod of each missing workload to the node, and return the node with its current pods."""
-    for name in chosen.lacking:
+    for name in chosen.missing_workloads:
         _move_pod_to_node(world, name, chosen.name)
     return next(node for node in _worker_nodes(world.installation, list(chosen.pods)) if node.name == chosen.name)
 
 
 def _prepare_node_with_every_workload(world: World) -> None:
-    world.things.put(node_to_lose(world))
+    world.things.put(prepare_target_node(world))
 
 
 def _prepare_node_with_website(world: World) -> None:
@@ -151,15 +151,16 @@ def _prepare_node_with_website(world: World) -> None:
     databases = {system.the(Workload, name) for name in system.profile.section(DATABASE)}
     leading_nodes = {database.leading_pod().node for database in databases if isinstance(database, Store)}
     if world.suite.platform.node_faults is None:  # any node will do, and no pod is moved for it
-        name, _ = places.node_with_website(system)
+        name, _ = failure_domains.node_with_website(system)
         pods_on_node = {
             workload: [pod for pod in system.parts.ready_pods(workload) if pod.node == name]
-            for workload in system.serving
+            for workload in system.website_workloads
         }
-        world.things.put(DoomedNode(name, {workload: pods for workload, pods in pods_on_node.items() if pods}))
+        world.things.put(TargetNode(name, {workload: pods for workload, pods in pods_on_node.items() if pods}))
         return
     candidates = sorted(
-        _worker_nodes(system, system.serving), key=lambda node: (node.name in leading_nodes, len(node.lacking))
+        _worker_nodes(system, system.website_workloads),
+        key=lambda node: (node.name in leading_nodes, len(node.missing_workloads)),
     )
     if not candidates:
         raise Unknown("the cluster has no worker node to power off")
@@ -171,7 +172,7 @@ class _PlannedNode:
     """Which node "this machine" will refer to, as far as that is known before the scenario runs."""
 
     whom: Whom = Whom.NODE
-    of: Select = everything
+    of: WorkloadSelector = all_workloads
 
 
 def _declare_switchover(condition: str) -> Hit:
@@ -179,7 +180,7 @@ def _declare_switchover(condition: str) -> Hit:
     return Hit(means.SWITCHOVER, Whom.PRIMARY, store(DATABASE), only=condition)
 
 
-def _declare_pod_moves(select: Select) -> Hit:
+def _declare_pod_moves(select: WorkloadSelector) -> Hit:
     """Declare that pods of the selected workloads may be deleted to get one scheduled on the target node."""
     return Hit(means.DELETE, Whom.IN_TURN, select, only="the chosen node has none")
 
@@ -192,7 +193,7 @@ def _plan_primary_node(world: World) -> Hits:
 def _plan_node_with_every_workload(world: World) -> Hits:
     """Declare the switchover and the pod deletions that may be needed to prepare the target node."""
     world.things.put(_PlannedNode())
-    return [_declare_switchover("it is on the chosen node"), _declare_pod_moves(spread)]
+    return [_declare_switchover("it is on the chosen node"), _declare_pod_moves(replicated_workloads)]
 
 
 def _plan_website_node(world: World) -> Hits:
@@ -212,26 +213,26 @@ def hits_of_power_cut(world: World) -> Hits:
 
 
 # Maps a step's phrase for what the target node must run to the action that arranges it.
-LOADS: Mapping[str, Callable[[World], None]] = {
-    "the leading database": VictimAction(failures.leader_off_control_plane, hits=_plan_primary_node),
+NODE_PREPARATIONS: Mapping[str, Callable[[World], None]] = {
+    "the leading database": VictimAction(failures.move_primary_off_control_plane, hits=_plan_primary_node),
     "an instance of every part": VictimAction(_prepare_node_with_every_workload, hits=_plan_node_with_every_workload),
     "an instance of the website": VictimAction(_prepare_node_with_website, hits=_plan_website_node),
 }
 
 
-def spread(system: Installation) -> list[str]:
+def replicated_workloads(system: Installation) -> list[str]:
     """Return the names of the workloads with several replicas, except for stores that already span all nodes."""
     entries = system.profile.entries.items()
-    return [name for name, entry in entries if entry.least > 1 and not (isinstance(entry, Server) and entry.spread)]
+    return [name for name, entry in entries if entry.min_pods > 1 and not (isinstance(entry, Server) and entry.spread)]
 
 
-def _worker_nodes(system: Installation, workloads: Sequence[str]) -> list[DoomedNode]:
+def _worker_nodes(system: Installation, workloads: Sequence[str]) -> list[TargetNode]:
     """Return the nodes outside the control plane, each with its ready pods of the given workloads."""
     bodies = system.cluster.list("nodes")
     names = [body["metadata"]["name"] for body in bodies if CONTROL_PLANE not in body["metadata"].get("labels", {})]
     ready = {name: system.parts.ready_pods(name) for name in workloads}
     return [
-        DoomedNode(node, {name: [pod for pod in pods if pod.node == node] for name, pods in ready.items()})
+        TargetNode(node, {name: [pod for pod in pods if pod.node == node] for name, pods in ready.items()})
         for node in sorted(names)
     ]
 
@@ -243,15 +244,15 @@ def _move_pod_to_node(world: World, name: str, node: str) -> None:
         pods = workload.ready_pods()
         if any(pod.node == node for pod in pods):
             return
-        injector(world).once(workload.lost(pods[0]), [pods[0]])
-        await_full_number(world, name)
+        injector(world).inject_once(workload.lost(pods[0]), [pods[0]])
+        await_all_replicas(world, name)
     if all(pod.node != node for pod in workload.ready_pods()):
         raise Unknown(f"no pod of {name} was scheduled on {node}, so losing that node would not test {name}")
 
 
-def _node_with_traffic(world: World) -> DoomedNode:
+def _node_with_traffic(world: World) -> TargetNode:
     """Return the chosen node, or another one if the traffic, which started after that choice, avoids it."""
-    system, chosen = world.installation, world.things.get(DoomedNode)
+    system, chosen = world.installation, world.things.get(TargetNode)
     if not has_website_traffic(world):
         return chosen
     reached = nodes_with_traffic(world)
@@ -260,7 +261,7 @@ def _node_with_traffic(world: World) -> DoomedNode:
     if world.suite.platform.node_faults:  # the observer would go down with its node
         reached.discard(world.traffic.run.node)
     for node in _worker_nodes(system, list(chosen.pods)):
-        if node.name in reached and not node.lacking:
+        if node.name in reached and not node.missing_workloads:
             world.things.put(node)
             return node
     raise Unknown(
@@ -274,10 +275,10 @@ def _node_with_traffic(world: World) -> DoomedNode:
 def cut_power(world: World) -> LostNode:
     """Power off the chosen node, while sending requests through every remaining ingress node."""
     system, traffic, node = world.installation, world.traffic, _node_with_traffic(world)
-    ingress_nodes = {name: address for name, address in system.entrances.items() if name != node.name}
+    ingress_nodes = {name: address for name, address in system.ingress_by_node.items() if name != node.name}
     addresses = {re.sub(r"[^a-z0-9-]", "-", name): address for name, address in ingress_nodes.items()}  # by probe name
     warm_up(world)
-    traffic.look_through(addresses)
+    traffic.probe_ingress_nodes(addresses)
     for name in addresses:
         traffic.running_probes.extra_runs[-1].wait_confirmed(
             _MIN_INGRESS_REQUESTS, f"{THROUGH}-{name}", world.suite.limits.warm_up
@@ -287,15 +288,19 @@ def cut_power(world: World) -> LostNode:
     )
     leader = system.database.leading_pod() if has_database_pods else None
     with_leader = leader is not None and leader.node == node.name
-    if node.lacking or (with_leader and not system.is_website):
-        reason = f"it has no pod of {', '.join(node.lacking)}" if node.lacking else f"it runs the primary, {leader}"
+    if node.missing_workloads or (with_leader and not system.is_website):
+        reason = (
+            f"it has no pod of {', '.join(node.missing_workloads)}"
+            if node.missing_workloads
+            else f"it runs the primary, {leader}"
+        )
         raise Unknown(f"{node.name} is not suitable for this test: {reason}")
-    budget = recovery_budget.parts_replaced(
+    budget = recovery_budget.rescheduling_budget(
         control_plane.not_ready_after(system.cluster), control_plane.evicted_after(system.cluster)
     )
-    incident = LostNode(world, traffic, leader, node, entrances=list(addresses))
+    incident = LostNode(world, traffic, leader, node, ingress_nodes=list(addresses))
     incident.causes = ["the primary of the database was on the lost node"] if with_leader else []
-    fault = node_lost(world, node.name, NODE_BACK_S, NodeFailure.POWER_OFF)
+    fault = node_loss_fault(world, node.name, NODE_BACK_S, NodeFailure.POWER_OFF)
     return incident.strike(fault, budget, affected_by_loss_of(system, node.name))
 
 
@@ -303,7 +308,7 @@ def cut_power(world: World) -> LostNode:
 class Rescheduling:
     """Where the workloads without volumes run now, and which pods wait for the lost node."""
 
-    states: Sequence[PartState]
+    states: Sequence[WorkloadState]
     node: str
     staying: Sequence[str]  # pods that Kubernetes leaves on the lost node, and why
     waiting: Sequence[str]  # pods bound to it by their volumes
@@ -315,31 +320,33 @@ class Rescheduling:
         return f"{', '.join(counts)}; waiting for the node: {', '.join(self.waiting) or 'none'}"
 
 
-def _ready_pods_on_other_nodes(state: PartState, node: str) -> list[Pod]:
+def _ready_pods_on_other_nodes(state: WorkloadState, node: str) -> list[Pod]:
     return [pod for pod in state.ready if pod.node != node]
 
 
-def demand_moved(world: World) -> None:
+def assert_rescheduled(world: World) -> None:
     """Raise Broken unless all workloads without volumes are rescheduled off the lost node in time.
 
     The limit follows from the cluster's node monitoring and eviction settings.
     """
     incident = LostNode.of(world)
-    allowed = incident.bar
+    allowed = incident.recovery_budget
     reason = f"The lost node's pods were not replaced elsewhere within {allowed.seconds:g} s ({allowed})"
     rescheduling = world.eventually(
-        lambda _: _read_rescheduling(incident), are_elsewhere(), incident.left(allowed.seconds), reason
+        lambda _: _read_rescheduling(incident), are_rescheduled(), incident.seconds_left(allowed.seconds), reason
     )
     took = SYSTEM_CLOCK.now() - incident.at
     waiting = ", ".join(rescheduling.waiting) or "none"
     fault_note = f"power of {incident.node} cut"
-    attach_figures([("replaced after", f"{took:.0f} s", str(allowed)), ("waiting for the node", waiting, fault_note)])
+    attach_measurements(
+        [("replaced after", f"{took:.0f} s", str(allowed)), ("waiting for the node", waiting, fault_note)]
+    )
 
 
 def _read_rescheduling(incident: LostNode) -> Rescheduling:
     """Return the state of the workloads that can move, and the pods that are still assigned to the lost node."""
     system, node = incident.system, incident.node.name
-    pods_by_workload = {name: system.parts.bodies(name) for name in system.profile.entries}
+    pods_by_workload = {name: system.parts.pod_objects(name) for name in system.profile.entries}
     movable = []
     waiting: list[str] = []
     staying: list[str] = []
@@ -367,7 +374,7 @@ def _describe_unevicted_pod(body: Json) -> str:
     return str(name)
 
 
-def are_elsewhere() -> ComplaintMatcher[Rescheduling]:
+def are_rescheduled() -> ComplaintMatcher[Rescheduling]:
     """Match if every workload without volumes has all its replicas ready on nodes other than the lost one."""
 
     def complaints(rescheduling: Rescheduling) -> list[str]:

@@ -10,18 +10,20 @@ from math import ceil, inf
 from holdfast.base.errors import Broken, Unknown, explanation_of
 from holdfast.base.explanation import Explanation
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
-from holdfast.base.waiting import briskly
-from holdfast.checks.workloads.replacement import Taken
-from holdfast.observer.run import LOOK_S
+from holdfast.base.waiting import adaptive_interval
+from holdfast.checks.workloads.replacement import SampleStart
+from holdfast.observer.run import JOURNAL_POLL_S
 from holdfast.observer.sample_progress import sample_progress
 from holdfast.scenario.traffic import Traffic
 from holdfast.scenario.world import World
-from holdfast.verdicts.attempts import Attempt, unwatched
+from holdfast.verdicts.attempts import Attempt, measure_unobserved_time
 
 _MAX_RATE_FACTOR_WITH_AUTOSCALER = 2  # times the steady rate; more would make an autoscaler add replicas
 
 
-def await_requests(world: World, taken: Taken, *, dense_count: bool, unless: Callable[[], bool] | None = None) -> None:
+def await_requests(
+    world: World, taken: SampleStart, *, dense_count: bool, unless: Callable[[], bool] | None = None
+) -> None:
     """Wait until enough requests were made for a verdict, or until `unless` returns True.
 
     After a fault, the rate is raised as far as the system can handle. With `dense_count`, the extra requests sent
@@ -53,7 +55,12 @@ def await_requests(world: World, taken: Taken, *, dense_count: bool, unless: Cal
             within = needed / rate + world.suite.limits.settle
             try:
                 world.eventually(
-                    lambda _: show(sample_size()), enough, within, reason, pause=briskly(LOOK_S), must_take_it=True
+                    lambda _: show(sample_size()),
+                    enough,
+                    within,
+                    reason,
+                    pause=adaptive_interval(JOURNAL_POLL_S),
+                    must_take_it=True,
                 )
                 break
             except Broken as too_few:
@@ -91,7 +98,7 @@ def _with_remarks(explanation: Explanation, remarks: Sequence[str]) -> Explanati
     return replace(explanation, details=[*details, replace(detail, text="; ".join([detail.text, *remarks]))])
 
 
-def enlarge(world: World, taken: Taken, percent: float) -> None:
+def enlarge(world: World, taken: SampleStart, percent: float) -> None:
     """Send more requests until the failures so far are at most `percent` of the total.
 
     Stop if even the largest allowed sample would be too small. Also collect enough successful writes to check for data
@@ -126,10 +133,13 @@ def longest_pause(traffic: Traffic) -> float:
     sent = [*journal.attempts(), *journal.throttled]
     pauses = {}
     for name, rate in journal.planned_rates.items():
-        pauses[name] = unwatched([attempt for attempt in sent if attempt.probe == name], 1 / rate)
-    late = [f"{name}: {pause}" for name, pause in pauses.items() if pause.too_much]
+        pauses[name] = measure_unobserved_time([attempt for attempt in sent if attempt.probe == name], 1 / rate)
+    late = [f"{name}: {pause}" for name, pause in pauses.items() if pause.invalidates_measurement]
     if journal.interrupted or late:
         raise Unknown(f"the observer itself was late or interrupted ({', '.join(late) or journal.end_reason})")
     if journal.throttled:  # a rate-limited request shows nothing about the service, so it counts as a pause
-        pauses = {name: unwatched(journal.attempts(name), 1 / rate) for name, rate in journal.planned_rates.items()}
+        pauses = {
+            name: measure_unobserved_time(journal.attempts(name), 1 / rate)
+            for name, rate in journal.planned_rates.items()
+        }
     return max(pause.longest for pause in pauses.values())

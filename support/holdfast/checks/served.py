@@ -14,7 +14,7 @@ from holdfast.checks.autoscaler.latency import read_latency
 from holdfast.checks.autoscaler.peak_record import LoadPeak
 from holdfast.checks.web.causes import causes_of_errors
 from holdfast.checks.workloads import fault_window, rollout
-from holdfast.checks.workloads.replacement import Deletion, Taken, await_full_number
+from holdfast.checks.workloads.replacement import Deletion, SampleStart, await_all_replicas
 from holdfast.failover.failover import Failover
 from holdfast.profiles.stores import CACHE
 from holdfast.scenario.incident import Incident
@@ -23,48 +23,59 @@ from holdfast.scenario.platform.workloads import Pod
 from holdfast.scenario.traffic import INSTANCES, Traffic
 from holdfast.scenario.world import World
 from holdfast.verdicts.attempts import Attempt, Journal
-from holdfast.verdicts.downtime import in_words
-from holdfast.verdicts.gaps import Unserved
-from holdfast.verdicts.own_load import REMEDY, has_certain_failure, latency_at_lowest_rate, own_failures
-from holdfast.verdicts.verdict import describe_own_failures, service
+from holdfast.verdicts.downtime import format_downtime
+from holdfast.verdicts.gaps import SuccessGap
+from holdfast.verdicts.own_load import (
+    OVERLOAD_REMEDY,
+    find_self_inflicted_failures,
+    has_certain_failure,
+    latency_at_lowest_rate,
+)
+from holdfast.verdicts.verdict import compute_service_statistics, describe_own_failures
 
 _MIN_REQUESTS_FOR_MEDIAN = 20
 _MIN_REQUESTS_IN_LOAD_SPIKE = 1000  # so that 0.1 % is one request
 _SLACK_S = 0.5  # how much later than the limit the observer may receive a response
 _UNAVAILABLE = 503
 _MAX_ERRORS_SHOWN = 3
-USUAL_PERCENT = 1.0  # sizes the sample if a step names no error rate, since a later step may judge the same sample
+DEFAULT_ERROR_PERCENT = (
+    1.0  # sizes the sample if a step names no error rate, since a later step may judge the same sample
+)
 SERVED = "served"  # in place of a group's name: every request that succeeded
 _KNOWN_PERCENTILE = 95  # the only one that the observer computes itself
 
 
 @dataclass(frozen=True, slots=True)
-class Served:
+class RequestStatistics:
     """Statistics of the requests since a fault or change. Times are in seconds."""
 
     requests: int
     failed: int
-    told: Sequence[str]  # the errors of the failed requests
+    errors: Sequence[str]  # the errors of the failed requests
     p95: float  # of the successes' latency
     needed: int  # with fewer requests, the result is inconclusive
     causes: Sequence[str] = ()  # what was wrong meanwhile
-    hidden: Sequence[str] = ()  # what breaks the promise although a retry on another pod has hidden it
+    masked_problems: Sequence[str] = ()  # what breaks the promise although a retry on another pod has hidden it
     gap: float = 0.0  # the upper bound of the longest time without a success, on the worst endpoint
     pause: float = 0.0  # the longest time without a request
-    waited: Sequence[float] = ()  # the sorted latencies of the successes; empty if only `p95` is known
-    groups: Mapping[str, Served] = field(default_factory=dict)  # the statistics of each group that is judged alone
+    latencies: Sequence[float] = ()  # the sorted latencies of the successes; empty if only `p95` is known
+    groups: Mapping[str, RequestStatistics] = field(
+        default_factory=dict
+    )  # the statistics of each group that is judged alone
     effect: fault_window.FaultWindow | None = None  # the requests while pods came and went
-    with_dense: Served | None = None  # including the dense requests, which an error rate leaves out
+    with_dense: RequestStatistics | None = None  # including the dense requests, which an error rate leaves out
     unsent: tuple[float, float] = (0.0, 0.0)  # the failures and successes that slow phases have left out
-    without_own: Served | None = None  # without the failures that came and went with the observer's rate, if any did
-    own: Collection[tuple[str, int]] = ()  # probe and sequence number of those failures
-    when_spared: float = inf  # the usual latency at the lowest rate, if trouble returned when the observer sped up
-    unserved: Mapping[str, Unserved] = field(default_factory=dict)  # both bounds of `gap`, by endpoint
+    without_self_inflicted: RequestStatistics | None = (
+        None  # without the failures that came and went with the observer's rate, if any did
+    )
+    self_inflicted: Collection[tuple[str, int]] = ()  # probe and sequence number of those failures
+    low_rate_latency: float = inf  # the usual latency at the lowest rate, if trouble returned when the observer sped up
+    unserved: Mapping[str, SuccessGap] = field(default_factory=dict)  # both bounds of `gap`, by endpoint
     # Counts the same requests again, for when writes have turned out to be lost.
-    recount: Callable[[], Served] | None = field(default=None, compare=False, repr=False)
+    recount: Callable[[], RequestStatistics] | None = field(default=None, compare=False, repr=False)
 
     @property
-    def everybody(self) -> Served:
+    def all_requests(self) -> RequestStatistics:
         """The statistics of all requests, including the extra ("dense") ones sent around a fault."""
         return self.with_dense or self
 
@@ -73,10 +84,10 @@ class Served:
         """The error rate in percent, corrected for the periods in which the observer lowered its request rate."""
         return 100 * (self.failed + self.unsent[0]) / max(1.0, self.requests + sum(self.unsent))
 
-    def within(self, percent: float) -> float:
+    def latency_percentile(self, percent: float) -> float:
         """Return this percentile of the successes' latency. Raise Unknown if it was not measured."""
-        if self.waited:
-            return self.waited[min(len(self.waited) - 1, int(len(self.waited) * percent / 100))]
+        if self.latencies:
+            return self.latencies[min(len(self.latencies) - 1, int(len(self.latencies) * percent / 100))]
         if percent != _KNOWN_PERCENTILE:
             raise Unknown(
                 f"only the {_KNOWN_PERCENTILE}th percentile of latency was measured, not percentile {percent:g}"
@@ -87,13 +98,15 @@ class Served:
         return f"{self.failed} of {self.requests} failed, 95 % within {self.p95:.2f} s"
 
 
-def served(world: World, *, only_none_failed: bool = False, percent: float = USUAL_PERCENT) -> Served:
+def collect_statistics(
+    world: World, *, only_none_failed: bool = False, percent: float = DEFAULT_ERROR_PERCENT
+) -> RequestStatistics:
     """Stop the traffic and return its statistics. Raise Unknown if the observer did not keep its schedule.
 
     The sample is made large enough to judge an error rate of `percent`. With `only_none_failed`, the caller computes no
     error rate, so dense requests count towards the sample too.
     """
-    statistics = world.things.find(Served)
+    statistics = world.things.find(RequestStatistics)
     if statistics is None:
         statistics = _collect(world, percent, dense_count=only_none_failed)
         world.things.put(statistics)  # the traffic has stopped, so later steps judge the same requests
@@ -102,22 +115,22 @@ def served(world: World, *, only_none_failed: bool = False, percent: float = USU
     return statistics
 
 
-def _collect(world: World, percent: float, *, dense_count: bool) -> Served:
+def _collect(world: World, percent: float, *, dense_count: bool) -> RequestStatistics:
     """Collect the sample that suits the scenario: that of a load spike, of a fault, or of replaced pods."""
     if world.things.find(LoadPeak):
         return _load_spike_statistics(world)
     incident = world.find_incident(Incident)
-    if incident and (world.things.find(Taken) is None or incident.traffic.running_probes.stopped):
+    if incident and (world.things.find(SampleStart) is None or incident.traffic.running_probes.stopped):
         return _fault_statistics(incident)
-    return _pod_replacement_statistics(world, world.things.get(Taken), percent, dense_count=dense_count)
+    return _pod_replacement_statistics(world, world.things.get(SampleStart), percent, dense_count=dense_count)
 
 
-def _load_spike_statistics(world: World) -> Served:
+def _load_spike_statistics(world: World) -> RequestStatistics:
     latency = read_latency(world)
     errors = [str(failure) for failure in latency.failures[:_MAX_ERRORS_SHOWN]]
     # A proxy that retries on the next pod hides it until all are busy.
-    hidden = [f"{name} was an endpoint before its port was open" for name in latency.absent]
-    return Served(
+    hidden = [f"{name} was an endpoint before its port was open" for name in latency.not_listening]
+    return RequestStatistics(
         latency.requests,
         len(latency.failures),
         errors,
@@ -128,39 +141,41 @@ def _load_spike_statistics(world: World) -> Served:
     )
 
 
-def _fault_statistics(incident: Incident) -> Served:
+def _fault_statistics(incident: Incident) -> RequestStatistics:
     """Return the request statistics from the fault until shortly after its end, or until the traffic was stopped."""
     traffic = incident.traffic
     needed = traffic.specification.min_requests_since_fault
     if not traffic.running_probes.stopped:
         incident.await_end()
         if traffic.specification.continues_after_verdict:
-            sample.await_requests(incident.world, Taken(incident.fault, needed), dense_count=False)
+            sample.await_requests(incident.world, SampleStart(incident.fault_started_at, needed), dense_count=False)
     journal = traffic.stop()
-    attempts = _of_groups(traffic, journal) or journal.attempts(traffic.leading)
+    attempts = _attempts_of_all_groups(traffic, journal) or journal.attempts(traffic.leading)
     if journal.interrupted:
         raise Unknown(f"the test traffic was interrupted: {journal.end_reason}")
     causes: Sequence[str] = ()
     if isinstance(incident, Failover) and incident.noun == CACHE:
-        causes = taken_out(incident).complaints()
+        causes = find_pods_out_of_service(incident).complaints()
     steady = [attempt for attempt in attempts if attempt.extra != "dense"]
 
-    def count() -> Served:
-        statistics = statistics_of(traffic, steady, incident.fault, needed, causes)
-        with_dense = statistics_of(traffic, attempts, incident.fault, needed, causes)
-        return replace(with_gaps(statistics, traffic, incident.fault), with_dense=with_dense, recount=count)
+    def count() -> RequestStatistics:
+        statistics = statistics_of(traffic, steady, incident.fault_started_at, needed, causes)
+        with_dense = statistics_of(traffic, attempts, incident.fault_started_at, needed, causes)
+        return replace(with_gaps(statistics, traffic, incident.fault_started_at), with_dense=with_dense, recount=count)
 
     return count()
 
 
-def _pod_replacement_statistics(world: World, taken: Taken, percent: float, *, dense_count: bool) -> Served:
+def _pod_replacement_statistics(
+    world: World, taken: SampleStart, percent: float, *, dense_count: bool
+) -> RequestStatistics:
     """Return the request statistics from the first pod's deletion until all are replaced and the sample is
     complete.
     """
     traffic = world.traffic
     deletion = world.things.find(Deletion)
     if deletion:
-        await_full_number(world, deletion.part)
+        await_all_replicas(world, deletion.part)
     fault_ended = fault_window.await_end(world) if taken.by_fault and not rollout.is_stuck(world) else inf
     is_release = bool(rollout.open_releases(world))
     already_broken = False
@@ -185,18 +200,18 @@ def _pod_replacement_statistics(world: World, taken: Taken, percent: float, *, d
     if taken.by_fault:
         sample.enlarge(world, taken, percent)
     journal = traffic.stop()
-    attempts = _of_groups(traffic, journal) or journal.attempts()
+    attempts = _attempts_of_all_groups(traffic, journal) or journal.attempts()
     pause = sample.longest_pause(traffic)
     steady = [attempt for attempt in attempts if attempt.extra != "dense"]
     failures = [attempt for attempt in attempts if attempt.start >= taken.since and not attempt.ok]
     errors = {f"status {attempt.status}: {attempt.error}" for attempt in failures}
     failed_at = [traffic.run.to_suite_time(attempt.end) for attempt in failures]
-    causes = [*causes_of_errors(world, errors, failed_at), *fault_window.of_rollback(attempts, rollback)]
+    causes = [*causes_of_errors(world, errors, failed_at), *fault_window.describe_rollback_failures(attempts, rollback)]
     effect = None
     if taken.by_fault:
-        effect = fault_window.count(traffic, attempts, taken.since, min(fault_ended, rollback))
+        effect = fault_window.measure_window(traffic, attempts, taken.since, min(fault_ended, rollback))
 
-    def count() -> Served:
+    def count() -> RequestStatistics:
         statistics = statistics_of(traffic, steady, taken.since, taken.needed, causes, pause)
         with_dense = None
         if taken.by_fault and len(steady) < len(attempts):
@@ -206,11 +221,11 @@ def _pod_replacement_statistics(world: World, taken: Taken, percent: float, *, d
     return count()
 
 
-def _of_groups(traffic: Traffic, journal: Journal) -> list[Attempt]:
+def _attempts_of_all_groups(traffic: Traffic, journal: Journal) -> list[Attempt]:
     """Return the attempts of every group of customers, as the clients saw them."""
     attempts: list[Attempt] = []
     for probe in traffic.specification.groups:
-        attempts.extend(traffic.noticed(attempt) for attempt in journal.attempts(probe))
+        attempts.extend(traffic.as_client_sees(attempt) for attempt in journal.attempts(probe))
     return attempts
 
 
@@ -221,35 +236,35 @@ def statistics_of(
     needed: int,
     causes: Sequence[str],
     pause: float = 0.0,
-) -> Served:
+) -> RequestStatistics:
     """Compute the statistics of the attempts since a moment, in total and for each group of customers."""
     journal = traffic.run.journal
-    load_failures = own_failures(journal, since)  # these came and went with the observer's rate
+    load_failures = find_self_inflicted_failures(journal, since)  # these came and went with the observer's rate
     slow_phases = [phase for phase in journal.slow_phases if phase.start >= since]
 
-    def count(selected: Sequence[Attempt], min_requests: int) -> Served:
+    def count(selected: Sequence[Attempt], min_requests: int) -> RequestStatistics:
         until = max((attempt.start for attempt in selected), default=since)
-        totals = service([traffic.in_the_end(attempt) for attempt in selected], since, until)
-        return Served(
+        totals = compute_service_statistics([traffic.with_final_outcome(attempt) for attempt in selected], since, until)
+        return RequestStatistics(
             requests=totals.attempts,
             failed=totals.failed,
-            told=[f"{times} x {error}" for error, times in Counter(totals.errors).most_common()],
+            errors=[f"{times} x {error}" for error, times in Counter(totals.errors).most_common()],
             p95=totals.p95,
             needed=min_requests,
             causes=[*causes, *traffic.explain(totals.errors)],
             pause=pause,
-            waited=totals.waited,
+            latencies=totals.latencies,
             unsent=(totals.failed_unsent, totals.served_unsent),
         )
 
-    def count_with_load_effects(selected: Sequence[Attempt], min_requests: int) -> Served:
+    def count_with_load_effects(selected: Sequence[Attempt], min_requests: int) -> RequestStatistics:
         unaffected = [attempt for attempt in selected if (attempt.probe, attempt.seq) not in load_failures]
         without_own = count(unaffected, 0) if len(unaffected) < len(selected) else None
         return replace(
             count(selected, min_requests),
-            without_own=without_own,
-            own=load_failures,
-            when_spared=latency_at_lowest_rate(selected, slow_phases),
+            without_self_inflicted=without_own,
+            self_inflicted=load_failures,
+            low_rate_latency=latency_at_lowest_rate(selected, slow_phases),
         )
 
     group_by_probe = traffic.specification.groups
@@ -261,58 +276,62 @@ def statistics_of(
     return replace(count_with_load_effects(attempts, needed), groups=groups)
 
 
-def with_gaps(statistics: Served, traffic: Traffic, since: float) -> Served:
+def with_gaps(statistics: RequestStatistics, traffic: Traffic, since: float) -> RequestStatistics:
     """Add each endpoint's longest time without a success, and have the report count its gaps from `since` too."""
     gaps = longest_gaps(traffic, since)
     traffic.step_results.gaps_judged_since = since
     gaps_by_title = {traffic.all_titles.get(probe, probe): gap for probe, gap in gaps.items()}
-    without_own = statistics.without_own
+    without_own = statistics.without_self_inflicted
     if without_own:
-        without_own = replace(without_own, unserved=longest_gaps(traffic, since, statistics.own))
+        without_own = replace(without_own, unserved=longest_gaps(traffic, since, statistics.self_inflicted))
     longest = max((gap.upper for gap in gaps.values()), default=inf)
-    return replace(statistics, gap=longest, unserved=gaps_by_title, without_own=without_own)
+    return replace(statistics, gap=longest, unserved=gaps_by_title, without_self_inflicted=without_own)
 
 
-def turned_away_at_most(percent: float) -> ComplaintMatcher[Served]:
+def has_error_rate_at_most(percent: float) -> ComplaintMatcher[RequestStatistics]:
     """Match if at most `percent` of the requests failed. Raise Unknown if there were too few requests."""
 
-    def complaints(statistics: Served) -> list[str]:
-        problems = list(statistics.hidden)
-        counted = statistics if percent else statistics.everybody
+    def complaints(statistics: RequestStatistics) -> list[str]:
+        problems = list(statistics.masked_problems)
+        counted = statistics if percent else statistics.all_requests
         _require_enough_requests(counted)
         if counted.percent_failed > percent:
-            if (others := counted.without_own) and others.percent_failed <= percent and not problems:
+            if (others := counted.without_self_inflicted) and others.percent_failed <= percent and not problems:
                 raise Unknown(describe_own_failures(counted.failed - others.failed))
             share = f", {counted.percent_failed:.1f} % at the full rate" if counted.unsent[0] and percent else ""
-            errors = " | ".join(counted.told)
+            errors = " | ".join(counted.errors)
             problems = [f"{counted.failed} of {counted.requests} requests failed{share}: {errors}", *problems]
         return [*counted.causes, *problems] if problems else []
 
     return _matcher_with_evidence(f"at most {percent:g} % of the requests failed", _check_each_group(complaints))
 
 
-def _matcher_with_evidence(promise: str, judge: Callable[[Served], list[str]]) -> ComplaintMatcher[Served]:
+def _matcher_with_evidence(
+    promise: str, judge: Callable[[RequestStatistics], list[str]]
+) -> ComplaintMatcher[RequestStatistics]:
     """Make a matcher from `judge` that passes only if enough requests were sent during the fault.
 
     A problem that `judge` returns fails the match, however few requests there were.
     """
 
-    def complaints(statistics: Served) -> list[str]:
+    def complaints(statistics: RequestStatistics) -> list[str]:
         problems = judge(statistics)
         if statistics.effect and not problems:
-            statistics.effect.demand_enough()
+            statistics.effect.require_enough_requests()
         return problems
 
     return without_complaints(promise, complaints)
 
 
-def _check_each_group(judge: Callable[[Served], list[str]], group: str = SERVED) -> Callable[[Served], list[str]]:
+def _check_each_group(
+    judge: Callable[[RequestStatistics], list[str]], group: str = SERVED
+) -> Callable[[RequestStatistics], list[str]]:
     """Wrap `judge` so that it checks each group of customers separately, or only the named group.
 
     In the total, one group's successes could hide another's failures.
     """
 
-    def complaints(statistics: Served) -> list[str]:
+    def complaints(statistics: RequestStatistics) -> list[str]:
         if group == SERVED and not statistics.groups:
             return judge(statistics)
         if group not in (SERVED, *statistics.groups):
@@ -326,21 +345,23 @@ def _check_each_group(judge: Callable[[Served], list[str]], group: str = SERVED)
     return complaints
 
 
-def were_served_within(share: float, seconds: float, group: str = SERVED) -> ComplaintMatcher[Served]:
+def were_served_within(share: float, seconds: float, group: str = SERVED) -> ComplaintMatcher[RequestStatistics]:
     """Match if `share` percent of the successful requests took at most `seconds`.
 
     `group` names one group of customers. By default, every group is judged separately.
     """
 
-    def complaints(statistics: Served) -> list[str]:
+    def complaints(statistics: RequestStatistics) -> list[str]:
         _require_enough_requests(statistics)
-        took = statistics.within(share)
-        if took > seconds >= statistics.when_spared:
+        took = statistics.latency_percentile(share)
+        if took > seconds >= statistics.low_rate_latency:
             raise Unknown(
-                f"responses were slow at holdfast's full request rate, and fast when it slowed down: {REMEDY}"
+                f"responses were slow at holdfast's full request rate, and fast when it slowed down: {OVERLOAD_REMEDY}"
             )
-        late = sum(latency > seconds for latency in statistics.waited)
-        slow = [f"{late} of {len(statistics.waited)} requests took longer than {seconds * 1000:g} ms"] if late else []
+        late = sum(latency > seconds for latency in statistics.latencies)
+        slow = (
+            [f"{late} of {len(statistics.latencies)} requests took longer than {seconds * 1000:g} ms"] if late else []
+        )
         return (
             []
             if took <= seconds
@@ -350,23 +371,23 @@ def were_served_within(share: float, seconds: float, group: str = SERVED) -> Com
     return _matcher_with_evidence(f"{share:g} % within {seconds:g} s", _check_each_group(complaints, group))
 
 
-def were_never_all_refused_for(seconds: float) -> ComplaintMatcher[Served]:
+def has_no_gap_longer_than(seconds: float) -> ComplaintMatcher[RequestStatistics]:
     """Match if no gap between successful requests exceeds `seconds`. Raise Unknown if it is too close to tell."""
 
-    def complaints(statistics: Served) -> list[str]:
+    def complaints(statistics: RequestStatistics) -> list[str]:
         _require_enough_requests(statistics)
         if statistics.gap <= seconds:
             return []
-        if (others := statistics.without_own) and all(
+        if (others := statistics.without_self_inflicted) and all(
             gap.lower - statistics.pause <= seconds for gap in others.unserved.values()
         ):
             raise Unknown(describe_own_failures(statistics.failed - others.failed))
-        gaps = statistics.unserved or {"": Unserved(statistics.gap, statistics.gap, 0, 0)}
+        gaps = statistics.unserved or {"": SuccessGap(statistics.gap, statistics.gap, 0, 0)}
         long_gaps = {}
         for endpoint, gap in gaps.items():
             if gap.upper > seconds:
                 prefix = f"{endpoint}: " if len(gaps) > 1 else ""
-                long_gaps[f"{prefix}no request succeeded for {in_words(gap.lower, gap.upper)}"] = gap
+                long_gaps[f"{prefix}no request succeeded for {format_downtime(gap.lower, gap.upper)}"] = gap
         if broken := [message for message, gap in long_gaps.items() if gap.lower - statistics.pause > seconds]:
             return broken
         raise Unknown(
@@ -377,31 +398,31 @@ def were_never_all_refused_for(seconds: float) -> ComplaintMatcher[Served]:
     return _matcher_with_evidence(f"a successful request at least every {seconds:g} s", complaints)
 
 
-def _require_enough_requests(statistics: Served) -> None:
+def _require_enough_requests(statistics: RequestStatistics) -> None:
     if statistics.requests + statistics.unsent[0] < statistics.needed:
         raise Unknown(f"only {statistics.requests} of {statistics.needed} requests needed for a verdict were made")
 
 
 @dataclass(frozen=True, slots=True)
-class Waits:
+class MedianLatencies:
     """Median latency in seconds: without a lasting fault, and during it."""
 
     before: float
-    meanwhile: float
-    turned_away: str = ""  # describes the failures, if there were so many that the median means little
+    during_fault: float
+    failure_summary: str = ""  # describes the failures, if there were so many that the median means little
 
     def __str__(self) -> str:
-        return f"{self.before * 1000:.0f} ms without the fault, {self.meanwhile * 1000:.0f} ms during it"
+        return f"{self.before * 1000:.0f} ms without the fault, {self.during_fault * 1000:.0f} ms during it"
 
 
-def waits(incident: Incident) -> Waits:
+def measure_median_latencies(incident: Incident) -> MedianLatencies:
     """Return the median latency with and without the fault. Raise Unknown if there were too few requests."""
     incident.await_end()
     journal = incident.traffic.stop()
-    ends = incident.in_effect + incident.injection.fault.seconds
+    ends = incident.injected_at + incident.injection.fault.seconds
     attempts = journal.attempts(incident.traffic.leading)
-    before = service(attempts, journal.steady_since, incident.fault)
-    meanwhile = service(attempts, incident.in_effect, ends)
+    before = compute_service_statistics(attempts, journal.warm_up_ended_at, incident.fault_started_at)
+    meanwhile = compute_service_statistics(attempts, incident.injected_at, ends)
     if (
         min(before.attempts - before.failed, meanwhile.attempts)
         < incident.traffic.specification.min_requests_since_fault
@@ -410,27 +431,27 @@ def waits(incident: Incident) -> Waits:
             f"too few requests to compare latency: {before.attempts} before the fault, {meanwhile.attempts} during it"
         )
     # Before the fault holdfast raises the rate and checks the cluster, which can itself make answers slow.
-    after = service(attempts, ends, inf)
+    after = compute_service_statistics(attempts, ends, inf)
     usual = min(before.p50, after.p50) if after.attempts - after.failed >= _MIN_REQUESTS_FOR_MEDIAN else before.p50
     if meanwhile.failed * 2 < meanwhile.attempts:  # the median of the successes then stands for most requests
-        return Waits(usual, meanwhile.p50)
+        return MedianLatencies(usual, meanwhile.p50)
     failures = f"{meanwhile.failed} of {meanwhile.attempts} requests failed: {next(iter(meanwhile.errors))}"
-    return Waits(usual, meanwhile.p50, failures)
+    return MedianLatencies(usual, meanwhile.p50, failures)
 
 
-def grew_by(min_s: float, max_s: float) -> ComplaintMatcher[Waits]:
+def latency_grew_by(min_s: float, max_s: float) -> ComplaintMatcher[MedianLatencies]:
     """Match if the fault raised the median latency by `min_s` to `max_s` seconds, and most requests succeeded."""
 
-    def complaints(latencies: Waits) -> list[str]:
-        if latencies.turned_away:
-            return [latencies.turned_away]
-        return [] if min_s <= latencies.meanwhile - latencies.before <= max_s else [str(latencies)]
+    def complaints(latencies: MedianLatencies) -> list[str]:
+        if latencies.failure_summary:
+            return [latencies.failure_summary]
+        return [] if min_s <= latencies.during_fault - latencies.before <= max_s else [str(latencies)]
 
     return without_complaints(f"{min_s:g} to {max_s:g} s longer", complaints)
 
 
 @dataclass(frozen=True, slots=True)
-class Refusals:
+class FailedWrites:
     """The writes that were not confirmed, with their responses."""
 
     attempts: Sequence[Attempt]
@@ -439,21 +460,21 @@ class Refusals:
         return f"{len(self.attempts)} writes not confirmed"
 
 
-def refusals(incident: Incident) -> Refusals:
+def collect_failed_writes(incident: Incident) -> FailedWrites:
     """Stop the traffic, and return the writes that failed since the fault. Raise Unknown if none failed."""
     traffic = incident.traffic
     traffic.stop_all()
     attempts = traffic.attempts(traffic.leading, INSTANCES)
-    failed = [attempt for attempt in attempts if not attempt.ok and attempt.end >= incident.fault]
+    failed = [attempt for attempt in attempts if not attempt.ok and attempt.end >= incident.fault_started_at]
     if not failed:
         raise Unknown("every write was confirmed, so there is no error response to check")
-    return Refusals(failed)
+    return FailedWrites(failed)
 
 
-def are_clear(limit: float) -> ComplaintMatcher[Refusals]:
+def have_clear_errors(limit: float) -> ComplaintMatcher[FailedWrites]:
     """Match if every failed write got an HTTP 503 with a reason within `limit` seconds."""
 
-    def complaints(writes: Refusals) -> list[str]:
+    def complaints(writes: FailedWrites) -> list[str]:
         answered = [attempt for attempt in writes.attempts if attempt.status]
         silent = [attempt for attempt in writes.attempts if not attempt.status]
         late = [attempt.seconds for attempt in answered if attempt.seconds > limit + _SLACK_S]
@@ -481,18 +502,18 @@ class OutOfService:
     """Pods of the application that did not receive requests all the time."""
 
     names: Sequence[str]
-    of: int
+    total: int
 
     def complaints(self) -> list[str]:
         """Return a message that says how many pods were out of service, or an empty list if none was."""
         if not self.names:
             return []
-        if len(self.names) == self.of:
+        if len(self.names) == self.total:
             return ["all pods taken out of service while the cache was down"]
-        return [f"{len(self.names)} of {self.of} pods taken out of service while the cache was down"]
+        return [f"{len(self.names)} of {self.total} pods taken out of service while the cache was down"]
 
 
-def taken_out(incident: Incident) -> OutOfService:
+def find_pods_out_of_service(incident: Incident) -> OutOfService:
     """Return the application's pods that have been deleted or unready at any time since the fault."""
     before, now = _pods_before_and_now(incident, incident.system.application)
     return OutOfService([pod.name for pod in before if _ready_since(now, pod) != pod.ready_since], len(before))
@@ -503,27 +524,27 @@ def _ready_since(current_pods: dict[str, Pod], pod: Pod) -> str:
     return current_pods[pod.uid].ready_since if pod.uid in current_pods else "gone"
 
 
-def never_taken_out() -> ComplaintMatcher[OutOfService]:
+def stayed_in_service() -> ComplaintMatcher[OutOfService]:
     """Match if there were pods before the fault, and all of them stayed ready."""
 
     def complaints(pods: OutOfService) -> list[str]:
-        return pods.complaints() if pods.of else ["there was no pod in service before the fault"]
+        return pods.complaints() if pods.total else ["there was no pod in service before the fault"]
 
     return without_complaints("every pod in service all the time", complaints)
 
 
 @dataclass(frozen=True, slots=True)
-class PodIdentities:
+class PodChanges:
     """How many pods there were before the fault, and those that were restarted or replaced."""
 
     number: int
     changed: Sequence[str]
 
 
-def lives(incident: Incident, workload: str) -> PodIdentities:
+def find_restarted_pods(incident: Incident, workload: str) -> PodChanges:
     """Return which of the workload's pods have been restarted or replaced since the fault."""
     before, now = _pods_before_and_now(incident, workload)
-    return PodIdentities(
+    return PodChanges(
         len(before), [pod.name for pod in before if pod.uid not in now or now[pod.uid].restarts != pod.restarts]
     )
 
@@ -531,13 +552,13 @@ def lives(incident: Incident, workload: str) -> PodIdentities:
 def _pods_before_and_now(incident: Incident, workload: str) -> tuple[Sequence[Pod], dict[str, Pod]]:
     """Return the workload's pods from before the fault, and its current pods by uid."""
     now = {pod.uid: pod for pod in incident.system.parts.pods(workload)}
-    return incident.instances.get(workload, ()), now
+    return incident.ready_pods_before.get(workload, ()), now
 
 
-def are_the_same() -> ComplaintMatcher[PodIdentities]:
+def were_not_restarted() -> ComplaintMatcher[PodChanges]:
     """Match if no pod was restarted or replaced. Raise Unknown if there were no pods."""
 
-    def complaints(pods: PodIdentities) -> list[str]:
+    def complaints(pods: PodChanges) -> list[str]:
         if not pods.number:
             raise Unknown("there were no pods before the fault, so restarts cannot be checked")
         return [f"{name} was restarted or replaced" for name in pods.changed]

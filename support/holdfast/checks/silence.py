@@ -10,11 +10,11 @@ from holdfast.base.expect import expect
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import Deadline
 from holdfast.checks.dependencies import used_store
-from holdfast.checks.web.visitors import PATIENT, Visitors
+from holdfast.checks.web.visitors import PATIENT, PageTraffic
 from holdfast.faults import means
 from holdfast.report.attach import attach_table
 from holdfast.report.caveats import attach_caveat
-from holdfast.scenario.incident import incident_of, let_happen
+from holdfast.scenario.incident import incident_of, inject_workload_fault
 from holdfast.scenario.injection import disturbances
 from holdfast.scenario.injection.disturbances import CutFrom
 from holdfast.scenario.injection.hits import Hit, Whom, website
@@ -28,7 +28,7 @@ _AFFECTED_LATENCY_S = 1.0  # a slower response was affected by the fault
 
 
 @dataclass(frozen=True, slots=True)
-class Silent:
+class UnreachableDependency:
     """The store or DNS service that the website cannot reach."""
 
     noun: str
@@ -36,7 +36,7 @@ class Silent:
 
 
 @dataclass(frozen=True, slots=True)
-class Waiting:
+class RequestsDuringFault:
     """The requests that began during a fault."""
 
     attempts: Sequence[Attempt]
@@ -47,13 +47,13 @@ class Waiting:
         return f"the longest of {len(self.attempts)} took {longest:.1f} s"
 
 
-def silence_store(world: World, seconds: float, name: str = "", noun: str = "") -> None:
+def cut_off_from_store(world: World, seconds: float, name: str = "", noun: str = "") -> None:
     """Drop the website's packets to a store that it uses. An empty `name` means its only store."""
     name = used_store(world.installation, name, noun)
     _drop_packets_to(world, name, world.installation.profile.stores[name].noun, seconds)
 
 
-def silence_names(world: World, seconds: float) -> None:
+def cut_off_from_dns(world: World, seconds: float) -> None:
     """Cut the website off from DNS."""
     _drop_packets_to(world, CutFrom.DNS, CutFrom.DNS.value, seconds)
 
@@ -66,22 +66,24 @@ def _drop_packets_to(world: World, target: str, noun: str, seconds: float) -> No
         pods.extend(system.parts.ready_pods(name))
     if not pods:
         raise Unknown("the website has no ready pod")
-    outside = system.profile.outside.get(target)
-    world.things.put(Silent(noun, str(outside.external) if outside else ""))
-    let_happen(world, disturbances.cut_off(target, seconds)(system.the(Workload, system.application), pods), pods)
+    outside = system.profile.external_stores.get(target)
+    world.things.put(UnreachableDependency(noun, str(outside.external) if outside else ""))
+    inject_workload_fault(
+        world, disturbances.cut_off(target, seconds)(system.the(Workload, system.application), pods), pods
+    )
 
 
-def demand_answers(world: World, limit: float) -> None:
+def assert_responses_within(world: World, limit: float) -> None:
     """Raise Broken if a request that began during the fault took over `limit` seconds. A fast error is acceptable."""
-    incident, dependency = incident_of(world), world.things.find(Silent)
+    incident, dependency = incident_of(world), world.things.find(UnreachableDependency)
     traffic = incident.traffic
     if traffic.specification.response_timeout_s <= limit:
         raise Unknown(f'the test requests time out within the limit of {limit:g} s: use "customers are {PATIENT}"')
-    fault_end = incident.end().after
+    fault_end = incident.end().earliest
 
     def requests_during_fault(_: Deadline) -> list[Attempt]:
         attempts = traffic.attempts(traffic.leading, *traffic.specification.peer_probes)
-        return [attempt for attempt in attempts if incident.fault <= attempt.start <= fault_end]
+        return [attempt for attempt in attempts if incident.fault_started_at <= attempt.start <= fault_end]
 
     ended: ComplaintMatcher[list[Attempt]] = without_complaints(
         "every request finished",
@@ -93,13 +95,13 @@ def demand_answers(world: World, limit: float) -> None:
     )
     if doubt := traffic.run.journal.doubt:
         raise Unknown(doubt)
-    requests = Waiting(attempts, _describe_slowest_request(attempts, dependency))
+    requests = RequestsDuringFault(attempts, _describe_slowest_request(attempts, dependency))
     traffic.step_results.response_limit_s = float(limit)
     failed = sum(not attempt.ok for attempt in attempts)
     attach_table("Waiting for an answer", ["figure", "value"], [("requests", str(requests)), ("errors", str(failed))])
     expect(requests, are_answered_within(limit), f"Customers were left waiting for longer than {limit:g} s")
     if dependency and not failed and all(attempt.seconds < _AFFECTED_LATENCY_S for attempt in attempts):
-        if isinstance(traffic, Visitors) and dependency.noun != CutFrom.DNS:
+        if isinstance(traffic, PageTraffic) and dependency.noun != CutFrom.DNS:
             raise Skipped(
                 f"the tested page does not need the {dependency.noun}: name a `journey` or a `page` that needs it"
             )
@@ -111,7 +113,7 @@ def demand_answers(world: World, limit: float) -> None:
         attach_caveat(f"No request needed the {dependency.noun} while it was unreachable, so no timeout was tested.")
 
 
-def _describe_slowest_request(attempts: Sequence[Attempt], dependency: Silent | None) -> str:
+def _describe_slowest_request(attempts: Sequence[Attempt], dependency: UnreachableDependency | None) -> str:
     """Describe how the slowest request ended, which shows whose timeout fired. Return "" if that does not apply."""
     if dependency is None or not attempts:
         return ""
@@ -120,10 +122,10 @@ def _describe_slowest_request(attempts: Sequence[Attempt], dependency: Silent | 
     return f"customers waited while the {dependency.noun} was silent, and the longest wait ended with {end}"
 
 
-def are_answered_within(limit: float) -> ComplaintMatcher[Waiting]:
+def are_answered_within(limit: float) -> ComplaintMatcher[RequestsDuringFault]:
     """Match if every request ended within `limit` seconds. Raise Unknown if there were too few requests."""
 
-    def complaints(requests: Waiting) -> list[str]:
+    def complaints(requests: RequestsDuringFault) -> list[str]:
         if late := [attempt for attempt in requests.attempts if attempt.seconds > limit]:
             longest = max(attempt.seconds for attempt in late)
             message = f"{len(late)} of {len(requests.attempts)} requests took longer, up to {longest:.1f} s"

@@ -7,20 +7,20 @@ from dataclasses import replace
 
 from holdfast.base.english import the
 from holdfast.base.errors import Unknown
-from holdfast.checks import cold_start, dependencies, maintenance, nodes, places, silence
-from holdfast.checks.autoscaler import sizes
-from holdfast.checks.autoscaler.autoscaler import growing
-from holdfast.checks.autoscaler.sizes import WrongSize
-from holdfast.checks.completeness import WEBSITE
+from holdfast.checks import cold_start, dependencies, failure_domains, maintenance, nodes, silence
+from holdfast.checks.autoscaler import manual_scaling
+from holdfast.checks.autoscaler.autoscaler import autoscaled_workload
+from holdfast.checks.autoscaler.manual_scaling import WrongSize
+from holdfast.checks.full_recovery import WEBSITE
 from holdfast.checks.web.reach.proof import pods_with_traffic
-from holdfast.checks.workloads import hung_instance, replacement, rollout
+from holdfast.checks.workloads import hung_pod, replacement, rollout
 from holdfast.faults import means
 from holdfast.faults.means import Means
 from holdfast.profiles.stores import CACHE, DATABASE
-from holdfast.scenario.incident import let_happen
+from holdfast.scenario.incident import inject_workload_fault
 from holdfast.scenario.injection import disturbances
-from holdfast.scenario.injection.disturbances import Maker
-from holdfast.scenario.injection.hits import Hit, Select, Whom, application, everything, website
+from holdfast.scenario.injection.disturbances import FaultFactory
+from holdfast.scenario.injection.hits import Hit, Whom, WorkloadSelector, all_workloads, application, website
 from holdfast.scenario.injection.injector import injector
 from holdfast.scenario.injection.victim import (
     CRASHES,
@@ -28,9 +28,9 @@ from holdfast.scenario.injection.victim import (
     SHUT_DOWN,
     Victim,
     VictimAction,
-    remember,
+    incident_action,
     run,
-    strike,
+    stored_action,
 )
 from holdfast.scenario.platform.workloads import PodLoss, Workload
 from holdfast.scenario.world import World
@@ -38,7 +38,7 @@ from holdfast.scenario.world import World
 _STOPPED, _SILENT = "is stopped", "stops answering"
 
 
-def general(workloads: Iterable[str], nouns: Iterable[str] = (DATABASE, CACHE)) -> list[Victim]:
+def generic_victims(workloads: Iterable[str], nouns: Iterable[str] = (DATABASE, CACHE)) -> list[Victim]:
     """Return the fault targets for a system with these workloads and kinds of store (`nouns`)."""
     names = list(workloads)
     victims = [*_APPLICATION, *_NODES]
@@ -51,25 +51,27 @@ def general(workloads: Iterable[str], nouns: Iterable[str] = (DATABASE, CACHE)) 
     return victims
 
 
-def _one_pod_victim(name: str, each: str | Select, last: str | Select, troubles: Mapping[str, VictimAction]) -> Victim:
+def _one_pod_victim(
+    name: str, each: str | WorkloadSelector, last: str | WorkloadSelector, troubles: Mapping[str, VictimAction]
+) -> Victim:
     """Define "an instance of the website" and the like. It has no "crashes", since that pod would not be replaced.
 
     If the name stands for several workloads, `each` of them loses a pod, and the other faults hit only the `last`.
     """
-    hang = Hit(means.FREEZE, Whom.ONE, last, hung_instance.HANGS_S)
+    hang = Hit(means.FREEZE, Whom.ONE, last, hung_pod.FREEZE_S)
     losses = {
         KILLED_WITHOUT_WARNING: _fault_action(means.KILL, Whom.ONE, each),
         SHUT_DOWN: _fault_action(means.DELETE, Whom.ONE, each),
     }
     return Victim(
         f"an instance of the {name}",
-        {**losses, "hangs": remember(hang_pod, hang).hitting(hang)},
+        {**losses, "hangs": stored_action(hang_pod, hang).hitting(hang)},
         {**troubles, _SILENT: _fault_action(means.FREEZE, Whom.ONE, last)},
         _fault_action(means.DROP, Whom.ONE, last),
     )
 
 
-def _all_pods_victim(name: str, each: str | Select, last: str | Select) -> Victim:
+def _all_pods_victim(name: str, each: str | WorkloadSelector, last: str | WorkloadSelector) -> Victim:
     """Define the fault target "every instance of the <name>".
 
     Freezes and stops hit the workloads that `each` selects, and network faults the one that `last` selects.
@@ -89,7 +91,7 @@ def _disk_victim(workload: str) -> Victim:
     )
 
 
-def _fault_action(mechanism: Means, scope: Whom, workloads: str | Select) -> VictimAction:
+def _fault_action(mechanism: Means, scope: Whom, workloads: str | WorkloadSelector) -> VictimAction:
     """Return a step action that injects this kind of fault into one or all pods of the workloads."""
     hit = Hit(mechanism, scope, workloads)
     return run(_INJECTIONS[mechanism], hit).hitting(hit)
@@ -99,12 +101,12 @@ def lose_pod(world: World, hit: Hit) -> None:
     """Take down one pod of each workload in turn, by the means that the hit declares."""
     loss = PodLoss.for_means(hit.means)
     for name in hit.workloads(world.installation):
-        world.things.put(replacement.lose_instance(world, name, loss))
+        world.things.put(replacement.take_down_pod(world, name, loss))
 
 
-def hang_pod(world: World, hit: Hit) -> hung_instance.Hanging:
+def hang_pod(world: World, hit: Hit) -> hung_pod.HungPod:
     """Freeze one pod until Kubernetes restarts it."""
-    return hung_instance.hang_one(world, *hit.workloads(world.installation))
+    return hung_pod.freeze_one_pod(world, *hit.workloads(world.installation))
 
 
 def stop_pods(world: World, hit: Hit, seconds: float) -> None:
@@ -116,15 +118,15 @@ def stop_pods(world: World, hit: Hit, seconds: float) -> None:
 
 def freeze_pods(world: World, hit: Hit, seconds: float) -> None:
     """Suspend the processes of the targeted pods for `seconds`."""
-    disturb_pods(world, hit, lambda workload, pods: workload.frozen(pods, seconds))
+    disturb_pods(world, hit, lambda workload, pods: workload.freeze_fault(pods, seconds))
 
 
 def fill_volume(world: World, hit: Hit, seconds: float) -> None:
     """Fill up a pod's volume for `seconds`."""
-    disturb_pods(world, hit, disturbances.full(seconds))
+    disturb_pods(world, hit, disturbances.full_volume(seconds))
 
 
-def disturb_pods(world: World, hit: Hit, make: Maker) -> None:
+def disturb_pods(world: World, hit: Hit, make: FaultFactory) -> None:
     """Inject the fault that `make` builds into all ready pods of each workload, or into one that receives traffic."""
     for name in hit.workloads(world.installation):
         workload = world.the(Workload, name)
@@ -134,10 +136,10 @@ def disturb_pods(world: World, hit: Hit, make: Maker) -> None:
             pods = pods[:1]
         if not pods:
             raise Unknown(f"{the(workload.name)} has no ready pod")
-        let_happen(world, make(workload, pods), pods)
+        inject_workload_fault(world, make(workload, pods), pods)
 
 
-def power_back(world: World) -> None:
+def restore_power(world: World) -> None:
     """End the power cut, and every other fault of the scenario."""
     injector(world).end_all()
 
@@ -149,39 +151,47 @@ _INJECTIONS: Mapping[Means, Callable[..., None]] = {
     means.FILL: fill_volume,
     means.DROP: disturb_pods,
 }
-_RESIZED = Hit(means.RESIZE, Whom.WORKLOAD, lambda system: [growing(system.profile)])
+_RESIZED = Hit(means.RESIZE, Whom.WORKLOAD, lambda system: [autoscaled_workload(system.profile)])
 _APPLICATION = [
     Victim(
         "the application",
         {
-            "is set to one instance too few": remember(sizes.set_by_hand, WrongSize.TOO_FEW).hitting(_RESIZED),
-            "is set to one instance too many": remember(sizes.set_by_hand, WrongSize.TOO_MANY).hitting(_RESIZED),
+            "is set to one instance too few": stored_action(
+                manual_scaling.scale_out_of_bounds, WrongSize.TOO_FEW
+            ).hitting(_RESIZED),
+            "is set to one instance too many": stored_action(
+                manual_scaling.scale_out_of_bounds, WrongSize.TOO_MANY
+            ).hitting(_RESIZED),
         },
         aim=_fault_action(means.DROP, Whom.ALL, application),
     ),
-    Victim("the release", {"is withdrawn": run(rollout.take_back).hitting()}),
+    Victim("the release", {"is withdrawn": run(rollout.roll_back_release).hitting()}),
 ]
-_ZONE_LOST = strike(places.lose_zone).hitting(Hit(means.DROP, Whom.ZONE_OF_WEBSITE, website))
+_ZONE_LOST = incident_action(failure_domains.lose_zone).hitting(Hit(means.DROP, Whom.ZONE_OF_WEBSITE, website))
 _WEBSITE = [
     Victim(
         "the database or cache that it uses",
-        {CRASHES: run(dependencies.crash).hitting(dependencies.crash_of())},
-        {"is silent": run(silence.silence_store).hitting(silence.SILENCE)},
+        {CRASHES: run(dependencies.crash).hitting(dependencies.declare_crash())},
+        {"is silent": run(silence.cut_off_from_store).hitting(silence.SILENCE)},
     ),
-    Victim("the name service", troubles={"is silent": run(silence.silence_names).hitting(silence.SILENCE)}),
+    Victim("the name service", troubles={"is silent": run(silence.cut_off_from_dns).hitting(silence.SILENCE)}),
     Victim("a zone with an instance of the website", troubles={"is cut off from the network": _ZONE_LOST}),
     _one_pod_victim(WEBSITE, website, application, {}),
     _all_pods_victim(WEBSITE, website, application),
 ]
-_BLACKOUT = strike(cold_start.cut_all_power).hitting(
-    Hit(means.POWER, Whom.ALL_NODES, everything, cold_start.POWER_BACK_S)
+_BLACKOUT = incident_action(cold_start.cut_all_power).hitting(
+    Hit(means.POWER, Whom.ALL_NODES, all_workloads, cold_start.POWER_BACK_S)
 )
-_POWER_CUT = replace(strike(nodes.cut_power), hits=nodes.hits_of_power_cut)
+_POWER_CUT = replace(incident_action(nodes.cut_power), hits=nodes.hits_of_power_cut)
 _NODES = [
-    Victim("this machine", {"loses its power": _POWER_CUT, "gets its power back": run(power_back).hitting()}),
+    Victim("this machine", {"loses its power": _POWER_CUT, "gets its power back": run(restore_power).hitting()}),
     Victim("every machine", troubles={"is without power": _BLACKOUT}),
     Victim(
         "every part of the system",
-        {KILLED_WITHOUT_WARNING: strike(cold_start.delete_everything).hitting(Hit(means.KILL, Whom.ALL, everything))},
+        {
+            KILLED_WITHOUT_WARNING: incident_action(cold_start.delete_everything).hitting(
+                Hit(means.KILL, Whom.ALL, all_workloads)
+            )
+        },
     ),
 ]

@@ -9,7 +9,7 @@ from holdfast.base.english import the
 from holdfast.base.errors import Unknown
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.clients.sql import SqlError
-from holdfast.failover.base_store import any_store_of
+from holdfast.failover.base_store import find_any_store
 from holdfast.kube import Json
 from holdfast.kube.quantities import amount
 from holdfast.kube.workloads import claims_of, is_finished
@@ -42,7 +42,7 @@ class ClaimMount:
 
 
 @dataclass(frozen=True, slots=True)
-class Claim:
+class ExpectedClaim:
     """A PersistentVolumeClaim that the profile expects, with its actual manifest and the pods that mount it."""
 
     part: str  # the store's name in the profile
@@ -92,19 +92,21 @@ class Claim:
 
 
 @dataclass(frozen=True, slots=True)
-class Claims:
+class ClaimInventory:
     """The profile's claims, the unmounted claims of its stores, and stores for which the profile names none."""
 
-    claims: Sequence[Claim]
+    claims: Sequence[ExpectedClaim]
     unused: Sequence[str]
-    without: Sequence[str] = ()  # names in the profile
-    lost: Sequence[str] = ()  # database data that would be lost with its pods, where the profile names no volume
+    stores_without_volume: Sequence[str] = ()  # names in the profile
+    database_problems: Sequence[
+        str
+    ] = ()  # database data that would be lost with its pods, where the profile names no volume
 
     def __str__(self) -> str:
         return f"{len(self.claims)} claims"
 
 
-def read_claims(system: Installation) -> Claims:
+def read_claims(system: Installation) -> ClaimInventory:
     """Read the PersistentVolumeClaims that the profile expects, and the pods that mount them.
 
     A database is checked even if the profile names no volume for it. Raise Unknown if there is nothing to check.
@@ -115,14 +117,14 @@ def read_claims(system: Installation) -> Claims:
         if entry.has_pods and not entry.volume
     ]
     none_declared = undeclared_databases and not any(entry.volume for entry in system.profile.entries.values())
-    expected = [] if none_declared else agreed_claims(system.profile)
+    expected = [] if none_declared else expected_claims(system.profile)
     bodies = {
         body["metadata"]["name"]: body for body in system.cluster.list("persistentvolumeclaims", system.namespace)
     }
     pods = system.cluster.list("pods", system.namespace)
     running = [body for body in pods if not is_finished(body)]
     claims = [
-        Claim(
+        ExpectedClaim(
             entry_name,
             name,
             volume.size,
@@ -144,20 +146,22 @@ def read_claims(system: Installation) -> Claims:
     # The generic features ignore unused claims, because a scale-down leaves them behind.
     prefixes = set() if system.subject else {name.rpartition("-")[0] for _, name, _ in expected}
     unused = sorted(name for name in bodies.keys() - mounted if name.rpartition("-")[0] in prefixes)
-    return Claims(claims, unused, without, _check_database_volumes(system, bodies) if undeclared_databases else [])
+    return ClaimInventory(
+        claims, unused, without, _check_database_volumes(system, bodies) if undeclared_databases else []
+    )
 
 
 def _check_database_volumes(system: Installation, claims: Mapping[str, Json]) -> list[str]:
     """Return the database's storage problems: missing members, and data on no claim, a shared or a terminating one."""
-    pods = system.parts.bodies(system.database.name)
-    min_members = system.database.entry.least
+    pods = system.parts.pod_objects(system.database.name)
+    min_members = system.database.entry.min_pods
     names: list[str] = []
     for pod in pods:
         names.extend(claims_of(pod).values())
     problems = []
     if len(pods) < min_members:
         problems.append(f"{len(pods)} members instead of {min_members}")
-    problems.extend(any_store_of(system, DATABASE).not_persistent())
+    problems.extend(find_any_store(system, DATABASE).ephemeral_data_risks())
     problems.extend(f"claim {name} is used by several members" for name in sorted(set(names)) if names.count(name) > 1)
     for name, body in claims.items():
         if name in names and "deletionTimestamp" in body["metadata"]:
@@ -165,12 +169,12 @@ def _check_database_volumes(system: Installation, claims: Mapping[str, Json]) ->
     return problems
 
 
-def agreed_claims(profile: Profile) -> list[tuple[str, str, Volume]]:
+def expected_claims(profile: Profile) -> list[tuple[str, str, Volume]]:
     """Return (workload, claim name, volume) for each claim that the profile expects. Raise Unknown if there is none."""
     claims = []
     for entry_name, entry in profile.entries.items():
         if entry.volume:
-            for ordinal in range(entry.least):
+            for ordinal in range(entry.min_pods):
                 claims.append((entry_name, f"{entry.volume.claim}-{entry.name}-{ordinal}", entry.volume))
     if not claims:
         raise Unknown("the profile names no volume: set `volume` for a store or workload")
@@ -210,14 +214,14 @@ def _read_data_folders(system: Installation, entry_name: str, pod: Pod) -> list[
     return [DataFolder(folder, mount_point(workload, pod, folder)) for folder in folders]
 
 
-def hold_the_data() -> ComplaintMatcher[Claims]:
+def persist_all_data() -> ComplaintMatcher[ClaimInventory]:
     """Match if every store member keeps its data on its own bound claim, of the size that the profile expects."""
 
-    def complaints(inventory: Claims) -> list[str]:
-        problems = list(inventory.lost)
+    def complaints(inventory: ClaimInventory) -> list[str]:
+        problems = list(inventory.database_problems)
         for claim in inventory.claims:
             problems.extend(claim.complaints())
-        problems += [f"the profile names no volume for {the(name)}" for name in inventory.without]
+        problems += [f"the profile names no volume for {the(name)}" for name in inventory.stores_without_volume]
         bound = [str(claim.body["spec"].get("volumeName", "")) for claim in inventory.claims if claim.body]
         shared = {name for name in bound if name and bound.count(name) > 1}
         problems += [f"several claims are bound to {name}" for name in sorted(shared)]

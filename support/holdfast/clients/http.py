@@ -13,7 +13,7 @@ from urllib.parse import urlsplit
 
 import httpx
 
-from holdfast.clients.unreadable import unreadable
+from holdfast.clients.unreadable import unreadable_body
 
 _QUOTED_LENGTH = 300  # characters of a body that a message quotes
 # The Content-Encoding values that mean compression. Browsers ignore unknown ones, such as UTF-8.
@@ -31,7 +31,7 @@ class HttpRequest:
 
     def with_ids(self, run: str) -> HttpRequest:
         """Return a copy with the ID and trace headers that holdfast's clients add, for a client of your own."""
-        return numbered(self, run)
+        return with_request_ids(self, run)
 
     @staticmethod
     def new_id(run: str) -> str:
@@ -149,7 +149,7 @@ class IngressClient:
         elapsed = time.monotonic() - started
         problem = self._compression_error(response) if text else ""
         if problem:
-            text = unreadable(problem)
+            text = unreadable_body(problem)
         return HttpResponse(method, path, response.status_code, text, dict(response.headers), elapsed, problem, sent_id)
 
     def _compression_error(self, response: httpx.Response) -> str:
@@ -181,7 +181,7 @@ def traceparent(request: str) -> str:
     return f"00-{trace_id(request)}-{secrets.token_hex(8)}-01"
 
 
-def numbered(request: HttpRequest, run: str, **headers: str) -> HttpRequest:
+def with_request_ids(request: HttpRequest, run: str, **headers: str) -> HttpRequest:
     """Return a copy of the request with request ID, correlation ID and traceparent headers. Drop empty headers."""
     merged = {**headers, "X-Request-ID": request_id(run), **request.headers}
     correlation_id = merged["X-Request-ID"]  # the request is not part of a larger operation

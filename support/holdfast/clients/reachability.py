@@ -12,7 +12,7 @@ from typing import Literal
 from holdfast.base.hosts import with_port
 from holdfast.kube import Cluster
 
-How = Literal["sql", "resp", "tcp", "http", "https", "name"]
+TargetProtocol = Literal["sql", "resp", "tcp", "http", "https", "name"]
 _EXEC_OVERHEAD_S = 10.0  # added to the attempts' timeouts, for the API server and for starting shells on a busy host
 _CONCURRENCY = 4  # each attempt needs a few megabytes, and the smallest container has 48
 _REFUSED = re.compile(r"refused|no route to host|unreachable", re.IGNORECASE)
@@ -71,11 +71,11 @@ class ConnectionTarget:
     name: str  # for messages
     host: str
     port: int
-    how: How = "http"
+    protocol: TargetProtocol = "http"
     path: str = "/"
 
 
-class Outcome(StrEnum):
+class ConnectionOutcome(StrEnum):
     """The outcome of a connection attempt."""
 
     ANSWERED = "answered"
@@ -84,16 +84,16 @@ class Outcome(StrEnum):
 
 
 @dataclass(frozen=True, slots=True)
-class Tried:
-    """The result of one connection attempt. `said` is the response, or the reason why there was none."""
+class ConnectionResult:
+    """The result of one connection attempt. `output` is the response, or the reason why there was none."""
 
-    way: ConnectionTarget
-    outcome: Outcome
-    said: str
+    target: ConnectionTarget
+    outcome: ConnectionOutcome
+    output: str
     seconds: float
 
     def __str__(self) -> str:
-        return f"{self.way.name}: {self.said} ({self.seconds:.1f} s)"
+        return f"{self.target.name}: {self.output} ({self.seconds:.1f} s)"
 
 
 def try_targets(
@@ -103,39 +103,39 @@ def try_targets(
     container: str | None,
     targets: Sequence[ConnectionTarget],
     within: float,
-) -> list[Tried]:
+) -> list[ConnectionResult]:
     """Connect to each target from one container in the target's protocol, with a timeout of `within` seconds each.
 
     Raises ApiError if the command cannot be run in the container.
     """
     command = ["bash", "-c", _SCRIPT, "ways", f"{within:g}", str(_CONCURRENCY)]
     for target in targets:
-        command += [target.how, target.host, str(target.port), target.path]
+        command += [target.protocol, target.host, str(target.port), target.path]
     timeout = within * math.ceil(len(targets) / _CONCURRENCY) + _EXEC_OVERHEAD_S
     result = cluster.exec(namespace, pod, command, container=container, within=timeout)
     lines = {int(line.split(" ", 1)[0]): line for line in result.stdout.splitlines() if line[:1].isdigit()}
     return [_parse_script_line(target, lines.get(number, ""), result.stderr) for number, target in enumerate(targets)]
 
 
-def _parse_script_line(target: ConnectionTarget, line: str, stderr: str) -> Tried:
+def _parse_script_line(target: ConnectionTarget, line: str, stderr: str) -> ConnectionResult:
     """Parse the bash script's output line for one target. A missing line means that the attempt did not run."""
     if not line:
-        return Tried(target, Outcome.INVALID, f"not tried: {stderr.strip()[:200]}", 0.0)
+        return ConnectionResult(target, ConnectionOutcome.INVALID, f"not tried: {stderr.strip()[:200]}", 0.0)
     _, elapsed, code, *rest = line.split(" ", 3)
     output, seconds = (rest[0] if rest else "").strip(), int(elapsed) / 1e6  # from microseconds
-    if target.how == "name" and int(code) == _UNKNOWN_HOST_CODE:
-        return Tried(target, Outcome.BLOCKED, "the host name cannot be resolved", seconds)
-    return Tried(target, *judge(int(code), output), seconds)
+    if target.protocol == "name" and int(code) == _UNKNOWN_HOST_CODE:
+        return ConnectionResult(target, ConnectionOutcome.BLOCKED, "the host name cannot be resolved", seconds)
+    return ConnectionResult(target, *classify_connection(int(code), output), seconds)
 
 
-def knock(
+def try_tcp_connects(
     cluster: Cluster,
     namespace: str,
     pod: str,
     container: str | None,
     targets: Sequence[ConnectionTarget],
     within: float,
-) -> list[Tried]:
+) -> list[ConnectionResult]:
     """Test only whether TCP connections to the targets open, in parallel, with one curl process in a container.
 
     Raises ApiError if the command cannot be run in the container.
@@ -150,24 +150,28 @@ def knock(
     return [_parse_curl_line(target, lines.get(number, ""), result.stderr) for number, target in enumerate(targets)]
 
 
-def _parse_curl_line(target: ConnectionTarget, line: str, stderr: str) -> Tried:
+def _parse_curl_line(target: ConnectionTarget, line: str, stderr: str) -> ConnectionResult:
     """Parse curl's output line for one target. A missing line means that the attempt did not run."""
     if not line:
-        return Tried(target, Outcome.INVALID, f"not tried: {stderr.strip()[:200]}", 0.0)
+        return ConnectionResult(target, ConnectionOutcome.INVALID, f"not tried: {stderr.strip()[:200]}", 0.0)
     _, connected, elapsed, code, *rest = line.split(" ", 4)
     if float(connected) > 0:
-        return Tried(target, Outcome.ANSWERED, "open", float(connected))
-    return Tried(target, *judge(int(code), rest[0] if rest else ""), float(elapsed))
+        return ConnectionResult(target, ConnectionOutcome.ANSWERED, "open", float(connected))
+    return ConnectionResult(target, *classify_connection(int(code), rest[0] if rest else ""), float(elapsed))
 
 
-def judge(code: int, output: str) -> tuple[Outcome, str]:
+def classify_connection(code: int, output: str) -> tuple[ConnectionOutcome, str]:
     """Return the outcome of a connection attempt and a short description, given its exit code and output."""
     if code == 0:
-        return (Outcome.ANSWERED, output) if output else (Outcome.BLOCKED, "connected, but got no response")
+        return (
+            (ConnectionOutcome.ANSWERED, output)
+            if output
+            else (ConnectionOutcome.BLOCKED, "connected, but got no response")
+        )
     if _DNS_FAILURE.search(output):
-        return Outcome.INVALID, f"the host name cannot be resolved: {output}"
+        return ConnectionOutcome.INVALID, f"the host name cannot be resolved: {output}"
     if code in _TIMEOUT_CODES:
-        return Outcome.BLOCKED, "timed out"
+        return ConnectionOutcome.BLOCKED, "timed out"
     if _REFUSED.search(output) or code == 7:  # curl's exit code for "could not connect"
-        return Outcome.BLOCKED, "refused"
-    return Outcome.INVALID, output or f"exit code {code}"
+        return ConnectionOutcome.BLOCKED, "refused"
+    return ConnectionOutcome.INVALID, output or f"exit code {code}"

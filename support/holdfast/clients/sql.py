@@ -21,7 +21,7 @@ class SqlError(Exception):
 
 
 @dataclass(frozen=True, slots=True)
-class Account:
+class SqlAccount:
     """A database login."""
 
     user: str
@@ -39,7 +39,7 @@ def host_list_timeout(host: str) -> float:
     return HOST_TIMEOUT_S * len(hosts) if len(hosts) > 1 else 0.0
 
 
-def place_of(host: str, port: int) -> tuple[str, int]:
+def split_host_port(host: str, port: int) -> tuple[str, int]:
     """Split `host[:port]`, with `port` as the default. A Service may use a different port than its pods."""
     if host.count(":") != 1:  # several colons mean an IPv6 address
         return host, int(port)
@@ -48,7 +48,7 @@ def place_of(host: str, port: int) -> tuple[str, int]:
 
 
 @dataclass(frozen=True, slots=True)
-class SqlAnswer:
+class SqlResult:
     """The rows or the error of a SQL statement. Decimals, timestamps and UUIDs are returned as text."""
 
     rows: Sequence[Sequence[Any]] = ()
@@ -73,14 +73,14 @@ class SqlObserver(Protocol):
         *,
         tls: Mapping[str, str] | None = None,
         within: float = 5.0,
-    ) -> SqlAnswer:
+    ) -> SqlResult:
         """Run one statement on a new connection, with a timeout of `within` seconds, and return its rows or error."""
 
 
 class SqlClient:
     """Runs SQL from inside the cluster as one account. Each query opens a new connection, so none hides an outage."""
 
-    def __init__(self, observer: SqlObserver, account: Account, port: int = 5432) -> None:
+    def __init__(self, observer: SqlObserver, account: SqlAccount, port: int = 5432) -> None:
         self._observer, self._account, self._port = observer, account, port
 
     def ask(self, host: str, statement: str, params: Sequence[Any] = (), within: float = 5.0) -> list[Row]:
@@ -90,7 +90,7 @@ class SqlClient:
         """
         within = max(within, 2 * host_list_timeout(host))  # the observer allows half of it for connecting
         result = self._observer.ask_sql(
-            *place_of(host, self._port),
+            *split_host_port(host, self._port),
             self._account.user,
             self._account.password,
             self._account.database,

@@ -27,6 +27,6 @@ class UnreadableText:
     __str__ = __len__ = __contains__ = __getitem__ = __eq__ = __hash__ = __add__ = __radd__ = _raise_unknown
 
 
-def unreadable(reason: str) -> str:
+def unreadable_body(reason: str) -> str:
     """Return a stand-in for a response's `text` that raises Unknown when used. Status and headers stay usable."""
     return cast("str", UnreadableText(reason))

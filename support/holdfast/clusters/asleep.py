@@ -8,10 +8,10 @@ if TYPE_CHECKING:  # `up` does not need the client, whose import takes half a se
     from holdfast.kube import Cluster
 
 # Annotation of a workload scaled to zero: its former replica count. Reverting a sabotage leaves it alone.
-AWAKE_SIZE = "holdfast.dev/awake-size"
+FORMER_REPLICAS_ANNOTATION = "holdfast.dev/awake-size"
 
 
-def is_asleep(cluster: Cluster, namespace: str) -> bool:
+def is_scaled_to_zero(cluster: Cluster, namespace: str) -> bool:
     """Return whether holdfast has scaled any workload in the namespace to zero."""
     workloads = [*cluster.list("deployments", namespace), *cluster.list("statefulsets", namespace)]
-    return any(AWAKE_SIZE in (workload["metadata"].get("annotations") or {}) for workload in workloads)
+    return any(FORMER_REPLICAS_ANNOTATION in (workload["metadata"].get("annotations") or {}) for workload in workloads)

@@ -31,10 +31,10 @@ class ClusterStatus:
 
 
 @dataclass(frozen=True)
-class Need:
+class HostPrerequisite:
     """A prerequisite that `holdfast doctor` checks, with the result and the remedy."""
 
-    what: str
+    title: str
     present: bool
     detail: str
     remedy: str = ""
@@ -112,5 +112,5 @@ class ClusterProvider(Protocol):
     def status(self) -> ClusterStatus:
         """Return the cluster's current state, without changing anything."""
 
-    def doctor(self) -> list[Need]:
+    def doctor(self) -> list[HostPrerequisite]:
         """Check the prerequisites on this host, and return one result for each."""

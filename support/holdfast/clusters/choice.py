@@ -14,16 +14,16 @@ from holdfast.clusters.base import ClusterProvider
 from holdfast.clusters.existing import EXISTING, ExistingProvider
 from holdfast.kube import ApiError, Cluster
 from holdfast.kube.kubeconfig import read
-from holdfast.profiles import USUAL, Profile, known_profiles, load_profile, profile_names
+from holdfast.profiles import DEFAULT_PROFILE, Profile, known_profiles, load_profile, profile_names
 
 _DEFAULT_KUBECONFIG = "~/.kube/config"
 # Most pods, including CI jobs, have a service account. That is no reason to test their cluster, so it is opt-in.
 _POD_ACCOUNT = Path("/var/run/secrets/kubernetes.io/serviceaccount/token")
-WHY = "HOLDFAST_CHOSEN_BECAUSE"  # tells child processes that the cluster has been chosen and announced
+REASON_VARIABLE = "HOLDFAST_CHOSEN_BECAUSE"  # tells child processes that the cluster has been chosen and announced
 
 
 @dataclass(frozen=True, slots=True)
-class Choice:
+class ClusterChoice:
     """The selected cluster, and the profiles of the platforms to test in it."""
 
     profiles: Mapping[str, Profile]  # by name or file path; empty means those of the examples deployed in the cluster
@@ -31,7 +31,7 @@ class Choice:
     context: str  # empty if the cluster does not exist yet, or with this pod's service account
     server: str
     platform: ClusterProvider
-    why: str  # the reason for the choice, as a clause that follows "because"
+    reason: str  # the reason for the choice, as a clause that follows "because"
 
     def connect(self, within: float | None = None) -> Cluster:
         """Return a client for the cluster. Raises Refusal if the API server does not respond in `within` seconds."""
@@ -47,7 +47,7 @@ class Choice:
             "HOLDFAST_PLATFORM": self.platform.name,
             "HOLDFAST_STATE": str(state_dir()),
             "HOLDFAST_CACHE": str(cache_dir()),
-            WHY: self.why,
+            REASON_VARIABLE: self.reason,
         }
 
     def __str__(self) -> str:
@@ -59,22 +59,22 @@ class Choice:
             cluster = f"context {self.context or 'in-cluster'} at {self.server}"
         else:
             cluster = f"{self.platform.name}, not created yet"
-        parts = [f"Cluster: {cluster}, because {self.why}"]
+        parts = [f"Cluster: {cluster}, because {self.reason}"]
         for name, profile in self.profiles.items():
             parts.append(f"profile {name}, namespace {profile.cluster.namespace}")
         return "; ".join(parts)
 
 
-def settle(announce: Callable[[str], object]) -> Choice:
+def choose_and_export(announce: Callable[[str], object]) -> ClusterChoice:
     """Choose the cluster, announce it, and export the choice for child processes, unless a parent has done so."""
-    choice = chosen()
-    if WHY not in os.environ:
+    choice = choose_cluster()
+    if REASON_VARIABLE not in os.environ:
         announce(str(choice))
         os.environ.update(choice.variables)
     return choice
 
 
-def settle_profiles(choice: Choice) -> Mapping[str, Profile]:
+def choose_profiles(choice: ClusterChoice) -> Mapping[str, Profile]:
     """Return the profiles to test by name, and make child processes use the same ones.
 
     If the user has named none, use those of the example systems in the cluster, or else the default profile. Raises
@@ -83,18 +83,18 @@ def settle_profiles(choice: Choice) -> Mapping[str, Profile]:
     if choice.profiles:
         return choice.profiles
     try:
-        names = sorted(lab.installed().delivered(choice.connect()).keys() & set(known_profiles()))
+        names = sorted(lab.installed().deployed_examples(choice.connect()).keys() & set(known_profiles()))
     except ApiError:  # an existing cluster may forbid listing namespaces
         names = []
-    names = names or [USUAL]
+    names = names or [DEFAULT_PROFILE]
     os.environ["HOLDFAST_PROFILE"] = ",".join(names)
     return {name: load_profile(name) for name in names}
 
 
-def chosen(*, made: bool = False) -> Choice:
+def choose_cluster(*, assume_created: bool = False) -> ClusterChoice:
     """Choose the cluster from environment variables, the profile, the user's kubeconfig or holdfast's test cluster.
 
-    The sources are tried in that order. With `made`, treat the test cluster as existing even if it has not been created
+    The sources are tried in that order. With `assume_created`, treat the test cluster as existing even if it has not been created
     yet. Raises Refusal if a named file or context does not exist, or if the choice is ambiguous.
     """
     profiles = {name: load_profile(name) for name in profile_names()}
@@ -103,20 +103,20 @@ def chosen(*, made: bool = False) -> Choice:
     if len(contexts) > 1 and not os.environ.get("HOLDFAST_CONTEXT"):
         message = f"The profiles refer to several clusters (contexts {', '.join(contexts)})."
         raise Refusal(message, "Test one cluster after the other.", ExitCode.USAGE)
-    files, context, reason = _choose_kubeconfig(requested, contexts[0] if contexts else "", made=made)
+    files, context, reason = _choose_kubeconfig(requested, contexts[0] if contexts else "", made=assume_created)
     if not files:
         server = f"https://{os.environ['KUBERNETES_SERVICE_HOST']}"
     elif _find_lab_provider(files) and not files[0].exists():
         server = ""
     else:
-        access = read(files).access(context)
+        access = read(files).resolve_context(context)
         context, server = access.context, str(access.cluster["server"])
     owner = "" if requested == EXISTING else _find_lab_provider(files, server)  # with "existing", never touch the nodes
     platform = lab.installed().provider(owner) if owner else ExistingProvider(files, context)
     if requested not in ("", platform.name):
         message = f"HOLDFAST_PLATFORM is {requested}, but HOLDFAST_KUBECONFIG points to another cluster ({server})."
         raise Refusal(message, "Unset one of them.", ExitCode.USAGE)
-    return Choice(profiles, files, context, server, platform, os.environ.get(WHY) or reason)
+    return ClusterChoice(profiles, files, context, server, platform, os.environ.get(REASON_VARIABLE) or reason)
 
 
 def wanted_platform() -> str:
@@ -194,7 +194,7 @@ def _find_lab_provider(files: Sequence[Path], server: str = "") -> str:
     for platform, kubeconfig in lab.installed().kubeconfigs().items():
         if [file.resolve() for file in files] == [kubeconfig.resolve()]:
             return platform
-        if server and kubeconfig.exists() and read([kubeconfig]).access("").cluster["server"] == server:
+        if server and kubeconfig.exists() and read([kubeconfig]).resolve_context("").cluster["server"] == server:
             return platform
     return ""
 

@@ -7,7 +7,7 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from holdfast.base.errors import Refusal
-from holdfast.clusters.base import ClusterStatus, Need, NodeFaults
+from holdfast.clusters.base import ClusterStatus, HostPrerequisite, NodeFaults
 from holdfast.kube.client import Cluster
 
 EXISTING = "existing"
@@ -34,10 +34,10 @@ class ExistingProvider:
         cluster = self._connect()
         return ClusterStatus(self.name, running=True, summary=f"context {cluster.context} at {cluster.server} responds")
 
-    def doctor(self) -> list[Need]:
+    def doctor(self) -> list[HostPrerequisite]:
         """Check the only prerequisite: that the API server responds and accepts the credentials."""
         try:
             cluster = self._connect()
         except Refusal as refusal:
-            return [Need("cluster", False, refusal.sentence, refusal.remedy, refusal.exit_code)]
-        return [Need("cluster", True, f"context {cluster.context} at {cluster.server}")]
+            return [HostPrerequisite("cluster", False, refusal.sentence, refusal.remedy, refusal.exit_code)]
+        return [HostPrerequisite("cluster", True, f"context {cluster.context} at {cluster.server}")]

@@ -15,7 +15,7 @@ CONFIG_MAP = "faults-of-late"
 _RETENTION_S = 86_400.0  # one day
 
 
-def remember(
+def log_fault(
     cluster: Cluster, target: str, seconds: float | None, run: str = "", clock: Callable[[], float] | None = None
 ) -> None:
     """Add a fault that is about to start to the cluster's fault log, and drop entries older than a day.

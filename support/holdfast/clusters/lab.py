@@ -55,7 +55,7 @@ class Lab:
         """Return the kind of test cluster that `holdfast up` creates on this host, or "" if there is none."""
         return ""
 
-    def delivered(self, cluster: Cluster) -> Mapping[str, str]:
+    def deployed_examples(self, cluster: Cluster) -> Mapping[str, str]:
         """Return the namespace of each example system that is deployed in the cluster. Raises ApiError."""
         return {}
 
@@ -63,7 +63,7 @@ class Lab:
         """Return the command that deploys or scales up the example in a namespace, or "" for any other namespace."""
         return ""
 
-    def lacking(self, cluster: Cluster, namespace: str, tag: str) -> str:
+    def why_tag_unmet(self, cluster: Cluster, namespace: str, tag: str) -> str:
         """Return why a deployed example does not satisfy a `needs.*` tag although its profile does, or else ""."""
         return ""
 

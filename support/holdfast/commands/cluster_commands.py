@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING
 
 from holdfast.base.errors import ExitCode, Refusal
 from holdfast.clusters import lab
-from holdfast.clusters.asleep import is_asleep
+from holdfast.clusters.asleep import is_scaled_to_zero
 
 if TYPE_CHECKING:
     from holdfast.kube import Cluster
@@ -21,7 +21,7 @@ def status(options: argparse.Namespace) -> int:
     from holdfast.kube import ApiError
     from holdfast.observer import agents
 
-    target = choice.settle(print)
+    target = choice.choose_and_export(print)
     status = target.platform.status()
     print(f"{status.name}: {status.summary}")
     for node in status.nodes:
@@ -30,15 +30,15 @@ def status(options: argparse.Namespace) -> int:
     is_lab_cluster = status.name in lab.installed().kubeconfigs()
     if status.running and is_lab_cluster:
         cluster = target.connect()
-        for name, namespace in lab.installed().delivered(cluster).items():
+        for name, namespace in lab.installed().deployed_examples(cluster).items():
             namespaces.append(namespace)
-            asleep = is_asleep(cluster, namespace)
+            asleep = is_scaled_to_zero(cluster, namespace)
             hint = "; select it in `holdfast up` or `holdfast test` to start it again" if asleep else ""
             print(f"  {name}  {'asleep' if asleep else 'awake'}  in the namespace {namespace}{hint}")
     if not status.running:
         return ExitCode.NO_PLATFORM
     with contextlib.suppress(ApiError):
-        for line in agents.open_observer(target.connect()):
+        for line in agents.legacy_observer_warnings(target.connect()):
             print(f"  {line}")
     with contextlib.suppress(ApiError):  # an account that may not read fault records has injected no faults
         for fault in intents.read_all(target.connect()):
@@ -82,7 +82,7 @@ def doctor(_: argparse.Namespace) -> int:
     """Print the prerequisites of each cluster provider. Only the selected provider affects the exit code."""
     from holdfast.clusters import choice
 
-    code, chosen = ExitCode.OK, choice.settle(print).platform
+    code, chosen = ExitCode.OK, choice.choose_and_export(print).platform
     others = [lab.installed().provider(name) for name in lab.installed().kubeconfigs() if name != chosen.name]
     for platform in (chosen, *others):
         print(f"{platform.name}:")
@@ -90,5 +90,5 @@ def doctor(_: argparse.Namespace) -> int:
             if platform.name == chosen.name and not need.present:
                 code = code or need.exit_code
             remedy = f"; to get it: {need.remedy}" if need.remedy and not need.present else ""
-            print(f"  {'ok     ' if need.present else 'missing'} {need.what}: {need.detail.rstrip('.')}{remedy}")
+            print(f"  {'ok     ' if need.present else 'missing'} {need.title}: {need.detail.rstrip('.')}{remedy}")
     return code

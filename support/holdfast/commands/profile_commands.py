@@ -13,7 +13,7 @@ from typing import TYPE_CHECKING
 from holdfast.base.catalogue import promises
 from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.paths import workspace_dir
-from holdfast.base.yaml_files import Unreadable
+from holdfast.base.yaml_files import UnreadableYaml
 from holdfast.profiles import load_profile, profile_names
 from holdfast.profiles.files import NO_PROFILE, file_of
 from holdfast.profiles.salvage import contexts_in
@@ -21,12 +21,12 @@ from holdfast.profiles.salvage import contexts_in
 if TYPE_CHECKING:
     from holdfast.observer.observer import Observer
 
-Say = Callable[[str], object]
+Echo = Callable[[str], object]
 
 _PROFILE_VARIABLE, _CONTEXT_VARIABLE = "HOLDFAST_PROFILE", "HOLDFAST_CONTEXT"
 
 
-def check_files(echo: Say) -> None:
+def check_files(echo: Echo) -> None:
     """Validate the promise catalogue and the selected profiles, without a cluster.
 
     Raises Refusal if one is invalid, or if a store's client library is missing.
@@ -44,11 +44,11 @@ def check_files(echo: Say) -> None:
         echo(f"The profile {name} is valid.")
     from holdfast.observer import bundle
 
-    bundle.demand_clients(profiles)
+    bundle.require_client_libraries(profiles)
     os.environ[_PROFILE_VARIABLE] = ",".join(names)  # children run in another folder
 
 
-def check(echo: Say, *, offline: bool, read_only: bool = False, full: bool = False) -> int:
+def check(echo: Echo, *, offline: bool, read_only: bool = False, full: bool = False) -> int:
     """Validate the selected profiles, print what a run would do, and return the exit code.
 
     `offline` checks only the files. `read_only` skips installing the observer and testing connections. `full` prints
@@ -66,47 +66,53 @@ def check(echo: Say, *, offline: bool, read_only: bool = False, full: bool = Fal
     from holdfast.clusters import choice
 
     try:
-        target = choice.settle(echo)
+        target = choice.choose_and_export(echo)
         cluster = target.connect()
     except Refusal:
         echo("It was not compared with a cluster; --offline checks only the file.")
         raise
-    from holdfast.commands.profile_check.admission import dry_runs_for, with_open_questions, with_own_pods
+    from holdfast.commands.profile_check.admission import add_dry_run_warnings, dry_runs_for, skip_if_agents_denied
     from holdfast.commands.profile_check.check import check as compare  # which takes a second to load
-    from holdfast.commands.profile_check.fault_plan.listing import with_faults
-    from holdfast.commands.profile_check.trial import about_observer, observer_for, tried
+    from holdfast.commands.profile_check.connection_tests import (
+        add_connection_results,
+        observer_notices,
+        try_install_observer,
+    )
+    from holdfast.commands.profile_check.fault_plan.listing import add_fault_list
 
     code = int(ExitCode.OK)
     for name, profile in target.profiles.items():
         checked = compare(cluster, target.platform, name, profile)
-        could_begin = bool(checked.present or not (checked.profile or profile).entries)  # a website needs no workload
-        if could_begin and not checked.asleep:
-            for line in about_observer(cluster, target.platform, profile):
+        could_begin = bool(
+            checked.matching_entries or not (checked.profile or profile).entries
+        )  # a website needs no workload
+        if could_begin and not checked.wake_command:
+            for line in observer_notices(cluster, target.platform, profile):
                 echo(line)
-        if read_only or checked.asleep or checked.exit_code == ExitCode.MISSING_RIGHT or not could_begin:
+        if read_only or checked.wake_command or checked.exit_code == ExitCode.MISSING_RIGHT or not could_begin:
             observer: Observer | str = "--read-only" if read_only else "a run could not start"
         else:
-            observer = observer_for(cluster, target.platform, profile)
-        checked = tried(checked, cluster, target.platform, observer)
+            observer = try_install_observer(cluster, target.platform, profile)
+        checked = add_connection_results(checked, cluster, target.platform, observer)
         dry = dry_runs_for(checked, cluster, target.platform)
-        checked = with_own_pods(checked, dry, observer if isinstance(observer, str) else "")
-        checked = with_open_questions(with_faults(checked, target.platform, observer, full=full, dry=dry), dry)
+        checked = skip_if_agents_denied(checked, dry, observer if isinstance(observer, str) else "")
+        checked = add_dry_run_warnings(add_fault_list(checked, target.platform, observer, full=full, dry=dry), dry)
         echo("\n".join(checked.lines()))
         code = code or checked.exit_code
     return code
 
 
-def _print_record_estimates(echo: Say) -> None:
+def _print_record_estimates(echo: Echo) -> None:
     """Print how many records a run would create in each website."""
     for profile in map(load_profile, profile_names()):
         if any(site.actions or site.write for site in profile.web.values()):
-            from holdfast.journeys import amount
+            from holdfast.journeys import write_estimates
 
-            for line in amount.lines(profile):
+            for line in write_estimates.describe_write_estimates(profile):
                 echo(line)
 
 
-def halt(echo: Say, log: Say) -> int:
+def halt(echo: Echo, log: Echo) -> int:
     """Stop disruptive runs and revert all faults in the selected profiles' clusters. Return the exit code.
 
     This works even if a profile or the promise catalogue is invalid.
@@ -132,7 +138,7 @@ def halt(echo: Say, log: Say) -> int:
     return code
 
 
-def _contexts_of(name: str, log: Say) -> list[str]:
+def _contexts_of(name: str, log: Echo) -> list[str]:
     """Return the kubeconfig contexts that a profile names. If it is invalid, search its text for them."""
     try:
         return [load_profile(name).cluster.context]
@@ -142,14 +148,14 @@ def _contexts_of(name: str, log: Say) -> list[str]:
         log(f"The profile {name} could not be loaded ({type(error).__name__}). Reverting faults anyway.")
     try:
         contexts = contexts_in(file_of(name))
-    except (Refusal, Unreadable):
+    except (Refusal, UnreadableYaml):
         contexts = []
     if not contexts and not os.environ.get(_CONTEXT_VARIABLE):
         log(f"No context was found in {name}. If the cluster below is not the right one, name it with --context.")
     return contexts
 
 
-def _halt_context(context: str, echo: Say, log: Say) -> None:
+def _halt_context(context: str, echo: Echo, log: Echo) -> None:
     """Stop disruptive runs, revert faults and delete probe pods in one cluster. "" means the default context."""
     from holdfast.clusters import choice
     from holdfast.faults import lease
@@ -159,7 +165,7 @@ def _halt_context(context: str, echo: Say, log: Say) -> None:
 
     if context:
         os.environ[_CONTEXT_VARIABLE] = context
-    target = replace(choice.chosen(), why="the profile says so") if context else choice.chosen()
+    target = replace(choice.choose_cluster(), reason="the profile says so") if context else choice.choose_cluster()
     log(target.summary())
     cluster = target.connect()
     location = f"context {cluster.context} at {cluster.server}"
@@ -168,7 +174,7 @@ def _halt_context(context: str, echo: Say, log: Say) -> None:
         reverted = revert_faults(cluster, target.platform) or [f"no fault is active in {location}"]
         for line in [*stopped, *reverted]:
             echo(line)
-        for line in probe_pods.remove_left(cluster, older_than=0):
+        for line in probe_pods.remove_abandoned_namespaces(cluster, older_than=0):
             echo(line)
     except ApiError as error:
         message = f"Faults may still be active in {location}: {str(error).rstrip('.')}."

@@ -11,30 +11,31 @@ from holdfast.clusters import choice
 from holdfast.kube import ApiError, Cluster
 from holdfast.kube.errors import Forbidden
 from holdfast.observer.install import NAMESPACE
-from holdfast.profiles import USUAL, load_profile, profile_names
+from holdfast.profiles import DEFAULT_PROFILE, load_profile, profile_names
 from holdfast.runner import rbac, rbac_manifest
 
 
 def print_rights(uses: Sequence[str], user: str) -> int:
     """Print RBAC manifests for the permission sets `uses`, or by default for what the profiles' features need."""
-    known = rbac.uses()
+    known = rbac.permission_groups()
     if unknown := [use for use in uses if use not in known]:
         raise Refusal(f"Unknown permission set {unknown[0]!r}.", f"Choose from: {', '.join(known)}.", ExitCode.USAGE)
-    profiles = [load_profile(name) for name in profile_names() or [USUAL]]
-    chosen = [use for use in known if use in (rbac.ALWAYS, *uses)]
+    profiles = [load_profile(name) for name in profile_names() or [DEFAULT_PROFILE]]
+    chosen = [use for use in known if use in (rbac.BASE_GROUP, *uses)]
     has_node_faults = True
     privileged = False
     with contextlib.suppress(Refusal, ApiError):  # they can be printed before there is any cluster
-        target = choice.chosen()
+        target = choice.choose_cluster()
         has_node_faults = target.platform.node_faults is not None
-        replaced = [rbac_manifest.name_of(profile.cluster.namespace, NAMESPACE, user) for profile in profiles]
+        replaced = [rbac_manifest.role_name_for(profile.cluster.namespace, NAMESPACE, user) for profile in profiles]
         privileged = is_privileged_for_others(target.connect(), replaced)
     needed = [
-        (profile, chosen if uses else rbac.uses_promised(profile, machines=has_node_faults)) for profile in profiles
+        (profile, chosen if uses else rbac.groups_for_profile(profile, machines=has_node_faults))
+        for profile in profiles
     ]
     sys.stdout.write(f"---\n{rbac.manifest(needed, user, privileged=privileged)}")
     if not all(profile.allow.namespaces for profile in profiles):
-        for use in (use for use in uses if use in rbac.IN_NAMESPACES):
+        for use in (use for use in uses if use in rbac.CLUSTER_WIDE_GROUPS):
             sys.stderr.write(f"# `{use}` is printed only for a profile with `allow: {{namespaces: ...}}`.\n")
     return ExitCode.OK
 

@@ -15,9 +15,9 @@ from behave.matchers import ParseMatcher
 
 from holdfast.base.paths import shipped_dir
 from holdfast.journeys import step_text
-from holdfast.runner.grammar import successor
+from holdfast.runner.grammar import current_pattern_of
 from holdfast.runner.own_steps import registry
-from holdfast.runner.vocabulary import all_victims, closed_lists, registered
+from holdfast.runner.vocabulary import all_victims, phrases_by_type, registered_scope
 from holdfast.scenario.injection.victim import VictimAction
 
 _ORDER = ("given", "when", "then")
@@ -52,7 +52,8 @@ class StepCatalogue(StepsUsageFormatter):  # type: ignore[misc]
         describe_types = _type_describer(search_text)
         for kind in _ORDER:
             for definition in sorted(
-                filterfalse(successor, self.step_registry.steps[kind]), key=lambda definition: definition.pattern
+                filterfalse(current_pattern_of, self.step_registry.steps[kind]),
+                key=lambda definition: definition.pattern,
             ):
                 used = self.step_usage_database.get(definition, [])
                 used_in_folder = [step for step in used if f"features/{search_text}/" in step.location.filename]
@@ -115,7 +116,7 @@ def _make_up_example(kind: str, definition: Any) -> str:
     """
     if not re.search(r":SiteAction}|that it uses", definition.pattern):
         return "(no feature uses it)"
-    action = next(iter(step_text.names(registered().profiles)), "signs in")
+    action = next(iter(step_text.all_action_names(registered_scope().profiles)), "signs in")
     values = {"who": "a customer", "action": action, "limit": "30 seconds", "store": "database", "name": "orders"}
     values["span"] = values["limit"]
     return f"e.g. {kind.title()} " + re.sub(r"\{(\w+)(:\w+)?\}", lambda match: values[match[1]], definition.pattern)
@@ -143,11 +144,13 @@ def _describe_victims(search_text: str) -> list[str]:
 def _type_describer(system: str) -> Callable[[Iterable[str]], Iterator[str]]:
     """Return a function that describes step parameter types, with the values that apply to `system`."""
     lists: dict[str, list[str]] = {}
-    for kind, choices in closed_lists(system).items():
+    for kind, choices in phrases_by_type(system).items():
         lists[kind] = [
             f"{text}, {_describe_function(meaning)}" if callable(meaning) else text for text, meaning in choices.items()
         ]
-    lists["SiteAction"] = [*step_text.names(registered().profiles)] or ["(the profile names no `actions` of a website)"]
+    lists["SiteAction"] = [*step_text.all_action_names(registered_scope().profiles)] or [
+        "(the profile names no `actions` of a website)"
+    ]
     lists["Victim"] = _describe_victims(system)
 
     def paragraphs(types: Iterable[str]) -> Iterator[str]:

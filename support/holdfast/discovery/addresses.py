@@ -60,16 +60,18 @@ def addresses_in(sources: Sources, kind: str) -> Iterator[Address]:
             continue
         for host, port in _HOST_PORT_IN_TEXT.findall(text):
             # A file that lists IP addresses is a proxy's, and they may be those of members in the cluster.
-            if is_of(kind, host, int(port or 0)) and (name or host[-1].isalpha()):
+            if matches_store_kind(kind, host, int(port or 0)) and (name or host[-1].isalpha()):
                 yield Address(host, int(port or 0), variable=name)
 
 
-def is_of(kind: str, host: str, port: int) -> bool:
+def matches_store_kind(kind: str, host: str, port: int) -> bool:
     """Return whether the port or a cloud provider's domain identifies the address as a store of this kind."""
-    return port == hint(f"{kind}.port") or bool(pattern(f"{kind}.domains").search(host) and not is_foreign(kind, port))
+    return port == hint(f"{kind}.port") or bool(
+        pattern(f"{kind}.domains").search(host) and not is_other_store_port(kind, port)
+    )
 
 
-def is_foreign(kind: str, port: int) -> bool:
+def is_other_store_port(kind: str, port: int) -> bool:
     """Return whether the port is the default port of a technology other than `kind`."""
     others = (store.get("ports", ()) for store in hint("other_stores").values())
     return port != hint(f"{kind}.port") and any(port in ports for ports in (hint("outside.other_ports"), *others))
@@ -122,7 +124,9 @@ def _parse_dsn(text: str, kind: str, sources: Sources) -> Iterator[Address]:
     for address in _address_from_fields(fields, sources, kind_is_known=False):
         has_typical_keys = not fields.keys().isdisjoint(hint(f"{kind}.dsn_keys"))
         matches_syntax = has_typical_keys and not pattern(f"{kind}.foreign_dsn").match(text)
-        identified = is_of(kind, address.host, address.port) or (matches_syntax and not is_foreign(kind, address.port))
+        identified = matches_store_kind(kind, address.host, address.port) or (
+            matches_syntax and not is_other_store_port(kind, address.port)
+        )
         yield replace(address, told=identified)
 
 
@@ -142,8 +146,12 @@ def _parse_variables(settings: Mapping[str, str], kind: str, sources: Sources | 
         }
         description = " ".join([name, *(related.get(variable, "") for variable in hint("outside.engines"))])
         for address in _address_from_fields(related | {"host": host.partition(",")[0]}, sources, kind_is_known=False):
-            names_kind = bool(pattern(f"{kind}.words").search(description)) and not is_foreign(kind, address.port)
-            yield replace(address, told=names_kind or is_of(kind, address.host, address.port), variable=name)
+            names_kind = bool(pattern(f"{kind}.words").search(description)) and not is_other_store_port(
+                kind, address.port
+            )
+            yield replace(
+                address, told=names_kind or matches_store_kind(kind, address.host, address.port), variable=name
+            )
 
 
 def _config_blocks(text: str) -> Iterator[dict[str, str]]:

@@ -8,16 +8,18 @@ from dataclasses import replace
 
 from holdfast.base.waiting import Deadline
 from holdfast.discovery.namespace import Namespace
-from holdfast.discovery.workload import DeclaredWorkload, Found
+from holdfast.discovery.workload import DeclaredWorkload, DiscoveredComponent
 from holdfast.profiles import Profile
-from holdfast.scenario.guards.pod_data.evidence import Application, Assessor, PodData
+from holdfast.scenario.guards.pod_data.evidence import Application, PodData, PodDataAssessor
 
 _CACHE_KEY = "pod data"
 _PARALLEL_SCANS = 8
 _SCAN_BUDGET_S = 10.0  # after this, the remaining workloads are assessed by their manifests alone
 
 
-def assess_applications(namespace: Namespace, entries: Mapping[str, Found], profile: Profile | None = None) -> None:
+def assess_applications(
+    namespace: Namespace, entries: Mapping[str, DiscoveredComponent], profile: Profile | None = None
+) -> None:
     """Check whether these applications keep data inside their pods, and cache the results for `pod_data_of`.
 
     `entries` is keyed by the applications' names in the profile.
@@ -35,7 +37,7 @@ def assess_applications(namespace: Namespace, entries: Mapping[str, Found], prof
             return dict.fromkeys(namespace.secret_keys.get(name, ()), "") if profile else {}
         return namespace.index(kind).by_name.get(name, {}).get("data") or {}
 
-    assessor = Assessor(namespace.name, applications.get, read_data, namespace.cluster, profile)
+    assessor = PodDataAssessor(namespace.name, applications.get, read_data, namespace.cluster, profile)
     deadline = Deadline(_SCAN_BUDGET_S)
 
     def assess(name: str) -> tuple[str, PodData]:

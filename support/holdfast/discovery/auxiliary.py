@@ -10,14 +10,16 @@ from collections.abc import Sequence
 
 from holdfast.discovery.hints import hint, pattern
 from holdfast.discovery.kinds import KINDS
-from holdfast.discovery.workload import DeclaredWorkload, Found, program_of
-from holdfast.kube.routes import balancer_of
+from holdfast.discovery.workload import DeclaredWorkload, DiscoveredComponent, program_of
+from holdfast.kube.routes import load_balancer_address
 
 _OPERATOR_NAME = re.compile(r"(^|[- ])(operator|controller-manager)( |$)")
 _ADD_BY_HAND = "if customers use it, add it to the profile yourself"
 
 
-def auxiliary_workloads(programs: Sequence[DeclaredWorkload], stores: Sequence[Found]) -> dict[DeclaredWorkload, Found]:
+def auxiliary_workloads(
+    programs: Sequence[DeclaredWorkload], stores: Sequence[DiscoveredComponent]
+) -> dict[DeclaredWorkload, DiscoveredComponent]:
     """Return the workloads that are operators, exporters or helpers of a store, each with its description."""
     store_owners: dict[str, list[DeclaredWorkload]] = {}
     for store in stores:
@@ -27,7 +29,7 @@ def auxiliary_workloads(programs: Sequence[DeclaredWorkload], stores: Sequence[F
     # An application's operator may own its database, too. In that case another of its workloads has a route.
     application_owners = {_owner_or_self(program) for program in exposed}
 
-    auxiliary: dict[DeclaredWorkload, Found] = {}
+    auxiliary: dict[DeclaredWorkload, DiscoveredComponent] = {}
     for program in programs:
         owner = _owner_or_self(program)
         siblings = store_owners.get(owner, [])
@@ -41,7 +43,9 @@ def auxiliary_workloads(programs: Sequence[DeclaredWorkload], stores: Sequence[F
             role = "a metrics exporter"
         else:
             continue
-        auxiliary[program] = Found("", program.name, f"{role}, so not tested; {_ADD_BY_HAND}", {}, covers=[program])
+        auxiliary[program] = DiscoveredComponent(
+            "", program.name, f"{role}, so not tested; {_ADD_BY_HAND}", {}, covers=[program]
+        )
     return auxiliary
 
 
@@ -58,7 +62,7 @@ def _exposed_workloads(programs: Sequence[DeclaredWorkload]) -> set[DeclaredWork
     routed = {route.service for route in programs[0].around.routes} if programs else set()
     exposed = set()
     for program in programs:
-        if any(service["metadata"]["name"] in routed or balancer_of(service) for service in program.services):
+        if any(service["metadata"]["name"] in routed or load_balancer_address(service) for service in program.services):
             exposed.add(program)
     return exposed
 

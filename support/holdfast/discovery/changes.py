@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import Iterable, Sequence
 from dataclasses import replace
 
-from holdfast.discovery.emptying import guarded
-from holdfast.discovery.installation_kind import kind_of, meant_for
-from holdfast.discovery.workload import DeclaredWorkload, Found
+from holdfast.discovery.data_safety import protect_data
+from holdfast.discovery.installation_kind import kind_of, with_installation_kind
+from holdfast.discovery.workload import DeclaredWorkload, DiscoveredComponent
 from holdfast.findings import rules
 from holdfast.findings.change import Change
 from holdfast.findings.finding import Finding, Stops
@@ -15,17 +15,17 @@ from holdfast.findings.fixer import Fixer
 from holdfast.findings.keepers import chart_with_values
 from holdfast.profiles.workload import WorkloadSection
 
-_HEALTH_PAGE = "health_page_of_profile"  # a key of `Found.entry`
+_HEALTH_PAGE = "health_page_of_profile"  # a key of `DiscoveredComponent.entry`
 
 
-def mended(installation: Found | None, findings: Iterable[Finding]) -> list[Finding]:
+def with_fixes(installation: DiscoveredComponent | None, findings: Iterable[Finding]) -> list[Finding]:
     """Return the findings, each with the changes that fix it in this installation."""
     if installation is None:
         return list(findings)
     return [finding.changed_by(_changes_for(installation, finding)) for finding in findings]
 
 
-def with_health_page(installation: Found, entry: WorkloadSection) -> Found:
+def with_health_page(installation: DiscoveredComponent, entry: WorkloadSection) -> DiscoveredComponent:
     """Return the discovered application with its fixes rebuilt to use the profile's `health` path for probes."""
     port = entry.health_port or entry.port
     if (
@@ -35,10 +35,10 @@ def with_health_page(installation: Found, entry: WorkloadSection) -> Found:
     installation = replace(
         installation, entry={**installation.entry, _HEALTH_PAGE: {"path": entry.health, "port": port}}
     )
-    return replace(installation, risks=mended(installation, installation.findings))
+    return replace(installation, risks=with_fixes(installation, installation.findings))
 
 
-def _changes_for(installation: Found, finding: Finding) -> list[Change]:
+def _changes_for(installation: DiscoveredComponent, finding: Finding) -> list[Change]:
     """Return the changes that fix a finding without losing data. A store-specific fix is preferred to the
     general one.
     """
@@ -48,8 +48,8 @@ def _changes_for(installation: Found, finding: Finding) -> list[Change]:
     elif installation.covers:
         changes = _general_fix(_fixer_for(installation, finding))
     if installation.covers:
-        changes = guarded(installation.covers[0], installation.data, finding.rule, changes)
-    return [meant_for(kind_of(installation), change) for change in changes or finding.changes]
+        changes = protect_data(installation.covers[0], installation.data, finding.rule, changes)
+    return [with_installation_kind(kind_of(installation), change) for change in changes or finding.changes]
 
 
 def _general_fix(fixer: Fixer) -> list[Change]:
@@ -66,7 +66,7 @@ def _general_fix(fixer: Fixer) -> list[Change]:
     return [fixer.in_words(rule.fix)] if belongs_in_manifests else []
 
 
-def _fixer_for(installation: Found, finding: Finding) -> Fixer:
+def _fixer_for(installation: DiscoveredComponent, finding: Finding) -> Fixer:
     """Return a Fixer for the workload and container that the finding is about."""
     workload = _workload_of(installation, finding)
     containers = {container["name"]: container for container in workload.containers}
@@ -79,7 +79,7 @@ def _fixer_for(installation: Found, finding: Finding) -> Fixer:
     )
 
 
-def _workload_of(installation: Found, finding: Finding) -> DeclaredWorkload:
+def _workload_of(installation: DiscoveredComponent, finding: Finding) -> DeclaredWorkload:
     """Return the workload that the finding names, or else the installation's main one."""
     for workload in installation.covers:
         for part in workload.parts:

@@ -51,7 +51,7 @@ def is_known(one: DeclaredWorkload, rule: Rule) -> bool:
 
 def keeper_of(body: Json) -> str:
     """Describe the settings from which a chart, operator or similar tool generates this object, or return ""."""
-    keeper = keepers.find_keeper(body)
+    keeper = keepers.find_managing_source(body)
     return keeper.settings if keeper else ""
 
 

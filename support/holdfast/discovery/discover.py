@@ -16,14 +16,14 @@ from holdfast.base.errors import ExitCode, Refusal
 from holdfast.discovery import web
 from holdfast.discovery.applications import assess_applications, pod_data_of
 from holdfast.discovery.auxiliary import auxiliary_workloads
-from holdfast.discovery.changes import mended
+from holdfast.discovery.changes import with_fixes
 from holdfast.discovery.hints import hint, pattern
 from holdfast.discovery.kinds import KINDS
-from holdfast.discovery.namespace import Namespace, read
+from holdfast.discovery.namespace import Namespace, read_namespace
 from holdfast.discovery.uses import with_uses
 from holdfast.discovery.workers import with_workers
-from holdfast.discovery.workload import DeclaredWorkload, Found, program_of, workloads
-from holdfast.findings.printing import listing
+from holdfast.discovery.workload import DeclaredWorkload, DiscoveredComponent, program_of, workloads
+from holdfast.findings.printing import finding_report_lines
 from holdfast.kube import ApiError, Cluster, NotFound
 from holdfast.profiles import Profile
 
@@ -41,27 +41,27 @@ class Discovery:
 
     namespace: str
     context: str  # the kubeconfig context; empty when holdfast runs in a pod
-    found: Sequence[Found]
+    components: Sequence[DiscoveredComponent]
     unread: Sequence[str]
-    not_understood: Sequence[str] = ()  # names of workloads
+    unrecognised: Sequence[str] = ()  # names of workloads
 
     def lines(self) -> Iterator[str]:
         """Yield the printed summary: the components, their risks, and what could not be determined."""
         blocked: list[str] = []
         undetermined: list[str] = []
-        for component in self.found:
+        for component in self.components:
             yield f"  {component.name}: {component.what}"
             blocked.extend(f"  {component.name}: {warning}" for warning in component.shut_out)
             undetermined.extend(f"  {component.name}: {item}" for item in component.unseen)
         undetermined.extend(f"  {item}" for item in self.unread)
-        risks = list(listing({component.name: component.findings for component in self.found}))
-        if self.not_understood:
-            yield f"Not recognised, so not in the profile and not checked: {_join_names(self.not_understood)}."
+        risks = list(finding_report_lines({component.name: component.findings for component in self.components}))
+        if self.unrecognised:
+            yield f"Not recognised, so not in the profile and not checked: {_join_names(self.unrecognised)}."
         if risks:
             yield "Risks in the configuration, each with the promises that it endangers:"
             yield from risks
             yield "Once you have a profile, `holdfast profile check` shows the command that verifies each fix."
-        elif self.not_understood or undetermined or any(not component.section for component in self.found):
+        elif self.unrecognised or undetermined or any(not component.section for component in self.components):
             yield "No risks were found in the parts that could be checked."
         else:
             yield "No risks were found."
@@ -74,9 +74,9 @@ class Discovery:
 
     def profile(self) -> str:
         """Return a profile for the discovered components, as YAML with comments."""
-        by_section: dict[str, list[Found]] = {}
+        by_section: dict[str, list[DiscoveredComponent]] = {}
         for section in _SECTIONS:
-            by_section[section] = [component for component in self.found if component.section == section]
+            by_section[section] = [component for component in self.components if component.section == section]
         cluster = {"namespace": self.namespace}
         if self.context:
             cluster["context"] = self.context
@@ -108,9 +108,9 @@ def discover(cluster: Cluster, namespace: str, context: str, profile: Profile | 
     """
     if not namespace.strip("."):
         raise Refusal(f'"{namespace}" is not a valid namespace name.', "Name one with -n.", ExitCode.USAGE)
-    snapshot = read(cluster, namespace)
+    snapshot = read_namespace(cluster, namespace)
     all_workloads = workloads(snapshot)
-    components = described(snapshot, all_workloads)
+    components = classify_workloads(snapshot, all_workloads)
     applications = {entry.name: entry for entry in components if entry.section == "workloads"}
     assess_applications(
         snapshot, applications, profile if profile and applications.keys() <= profile.workloads.keys() else None
@@ -130,11 +130,11 @@ def discover(cluster: Cluster, namespace: str, context: str, profile: Profile | 
         undetermined.append("which nodes the pods run on, because holdfast has scaled them to zero")
     if idle := _scaled_to_zero(snapshot):
         undetermined.append(f"workloads that are scaled to 0, and so not in the profile: {_join_names(idle)}")
-    undetermined += [*web.unfollowed(snapshot, components), *snapshot.unread]
+    undetermined += [*web.unresolved_route_notes(snapshot, components), *snapshot.unread]
     return Discovery(namespace, context, components, undetermined, unrecognised)
 
 
-def _covered_workloads(components: Iterable[Found]) -> set[tuple[str, str]]:
+def _covered_workloads(components: Iterable[DiscoveredComponent]) -> set[tuple[str, str]]:
     """Return the kind and name of every workload that belongs to one of these components."""
     covered: set[tuple[str, str]] = set()
     for component in components:
@@ -153,12 +153,12 @@ def save(text: str, file: Path) -> None:
         raise Refusal(message, "Name another file with --output.", ExitCode.USAGE) from error
 
 
-def described(snapshot: Namespace, all_workloads: Sequence[DeclaredWorkload]) -> list[Found]:
+def classify_workloads(snapshot: Namespace, all_workloads: Sequence[DeclaredWorkload]) -> list[DiscoveredComponent]:
     """Classify the workloads, and return the stores, followed by the websites and other workloads.
 
     Names in a profile must be unique, so a duplicate gets a suffix such as "database".
     """
-    stores: list[tuple[str, Found]] = []  # each with its suffix
+    stores: list[tuple[str, DiscoveredComponent]] = []  # each with its suffix
     for kind in KINDS.values():
         stores.extend((kind.section.noun, store) for store in kind.discover(snapshot, all_workloads))
     covered = _covered_workloads(store for _, store in stores)
@@ -167,31 +167,31 @@ def described(snapshot: Namespace, all_workloads: Sequence[DeclaredWorkload]) ->
         if any(kind.runs(workload) for kind in KINDS.values()) or (workload.kind, workload.name) in covered:
             continue
         if description := _describe_unsupported_store(workload):
-            stores.append(("store", Found("", workload.name, description, {}, covers=[workload])))
+            stores.append(("store", DiscoveredComponent("", workload.name, description, {}, covers=[workload])))
         else:
             programs.append(workload)
     auxiliary = auxiliary_workloads(programs, [store for _, store in stores])
     stores += [("auxiliary", component) for component in auxiliary.values()]
     programs = [program for program in programs if program not in auxiliary]
     sites = [("program", component) for component in web.websites(snapshot, programs)]
-    by_name: dict[str, Found] = {}
+    by_name: dict[str, DiscoveredComponent] = {}
     for suffix, component in (*sites, *stores):
         name = component.name
         while name in by_name:
             name = f"{name} {suffix}"
-        by_name[name] = replace(component, name=name, risks=mended(component, component.findings))
+        by_name[name] = replace(component, name=name, risks=with_fixes(component, component.findings))
     components = list(by_name.values())
     backends = components[len(sites) :]
     frontends = with_uses(components[: len(sites)], [store for store in backends if store.section], all_workloads)
     return with_workers([*backends, *frontends], programs)
 
 
-def with_pod_data(application: Found) -> Found:
+def with_pod_data(application: DiscoveredComponent) -> DiscoveredComponent:
     """Add the findings about data inside an application's pods, and rebuild its fixes so that they keep that data."""
     data = pod_data_of(application.covers[0]) if application.covers else None
     if data is None or not (data.findings or data.has_persistent_volume):
         return application
-    return replace(application, risks=[*data.findings, *mended(application, application.findings)])
+    return replace(application, risks=[*data.findings, *with_fixes(application, application.findings)])
 
 
 def _describe_unsupported_store(workload: DeclaredWorkload) -> str:
@@ -212,7 +212,7 @@ def _join_names(names: Sequence[str]) -> str:
 
 
 def _nothing_found_error(
-    cluster: Cluster, snapshot: Namespace, components: Sequence[Found], unrecognised: Sequence[str]
+    cluster: Cluster, snapshot: Namespace, components: Sequence[DiscoveredComponent], unrecognised: Sequence[str]
 ) -> Refusal:
     """Return the error for a namespace from which no profile can be generated, with the most likely reason."""
     name, idle = snapshot.name, _scaled_to_zero(snapshot)
@@ -263,7 +263,7 @@ def _list_namespaces(cluster: Cluster) -> Iterable[str]:
         return []
 
 
-def _entry_lines(component: Found) -> Iterator[str]:
+def _entry_lines(component: DiscoveredComponent) -> Iterator[str]:
     """Yield the YAML lines of a component's profile entry. A short entry without comments takes one line."""
     short = f"  {_yaml_line(component.name, dict(component.entry))}"
     if not any(component.comments.values()) and len(short) <= _WIDTH:

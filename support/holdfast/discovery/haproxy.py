@@ -17,12 +17,12 @@ _VARIABLE = re.compile(r"\$(?:(\w+)|\{(\w+)\})")
 
 
 @dataclass(frozen=True, slots=True)
-class Bound:
+class HaproxyBackend:
     """The backend servers behind one port that HAProxy listens on."""
 
     for_writes: bool
     hosts: frozenset[str]
-    notices_s: float = 0.0  # how long its health checks take to detect a failover; 0 if it has none
+    detection_delay_s: float = 0.0  # how long its health checks take to detect a failover; 0 if it has none
 
 
 def with_plain_addresses(text: str, variables: Mapping[str, str]) -> str:
@@ -34,7 +34,7 @@ def with_plain_addresses(text: str, variables: Mapping[str, str]) -> str:
     return _QUOTED_SERVER.sub(expand_server_line, text)
 
 
-def bound_ports(files: Iterable[str], ports: Collection[int], checks: re.Pattern[str]) -> dict[int, Bound]:
+def bound_ports(files: Iterable[str], ports: Collection[int], checks: re.Pattern[str]) -> dict[int, HaproxyBackend]:
     """Return the backends behind each port that HAProxy binds. It is empty if no file is a HAProxy configuration.
 
     `ports` are those of the store's members. `checks` matches the health checks that are specific to this kind of
@@ -46,7 +46,7 @@ def bound_ports(files: Iterable[str], ports: Collection[int], checks: re.Pattern
         sections.extend(zip(parts[::3], parts[1::3], parts[2::3], strict=True))
     backends = {name: body for kind, name, body in sections if kind in ("backend", "listen")}
     defaults = "".join(body for kind, _, body in sections if kind == "defaults")
-    by_port: dict[int, Bound] = {}
+    by_port: dict[int, HaproxyBackend] = {}
     for kind, name, body in sections:
         if kind not in ("listen", "frontend"):
             continue
@@ -60,7 +60,7 @@ def bound_ports(files: Iterable[str], ports: Collection[int], checks: re.Pattern
             if serves_store and _leads_to_primary(f"{name} {backend}".replace("_", "-").lower(), lines, defaults):
                 for_writes = True
         delay = max(_detection_delay_s(lines, defaults) for lines in used_sections.values())
-        by_port |= {int(port): Bound(for_writes, frozenset(hosts), delay) for port in _BIND_PORT.findall(body)}
+        by_port |= {int(port): HaproxyBackend(for_writes, frozenset(hosts), delay) for port in _BIND_PORT.findall(body)}
     return by_port
 
 

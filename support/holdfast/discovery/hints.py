@@ -29,11 +29,11 @@ def pattern(path: str) -> re.Pattern[str]:
     return re.compile(hint(path), re.MULTILINE)
 
 
-def named_in(path: str, text: str) -> str:
+def first_matching_name(path: str, text: str) -> str:
     """Look up a table of names and patterns in hints.yaml. Return the first name whose pattern is in `text`, or ""."""
     return next((name for name, regex in hint(path).items() if re.search(regex, text)), "")
 
 
-def is_role(label: str) -> bool:
+def is_role_label(label: str) -> bool:
     """Return whether this label key holds a pod's role, such as primary, which a controller sets at run time."""
     return bool(pattern("any.role_labels").fullmatch(label))

@@ -8,7 +8,7 @@ from pathlib import Path
 
 import yaml
 
-from holdfast.discovery.workload import Found
+from holdfast.discovery.workload import DiscoveredComponent
 from holdfast.findings.change import Change
 
 
@@ -18,7 +18,7 @@ def _traits() -> dict[str, dict[str, list[str]]]:
     return dict(yaml.safe_load(Path(__file__).with_suffix(".yaml").read_text(encoding="utf-8")))
 
 
-def kind_of(component: Found) -> str:
+def kind_of(component: DiscoveredComponent) -> str:
     """Name the kind of installation, such as "application Deployment", "single redis" or "postgres with patroni"."""
     if not component.covers:
         return f"external {component.section}"
@@ -42,11 +42,11 @@ def kind_of(component: Found) -> str:
     return kind
 
 
-def meant_for(installation: str, change: Change) -> Change:
+def with_installation_kind(installation: str, change: Change) -> Change:
     """Label a change and its before and after steps with a kind of installation, unless they already have one."""
     return replace(
         change,
         installation=change.installation or installation,
-        before=tuple(meant_for(installation, step) for step in change.before),
-        after=tuple(meant_for(installation, step) for step in change.after),
+        before=tuple(with_installation_kind(installation, step) for step in change.before),
+        after=tuple(with_installation_kind(installation, step) for step in change.after),
     )

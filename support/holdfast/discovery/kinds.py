@@ -7,7 +7,7 @@ from typing import Protocol, cast
 
 from holdfast.base.plugins import Plugins
 from holdfast.discovery.namespace import Namespace
-from holdfast.discovery.workload import DeclaredWorkload, Found
+from holdfast.discovery.workload import DeclaredWorkload, DiscoveredComponent
 from holdfast.profiles import stores
 
 
@@ -16,7 +16,7 @@ class DiscoveringKind(stores.SectionKind, Protocol):
 
     promises: str
     runs: Callable[[DeclaredWorkload], object]
-    discover: Callable[[Namespace, Sequence[DeclaredWorkload]], Iterable[Found]]
+    discover: Callable[[Namespace, Sequence[DeclaredWorkload]], Iterable[DiscoveredComponent]]
 
 
 KINDS = cast(Plugins[DiscoveringKind], stores.KINDS)

@@ -8,14 +8,14 @@ from dataclasses import dataclass
 from functools import cache, cached_property, partial
 from typing import Any, TypeVar
 
-from holdfast.base.limits import api_call_s
+from holdfast.base.limits import api_timeout_s
 from holdfast.base.waiting import Deadline
-from holdfast.discovery.hints import is_role
+from holdfast.discovery.hints import is_role_label
 from holdfast.kube import ApiError, Cluster, Json, NotFound, Unreachable
 from holdfast.kube.errors import Forbidden
 from holdfast.kube.kinds import kind_of
 from holdfast.kube.routes import Route, routes_in
-from holdfast.kube.snapshot import Index, Selectors
+from holdfast.kube.snapshot import LabelIndex, SelectorIndex
 from holdfast.profiles.stores import KINDS
 from holdfast.profiles.website import Web
 from holdfast.scenario.platform.installation import is_ingress_pod
@@ -53,14 +53,14 @@ class Namespace:
         """Return False if listing the objects of this kind failed."""
         return not any(problem.startswith(f"{kind}: ") for problem in self.unread)
 
-    def index(self, kind: str) -> Index:
+    def index(self, kind: str) -> LabelIndex:
         """Return a cached index for looking up objects of this kind by name or label."""
         if kind not in self._indexes:
-            self._indexes[kind] = Index(self.all(kind))
+            self._indexes[kind] = LabelIndex(self.all(kind))
         return self._indexes[kind]
 
     @cached_property
-    def _indexes(self) -> dict[str, Index]:
+    def _indexes(self) -> dict[str, LabelIndex]:
         """The cache of `index`, by kind."""
         return {}
 
@@ -88,7 +88,7 @@ class Namespace:
         return self._selectors[kind].selecting(labels)
 
     @cached_property
-    def _selectors(self) -> Mapping[str, Selectors]:
+    def _selectors(self) -> Mapping[str, SelectorIndex]:
         """The label selectors of the Services and PodDisruptionBudgets, by kind.
 
         A role label in a Service's selector is ignored unless a pod template has it, because it is set at run time.
@@ -98,18 +98,18 @@ class Namespace:
             template_labels.extend(
                 body["spec"]["template"].get("metadata", {}).get("labels") for body in self.all(kind)
             )
-        templates = Index(
+        templates = LabelIndex(
             {"metadata": {"name": number, "labels": labels}} for number, labels in enumerate(template_labels)
         )
         services: list[tuple[Json, Json]] = []
         for service in self.all("services"):
             selector = service["spec"].get("selector") or {}
-            if any(map(is_role, selector)) and not templates.selected({"matchLabels": selector}):
-                selector = {key: value for key, value in selector.items() if not is_role(key)}
+            if any(map(is_role_label, selector)) and not templates.selected({"matchLabels": selector}):
+                selector = {key: value for key, value in selector.items() if not is_role_label(key)}
             if selector:
                 services.append((service, {"matchLabels": selector}))
         budgets = [(budget, budget["spec"].get("selector") or {}) for budget in self.all("poddisruptionbudgets")]
-        return {"services": Selectors(services), "poddisruptionbudgets": Selectors(budgets)}
+        return {"services": SelectorIndex(services), "poddisruptionbudgets": SelectorIndex(budgets)}
 
     def _gateway(self, namespace: str, name: str, resource: str) -> Json | None:
         """Fetch the Gateway that a route refers to, or return None if it cannot be read."""
@@ -119,16 +119,16 @@ class Namespace:
             return None
 
 
-def read(cluster: Cluster, name: str) -> Namespace:
+def read_namespace(cluster: Cluster, name: str) -> Namespace:
     """Take a snapshot of everything that discovery needs from the namespace `name`. Failed reads are noted in it."""
     custom: dict[str, str] = {}  # custom resource -> the label on its pods
     for store in KINDS.values():
         custom.update(store.resources())
     requests: dict[str, Callable[[], Sequence[Json]]]
-    requests = {kind: partial(listed, cluster, kind, name) for kind in (*_KINDS, *_ROUTES, *custom)}
+    requests = {kind: partial(list_objects, cluster, kind, name) for kind in (*_KINDS, *_ROUTES, *custom)}
     requests[_INGRESS_PODS] = partial(cluster.list, "pods", Web.model_fields["entrance"].default)
     requests[_CLASSES] = partial(cluster.list, _CLASSES)
-    responses = at_once(requests)
+    responses = call_concurrently(requests)
     objects = {kind: response for kind, response in responses.items() if not isinstance(response, ApiError)}
     controllers, classes = objects.pop(_INGRESS_PODS, ()), objects.pop(_CLASSES, None)
     labels: set[str] = set()
@@ -158,7 +158,9 @@ def read_stores(cluster: Cluster, name: str, keys: Iterable[str] = KINDS) -> Nam
     kinds = list(_STORE_KINDS)
     for key in keys:
         kinds.extend(KINDS[key].resources())
-    responses = at_once({kind: partial(listed, cluster, kind, name) for kind in kinds}, 2 * api_call_s())
+    responses = call_concurrently(
+        {kind: partial(list_objects, cluster, kind, name) for kind in kinds}, 2 * api_timeout_s()
+    )
     for response in responses.values():
         if isinstance(response, ApiError) and not isinstance(response, Forbidden | NotFound):
             raise response
@@ -168,7 +170,7 @@ def read_stores(cluster: Cluster, name: str, keys: Iterable[str] = KINDS) -> Nam
     )
 
 
-def listed(cluster: Cluster, kind: str, namespace: str) -> list[Json]:
+def list_objects(cluster: Cluster, kind: str, namespace: str) -> list[Json]:
     """List the objects of a kind without their managedFields, which make up half of their size."""
     objects = cluster.list(kind, namespace)
     for body in objects:
@@ -176,13 +178,13 @@ def listed(cluster: Cluster, kind: str, namespace: str) -> list[Json]:
     return objects
 
 
-def at_once(calls: Mapping[str, Callable[[], T]], within: float | None = None) -> Mapping[str, T | ApiError]:
+def call_concurrently(calls: Mapping[str, Callable[[], T]], within: float | None = None) -> Mapping[str, T | ApiError]:
     """Run the calls concurrently, and return each one's result or ApiError by name. Other exceptions are raised.
 
     A call that takes longer than `within` seconds is abandoned, and its result is an Unreachable error.
     """
     finished: dict[str, Any] = {}
-    within = within or api_call_s()
+    within = within or api_timeout_s()
 
     def record_result(name: str, call: Callable[[], T]) -> None:
         try:

@@ -6,10 +6,10 @@ import re
 from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass
 
-from holdfast.discovery.haproxy import Bound, bound_ports, with_plain_addresses
-from holdfast.discovery.hints import hint, named_in, pattern
+from holdfast.discovery.haproxy import HaproxyBackend, bound_ports, with_plain_addresses
+from holdfast.discovery.hints import first_matching_name, hint, pattern
 from holdfast.discovery.upstreams import hosts_in, is_elsewhere, is_for_reads, leads_to, service_at
-from holdfast.discovery.workload import DeclaredWorkload, nearest, program_of
+from holdfast.discovery.workload import DeclaredWorkload, most_related, program_of
 from holdfast.findings import rules
 from holdfast.findings.finding import Finding, PromiseIds
 from holdfast.kube import Json
@@ -25,7 +25,7 @@ class Proxy:
     port: int  # of the Service
     target: int  # the container's port
     hosts: frozenset[str] = frozenset()  # its upstreams, as far as its settings show them
-    notices_s: float = 0.0  # how long its health checks take to detect a failover; 0 if unknown
+    detection_delay_s: float = 0.0  # how long its health checks take to detect a failover; 0 if unknown
 
     def address(self, store_port: int) -> str:
         """Return `service:port` for the profile, or only the Service's name if the port is `store_port`."""
@@ -40,7 +40,7 @@ class Proxy:
         )
 
     @property
-    def told(self) -> str:
+    def summary(self) -> str:
         """A phrase for the discovery summary that names the proxy's Service, program and number of pods."""
         size = self.workload.size
         noun = "pods" if size > 1 else "pod"
@@ -50,7 +50,7 @@ class Proxy:
         """Return the proxy's findings, which put these promises of its store at risk."""
         return [
             *rules.detect_single_proxy(self.workload, self.program, endangered),
-            *rules.detect_slow_proxy(self.workload, self.notices_s, endangered),
+            *rules.detect_slow_proxy(self.workload, self.detection_delay_s, endangered),
         ]
 
 
@@ -61,8 +61,8 @@ def proxies_in(workload: DeclaredWorkload, ports: Collection[int], kind: str) ->
     """
     container = workload.containers[0]
     signature = f"{program_of(container)} {workload.sources(container).command[:80]}"
-    pooler = named_in(f"{kind}.poolers", signature)
-    if not (name := pooler or named_in("any.proxies", signature)):
+    pooler = first_matching_name(f"{kind}.poolers", signature)
+    if not (name := pooler or first_matching_name("any.proxies", signature)):
         return []
     text = workload.text(container)
     bound = bound_ports(_configuration_texts(workload), ports, pattern(f"{kind}.checks"))
@@ -70,7 +70,7 @@ def proxies_in(workload: DeclaredWorkload, ports: Collection[int], kind: str) ->
     # Without a HAProxy configuration, all that is known is whether its settings mention one of the store's ports.
     forwards = pooler or (not bound and any(re.search(rf"(\w:|port_value: *){port}\b", text) for port in ports))
     proxies: list[Proxy] = []
-    for service in workload.balanced:
+    for service in workload.cluster_ip_services:
         if not service["spec"]["selector"].items() <= workload.labels.items():
             continue
         matching: list[Json] = []
@@ -85,9 +85,11 @@ def proxies_in(workload: DeclaredWorkload, ports: Collection[int], kind: str) ->
         service_name = service["metadata"]["name"]
         for service_port in matching or fallbacks[:1]:
             target = workload.target(service_port)
-            backend = bound.get(target) or Bound(True, hosts_in(text, ports))
+            backend = bound.get(target) or HaproxyBackend(True, hosts_in(text, ports))
             proxies.append(
-                Proxy(workload, name, service_name, service_port["port"], target, backend.hosts, backend.notices_s)
+                Proxy(
+                    workload, name, service_name, service_port["port"], target, backend.hosts, backend.detection_delay_s
+                )
             )
     return proxies
 
@@ -131,12 +133,14 @@ def pooler_ports(workload: DeclaredWorkload, poolers: str) -> list[int]:
     ports: list[int] = []
     for container in workload.containers:
         program = program_of(container)
-        if poolers and named_in(poolers, program) and "exporter" not in program and container.get("ports"):
+        if poolers and first_matching_name(poolers, program) and "exporter" not in program and container.get("ports"):
             ports.append(container["ports"][0]["containerPort"])
     return ports
 
 
-def by_store(proxies: Sequence[Proxy], stores: Sequence[DeclaredWorkload]) -> Mapping[DeclaredWorkload, list[Proxy]]:
+def group_by_store(
+    proxies: Sequence[Proxy], stores: Sequence[DeclaredWorkload]
+) -> Mapping[DeclaredWorkload, list[Proxy]]:
     """Group proxies by the store that they forward to, or else by the most closely related or only store.
 
     A proxy that forwards to another namespace, or out of the cluster, is left out.
@@ -145,6 +149,6 @@ def by_store(proxies: Sequence[Proxy], stores: Sequence[DeclaredWorkload]) -> Ma
     for proxy in proxies:
         upstreams = [candidate for candidate in stores if any(leads_to(host, candidate) for host in proxy.hosts)]
         elsewhere = not upstreams and any(is_elsewhere(host, proxy.workload.around) for host in proxy.hosts)
-        if not elsewhere and (store := nearest(proxy.workload, upstreams or stores)):
+        if not elsewhere and (store := most_related(proxy.workload, upstreams or stores)):
             groups[store].append(proxy)
     return groups

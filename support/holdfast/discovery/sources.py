@@ -8,7 +8,7 @@ from dataclasses import dataclass
 
 from holdfast.discovery.namespace import Namespace
 from holdfast.kube import Json
-from holdfast.kube.workloads import mount_under
+from holdfast.kube.workloads import mount_containing
 
 _REFERENCE = re.compile(r"\$[({]?(\w+)")  # to a variable, for Kubernetes or for a shell
 
@@ -54,7 +54,7 @@ class Sources:
                 references[variable["name"]] = f"{reference['name']}/{reference['key']}"
         for name, value in self.settings.items():
             alias = _REFERENCE.fullmatch(value.removesuffix(")"))
-            secret_key = references.get(alias[1]) if alias else self.file(value)
+            secret_key = references.get(alias[1]) if alias else self.secret_at_path(value)
             if secret_key:
                 references[name.removesuffix("_FILE")] = secret_key
         return references
@@ -94,16 +94,16 @@ class Sources:
                     return reference, name
         return "", ""
 
-    def meant_by(self, word: str) -> str:
+    def resolve_credential(self, word: str) -> str:
         """Resolve a shell word such as `$(PASSWORD)` or `$(cat /a/file)` to `<secret>/<key>` or `env:NAME`,
         or else "".
         """
         if read := re.search(r"(?:cat|<)\s+\"?(/[^\s)\"`]+)", word):
-            return self.file(read[1])
+            return self.secret_at_path(read[1])
         variable = _REFERENCE.search(word)
         return self.credential([re.escape(variable[1])])[0] if variable else ""
 
-    def file(self, path: str) -> str:
+    def secret_at_path(self, path: str) -> str:
         """Return `<secret>/<key>` if the path is a file in a mounted Secret, and otherwise ""."""
         if not path.startswith("/"):
             return ""
@@ -121,7 +121,7 @@ class Sources:
 
     def text_of(self, path: str) -> str | None:
         """Return the content of the file at this path if it comes from a mounted ConfigMap, and otherwise None."""
-        innermost = mount_under({"spec": {"containers": [self.container]}}, self.container["name"], path)
+        innermost = mount_containing({"spec": {"containers": [self.container]}}, self.container["name"], path)
         for mount, source in self._mounts():
             folder = mount["mountPath"].rstrip("/")
             if "configMap" in source and mount is innermost:

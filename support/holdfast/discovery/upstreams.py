@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from collections.abc import Collection
 
-from holdfast.base.hosts import is_address
+from holdfast.base.hosts import is_ip_address
 from holdfast.discovery.hints import pattern
 from holdfast.discovery.namespace import Namespace
 from holdfast.discovery.workload import DeclaredWorkload
@@ -38,7 +38,7 @@ def is_elsewhere(host: str, namespace: Namespace) -> bool:
     """Return whether a host is in another namespace or outside the cluster. For an IP address, return False."""
     if service := service_at(host, namespace):
         return bool(service["spec"].get("type") == "ExternalName")
-    return "." in host and not is_address(host) and namespace.name not in host.split(".")[1:3]
+    return "." in host and not is_ip_address(host) and namespace.name not in host.split(".")[1:3]
 
 
 def leads_to(host: str, store: DeclaredWorkload) -> bool:

@@ -9,7 +9,7 @@ from functools import cache
 
 from holdfast.discovery.hints import pattern
 from holdfast.discovery.sources import Sources
-from holdfast.discovery.workload import DeclaredWorkload, Found
+from holdfast.discovery.workload import DeclaredWorkload, DiscoveredComponent
 
 _NAME = re.compile(r"(?<![\w.-])([a-z0-9][a-z0-9-]*+)((?:\.[a-z0-9-]+)*+)(?!://|[^\s/,]*@|\w|\s*=|:\s)(:\d)?")
 # What stands before a host: the beginning of a URL, or a word such as host= or --server.
@@ -24,8 +24,10 @@ _UNREAD_ADDRESS = "the address in {}, which is in a Secret. If the store is outs
 
 
 def with_uses(
-    components: Sequence[Found], stores: Sequence[Found], all_workloads: Sequence[DeclaredWorkload]
-) -> list[Found]:
+    components: Sequence[DiscoveredComponent],
+    stores: Sequence[DiscoveredComponent],
+    all_workloads: Sequence[DeclaredWorkload],
+) -> list[DiscoveredComponent]:
     """Return the components, with a `uses` key added to each website that appears to depend on a store."""
     by_service: dict[str, list[DeclaredWorkload]] = {}
     for workload in all_workloads:
@@ -35,7 +37,7 @@ def with_uses(
     for store in stores:
         store_by_identifier.update(dict.fromkeys(_store_identifiers(store), store.name))
     covers = {component.name: component.covers for component in components}
-    references_of = cache(named_by)
+    references_of = cache(referenced_names)
 
     def find_used_stores(servers: Sequence[DeclaredWorkload]) -> list[str]:
         """Return the names of the stores that these workloads refer to, directly or through other workloads."""
@@ -55,7 +57,7 @@ def with_uses(
                     queue += called
         return sorted(names)
 
-    def add_uses(site: Found) -> Found:
+    def add_uses(site: DiscoveredComponent) -> DiscoveredComponent:
         """Return the website with its `uses` key, or with a note if a store's address is hidden in a Secret."""
         servers: list[DeclaredWorkload] = []
         for name in site.entry["workloads"]:
@@ -71,7 +73,7 @@ def with_uses(
     return [add_uses(component) if component.section == "web" else component for component in components]
 
 
-def _store_identifiers(store: Found) -> Iterator[str]:
+def _store_identifiers(store: DiscoveredComponent) -> Iterator[str]:
     """Yield the names by which an application may refer to a store: its Services, and "secret <name>"."""
     for workload in store.covers:
         for part in workload.parts:
@@ -111,7 +113,7 @@ def _local_hosts(text: str, variable_values: set[str], namespace: str) -> Iterat
             yield name
 
 
-def named_by(workload: DeclaredWorkload) -> set[str]:
+def referenced_names(workload: DeclaredWorkload) -> set[str]:
     """Return what a workload's configuration refers to: host names in its namespace, and "secret <name>"
     for Secrets.
     """

@@ -8,15 +8,15 @@ from typing import Any
 
 from pydantic import ValidationError
 
-from holdfast.base.hosts import bracketed, is_address
+from holdfast.base.hosts import bracket_ipv6, is_ip_address
 from holdfast.discovery.hints import hint, pattern
 from holdfast.discovery.namespace import Namespace
-from holdfast.discovery.workload import DeclaredWorkload, Found, merged
+from holdfast.discovery.workload import DeclaredWorkload, DiscoveredComponent, merge_workloads
 from holdfast.findings import rules
 from holdfast.findings.finding import Finding
 from holdfast.kube import Json
-from holdfast.kube.balancers import in_front, short_cut, skip
-from holdfast.kube.routes import Route, balancer_of
+from holdfast.kube.balancers import bypass_phrase, describe_balancer, describe_bypassed_balancer
+from holdfast.kube.routes import Route, load_balancer_address
 from holdfast.profiles.workload import Autoscaler
 
 _URL_COMMENT = "add `contains` with some text from the page; otherwise even an empty page passes"
@@ -38,14 +38,14 @@ class _Site:
     skipped: str = ""  # completes "requests from inside the cluster ...", where they do not pass a load balancer
 
 
-def websites(namespace: Namespace, programs: Sequence[DeclaredWorkload]) -> Iterator[Found]:
+def websites(namespace: Namespace, programs: Sequence[DeclaredWorkload]) -> Iterator[DiscoveredComponent]:
     """Yield the websites that these workloads serve, followed by their workloads and any gRPC servers."""
     by_service: dict[str, list[DeclaredWorkload]] = {}
     for workload in programs:
         for service in workload.services:
             by_service.setdefault(service["metadata"]["name"], []).append(workload)
     public = [*_routed_sites(namespace, by_service), *_load_balancer_sites(namespace, by_service)]
-    described: dict[str, Found] = {}
+    described: dict[str, DiscoveredComponent] = {}
     for site in public or _internal_sites(namespace, by_service):
         remaining: list[DeclaredWorkload] = []
         for service, _ in site.backends:
@@ -53,7 +53,7 @@ def websites(namespace: Namespace, programs: Sequence[DeclaredWorkload]) -> Iter
         remaining = list(dict.fromkeys(remaining))
         names = []
         while remaining:  # workloads of the same kind share one entry
-            group = merged(remaining)
+            group = merge_workloads(remaining)
             remaining = [workload for workload in remaining[1:] if workload not in group.others]
             name = site.backends[0][0]["metadata"]["name"] if group.others else group.name
             names.append(name)
@@ -70,7 +70,7 @@ def websites(namespace: Namespace, programs: Sequence[DeclaredWorkload]) -> Iter
     )
 
 
-def unfollowed(namespace: Namespace, components: Sequence[Found]) -> list[str]:
+def unresolved_route_notes(namespace: Namespace, components: Sequence[DiscoveredComponent]) -> list[str]:
     """Return a note for each route whose Service leads to none of the discovered components."""
     known: set[str] = set()
     for component in components:
@@ -80,7 +80,7 @@ def unfollowed(namespace: Namespace, components: Sequence[Found]) -> list[str]:
     return list(dict.fromkeys(f"what serves {route.source} behind the Service {route.service}" for route in unresolved))
 
 
-def _describe_website(site: _Site, names: Sequence[str], server: Mapping[str, Any]) -> Found:
+def _describe_website(site: _Site, names: Sequence[str], server: Mapping[str, Any]) -> DiscoveredComponent:
     """Build a website's profile entry. `names` are its workloads, and `server` is the entry of the first."""
     entry, comments = dict(site.entry), {"url": site.comment or _URL_COMMENT}
     if page := entry.get("page"):
@@ -90,7 +90,9 @@ def _describe_website(site: _Site, names: Sequence[str], server: Mapping[str, An
         comments["page"] = _PAGE_COMMENT
     summary = f"a website at {entry['url']}{entry.get('page', '')}, served by {', '.join(names)}"
     unseen = [_BYPASS_NOTE.format(site.skipped)] if site.skipped else []
-    return Found("web", site.name, summary, {**entry, "workloads": list(names)}, site.risks, unseen, comments)
+    return DiscoveredComponent(
+        "web", site.name, summary, {**entry, "workloads": list(names)}, site.risks, unseen, comments
+    )
 
 
 def _routed_sites(namespace: Namespace, by_service: Mapping[str, Sequence[DeclaredWorkload]]) -> Iterator[_Site]:
@@ -128,7 +130,10 @@ def _routed_sites(namespace: Namespace, by_service: Mapping[str, Sequence[Declar
             yield _Site(public + suffix, entry, backends, "", risks, _describe_bypass(namespace, first))
         else:  # the route's address is unknown, so requests go to the Service
             comment = f"customers come through {first.source}: set `url` and `address` to match it"
-            name, skipped = f"{first.body['metadata']['name']}{suffix} site", skip(in_front((), [first]))
+            name, skipped = (
+                f"{first.body['metadata']['name']}{suffix} site",
+                bypass_phrase(describe_balancer((), [first])),
+            )
             yield _Site(name, _service_url_entry(*backends[0]), backends, comment, risks, skipped)
 
 
@@ -138,19 +143,19 @@ def _describe_bypass(namespace: Namespace, route: Route) -> str:
     This is often uncertain, because the ingress controller's Service is usually in another namespace, which is not
     read.
     """
-    balancers = [service for service in namespace.all("services") if balancer_of(service) == route.address]
-    if balancers or not is_address(route.address):
-        return skip(short_cut(balancers, [route.address]))
-    return f"may skip {in_front((), [route])}"
+    balancers = [service for service in namespace.all("services") if load_balancer_address(service) == route.address]
+    if balancers or not is_ip_address(route.address):
+        return bypass_phrase(describe_bypassed_balancer(balancers, [route.address]))
+    return f"may skip {describe_balancer((), [route])}"
 
 
 def _public_url_entry(route: Route) -> dict[str, str]:
     """Return the profile's `url` for a route, and its `address` if the route has both a host name and an address."""
     port = f":{route.public_port}" if route.public_port else ""
     scheme = "https" if route.secure else "http"
-    entry = {"url": f"{scheme}://{route.host or bracketed(route.address)}{port}"}
+    entry = {"url": f"{scheme}://{route.host or bracket_ipv6(route.address)}{port}"}
     if route.host and route.address:
-        entry["address"] = bracketed(route.address) + port
+        entry["address"] = bracket_ipv6(route.address) + port
     return entry
 
 
@@ -158,13 +163,13 @@ def _load_balancer_sites(namespace: Namespace, by_service: Mapping[str, Sequence
     """Yield a website for each HTTP Service with a load balancer, unless a route already covers it."""
     taken = {route.address for route in namespace.routes} | {route.service for route in namespace.routes}
     for service, port in _http_ports(namespace, by_service):
-        name, address = service["metadata"]["name"], balancer_of(service)
+        name, address = service["metadata"]["name"], load_balancer_address(service)
         if address and taken.isdisjoint((name, address)):
             yield _Site(
                 f"{name} site",
-                _service_url_entry(service, port, bracketed(address)),
+                _service_url_entry(service, port, bracket_ipv6(address)),
                 [(service, port)],
-                skipped=skip(short_cut([service], [address])),
+                skipped=bypass_phrase(describe_bypassed_balancer([service], [address])),
             )
 
 
@@ -280,12 +285,12 @@ def _container_with_port(workload: DeclaredWorkload, port: int) -> Json:
     return workload.containers[0]
 
 
-def _describe_web_workload(workload: DeclaredWorkload, ports: Sequence[Port]) -> Found:
+def _describe_web_workload(workload: DeclaredWorkload, ports: Sequence[Port]) -> DiscoveredComponent:
     """Build the profile entry and the findings of a workload that serves a website through these Service ports."""
     port = workload.target(ports[0][1])
     container = _container_with_port(workload, port)
     services = list({service["metadata"]["name"]: service for service, _ in ports}.values())
-    entry = workload.entry(container) | workload.reached(port, services) | {"port": port}
+    entry = workload.entry(container) | workload.service_entry(port, services) | {"port": port}
     health_path, health_port = _http_probe(workload, port)
     if health_path:
         entry["health"] = health_path
@@ -298,7 +303,7 @@ def _describe_web_workload(workload: DeclaredWorkload, ports: Sequence[Port]) ->
     findings = [*rules.check_application(workload, container), *autoscaler_findings]
     for service in services:
         findings.extend(rules.detect_strangers(workload, service))
-    return Found(
+    return DiscoveredComponent(
         "workloads",
         workload.name,
         _summary(workload),
@@ -306,20 +311,22 @@ def _describe_web_workload(workload: DeclaredWorkload, ports: Sequence[Port]) ->
         findings,
         comments=comments,
         covers=[workload],
-        shut_out=workload.shut_out(port),
+        shut_out=workload.policy_warnings(port),
     )
 
 
-def _describe_grpc_workload(workload: DeclaredWorkload) -> Found | None:
+def _describe_grpc_workload(workload: DeclaredWorkload) -> DiscoveredComponent | None:
     """Build the profile entry of a workload that serves gRPC, or return None if it does not."""
-    for service in workload.balanced:
+    for service in workload.cluster_ip_services:
         for port in service["spec"].get("ports", []):
             if _is_grpc(workload, port):
                 number = workload.target(port)
-                entry = workload.entry(_container_with_port(workload, number)) | workload.reached(number, [service])
+                entry = workload.entry(_container_with_port(workload, number)) | workload.service_entry(
+                    number, [service]
+                )
                 entry |= {"port": number, "grpc": number}
                 summary = f"{_summary(workload)}, which speaks gRPC; only your own features can test it"
-                return Found("workloads", workload.name, summary, entry, covers=[workload])
+                return DiscoveredComponent("workloads", workload.name, summary, entry, covers=[workload])
     return None
 
 

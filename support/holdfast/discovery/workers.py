@@ -5,14 +5,16 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
-from holdfast.discovery.hints import named_in, pattern
-from holdfast.discovery.uses import named_by
-from holdfast.discovery.workload import DeclaredWorkload, Found, program_of
+from holdfast.discovery.hints import first_matching_name, pattern
+from holdfast.discovery.uses import referenced_names
+from holdfast.discovery.workload import DeclaredWorkload, DiscoveredComponent, program_of
 
 _BACKGROUND_COMMENT = "add `job` and `running` to test background jobs; otherwise WB-115 is skipped"
 
 
-def with_workers(components: Sequence[Found], programs: Sequence[DeclaredWorkload]) -> list[Found]:
+def with_workers(
+    components: Sequence[DiscoveredComponent], programs: Sequence[DeclaredWorkload]
+) -> list[DiscoveredComponent]:
     """Return the components, followed by the job workers among the remaining workloads in `programs`.
 
     A website gets a `background` key if it shares a dependency with a worker, or if it is the only website.
@@ -22,7 +24,7 @@ def with_workers(components: Sequence[Found], programs: Sequence[DeclaredWorkloa
         for workload in component.covers:
             covered.update(workload.parts)
     covers = {component.name: component.covers for component in components}
-    workers: list[Found] = []
+    workers: list[DiscoveredComponent] = []
     for workload in programs:
         if workload not in covered and workload.size:
             for worker in _detect_worker(workload):
@@ -32,7 +34,7 @@ def with_workers(components: Sequence[Found], programs: Sequence[DeclaredWorkloa
     worker_dependencies = {worker.name: _dependencies(worker.covers[0]) for worker in workers}
     site_count = sum(component.section == "web" for component in components)
 
-    def add_background(site: Found) -> Found:
+    def add_background(site: DiscoveredComponent) -> DiscoveredComponent:
         """Return the website with a `background` key that lists its workers, if it has any."""
         site_dependencies: set[str] = set()
         for name in site.entry["workloads"]:
@@ -48,12 +50,14 @@ def with_workers(components: Sequence[Found], programs: Sequence[DeclaredWorkloa
     return [*updated, *workers]
 
 
-def _detect_worker(workload: DeclaredWorkload) -> Iterator[Found]:
+def _detect_worker(workload: DeclaredWorkload) -> Iterator[DiscoveredComponent]:
     """Yield a profile entry if the workload is a job worker, judging by its command or, without a Service,
     its name.
     """
     commands = [(container, workload.sources(container).command) for container in workload.containers]
-    known = [(container, queue) for container, text in commands if (queue := named_in("workers.commands", text))]
+    known = [
+        (container, queue) for container, text in commands if (queue := first_matching_name("workers.commands", text))
+    ]
     container, queue = known[0] if known else (workload.containers[0], "")
     signature = f"{workload.name} {program_of(container)} {workload.sources(container).command}"
     by_name = pattern("workers.names").search(signature) and not pattern("workers.others").search(signature)
@@ -66,9 +70,9 @@ def _detect_worker(workload: DeclaredWorkload) -> Iterator[Found]:
         noun = "replicas" if workload.size > 1 else "replica"
         role = f"a worker of {queue}" if queue else "a worker, judging by its name"
         summary = f"a {workload.kind} with {workload.size} {noun}, {role}"
-        yield Found("workloads", workload.name, summary, entry, covers=[workload])
+        yield DiscoveredComponent("workloads", workload.name, summary, entry, covers=[workload])
 
 
 def _dependencies(workload: DeclaredWorkload) -> set[str]:
     """Return the image, Secrets and hosts that a workload uses. A website usually shares some with its workers."""
-    return {*named_by(workload), *(f"image {container.get('image')}" for container in workload.containers[:1])}
+    return {*referenced_names(workload), *(f"image {container.get('image')}" for container in workload.containers[:1])}

@@ -8,16 +8,16 @@ from dataclasses import dataclass, field, replace
 from functools import cached_property
 from typing import Any
 
-from holdfast.clusters.asleep import AWAKE_SIZE
-from holdfast.discovery.hints import is_role, pattern
+from holdfast.clusters.asleep import FORMER_REPLICAS_ANNOTATION
+from holdfast.discovery.hints import is_role_label, pattern
 from holdfast.discovery.namespace import Namespace
 from holdfast.discovery.sources import Sources
 from holdfast.findings import rules
 from holdfast.findings.change import Change
 from holdfast.findings.finding import Finding, PromiseIds, Rule, as_findings
-from holdfast.findings.scope import PromisesAtRisk, Subject
+from holdfast.findings.scope import DetectionTarget, PromisesAtRisk
 from holdfast.kube import Json, policies
-from holdfast.kube.meshes import own_containers
+from holdfast.kube.meshes import containers_without_sidecars
 from holdfast.kube.workloads import is_finished
 
 _KINDS = {"deployments": "Deployment", "statefulsets": "StatefulSet", "daemonsets": "DaemonSet"}
@@ -26,7 +26,7 @@ _PERSISTENT_VOLUME_KINDS = ("persistentVolumeClaim", "hostPath", "nfs")  # kinds
 
 
 @dataclass(frozen=True, slots=True)
-class Data:
+class StoreData:
     """Whether a store's data is persistent, and how to back it up before a fix replaces its pod.
 
     `save` and `restore` are shell scripts for its container, which write to stdout and read from stdin. They are empty
@@ -43,7 +43,7 @@ class Data:
 
 
 @dataclass(frozen=True, slots=True)
-class Found:
+class DiscoveredComponent:
     """A discovered store, website or workload, with its description, its proposed profile entry and its findings."""
 
     section: str  # of the profile; empty if it cannot be put into a profile
@@ -59,7 +59,7 @@ class Found:
     clients: Sequence[DeclaredWorkload] = ()  # the workloads that refer to an external store
     # Builders of the technology-specific fixes for this installation. They return no changes if no fix is known.
     changes: Mapping[Rule, Callable[[Finding], Sequence[Change]]] = field(default_factory=dict, compare=False)
-    data: Data | None = field(default=None, compare=False)
+    data: StoreData | None = field(default=None, compare=False)
 
     @property
     def findings(self) -> list[Finding]:
@@ -104,12 +104,12 @@ class DeclaredWorkload:
     @property
     def asleep(self) -> bool:
         """Whether holdfast has scaled it to zero, and will scale it up for a run."""
-        return AWAKE_SIZE in (self.body["metadata"].get("annotations") or {})
+        return FORMER_REPLICAS_ANNOTATION in (self.body["metadata"].get("annotations") or {})
 
     @property
     def size(self) -> int:
         """The desired number of replicas, or the original number if holdfast has scaled the workload to zero."""
-        original = (self.body["metadata"].get("annotations") or {}).get(AWAKE_SIZE)
+        original = (self.body["metadata"].get("annotations") or {}).get(FORMER_REPLICAS_ANNOTATION)
         scheduled = self.body.get("status", {}).get("desiredNumberScheduled", 1)  # of a DaemonSet
         return int(original or self.body["spec"].get("replicas", scheduled)) + sum(other.size for other in self.others)
 
@@ -122,7 +122,7 @@ class DeclaredWorkload:
     @property
     def containers(self) -> Sequence[Json]:
         """The containers of the pod template, without those of a service mesh."""
-        return own_containers(self.template)
+        return containers_without_sidecars(self.template)
 
     @property
     def labels(self) -> Mapping[str, str]:
@@ -176,7 +176,7 @@ class DeclaredWorkload:
         matches_role = pattern(f"any.{role}").fullmatch
         services: list[Json] = []
         for service in self.services:
-            if any(is_role(key) and matches_role(value) for key, value in service["spec"]["selector"].items()):
+            if any(is_role_label(key) and matches_role(value) for key, value in service["spec"]["selector"].items()):
                 services.append(service)
         return services
 
@@ -189,7 +189,7 @@ class DeclaredWorkload:
         target = port.get("targetPort") or port["port"]
         return int(by_name.get(target) or port["port"]) if isinstance(target, str) else int(target)
 
-    def leading_to(self, port: int) -> list[Json]:
+    def services_to_port(self, port: int) -> list[Json]:
         """Return the Services with a cluster IP that forward to this container port, or else the first headless one."""
         services: list[Json] = []
         for service in self.services:
@@ -198,7 +198,7 @@ class DeclaredWorkload:
         return [service for service in services if service["spec"].get("clusterIP") != "None"] or services[:1]
 
     @property
-    def balanced(self) -> Sequence[Json]:
+    def cluster_ip_services(self) -> Sequence[Json]:
         """The workload's Services that have a cluster IP, or else its first headless one."""
         return [service for service in self.services if service["spec"].get("clusterIP") != "None"] or self.services[:1]
 
@@ -219,13 +219,13 @@ class DeclaredWorkload:
             keys["port"] = port
         return keys
 
-    def reached(self, port: int, services: Sequence[Json] | None = None) -> dict[str, Any]:
+    def service_entry(self, port: int, services: Sequence[Json] | None = None) -> dict[str, Any]:
         """Return the profile's `service` key for these Services, by default those that forward to `port`.
 
         A Service's port numbers are appended to its name if they differ from `port`.
         """
         if services is None:
-            services = self.leading_to(port)
+            services = self.services_to_port(port)
         names: list[str] = []
         for service in services:
             ports = service["spec"].get("ports", [])
@@ -304,7 +304,7 @@ class DeclaredWorkload:
                 return reference, variable
         return "", ""
 
-    def kinship(self, other: DeclaredWorkload) -> int:
+    def relatedness(self, other: DeclaredWorkload) -> int:
         """Return a score for how likely both workloads belong to one installation, or 0 if nothing suggests it.
 
         It counts a shared owner, shared release labels, and a mention of `other` in this workload's configuration.
@@ -321,20 +321,22 @@ class DeclaredWorkload:
             score += 4
         return score
 
-    def shut_out(self, *ports: int) -> list[str]:
+    def policy_warnings(self, *ports: int) -> list[str]:
         """Return warnings, each with a fix, about NetworkPolicies that block the observer from these ports."""
         network_policies = self.around.all("networkpolicies")
         if not network_policies:
             return []
         label_sets = [pod["metadata"].get("labels") or {} for pod in self.pods] or [self.labels]
-        warnings = (policies.shut_out(self.around.name, network_policies, labels, ports) for labels in label_sets)
+        warnings = (
+            policies.why_observer_blocked(self.around.name, network_policies, labels, ports) for labels in label_sets
+        )
         return list(dict.fromkeys(filter(None, warnings)))
 
     def risks(self, container: Json, endangered: PromisesAtRisk) -> Iterator[Finding]:
         """Yield the findings that any workload can have. They are defined in findings/rules.py."""
-        return rules.ANY_WORKLOAD.findings(Subject(self, container, endangered))
+        return rules.ANY_WORKLOAD.findings(DetectionTarget(self, container, endangered))
 
-    def crowded(self, bearable: int, endangered: PromiseIds) -> Iterator[Finding]:
+    def crowded_node_findings(self, bearable: int, endangered: PromiseIds) -> Iterator[Finding]:
         """Yield a finding if one node has more than `bearable` of the workload's pods."""
         return rules.detect_crowded_node(self, bearable, endangered)
 
@@ -342,7 +344,7 @@ class DeclaredWorkload:
         """Return this workload and each of the `others`, each with only its own pods."""
         return [replace(part, others=()) for part in self.parts]
 
-    def strangers(self, service: Json) -> list[str]:
+    def foreign_pod_names(self, service: Json) -> list[str]:
         """Return the names of the running Job pods and ownerless pods that the Service also selects."""
         return [
             pod["metadata"]["name"]
@@ -413,7 +415,7 @@ def _custom_resource_workloads(namespace: Namespace) -> Iterator[DeclaredWorkloa
         yield DeclaredWorkload(namespace, kind, {"metadata": {"name": name}, "spec": spec})
 
 
-def merged(several: Sequence[DeclaredWorkload]) -> DeclaredWorkload:
+def merge_workloads(several: Sequence[DeclaredWorkload]) -> DeclaredWorkload:
     """Combine several Deployments or several StatefulSets into one workload.
 
     Those of another kind than the first are left out, because one profile entry cannot mix kinds.
@@ -423,10 +425,10 @@ def merged(several: Sequence[DeclaredWorkload]) -> DeclaredWorkload:
     return replace(first, others=others) if others else first
 
 
-def nearest(one: DeclaredWorkload, candidates: Sequence[DeclaredWorkload]) -> DeclaredWorkload | None:
+def most_related(one: DeclaredWorkload, candidates: Sequence[DeclaredWorkload]) -> DeclaredWorkload | None:
     """Return the candidate that is most closely related to the workload `one`, or the only candidate, or None."""
-    best = max(candidates, key=one.kinship, default=None)
-    return best if best and (len(candidates) == 1 or one.kinship(best)) else None
+    best = max(candidates, key=one.relatedness, default=None)
+    return best if best and (len(candidates) == 1 or one.relatedness(best)) else None
 
 
 def program_of(container: Json) -> str:

@@ -13,7 +13,7 @@ from holdfast.clients.sql import SqlError
 from holdfast.kube import ApiError, Json, policies
 from holdfast.observer.install import NAMESPACE
 from holdfast.observer.run import ObserverError
-from holdfast.scenario.platform.workloads import Pod, Target, Workload
+from holdfast.scenario.platform.workloads import InstallationView, Pod, Workload
 
 _CONNECT_S = 1.5  # for a TCP handshake, with one retransmission
 # What clients report when the peer accepts a connection and closes it, or responds in another protocol.
@@ -45,14 +45,14 @@ def merge_denials(denials: Sequence[AccessDenied]) -> AccessDenied:
 def _sections(explanation: Explanation) -> list[list[Detail]]:
     """Split an access error's message into sections: the headline, then each symptom with its remedy."""
     sections: list[list[Detail]] = [[]]
-    for entry in explanation.quoted():
+    for entry in explanation.as_details():
         if entry.label == SEEN:
             sections.append([])
         sections[-1].append(entry)
     return sections
 
 
-def all_obstacles(*checks: Callable[[], Sequence[str] | None]) -> list[str]:
+def collect_all_problems(*checks: Callable[[], Sequence[str] | None]) -> list[str]:
     """Run every check and return all problems, so that they can be fixed at once.
 
     Raise AccessDenied if denials are the only problems. A check that fails after a problem was found is assumed to
@@ -98,7 +98,7 @@ class Access:
     ports: Collection[int] = ()  # the other ports that holdfast needs in these pods
     proven: bool = False  # every pod has responded once, so any later failure is the platform's
 
-    def judge(
+    def raise_if_blocked(
         self, pods: Sequence[Pod], errors: Mapping[str, str], *, down: Collection[str] = (), running: bool = False
     ) -> None:
         """Raise AccessDenied if a pod is Ready, but holdfast's connections to it are blocked.
@@ -166,7 +166,7 @@ class Access:
     def _may_listen_on_other_port(self, pod: Pod) -> bool:
         """Return whether the server's container passes a readiness probe, or declares only other ports."""
         containers: list[Json] = []
-        for body in self.workload.system.parts.bodies(self.workload.name):
+        for body in self.workload.system.parts.pod_objects(self.workload.name):
             if body["metadata"]["name"] == pod.name:
                 containers.extend(body["spec"].get("containers", []))
         named = [container for container in containers if container["name"] == self.workload.entry.container]
@@ -179,23 +179,23 @@ class Access:
 
     def _isolating_policies(self, pod: Pod) -> list[Json]:
         """Return the NetworkPolicies that isolate the pod."""
-        return policies.isolating(policies_of(self.workload.system), pod.labels)
+        return policies.isolating_policies(list_network_policies(self.workload.system), pod.labels)
 
     def _policy_remedy(self, pod: Pod) -> str:
         """Return advice on allowing holdfast's traffic to the pod through its NetworkPolicy or firewall."""
         ports = [self.port, *self.ports]
         isolating = self._isolating_policies(pod)
         if not isolating:
-            rule = json.dumps(policies.rule_for(ports))
+            rule = json.dumps(policies.observer_ingress_rule(ports))
             return f"If a NetworkPolicy or a firewall protects these pods, add this ingress rule: {rule}"
         policy = isolating[0]
-        command = policies.letting_in(self.workload.system.namespace, policy, ports)
+        command = policies.allow_observer_command(self.workload.system.namespace, policy, ports)
         return (
             f"The NetworkPolicy {policy['metadata']['name']} isolates the pod. To allow holdfast's traffic: {command}"
         )
 
 
-def policies_of(system: Target) -> list[Json]:
+def list_network_policies(system: InstallationView) -> list[Json]:
     """Return the NetworkPolicies of the installation's namespace, or none if holdfast may not list them."""
     try:
         return system.cluster.list("networkpolicies", system.namespace)

@@ -18,9 +18,9 @@ from holdfast.base.matchers import ComplaintMatcher, Final, without_complaints
 from holdfast.base.waiting import Deadline
 from holdfast.clients.sql import SqlError
 from holdfast.discovery import namespace
-from holdfast.discovery.changes import mended
-from holdfast.discovery.declared import declared_of, discovered
-from holdfast.discovery.ways import WAY_NOT_MEASURED
+from holdfast.discovery.changes import with_fixes
+from holdfast.discovery.endpoints import ENDPOINT_NOT_MEASURED
+from holdfast.discovery.profile_findings import discover_store, store_findings
 from holdfast.failover import disk_space
 from holdfast.failover.connections import FEW_CONNECTIONS, connection_findings, connections_for_writers
 from holdfast.findings import rules
@@ -28,12 +28,12 @@ from holdfast.findings.finding import Finding, Rule, Stops, as_findings
 from holdfast.findings.guesses import is_guess
 from holdfast.kube import ApiError, Json
 from holdfast.kube.workloads import is_on_claim, mounts_only_ephemeral
-from holdfast.observer.plan import LONGEST_S, ProbePlan, ProbeSpec
+from holdfast.observer.plan import MAX_PROBE_RUN_S, ProbePlan, ProbeSpec
 from holdfast.observer.writer_limits import limit_writers
 from holdfast.profiles.stores import CACHE, DATABASE, KINDS, QUEUE
-from holdfast.scenario.guards.safety import LOOK_S, demand_room
+from holdfast.scenario.guards.safety import MEMBER_QUERY_TIMEOUT_S, require_free_space
 from holdfast.scenario.incident import Incident, WorkloadIncident
-from holdfast.scenario.injection.injector import comeback_of
+from holdfast.scenario.injection.injector import recovery_tracker_of
 from holdfast.scenario.platform.installation import Installation
 from holdfast.scenario.platform.store_abilities import (
     ReadPlace,
@@ -88,9 +88,9 @@ class BaseStore(StoreWorkload, ABC):
     # The members and their health.
 
     @property
-    def holding(self) -> int:
+    def data_member_count(self) -> int:
         """The number of members that must have each write."""
-        return self.entry.least
+        return self.entry.min_pods
 
     def holders(self) -> list[Pod]:
         """Return the existing pods that must have each write."""
@@ -105,14 +105,14 @@ class BaseStore(StoreWorkload, ABC):
 
     def leading_pod(self) -> Pod:
         """Raise Skipped, because a scenario about a leader does not apply."""
-        raise no_leader(self.name)
+        raise no_primary_skip(self.name)
 
     def has_primary_among(self, pods: Sequence[Pod]) -> bool:
         """Return True unless `pods` is empty. Every member accepts writes, so each is treated as a primary."""
         return bool(pods)
 
     @property
-    def is_watched(self) -> bool:
+    def roles_affect_health(self) -> bool:
         """Whether health checks include the members' roles: always with failover, or else only in tests of
         the store.
         """
@@ -124,7 +124,7 @@ class BaseStore(StoreWorkload, ABC):
 
     def try_out(self) -> list[str]:
         """Log in and report problems for `holdfast profile check`, without writing. May raise AccessDenied."""
-        return self.unsettled(Deadline(LOOK_S))
+        return self.unsettled(Deadline(MEMBER_QUERY_TIMEOUT_S))
 
     # Before and after a fault.
 
@@ -139,12 +139,12 @@ class BaseStore(StoreWorkload, ABC):
 
     def await_return(self, world: World) -> None:
         """Wait until all members have rejoined, with the default timeout. Earlier waits count against that timeout."""
-        comeback = comeback_of(world)
+        comeback = recovery_tracker_of(world)
         limit = world.suite.limits.rejoin
-        with comeback.awaited(limit):
-            self.await_rejoin(world, comeback.patience(limit))
+        with comeback.recording_timeout(limit):
+            self.await_rejoin(world, comeback.shorten_timeout(limit))
 
-    def demand_complete(self, world: World, within: float) -> None:
+    def require_all_rejoined(self, world: World, within: float) -> None:
         """Wait for the fault to end, then raise Broken unless all members rejoin in `within` seconds."""
         if incident := world.find_incident(Incident):
             incident.await_end()
@@ -158,7 +158,7 @@ class BaseStore(StoreWorkload, ABC):
     @property
     def checkers(self) -> Sequence[Checker]:
         """The guarantees that the history of writes is checked for."""
-        if self.holding > 1:
+        if self.data_member_count > 1:
             return (*EXACTLY_ONCE, Converged())
         return EXACTLY_ONCE
 
@@ -173,7 +173,7 @@ class BaseStore(StoreWorkload, ABC):
         by_text: dict[str, Finding] = {}
         for finding in [*live, *self._manifest_findings(live, only)]:
             by_text.setdefault(finding.text, finding)
-        return self.mended(list(by_text.values()))
+        return self.with_fixes(list(by_text.values()))
 
     def _live_findings(self, deadline: Deadline, only: Stops | None) -> list[Finding]:
         """Query the running servers for risky settings. With `only`, skip those that do not block that action."""
@@ -189,7 +189,7 @@ class BaseStore(StoreWorkload, ABC):
         findings: list[Finding] = []
         for rule, query in queries.items():
             if only in (None, rule.stops):
-                findings += as_findings(query(), rule, self.at_risk.get(rule.stops, ()))
+                findings += as_findings(query(), rule, self.promises_at_risk.get(rule.stops, ()))
         return findings
 
     def _manifest_findings(self, live: Sequence[Finding], only: Stops | None) -> list[Finding]:
@@ -199,7 +199,7 @@ class BaseStore(StoreWorkload, ABC):
         """
         already_reported = {(finding.rule, finding.about) for finding in live if finding.is_lasting}
         findings: list[Finding] = []
-        for finding in self.declared:
+        for finding in self.manifest_findings:
             if finding.rule in self.answers or (finding.rule, finding.about) in already_reported:
                 continue
             if only not in (None, finding.rule.stops):
@@ -210,28 +210,28 @@ class BaseStore(StoreWorkload, ABC):
                 findings.append(finding)
         return findings
 
-    def mended(self, findings: Sequence[Finding]) -> list[Finding]:
+    def with_fixes(self, findings: Sequence[Finding]) -> list[Finding]:
         """Return the findings with the fixes that can be derived from the manifests."""
         if not findings:
             return []
         kind = self.system.profile.kind_of(self.name)
         if not kind:
             return list(findings)
-        return mended(discovered(self.around, kind, self.entry), findings)
+        return with_fixes(discover_store(self.namespace_objects, kind, self.entry), findings)
 
     @cached_property
-    def around(self) -> namespace.Namespace:
+    def namespace_objects(self) -> namespace.Namespace:
         """The objects in the store's namespace, read on first use."""
         kinds = [kind for kind in KINDS if self.system.profile.section(kind)]
         return namespace.read_stores(self.system.cluster, self.system.namespace, kinds)
 
     @cached_property
-    def declared(self) -> Sequence[Finding]:
+    def manifest_findings(self) -> Sequence[Finding]:
         """The findings that `holdfast discover` derives from the store's manifests."""
-        return declared_of(self.around, self.system.profile.kind_of(self.name), self.entry)
+        return store_findings(self.namespace_objects, self.system.profile.kind_of(self.name), self.entry)
 
     @property
-    def at_risk(self) -> Mapping[Stops, str]:
+    def promises_at_risk(self) -> Mapping[Stops, str]:
         """The ids of the promises that a finding endangers by default, by the kind of action that the finding blocks.
 
         Each value is a comma-separated string, because released plugins read and extend it.
@@ -249,16 +249,16 @@ class BaseStore(StoreWorkload, ABC):
             durability = "DB-112"
         return {Stops.PRIMARY: durability, Stops.OUTAGE: durability, Stops.PARTITION: "DB-108"}
 
-    def confirms_alone(self, pod: Pod, /) -> Sequence[str]:
+    def isolated_write_risks(self, pod: Pod, /) -> Sequence[str]:
         """Return the settings that let this member keep confirming writes while it is cut off."""
         del pod
-        return [*self.risks(Deadline(LOOK_S)), *_partition_risks(self)]
+        return [*self.risks(Deadline(MEMBER_QUERY_TIMEOUT_S)), *_partition_risks(self)]
 
     # Volumes.
 
     def outage_risks(self) -> Sequence[str]:
         """Return the reasons why deleting every pod would lose the data."""
-        return self.not_persistent()
+        return self.ephemeral_data_risks()
 
     def _known_data_folders(self, pod: Pod) -> list[str]:
         """Return a member's data folders, or none if it hides them. PostgreSQL overrides this with a second source."""
@@ -267,7 +267,7 @@ class BaseStore(StoreWorkload, ABC):
         except (SqlError, Unknown):
             return []
 
-    def not_persistent(self, among: Sequence[Pod] = ()) -> list[str]:
+    def ephemeral_data_risks(self, among: Sequence[Pod] = ()) -> list[str]:
         """Report the members whose data is not on a PersistentVolumeClaim. `among` limits the check to some pods."""
         pods = among or self.ready_pods()
         if not pods:
@@ -275,7 +275,7 @@ class BaseStore(StoreWorkload, ABC):
         folders = self._known_data_folders(pods[0])
         selected = {pod.name for pod in among}
         ephemeral = []
-        for body in self.system.parts.bodies(self.name):
+        for body in self.system.parts.pod_objects(self.name):
             name = body["metadata"]["name"]
             if selected and name not in selected:
                 continue
@@ -285,20 +285,20 @@ class BaseStore(StoreWorkload, ABC):
             return []
         return [f"{self.entry.noun} data is not on a persistent volume: {', '.join(sorted(ephemeral))}"]
 
-    def room(self) -> Sequence[str]:
+    def space_shortages(self) -> Sequence[str]:
         """Report where holdfast's writers would fill a disk or evict data."""
         pods = [] if self.system.profile.lacks.exec else self.ready_pods()
         folders = self._known_data_folders(pods[0]) if pods else []
         if not folders and self.entry.volume:
             folders = [self.entry.volume.path]
         places = [self.place(pod) for pod in pods]
-        return disk_space.nearly_full(self.system.cluster, places, folders, self.disk_needed)
+        return disk_space.find_full_volumes(self.system.cluster, places, folders, self.disk_needed)
 
     def _room_before_writing(self) -> Sequence[str]:
         """Return the storage shortages as they were at the first call, before holdfast wrote any test data."""
         # Not a cached_property: in Python 3.11 all stores would queue for its one lock.
         if self._initial_room is None:
-            self._initial_room = self.room()
+            self._initial_room = self.space_shortages()
         return self._initial_room
 
 
@@ -309,11 +309,11 @@ class MemberIncident(WorkloadIncident):
     def await_effect(self, within: float) -> bool:
         """Wait until writes succeed steadily again, and return whether that happened in time."""
         deadline = Deadline(within)
-        self.traffic.settle(self.in_effect, within, self.is_spent)
+        self.traffic.settle(self.injected_at, within, self.is_impact_over)
         return not deadline.over
 
 
-def any_store_of(system: Installation, noun: str) -> BaseStore:
+def find_any_store(system: Installation, noun: str) -> BaseStore:
     """Return the store that a word such as "database" or "cache" refers to, whether or not it has a primary."""
     if noun == DATABASE:
         store = system.database
@@ -324,7 +324,7 @@ def any_store_of(system: Installation, noun: str) -> BaseStore:
     return cast(BaseStore, store)
 
 
-def no_leader(name: str) -> Skipped:
+def no_primary_skip(name: str) -> Skipped:
     """Return the exception that skips a scenario about a leader."""
     return Skipped(f"the {name} has no primary: every member accepts writes")
 
@@ -332,7 +332,7 @@ def no_leader(name: str) -> Skipped:
 @former_method(BaseStore, "begin_writing")
 def begin_writing(store: BaseStore) -> Traffic:
     """Start the store's writers. Raise Refusal if it has too little space or too few free connections for them."""
-    demand_room(store)
+    require_free_space(store)
     with limit_writers(connections=connections_for_writers(store)):
         return store.write()
 
@@ -349,7 +349,7 @@ def start_member_writer(store: BaseStore, traffic: Traffic, pod: Pod, probe: Pro
         extra_writers=[*traffic.specification.extra_writers, probe.name],
         titles={**traffic.specification.titles, probe.name: "writes on its node"},
     )
-    run = store.system.observer.start(ProbePlan([probe], LONGEST_S), node=pod.node)
+    run = store.system.observer.start(ProbePlan([probe], MAX_PROBE_RUN_S), node=pod.node)
     traffic.running_probes.extra_runs.append(run)
     return probe.name
 
@@ -358,7 +358,7 @@ def start_member_writer(store: BaseStore, traffic: Traffic, pod: Pod, probe: Pro
 def start_consumer(store: BaseStore, traffic: Traffic, probe: ProbeSpec) -> str:
     """Start a consumer and return its name. It has its own run, so that its rate does not rise with the writers'."""
     traffic.specification = replace(traffic.specification, consumers=[*traffic.specification.consumers, probe.name])
-    run = store.system.observer.start(ProbePlan([probe], LONGEST_S, slow_start=False))
+    run = store.system.observer.start(ProbePlan([probe], MAX_PROBE_RUN_S, slow_start=False))
     traffic.running_probes.extra_runs.append(run)
     return probe.name
 
@@ -381,7 +381,7 @@ def read_member(store: BaseStore, pod: Pod, traffic: Traffic) -> Iterable[Stored
 def unmeasured_endpoints(store: BaseStore) -> list[Finding]:
     """Return a finding for each endpoint that the manifests show and the profile omits."""
     try:
-        return [finding for finding in store.declared if finding.rule is WAY_NOT_MEASURED]
+        return [finding for finding in store.manifest_findings if finding.rule is ENDPOINT_NOT_MEASURED]
     except ApiError:  # unreadable manifests must not stop the scenario
         return []
 

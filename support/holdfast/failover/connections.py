@@ -12,7 +12,7 @@ from holdfast.observer.agent.connection_errors import exhausted_setting
 from holdfast.observer.agent.pace import FEWEST_CONNECTIONS_FOR_EXTRAS
 from holdfast.observer.observer import ObserverError, RespError
 from holdfast.report.caveats import attach_caveat
-from holdfast.scenario.judging.blame import changes_of
+from holdfast.scenario.judging.blame import suggested_fixes
 from holdfast.scenario.platform.store_abilities import ConnectionLimit, ReportsConnectionLimits
 from holdfast.scenario.platform.workloads import Workload
 
@@ -37,7 +37,7 @@ def connections_for_writers(store: Workload) -> int:
     if findings:
         shortages = "; ".join(finding.text for finding in findings)
         headline = f'The store "{store.name}" has too few free connections for holdfast\'s writers: {shortages}.'
-        explanation = Explanation(headline, findings=findings, advice=Advice(changes_of(findings)))
+        explanation = Explanation(headline, findings=findings, advice=Advice(suggested_fixes(findings)))
         raise unsafe_target(explanation, "Nothing was written.")
     if not limits:
         return 0

@@ -10,7 +10,7 @@ from holdfast.base.explanation import Explanation
 from holdfast.kube import Json, NotFound
 from holdfast.profiles.tls import ClientTls
 from holdfast.report.redaction import REDACTOR
-from holdfast.scenario.platform.workloads import Target, Workload
+from holdfast.scenario.platform.workloads import InstallationView, Workload
 
 _VARIABLE_PREFIX = "env:"
 
@@ -28,7 +28,7 @@ def password_of(workload: Workload, place: str) -> str:
     return password
 
 
-def name_at(workload: Workload, place: str) -> str:
+def read_unmasked_secret(workload: Workload, place: str) -> str:
     """Read the name of a user or a database from `<secret>/<key>`. It is not masked, because messages need it."""
     system = workload.system
     secret, _, key = place.partition("/")
@@ -47,13 +47,13 @@ def tls_of(workload: Workload, tls: ClientTls | None) -> Mapping[str, str] | Non
     if tls.authority == "public":
         trust["public"] = ""
     elif tls.authority:
-        trust["authority"] = name_at(workload, tls.authority)
+        trust["authority"] = read_unmasked_secret(workload, tls.authority)
     return {"certificate": workload.system.secret(tls.certificate), "key": workload.system.secret(tls.key), **trust}
 
 
 def _environment_of(workload: Workload) -> dict[str, str]:
     """Return the variables of the server's container in the workload's first pod."""
-    pods = workload.system.parts.bodies(workload.name)
+    pods = workload.system.parts.pod_objects(workload.name)
     if pods:
         for container in pods[0]["spec"]["containers"]:
             if container["name"] == workload.entry.container:
@@ -61,7 +61,7 @@ def _environment_of(workload: Workload) -> dict[str, str]:
     return {}
 
 
-def _variables_of(system: Target, container: Json) -> dict[str, str]:
+def _variables_of(system: InstallationView, container: Json) -> dict[str, str]:
     """Return the variables whose values are in the pod's spec or in a ConfigMap."""
     variables: dict[str, str] = {}
     for source in container.get("envFrom", []):

@@ -6,8 +6,8 @@ import re
 from collections.abc import Sequence
 from functools import partial
 
-from holdfast.discovery.namespace import at_once
-from holdfast.faults.processes import Place
+from holdfast.discovery.namespace import call_concurrently
+from holdfast.faults.processes import ContainerRef
 from holdfast.findings import rules
 from holdfast.findings.finding import Finding
 from holdfast.kube import Cluster
@@ -15,11 +15,13 @@ from holdfast.kube import Cluster
 _DF_ROW = re.compile(r"(?m) (\d+) +\d+ +(-?\d+) +\d+% +(/.*)$")  # size, used, available, percentage, mount point
 
 
-def nearly_full(cluster: Cluster, places: Sequence[Place], folders: Sequence[str], needed: int) -> list[Finding]:
+def find_full_volumes(
+    cluster: Cluster, places: Sequence[ContainerRef], folders: Sequence[str], needed: int
+) -> list[Finding]:
     """Return a finding for each volume that holds one of these folders and has fewer than `needed` bytes free."""
     if not folders:
         return []
-    results = at_once({place.pod: partial(_free_bytes, cluster, place, folders) for place in places})
+    results = call_concurrently({place.pod: partial(_free_bytes, cluster, place, folders) for place in places})
     findings: list[Finding] = []
     for pod, free_by_mount in results.items():
         if not isinstance(free_by_mount, dict):  # an error, for example because the image has no `df`
@@ -28,7 +30,7 @@ def nearly_full(cluster: Cluster, places: Sequence[Place], folders: Sequence[str
     return findings
 
 
-def _free_bytes(cluster: Cluster, place: Place, folders: Sequence[str]) -> dict[str, int]:
+def _free_bytes(cluster: Cluster, place: ContainerRef, folders: Sequence[str]) -> dict[str, int]:
     """Return the free bytes by mount point."""
     result = cluster.exec(place.namespace, place.pod, ["df", "-Pk", *folders], container=place.container)
     free_by_mount = {}

@@ -1,7 +1,7 @@
 """`Failover`: one fault in a store with a leader, from the checks before it to the verdict on its write downtime.
 
-A `When` step calls `begin`, and injects its fault with `strike` of the result. `Then` steps call `demand_promotion`
-and `demand_writes_again`.
+A `When` step calls `prepare_failover`, and injects its fault with `strike` of the result. `Then` steps call `require_promotion`
+and `require_writes_resume`.
 """
 
 from __future__ import annotations
@@ -18,77 +18,77 @@ from holdfast.base.explanation import Advice, Explanation
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import SYSTEM_CLOCK, Deadline, eventually
 from holdfast.clients.sql import SqlError
-from holdfast.failover.base_store import any_store_of
-from holdfast.failover.health_checks import demand_one_leader_under_traffic, refuse_loss
+from holdfast.failover.base_store import find_any_store
+from holdfast.failover.health_checks import reject_data_loss_risk, require_one_primary_under_traffic
 from holdfast.failover.led_store import Leadership, LedStore, store_of, takeover_budget
-from holdfast.failover.writers import WayWriters
+from holdfast.failover.writers import EndpointWriters
 from holdfast.faults.base import Injection
 from holdfast.findings import rules
 from holdfast.findings.finding import Stops
 from holdfast.kube import ApiError
 from holdfast.observer.run import ObserverError
 from holdfast.profiles.stores import CACHE, DATABASE, QUEUE, member_of
-from holdfast.report.charts import load_meanwhile
+from holdfast.report.charts import preload_matplotlib
 from holdfast.scenario.guards import safety
 from holdfast.scenario.guards.cordons import reject_if_all_cordoned
-from holdfast.scenario.guards.safety import LOOK_S
+from holdfast.scenario.guards.safety import MEMBER_QUERY_TIMEOUT_S
 from holdfast.scenario.incident import Incident, incident_of, judge_after_end
-from holdfast.scenario.injection.injector import injector, nothing_stopped, warm_up
-from holdfast.scenario.judging.blame import about, blamed, changes_of
-from holdfast.scenario.judging.judgement import Figure, Judged, keeps_the_promise
+from holdfast.scenario.injection.injector import injector, not_injected_clause, warm_up
+from holdfast.scenario.judging.blame import attribute_to, record_causes, suggested_fixes
+from holdfast.scenario.judging.judgement import ExplainedVerdict, ReportRow, keeps_the_promise
 from holdfast.scenario.platform.store_abilities import ExplainsDowntime
 from holdfast.scenario.platform.workloads import Pod
 from holdfast.scenario.traffic import DIRECT
 from holdfast.scenario.world import World
 from holdfast.verdicts.attempts import Attempt
-from holdfast.verdicts.downtime import HOLD_S, Moment
+from holdfast.verdicts.downtime import STABLE_RECOVERY_S, Moment
 from holdfast.verdicts.recovery_budget import NOT_DERIVED, RecoveryBudget
 from holdfast.verdicts.verdict import Measurement
 
 # What happened: the primary ended, stopped responding, lost its node or handed over; or a replica stopped responding.
-Event = Literal["restart", "takeover", "lost node", "switchover", "lost replica"]
+FailoverEvent = Literal["restart", "takeover", "lost node", "switchover", "lost replica"]
 _TAKEOVER_SPREADS_S = 2.0  # until a takeover is known everywhere: Sentinels inform each other this often
 
 
-def begin(world: World, noun: str) -> Failover:
+def prepare_failover(world: World, noun: str) -> Failover:
     """Run the safety checks and the warm-up for a fault in a primary or replica, and return the new incident.
 
     Raise Skipped if the store has no primary.
     """
     store_of(world.installation, noun)  # called only because it raises Skipped for a store without a leader
-    return cast(Failover, begin_any(world, noun))
+    return cast(Failover, prepare_store_incident(world, noun))
 
 
-def begin_any(world: World, noun: str) -> Incident:
+def prepare_store_incident(world: World, noun: str) -> Incident:
     """Check that the store may be hit, wait for enough confirmed writes, and record the state before the fault.
 
     Raise Refusal if confirmed data could be lost. Raise Broken if the failover is paused, because nothing would restart
     a crashed member, or if the primary is disputed, because the fault might hit the wrong member.
     """
-    store = any_store_of(world.installation, noun)
+    store = find_any_store(world.installation, noun)
     reject_if_all_cordoned(world.installation)
-    blockers = safety.stopping(world, store, Stops.FAULTS)
+    blockers = safety.blocking_findings(world, store, Stops.FAULTS)
     if blockers:
-        headline = f"The {noun} would not recover automatically, so {nothing_stopped(world)}."
-        raise Broken(Explanation(headline, observations=blockers, advice=Advice(changes_of(blockers))))
-    refuse_loss(world, store)
+        headline = f"The {noun} would not recover automatically, so {not_injected_clause(world)}."
+        raise Broken(Explanation(headline, observations=blockers, advice=Advice(suggested_fixes(blockers))))
+    reject_data_loss_risk(world, store)
 
     traffic = world.find_traffic()
     # Dense traffic is cheap enough to warm up during the checks.
     if traffic and traffic.specification.dense_during_fault:
         traffic.raise_rate_for_sample()
-        load_meanwhile()
+        preload_matplotlib()
 
     downtime_causes: Sequence[str] = ()
-    if not injector(world).struck:  # after an earlier fault, a member may rightly be down
-        if isinstance(store, LedStore) and store.labelled:
-            demand_one_leader_under_traffic(world, store)
+    if not injector(world).has_injected:  # after an earlier fault, a member may rightly be down
+        if isinstance(store, LedStore) and store.has_primary_label:
+            require_one_primary_under_traffic(world, store)
         if isinstance(store, ExplainsDowntime):
-            downtime_causes = about(store.name, store.why_down())
+            downtime_causes = attribute_to(store.name, store.why_down())
 
     warm_up(world)
     incident = store.incident(world)
-    incident.hindrances = downtime_causes
+    incident.known_downtime_causes = downtime_causes
     return incident
 
 
@@ -114,7 +114,7 @@ class Failover(Incident):
         """The primary's term or timeline before the fault."""
         return int(self.before.term)
 
-    def budget(self, event: Event) -> RecoveryBudget:
+    def budget(self, event: FailoverEvent) -> RecoveryBudget:
         """Return the recovery time that the live settings allow after this event."""
         if event in ("switchover", "lost replica"):
             return NOT_DERIVED
@@ -122,17 +122,17 @@ class Failover(Incident):
 
     # The verdicts.
 
-    def demand_writes_again(self, limit: float) -> None:
+    def require_writes_resume(self, limit: float) -> None:
         """Raise Broken unless writes are confirmed again within `limit` seconds."""
-        demand_writes(self, self.noun, limit)
+        require_write_downtime_within(self, self.noun, limit)
 
-    def demand_promotion(self, limit: float | None, reason: str) -> None:
+    def require_promotion(self, limit: float | None, reason: str) -> None:
         """Raise Broken unless another member becomes the primary in time and confirms a write."""
 
         def complaints(leadership: Leadership) -> list[str]:
             successor = leadership.leader
             if successor is None or successor.name == self.leader.name:
-                causes = self.blame(limit or math.inf)
+                causes = self.downtime_causes(limit or math.inf)
                 return [*causes, f"no other member took over from {self.leader.name}: {leadership}"]
             confirming_members = {write.answered_by for write in self.confirmed_after()}
             writes_name_members = any(write.answered_by for write in self.traffic.attempts(self.traffic.leading))
@@ -146,40 +146,40 @@ class Failover(Incident):
     def promotion_time(self, limit: float | None) -> float:
         """Return the seconds left to wait for a new primary. Without a limit, first wait for writes to resume."""
         if limit is not None:
-            return self.left(limit)
-        self.settle(0.0 if self.bar is NOT_DERIVED else self.bar.seconds)
+            return self.seconds_left(limit)
+        self.settle(0.0 if self.recovery_budget is NOT_DERIVED else self.recovery_budget.seconds)
         return self.world.suite.limits.at_rest
 
     # Causes and figures for the report.
 
     def explain(self, seen: Measurement, limit: float) -> Sequence[str]:
         """Return the likely causes of this downtime: a slow endpoint, or else settings and unhealthy members."""
-        if endpoint_delays := self.quicker_ways(seen, limit):
+        if endpoint_delays := self.explain_slow_endpoint(seen, limit):
             return [*self.causes, *endpoint_delays]
-        return [*self.blame(limit), *self.store.unsettled(Deadline(LOOK_S))]
+        return [*self.downtime_causes(limit), *self.store.unsettled(Deadline(MEMBER_QUERY_TIMEOUT_S))]
 
-    def blame(self, limit: float) -> list[str]:
+    def downtime_causes(self, limit: float) -> list[str]:
         """Return the settings that make the downtime exceed `limit`. Timeouts are named only if nothing else is."""
-        causes = [*self.causes, *blamed(self.world, self.hindrances)]
+        causes = [*self.causes, *record_causes(self.world, self.known_downtime_causes)]
         if causes:
             return causes
-        slow_timeouts = "" if self.bar is NOT_DERIVED else self.bar.cause(limit)
-        return self.too_slow([slow_timeouts] if slow_timeouts else [])
+        slow_timeouts = "" if self.recovery_budget is NOT_DERIVED else self.recovery_budget.describe_excess(limit)
+        return self.blame_slow_timeouts([slow_timeouts] if slow_timeouts else [])
 
-    def too_slow(self, causes: Sequence[str]) -> list[str]:
+    def blame_slow_timeouts(self, causes: Sequence[str]) -> list[str]:
         """Record these descriptions of long timeouts as findings that explain the step's failure, and return them."""
         findings = [rules.SLOW_FAILOVER.found(cause).of(self.store.name) for cause in causes]
-        return blamed(self.world, findings)
+        return record_causes(self.world, findings)
 
-    def lost_with(self, node: str) -> list[str]:
+    def node_loss_risks(self, node: str) -> list[str]:
         """Return the reasons why no replica may take over when this node is lost."""
         del node
         return []
 
-    def figures(self, limit: float) -> Sequence[Figure]:
+    def figures(self, limit: float) -> Sequence[ReportRow]:
         """Return report rows that name the primary before and after the fault."""
         del limit
-        leader, term = self.led_after()
+        leader, term = self.final_primary()
         return [
             ("primary before", f"{self.leader.name} in term {self.term}"),
             ("primary after", f"{leader} in term {term}"),
@@ -190,11 +190,11 @@ class Failover(Incident):
     @property
     def ways(self) -> Sequence[str]:
         """The probes of holdfast's writers, one for each endpoint. Empty unless there are several endpoints."""
-        if isinstance(self.traffic, WayWriters) and self.traffic.specification.peer_probes:
+        if isinstance(self.traffic, EndpointWriters) and self.traffic.specification.peer_probes:
             return self.traffic.endpoint_probes
         return ()
 
-    def quicker_ways(self, seen: Measurement, limit: float) -> list[str]:
+    def explain_slow_endpoint(self, seen: Measurement, limit: float) -> list[str]:
         """Return a message that blames this slow endpoint if another recovered in time, or else an empty list.
 
         The other endpoint's recovery proves that the store had a primary.
@@ -210,7 +210,7 @@ class Failover(Incident):
             return []
         return [f"the store itself recovered in time ({'; '.join(in_time)}), so the delay is in this connection path"]
 
-    def misleading_ways(self) -> list[str]:
+    def stale_endpoints(self) -> list[str]:
         """Return the probes whose endpoint still leads to the former primary, while others lead to its successor."""
         member_by_probe: dict[str, str] = {}
         for probe in self.ways:
@@ -228,26 +228,26 @@ class Failover(Incident):
         """Return the writes confirmed after the fault, leaving out other partitions than the one that was hit."""
         return [write for write in Incident.confirmed_after(self) if _went_to(self.partition, write)]
 
-    def taken_over(self) -> list[Attempt]:
+    def writes_after_takeover(self) -> list[Attempt]:
         """Return the writes that were confirmed in a later term, earliest first."""
         writes = [write for write in self.confirmed_after() if term_of(write) > self.term]
         return sorted(writes, key=lambda write: write.end)
 
-    def succeeded(self) -> float:
+    def takeover_time(self) -> float:
         """Return the time of the first confirmation by a member that gave none before the fault, or infinity."""
         attempts = self.traffic.run.attempts()
         confirmed = [write for write in attempts if write.ok and write.answered_by and _went_to(self.partition, write)]
-        former_members = {write.answered_by for write in confirmed if write.end < self.fault}
+        former_members = {write.answered_by for write in confirmed if write.end < self.fault_started_at}
         return min((write.end for write in confirmed if write.answered_by not in former_members), default=math.inf)
 
-    def led_after(self) -> tuple[str, str]:
+    def final_primary(self) -> tuple[str, str]:
         """Return the member that confirmed the last write, and its term."""
         last = max(self.confirmed_after(), key=lambda write: write.end, default=None)
         if last is None:
             return "no member", "none"
         return last.answered_by, str(term_of(last))
 
-    def promised(self, attempts: Sequence[Attempt]) -> Sequence[Attempt]:
+    def with_misrouted_as_confirmed(self, attempts: Sequence[Attempt]) -> Sequence[Attempt]:
         """Return the writes for the data loss check, with those sent to a stale primary marked as confirmed.
 
         A write that reached no replica may be lost with its primary. But if the former primary accepted it long after
@@ -256,7 +256,7 @@ class Failover(Incident):
         takeover = math.inf
         for write in attempts:
             by_successor = write.answered_by not in ("", self.leader.name)
-            if _went_to(self.partition, write) and write.ok and by_successor and write.start >= self.fault:
+            if _went_to(self.partition, write) and write.ok and by_successor and write.start >= self.fault_started_at:
                 takeover = min(takeover, write.end)
 
         judged = []
@@ -278,28 +278,28 @@ class Failover(Incident):
         Such an endpoint has not recovered: it fails again when that member steps down.
         """
         Incident.settle(self, limit, since)
-        if self.ways and not self.traffic.running_probes.stopped and self.misleading_ways():
+        if self.ways and not self.traffic.running_probes.stopped and self.stale_endpoints():
             rerouted: ComplaintMatcher[list[str]] = without_complaints(
                 "no endpoint that routes to the former primary", list
             )
             with contextlib.suppress(Broken):  # the ledger reports the writes that this has cost
                 eventually(
-                    lambda _: self.misleading_ways(),
+                    lambda _: self.stale_endpoints(),
                     rerouted,
                     self.world.suite.limits.settle,
                     "Two members still confirm writes",
                 )
             Incident.settle(self, limit, since)
 
-    def is_spent(self) -> bool:
+    def is_impact_over(self) -> bool:
         """Return whether the fault can do no more harm.
 
         While it lasts, that is once another member has taken over. Otherwise it is once all members have rejoined.
         """
         try:
-            if self.lasts:
-                return SYSTEM_CLOCK.now() - self.traffic.run.to_suite_time(self.succeeded()) >= HOLD_S
-            return not self.store.unsettled(Deadline(LOOK_S))
+            if self.is_ongoing:
+                return SYSTEM_CLOCK.now() - self.traffic.run.to_suite_time(self.takeover_time()) >= STABLE_RECOVERY_S
+            return not self.store.unsettled(Deadline(MEMBER_QUERY_TIMEOUT_S))
         except (ApiError, ObserverError, SqlError, Unknown):
             return False
 
@@ -308,7 +308,7 @@ class Failover(Incident):
         deadline = Deadline(within)
         if self.shows_late:  # such a fault has had no effect until another member has taken over
             self._await_takeover(deadline)
-        self.traffic.settle(self.in_effect, deadline.left(), self.is_spent)
+        self.traffic.settle(self.injected_at, deadline.left(), self.is_impact_over)
         return not deadline.over
 
     def _await_takeover(self, deadline: Deadline) -> None:
@@ -316,7 +316,7 @@ class Failover(Incident):
 
         def poll(_: Deadline) -> bool:
             self.world.suite.check_lease()
-            return self.is_spent()
+            return self.is_impact_over()
 
         took_over: ComplaintMatcher[bool] = without_complaints(
             "a takeover", lambda spent: [] if spent else ["no takeover yet"]
@@ -324,18 +324,18 @@ class Failover(Incident):
         with contextlib.suppress(Broken):
             eventually(poll, took_over, deadline.left(), "No other member took over")
 
-    def see_through(self) -> None:
+    def end_and_await_rejoin(self) -> None:
         """End a fault of the kind "for up to N seconds", and keep writing until the members rejoin or time
         runs out.
         """
-        if self.ends_early and self.lasts:
+        if self.ends_early and self.is_ongoing:
             self.await_end()
             with contextlib.suppress(Broken):  # another step judges their return
                 self.store.await_return(self.world)
 
     def stop_all(self, since: Moment | None = None) -> None:
         """Stop the writers only after the lost members are back, because writes can be lost when one rejoins."""
-        self.see_through()
+        self.end_and_await_rejoin()
         Incident.stop_all(self, since)
 
 
@@ -349,7 +349,7 @@ def term_of(attempt: Attempt) -> int:
     return int(attempt.timeline or "0", 16)
 
 
-def demand_promotion(world: World, limit: float | None = None, noun: str = CACHE) -> None:
+def require_promotion(world: World, limit: float | None = None, noun: str = CACHE) -> None:
     """Raise Broken unless another member is the primary `limit` seconds after the fault, or else once writes resume."""
     store_of(world.installation, noun)  # skips a store without a leader
     incident = Failover.of(world)
@@ -358,18 +358,18 @@ def demand_promotion(world: World, limit: float | None = None, noun: str = CACHE
     reason = f"No other {member_of(noun)} took over"
     if limit is not None:
         reason += f" within {limit:g} s"
-    incident.demand_promotion(limit, reason)
+    incident.require_promotion(limit, reason)
 
 
-def demand_writes_again(world: World, noun: str, limit: float) -> None:
+def require_writes_resume(world: World, noun: str, limit: float) -> None:
     """Raise Broken unless the store confirms writes again within `limit` seconds, whatever the fault has hit."""
     if incident := world.find_incident(Failover):
-        incident.demand_writes_again(limit)
+        incident.require_writes_resume(limit)
     else:
-        demand_writes(incident_of(world), noun, limit)
+        require_write_downtime_within(incident_of(world), noun, limit)
 
 
-def demand_writes(incident: Incident, noun: str, limit: float) -> None:
+def require_write_downtime_within(incident: Incident, noun: str, limit: float) -> None:
     """Measure the writers' downtime, and raise Broken if it exceeds `limit` seconds."""
     judged = incident.judge(limit)
     writes = "messages" if noun == QUEUE else "new data"
@@ -394,21 +394,21 @@ def second_failure_of(world: World) -> SecondFailure:
     return world.things.get(SecondFailure)
 
 
-def judge_second(incident: Failover, second: SecondFailure, limit: float) -> Judged:
+def judge_second_failure(incident: Failover, second: SecondFailure, limit: float) -> ExplainedVerdict:
     """Judge whether writes succeeded steadily again `limit` seconds after the new primary was lost, too."""
     figures = [
         ("counted from", "the second failure"),
         ("recovery budget for each failure", str(incident.budget("takeover"))),
         ("second pod lost", second.lost.name),
-        ("seconds between the failures", f"{second.at.after - incident.fault:.1f}"),
+        ("seconds between the failures", f"{second.at.earliest - incident.fault_started_at:.1f}"),
         ("proof of the second failure", second.injection.proof),
-        ("final primary", " in term ".join(incident.led_after())),
+        ("final primary", " in term ".join(incident.final_primary())),
     ]
-    causes = incident.blame(limit / 2)  # each takeover may take half of the limit
+    causes = incident.downtime_causes(limit / 2)  # each takeover may take half of the limit
     return incident.judge(limit, second.at, causes, figures, after="the second loss")
 
 
-def judge_after_leader(incident: Incident, limit: float) -> Judged:
+def judge_after_primary_recovery(incident: Incident, limit: float) -> ExplainedVerdict:
     """Judge whether the customers were served `limit` seconds after direct writes showed the primary to be back."""
     if not incident.traffic.writes_directly:
         raise Unknown(
@@ -419,17 +419,24 @@ def judge_after_leader(incident: Incident, limit: float) -> Judged:
     if outage is None or not outage.recovered:
         raise Unknown("no outage and recovery of the primary was observed, so there is no recovery to count from")
     direct_writes = incident.traffic.stop().attempts(DIRECT)
-    first_success = next(write for write in direct_writes if write.ok and write.end == outage.back)
+    first_success = next(write for write in direct_writes if write.ok and write.end == outage.recovered_at)
     freeze_seconds = incident.injection.fault.seconds
-    figures = [("primary recovered", f"{outage.back - incident.fault:.1f} s after the freeze of {freeze_seconds:g} s")]
+    figures = [
+        (
+            "primary recovered",
+            f"{outage.recovered_at - incident.fault_started_at:.1f} s after the freeze of {freeze_seconds:g} s",
+        )
+    ]
     since = Moment(first_success.start, first_success.end)
     return incident.judge(limit, since, figures=figures, after="the database was back")
 
 
 # A step's words for the moment from which the recovery time counts -> the function that judges it.
-MOMENTS: Mapping[str, Callable[[World, float], Judged]] = {
-    "after the second loss": lambda world, limit: judge_second(Failover.of(world), second_failure_of(world), limit),
-    "after the database is back": lambda world, limit: judge_after_leader(incident_of(world), limit),
+JUDGES_BY_START_MOMENT: Mapping[str, Callable[[World, float], ExplainedVerdict]] = {
+    "after the second loss": lambda world, limit: judge_second_failure(
+        Failover.of(world), second_failure_of(world), limit
+    ),
+    "after the database is back": lambda world, limit: judge_after_primary_recovery(incident_of(world), limit),
     "after the connection is back": lambda world, limit: judge_after_end(incident_of(world), limit),
     "after the failure has ended": lambda world, limit: judge_after_end(incident_of(world), limit),
 }

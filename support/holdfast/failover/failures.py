@@ -1,6 +1,6 @@
 """The faults that any store can suffer: first the words that features use, then the functions behind them.
 
-Most functions take three steps. `begin` checks the store, warms up the traffic and notes who the primary is. The store
+Most functions take three steps. `prepare_failover` checks the store, warms up the traffic and notes who the primary is. The store
 builds the fault, for example in `Workload.lost`. Then `Incident.strike` injects it.
 """
 
@@ -11,9 +11,9 @@ from collections.abc import Sequence
 from holdfast.base.errors import Skipped, Unknown
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import SYSTEM_CLOCK, Deadline
-from holdfast.failover.base_store import any_store_of
-from holdfast.failover.failover import Failover, SecondFailure, begin, begin_any
-from holdfast.failover.health_checks import demand_one_leader
+from holdfast.failover.base_store import find_any_store
+from holdfast.failover.failover import Failover, SecondFailure, prepare_failover, prepare_store_incident
+from holdfast.failover.health_checks import require_one_primary
 from holdfast.failover.led_store import store_of, switchover_fault, synchronous_replicas
 from holdfast.faults import means
 from holdfast.faults.base import Fault
@@ -26,16 +26,16 @@ from holdfast.faults.pods import PodsDeleted
 from holdfast.faults.processes import ProcessesFrozen
 from holdfast.observer.placement import CONTROL_PLANE
 from holdfast.profiles.stores import CACHE, DATABASE, member_of
-from holdfast.scenario.incident import Incident, let_happen
+from holdfast.scenario.incident import Incident, inject_workload_fault
 from holdfast.scenario.injection import disturbances
 from holdfast.scenario.injection.hits import Hit, Whom
 from holdfast.scenario.injection.injector import affected_by_loss_of, injector
-from holdfast.scenario.injection.lost_nodes import node_lost
-from holdfast.scenario.injection.victim import Victim, VictimAction, remember, run, strike
+from holdfast.scenario.injection.lost_nodes import node_loss_fault
+from holdfast.scenario.injection.victim import Victim, VictimAction, incident_action, run, stored_action
 from holdfast.scenario.platform.installation import Installation
 from holdfast.scenario.platform.store_abilities import AwaitsWorstMoment
 from holdfast.scenario.platform.workloads import PodLoss
-from holdfast.scenario.traffic.watch import FULL_STRENGTH_S
+from holdfast.scenario.traffic.watch import FULL_RECOVERY_S
 from holdfast.scenario.world import World
 from holdfast.verdicts import recovery_budget
 from holdfast.verdicts.downtime import Moment
@@ -59,7 +59,7 @@ class ReplicaRole(FaultChoice):
 def victims(noun: str) -> list[Victim]:
     """Return the targets that features can name in a store with this noun, such as "database" or "cache"."""
     targets = [
-        _leader(noun),
+        _primary_victim(noun),
         _primary_disk_victim(noun),
         _primary_node_victim(noun),
         _all_replicas_victim(noun),
@@ -72,31 +72,33 @@ def victims(noun: str) -> list[Victim]:
     return targets
 
 
-def _leader(noun: str) -> Victim:
+def _primary_victim(noun: str) -> Victim:
     """Define the faults that features can apply to the primary, which they call "the leading database" or similar."""
 
     def lose(loss: PodLoss) -> VictimAction:
-        return strike(lose_leader, noun, loss).hitting(_hit(noun, loss.means, Whom.PRIMARY))
+        return incident_action(lose_leader, noun, loss).hitting(_declare_store_fault(noun, loss.means, Whom.PRIMARY))
 
     losses = {
         "crashes": lose(PodLoss.CRASH),
         "is killed without warning": lose(PodLoss.KILL),
     }
     if noun != CACHE:
-        switchover = strike(ask_for_handover, noun).hitting(_hit(noun, means.SWITCHOVER, Whom.PRIMARY))
+        switchover = incident_action(request_switchover, noun).hitting(
+            _declare_store_fault(noun, means.SWITCHOVER, Whom.PRIMARY)
+        )
         losses["hands over to a copy"] = switchover
-    frozen = strike(freeze, noun, Whom.PRIMARY).hitting(_hit(noun, means.FREEZE, Whom.PRIMARY))
+    frozen = incident_action(freeze, noun, Whom.PRIMARY).hitting(_declare_store_fault(noun, means.FREEZE, Whom.PRIMARY))
     return Victim(
         f"the leading {member_of(noun)}",
         losses=losses,
         troubles={_freeze_step_text(noun): frozen},
-        aim=strike(disturb_leader, noun).hitting(_hit(noun, means.DROP, Whom.PRIMARY)),
+        aim=incident_action(disturb_leader, noun).hitting(_declare_store_fault(noun, means.DROP, Whom.PRIMARY)),
     )
 
 
 def _primary_disk_victim(noun: str) -> Victim:
     """Define the fault that fills the primary's volume, for "the disk of the leading database" or similar."""
-    filled = strike(fill_volume, noun).hitting(_hit(noun, means.FILL, Whom.PRIMARY))
+    filled = incident_action(fill_volume, noun).hitting(_declare_store_fault(noun, means.FILL, Whom.PRIMARY))
     return Victim(f"the disk of the leading {member_of(noun)}", troubles={"is full": filled})
 
 
@@ -104,8 +106,12 @@ def _primary_node_victim(noun: str) -> Victim:
     """Define the faults of the primary's node, which features call "the machine of the leading database" or
     similar.
     """
-    powered_off = strike(cut_power, noun).hitting(_hit(noun, means.POWER, Whom.NODE_OF_PRIMARY, NODE_BACK_S))
-    partitioned = strike(cut_off, noun).hitting(_hit(noun, means.CUT_NODE, Whom.NODE_OF_PRIMARY))
+    powered_off = incident_action(power_off_primary_node, noun).hitting(
+        _declare_store_fault(noun, means.POWER, Whom.NODE_OF_PRIMARY, NODE_BACK_S)
+    )
+    partitioned = incident_action(partition_primary_node, noun).hitting(
+        _declare_store_fault(noun, means.CUT_NODE, Whom.NODE_OF_PRIMARY)
+    )
     return Victim(
         f"the machine of the leading {member_of(noun)}",
         losses={"loses its power": powered_off},
@@ -115,7 +121,9 @@ def _primary_node_victim(noun: str) -> Victim:
 
 def _all_replicas_victim(noun: str) -> Victim:
     """Define the fault that freezes all replicas, which features call "every copy of the database" or similar."""
-    frozen = strike(freeze, noun, Whom.REPLICAS).hitting(_hit(noun, means.FREEZE, Whom.REPLICAS))
+    frozen = incident_action(freeze, noun, Whom.REPLICAS).hitting(
+        _declare_store_fault(noun, means.FREEZE, Whom.REPLICAS)
+    )
     return Victim(f"every copy of the {noun}", troubles={_freeze_step_text(noun): frozen})
 
 
@@ -123,9 +131,13 @@ def _all_members_victim(noun: str) -> Victim:
     """Define the faults that hit all members at once, which features call "every database" or similar."""
     losses = {}
     if noun != CACHE:
-        losses["is restarted"] = run(restart_all_members, noun).hitting(_hit(noun, means.DELETE, Whom.ALL))
-        losses["is killed without warning"] = strike(lose_all, noun).hitting(_hit(noun, means.KILL, Whom.ALL))
-    frozen = strike(freeze_members, noun, Whom.ALL).hitting(_hit(noun, means.FREEZE, Whom.ALL))
+        losses["is restarted"] = run(restart_all_members, noun).hitting(
+            _declare_store_fault(noun, means.DELETE, Whom.ALL)
+        )
+        losses["is killed without warning"] = incident_action(kill_all_members, noun).hitting(
+            _declare_store_fault(noun, means.KILL, Whom.ALL)
+        )
+    frozen = incident_action(freeze_members, noun, Whom.ALL).hitting(_declare_store_fault(noun, means.FREEZE, Whom.ALL))
     return Victim(f"every {member_of(noun)}", losses=losses, troubles={_freeze_step_text(noun): frozen})
 
 
@@ -133,28 +145,30 @@ def _any_member_victim(noun: str) -> Victim:
     """Define the faults that hit one member in any role, which features call "one database" or similar."""
 
     def lose(loss: PodLoss) -> VictimAction:
-        return strike(lose_member, noun, loss).hitting(_hit(noun, loss.means, Whom.ONE))
+        return incident_action(lose_member, noun, loss).hitting(_declare_store_fault(noun, loss.means, Whom.ONE))
 
-    frozen = strike(freeze_members, noun, Whom.ONE).hitting(_hit(noun, means.FREEZE, Whom.ONE))
+    frozen = incident_action(freeze_members, noun, Whom.ONE).hitting(_declare_store_fault(noun, means.FREEZE, Whom.ONE))
     return Victim(
         f"one {member_of(noun)}",
         losses={"crashes": lose(PodLoss.CRASH), "is killed without warning": lose(PodLoss.KILL)},
         troubles={_freeze_step_text(noun): frozen},
-        aim=strike(disturb_member, noun).hitting(_hit(noun, means.DROP, Whom.ONE)),
+        aim=incident_action(disturb_member, noun).hitting(_declare_store_fault(noun, means.DROP, Whom.ONE)),
         yields=True,
     )
 
 
 def _single_member_victim(noun: str) -> Victim:
     """Define the crash of a single-member store, which features call "the database" or similar."""
-    return Victim(f"the {noun}", losses={"crashes": run(crash, noun).hitting(_hit(noun, means.CRASH, Whom.ONE))})
+    return Victim(
+        f"the {noun}", losses={"crashes": run(crash, noun).hitting(_declare_store_fault(noun, means.CRASH, Whom.ONE))}
+    )
 
 
 def _new_primary_victim(noun: str) -> Victim:
     """Define the faults that hit the primary elected after a first fault: "the new leading database" or similar."""
 
     def lose(loss: PodLoss) -> VictimAction:
-        return remember(lose_successor, loss).hitting(_hit(noun, loss.means, Whom.SUCCESSOR))
+        return stored_action(lose_successor, loss).hitting(_declare_store_fault(noun, loss.means, Whom.SUCCESSOR))
 
     return Victim(
         f"the new leading {member_of(noun)}",
@@ -166,7 +180,9 @@ def _single_replica_victims(noun: str) -> list[Victim]:
     """Define the freezes of one replica: "the first copy of the database" and "the second copy of the database"."""
 
     def frozen(role: ReplicaRole) -> VictimAction:
-        return strike(freeze_follower, noun, role).hitting(_hit(noun, means.FREEZE, Whom.REPLICA))
+        return incident_action(freeze_follower, noun, role).hitting(
+            _declare_store_fault(noun, means.FREEZE, Whom.REPLICA)
+        )
 
     return [
         Victim(f"the first copy of the {noun}", troubles={_freeze_step_text(noun): frozen(ReplicaRole.SYNCHRONOUS)}),
@@ -179,7 +195,7 @@ def _freeze_step_text(noun: str) -> str:
     return "stops answering" if noun == CACHE else "freezes"
 
 
-def _hit(noun: str, fault_means: Means, whom: Whom, seconds: float = 0.0) -> Hit:
+def _declare_store_fault(noun: str, fault_means: Means, whom: Whom, seconds: float = 0.0) -> Hit:
     """Declare the mechanism and the targets of a fault in the store that `noun`, such as "database", refers to."""
 
     def select_store(system: Installation) -> Sequence[str]:
@@ -197,7 +213,7 @@ def _hit(noun: str, fault_means: Means, whom: Whom, seconds: float = 0.0) -> Hit
 
 def lose_leader(world: World, noun: str, loss: PodLoss) -> Failover:
     """Crash or kill the primary under traffic."""
-    incident = begin(world, noun)
+    incident = prepare_failover(world, noun)
     return _inject_primary_loss(incident, loss)
 
 
@@ -215,20 +231,20 @@ def _inject_primary_loss(incident: Failover, loss: PodLoss) -> Failover:
 
 def crash(world: World, noun: str) -> None:
     """Crash the only member, which then restarts in its pod. Raise Unknown unless exactly one member is ready."""
-    store = any_store_of(world.installation, noun)
+    store = find_any_store(world.installation, noun)
     members = store.ready_pods()
     if len(members) != 1:
         raise Unknown(
             f"{len(members)} members of the {noun} are ready, but this step needs exactly one: "
             "use a step that says which member crashes"
         )
-    let_happen(world, store.lost(members[0], PodLoss.CRASH), members)
+    inject_workload_fault(world, store.lost(members[0], PodLoss.CRASH), members)
 
 
 def lose_member(world: World, noun: str, loss: PodLoss) -> Incident:
     """Crash or kill one member, whatever its role."""
-    incident = begin_any(world, noun)
-    store = any_store_of(world.installation, noun)
+    incident = prepare_store_incident(world, noun)
+    store = find_any_store(world.installation, noun)
     pod = store.member_to_lose()
     if isinstance(incident, Failover) and pod.name == incident.leader.name:
         return _inject_primary_loss(incident, loss)
@@ -255,12 +271,12 @@ def await_successor(incident: Failover) -> str:
     former_leader = incident.leader.name
 
     def successors(_: Deadline) -> list[str]:
-        return [write.answered_by for write in incident.taken_over() if write.answered_by != former_leader]
+        return [write.answered_by for write in incident.writes_after_takeover() if write.answered_by != former_leader]
 
     def complaints(names: Sequence[str]) -> list[str]:
         if names:
             return []
-        return [*incident.blame(_TAKEOVER_S), f"no member took over from {former_leader}"]
+        return [*incident.downtime_causes(_TAKEOVER_S), f"no member took over from {former_leader}"]
 
     def pause(deadline: Deadline) -> None:
         SYSTEM_CLOCK.sleep(deadline.left(at_most=_SUCCESSOR_POLL_S))
@@ -271,24 +287,24 @@ def await_successor(incident: Failover) -> str:
     return names[-1]
 
 
-def lose_all(world: World, noun: str) -> Incident:
+def kill_all_members(world: World, noun: str) -> Incident:
     """Kill and delete every member at the same moment. Their volumes stay."""
-    incident = begin_any(world, noun)
-    store = any_store_of(world.installation, noun)
+    incident = prepare_store_incident(world, noun)
+    store = find_any_store(world.installation, noun)
     members = store.ready_pods()
     fault = PodsKilled(store.system.namespace, [pod.name for pod in members])
-    return incident.strike(fault, recovery_budget.delivered(), members)
+    return incident.strike(fault, recovery_budget.startup_budget(), members)
 
 
 def restart_all_members(world: World, noun: str) -> None:
     """Delete every member at once with its grace period, and wait until all are back. Their volumes stay."""
-    store = any_store_of(world.installation, noun)
+    store = find_any_store(world.installation, noun)
     fault_injector = injector(world)
     members = store.ready_pods()
     fault = PodsDeleted(store.system.namespace, [pod.name for pod in members])
     fault_injector.inject(fault, [], members, alongside=True)
     fault_injector.end_all()
-    store.await_rejoin(world, FULL_STRENGTH_S)
+    store.await_rejoin(world, FULL_RECOVERY_S)
 
 
 # Frozen members. Their processes stop, and later resume as if nothing had happened.
@@ -297,12 +313,12 @@ def restart_all_members(world: World, noun: str) -> None:
 def freeze(world: World, noun: str, whom: Whom, seconds: float) -> Failover:
     """Freeze the primary or all replicas. To freeze every member, use `freeze_members`."""
     whom = _parse_whom(whom, supported=(Whom.PRIMARY, Whom.REPLICAS))
-    incident = begin(world, noun)
+    incident = prepare_failover(world, noun)
     store = incident.store
     pods = [incident.leader] if whom is Whom.PRIMARY else store.followers()
     if not pods:
         raise Unknown(f"the {noun} has no replica: {incident.before}")
-    fault = store.frozen(pods, seconds)
+    fault = store.freeze_fault(pods, seconds)
     if (
         whom is Whom.PRIMARY
         and isinstance(fault, ProcessesFrozen | ContainersFrozen)
@@ -315,17 +331,17 @@ def freeze(world: World, noun: str, whom: Whom, seconds: float) -> Failover:
 def freeze_members(world: World, noun: str, whom: Whom, seconds: float) -> Incident:
     """Freeze one member or all members, whatever their role."""
     whom = _parse_whom(whom, supported=(Whom.ONE, Whom.ALL))
-    incident = begin_any(world, noun)
-    store = any_store_of(world.installation, noun)
+    incident = prepare_store_incident(world, noun)
+    store = find_any_store(world.installation, noun)
     pods = store.ready_pods() if whom is Whom.ALL else [store.member_to_lose()]
     budget = incident.budget("takeover") if isinstance(incident, Failover) else recovery_budget.NOT_DERIVED
-    return incident.strike(store.frozen(pods, seconds), budget, pods)
+    return incident.strike(store.freeze_fault(pods, seconds), budget, pods)
 
 
 def freeze_follower(world: World, noun: str, role: ReplicaRole, seconds: float) -> Failover:
     """Freeze one replica. If the primary waits for no particular replica, the first by name counts as synchronous."""
     role = ReplicaRole.parse(role)
-    incident = begin(world, noun)
+    incident = prepare_failover(world, noun)
     synchronous = synchronous_replicas(incident.store)
     replicas = sorted(incident.store.followers(), key=lambda pod: (pod.name not in synchronous, pod.name))
     # The first replica is the synchronous one, so it never counts as the other one.
@@ -335,7 +351,7 @@ def freeze_follower(world: World, noun: str, role: ReplicaRole, seconds: float) 
         raise Unknown(f"there is no {role} replica; replicas: {names}")
     target = candidates[-1]
     incident.remaining = next((pod for pod in replicas if pod is not target), None)
-    fault = incident.store.frozen([target], seconds)
+    fault = incident.store.freeze_fault([target], seconds)
     return incident.strike(fault, incident.budget("lost replica"), [target])
 
 
@@ -344,16 +360,16 @@ def freeze_follower(world: World, noun: str, role: ReplicaRole, seconds: float) 
 
 def fill_volume(world: World, noun: str, seconds: float) -> Failover:
     """Fill the primary's volume. Raise Unknown if it is not clear which volume that is."""
-    incident = begin(world, noun)
+    incident = prepare_failover(world, noun)
     incident.shows_late = True
-    make_fault = disturbances.full(seconds)
+    make_fault = disturbances.full_volume(seconds)
     fault = make_fault(incident.store, [incident.leader])
     return incident.strike(fault, incident.budget("restart"))
 
 
-def disturb_leader(world: World, noun: str, make: disturbances.Maker) -> Failover:
+def disturb_leader(world: World, noun: str, make: disturbances.FaultFactory) -> Failover:
     """Drop or delay packets of the primary's pod, with the fault that `make` builds."""
-    incident = begin(world, noun)
+    incident = prepare_failover(world, noun)
     incident.missing = _MISSING_AFTER_NETWORK_FAULT
     fault = make(incident.store, [incident.leader])
     is_isolated = isinstance(fault, PodsCutOff) and fault.isolating
@@ -361,27 +377,27 @@ def disturb_leader(world: World, noun: str, make: disturbances.Maker) -> Failove
     return incident.strike(fault, budget)
 
 
-def disturb_member(world: World, noun: str, make: disturbances.Maker) -> Incident:
+def disturb_member(world: World, noun: str, make: disturbances.FaultFactory) -> Incident:
     """Drop or delay packets of one member in any role, with the fault that `make` builds."""
-    incident = begin_any(world, noun)
-    store = any_store_of(world.installation, noun)
+    incident = prepare_store_incident(world, noun)
+    store = find_any_store(world.installation, noun)
     incident.missing = _MISSING_AFTER_NETWORK_FAULT
     pods = [store.member_to_lose()]
     return incident.strike(make(store, pods), hit=pods)
 
 
-def cut_power(world: World, noun: str) -> Failover:
+def power_off_primary_node(world: World, noun: str) -> Failover:
     """Power off the primary's node."""
-    incident = begin(world, noun)
-    fault = node_lost(world, incident.leader.node, NODE_BACK_S, NodeFailure.POWER_OFF)
+    incident = prepare_failover(world, noun)
+    fault = node_loss_fault(world, incident.leader.node, NODE_BACK_S, NodeFailure.POWER_OFF)
     return _inject_node_fault(incident, fault)
 
 
-def cut_off(world: World, noun: str, seconds: float) -> Failover:
+def partition_primary_node(world: World, noun: str, seconds: float) -> Failover:
     """Cut the primary's node off from the other nodes, in both directions."""
-    incident = begin(world, noun)
+    incident = prepare_failover(world, noun)
     incident.missing = "missing after the network partition ended"
-    fault = node_lost(world, incident.leader.node, seconds, NodeFailure.CUT_OFF)
+    fault = node_loss_fault(world, incident.leader.node, seconds, NodeFailure.CUT_OFF)
     return _inject_node_fault(incident, fault)
 
 
@@ -389,16 +405,16 @@ def _inject_node_fault(incident: Failover, fault: Fault) -> Failover:
     """Inject a fault into the primary's node, and record which pods it may restart."""
     node = incident.leader.node
     affected_pods = affected_by_loss_of(incident.system, node)
-    incident.causes = [*incident.causes, *incident.lost_with(node)]
+    incident.causes = [*incident.causes, *incident.node_loss_risks(node)]
     return incident.strike(fault, incident.budget("lost node"), affected_pods)
 
 
 # Switchovers
 
 
-def ask_for_handover(world: World, noun: str) -> Failover:
+def request_switchover(world: World, noun: str) -> Failover:
     """Switch over under traffic: to the only synchronous replica if that is ready, or else as the store chooses."""
-    incident = begin(world, noun)
+    incident = prepare_failover(world, noun)
     incident.planned = True
     synchronous = synchronous_replicas(incident.store)
     successor = ""
@@ -409,7 +425,7 @@ def ask_for_handover(world: World, noun: str) -> Failover:
     return incident.strike(fault, incident.budget("switchover"))
 
 
-def leader_off_control_plane(world: World) -> None:
+def move_primary_off_control_plane(world: World) -> None:
     """Switch the database over if its primary is on a control plane node, which no node fault may hit."""
     system = world.installation
     if world.suite.platform.node_faults is None:
@@ -419,17 +435,17 @@ def leader_off_control_plane(world: World) -> None:
         return
     if not system.database.entry.switchover:
         raise Skipped("the database's primary is on a control plane node, and holdfast cannot request a switchover")
-    hand_over(world, control_plane)
+    switch_over_avoiding(world, control_plane)
 
 
-def hand_over(world: World, avoided: set[str]) -> None:
+def switch_over_avoiding(world: World, avoided: set[str]) -> None:
     """Switch the database over to a member on none of the `avoided` nodes, and wait until it has settled.
 
     Raise Unknown if no such member may take over.
     """
     database = store_of(world.installation, DATABASE)
-    if not injector(world).struck:  # the same check as before a failover
-        demand_one_leader(world, database)
+    if not injector(world).has_injected:  # the same check as before a failover
+        require_one_primary(world, database)
     leader = database.leading_pod()
     synchronous = synchronous_replicas(database)
     candidates = [pod for pod in database.followers() if pod.node not in avoided]
@@ -439,12 +455,12 @@ def hand_over(world: World, avoided: set[str]) -> None:
         raise Unknown(f"the primary {leader.name} is on {leader.node}, and no member on a suitable node can take over")
 
     fault = switchover_fault(database, leader, candidates[0].name, awaited=True)
-    injector(world).once(fault, [leader])
+    injector(world).inject_once(fault, [leader])
 
-    database.await_rejoin(world, FULL_STRENGTH_S)
+    database.await_rejoin(world, FULL_RECOVERY_S)
     all_respond: ComplaintMatcher[list[str]] = without_complaints("a response from every pod", list)
     reason = "The application does not respond after the database switchover"
-    world.eventually(lambda _: world.installation.unserved(), all_respond, FULL_STRENGTH_S, reason)
+    world.eventually(lambda _: world.installation.client_errors(), all_respond, FULL_RECOVERY_S, reason)
 
 
 # Compatibility: release 16cc32e4 took strings in place of a `Whom`. Its "primary" and "all" are rejected, because

@@ -15,16 +15,16 @@ from holdfast.failover.base_store import BaseStore
 from holdfast.failover.led_store import Leadership, LedStore
 from holdfast.findings import rules
 from holdfast.findings.finding import Finding, Stops, as_findings, stopped_by
-from holdfast.findings.printing import listing
+from holdfast.findings.printing import finding_report_lines
 from holdfast.kube import ApiError
 from holdfast.observer.observer import ObserverError, RespError
 from holdfast.profiles.stores import NO_PODS
 from holdfast.report.attach import attach_text
 from holdfast.report.caveats import attach_caveat
 from holdfast.scenario.guards import safety
-from holdfast.scenario.guards.safety import LOOK_S
-from holdfast.scenario.injection.injector import nothing_stopped
-from holdfast.scenario.judging.blame import changes_of
+from holdfast.scenario.guards.safety import MEMBER_QUERY_TIMEOUT_S
+from holdfast.scenario.injection.injector import not_injected_clause
+from holdfast.scenario.judging.blame import suggested_fixes
 from holdfast.scenario.world import World
 
 # A fixed interval, because the usual backoff to 2 s could stay in step with labels that change every 2 s.
@@ -32,14 +32,14 @@ _POLL_INTERVAL_S = 0.5
 
 
 @dataclass(frozen=True, slots=True)
-class Leader:
+class InspectedPrimary:
     """The store whose primary a step has looked up. Later steps query it again, in case the primary has changed."""
 
     store: LedStore
 
 
 @dataclass(frozen=True, slots=True)
-class Servers:
+class InspectedMembers:
     """The store whose members a step has looked up."""
 
     store: BaseStore
@@ -50,13 +50,13 @@ def has_one_leader() -> ComplaintMatcher[Leadership]:
     return without_complaints("one primary that all sources agree on", lambda leadership: leadership.disputes)
 
 
-def demand_one_leader(world: World, store: LedStore, on_poll: Callable[[Leadership], None] | None = None) -> None:
+def require_one_primary(world: World, store: LedStore, on_poll: Callable[[Leadership], None] | None = None) -> None:
     """Raise Broken unless all sources soon agree on one primary. If pod labels mark it, they must keep agreeing.
 
     `on_poll` is called with the result of each poll.
     """
     limits = world.suite.limits
-    steady_seconds = limits.steady if store.labelled else 0.0
+    steady_seconds = limits.steady if store.has_primary_label else 0.0
 
     def pause(deadline: Deadline) -> None:
         SYSTEM_CLOCK.sleep(deadline.left(at_most=_POLL_INTERVAL_S))
@@ -71,11 +71,11 @@ def demand_one_leader(world: World, store: LedStore, on_poll: Callable[[Leadersh
     world.eventually(poll, has_one_leader(), limits.at_rest, reason, lasting=steady_seconds, pause=pause)
 
 
-def demand_one_leader_under_traffic(world: World, store: LedStore) -> None:
+def require_one_primary_under_traffic(world: World, store: LedStore) -> None:
     """Raise Broken unless all members agree on one primary, or Unknown if they do only once the test load stops."""
     polls: list[Leadership] = []
     try:
-        demand_one_leader(world, store, polls.append)
+        require_one_primary(world, store, polls.append)
     except Broken as disputed:
         last_dispute = next((leadership for leadership in reversed(polls) if leadership.disputes), None)
         if last_dispute is not None and last_dispute.silent is not None and not last_dispute.silent:
@@ -84,13 +84,15 @@ def demand_one_leader_under_traffic(world: World, store: LedStore) -> None:
         if not traffic:
             raise
         traffic.stop()
-        demand_one_leader(world, store)
-        headline = f"{the(store.name)} responds too slowly under this scenario's writes, so {nothing_stopped(world)}"
+        require_one_primary(world, store)
+        headline = (
+            f"{the(store.name)} responds too slowly under this scenario's writes, so {not_injected_clause(world)}"
+        )
         remedy = "Lower most_per_second in the profile, or raise the CPU limit of its pods."
         raise Unknown(Explanation(headline, remedies=[remedy])) from disputed
 
 
-def is_copied_by(number: int) -> ComplaintMatcher[Leadership]:
+def has_replica_count(number: int) -> ComplaintMatcher[Leadership]:
     """Match if the primary has exactly this many replicas, and each could take over."""
 
     def complaints(leadership: Leadership) -> list[str]:
@@ -101,31 +103,33 @@ def is_copied_by(number: int) -> ComplaintMatcher[Leadership]:
     return without_complaints(f"{number} replicas that follow the primary", complaints)
 
 
-def all_follow() -> ComplaintMatcher[Sequence[str]]:
+def all_replicas_follow() -> ComplaintMatcher[Sequence[str]]:
     """Match an empty list of replication problems, which means that every replica follows the primary."""
     return without_complaints("every other server replicating from the primary", lambda unsettled: unsettled)
 
 
-def demand_copied(world: World, store: LedStore) -> None:
+def require_replicas_follow(world: World, store: LedStore) -> None:
     """Raise Broken unless every replica soon follows the primary. Raise Skipped for a store without pods."""
     if not store.entry.has_pods:
         raise Skipped(NO_PODS)
-    world.eventually(store.unsettled, all_follow(), world.suite.limits.at_rest, "Not every replica follows the primary")
+    world.eventually(
+        store.unsettled, all_replicas_follow(), world.suite.limits.at_rest, "Not every replica follows the primary"
+    )
 
 
-def demand_all_there(world: World, store: BaseStore) -> None:
+def require_all_members_healthy(world: World, store: BaseStore) -> None:
     """Raise Broken unless every member is soon ready, responds, and has caught up."""
     is_healthy: ComplaintMatcher[list[str]] = without_complaints("every member ready and in sync", list)
     reason = f"A server of the {store.entry.noun} is missing or lagging"
     world.eventually(store.problems, is_healthy, world.suite.limits.at_rest, reason)
 
 
-def keeps_everything() -> ComplaintMatcher[Sequence[str]]:
+def has_no_data_loss_risks() -> ComplaintMatcher[Sequence[str]]:
     """Match if no setting puts confirmed data at risk."""
     return without_complaints("no setting that loses confirmed data when one member fails", lambda risks: risks)
 
 
-def demand_safe_settings(world: World, store: BaseStore, whom: str = "the primary") -> None:
+def require_safe_settings(world: World, store: BaseStore, whom: str = "the primary") -> None:
     """Raise Broken if confirmed data could be lost with the primary. Attach all findings to the report."""
 
     def poll(deadline: Deadline) -> Sequence[str]:
@@ -133,11 +137,11 @@ def demand_safe_settings(world: World, store: BaseStore, whom: str = "the primar
 
     reason = f"Confirmed data can be lost if {whom} fails"
     try:
-        world.eventually(poll, keeps_everything(), world.suite.limits.at_rest, reason)
+        world.eventually(poll, has_no_data_loss_risks(), world.suite.limits.at_rest, reason)
     except Broken as broken:
         risks = [finding for finding in _attach_findings(store) if finding.rule.stops is Stops.PRIMARY]
         explanation = full_explanation_of(broken)
-        broken.explanation = replace(explanation, advice=explanation.advice + Advice(changes_of(risks)))
+        broken.explanation = replace(explanation, advice=explanation.advice + Advice(suggested_fixes(risks)))
         raise
     findings = _attach_findings(store)
     for restriction in stopped_by(findings, data_loss=bool(world.installation.profile.allow.data_loss)):
@@ -151,17 +155,19 @@ def _attach_findings(store: BaseStore) -> list[Finding]:
     try:
         if store.entry.has_pods:
             findings += store.system.parts.state(store.name).findings()
-        findings += store.findings(Deadline(LOOK_S))
+        findings += store.findings(Deadline(MEMBER_QUERY_TIMEOUT_S))
     except (ApiError, ObserverError, SqlError, RespError, Unknown) as error:
         attach_text("Findings could not be read", str(error))
         return []
     if findings:
         loss_allowed = bool(store.system.profile.allow.data_loss)
-        attach_text("Findings", "\n".join(listing({store.name: findings}, data_loss=loss_allowed)))
+        attach_text("Findings", "\n".join(finding_report_lines({store.name: findings}, data_loss=loss_allowed)))
     return findings
 
 
-def refuse_loss(world: World, store: BaseStore, extra_risks: Callable[[], Sequence[str]] | None = None) -> None:
+def reject_data_loss_risk(
+    world: World, store: BaseStore, extra_risks: Callable[[], Sequence[str]] | None = None
+) -> None:
     """Raise Refusal if confirmed data could be lost with the primary, unless the profile allows that.
 
     `extra_risks` returns the risks of one particular fault, which are checked first.
@@ -170,6 +176,6 @@ def refuse_loss(world: World, store: BaseStore, extra_risks: Callable[[], Sequen
     if extra_risks is not None and not world.installation.profile.allow.data_loss:
         risks = as_findings(extra_risks(), rules.UNSAFE_SETTING)
     if not risks:
-        risks = safety.stopping(world, store, Stops.PRIMARY)
+        risks = safety.blocking_findings(world, store, Stops.PRIMARY)
     if risks:
-        raise safety.refusal(world, store, risks, nothing_stopped(world))
+        raise safety.blocked_fault_error(world, store, risks, not_injected_clause(world))

@@ -11,7 +11,7 @@ from holdfast.base.english import the
 from holdfast.base.errors import Broken, Skipped, Unknown
 from holdfast.base.expect import expect
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
-from holdfast.failover.base_store import any_store_of
+from holdfast.failover.base_store import find_any_store
 from holdfast.failover.connections import connections_for_further_writer
 from holdfast.failover.failover import Failover
 from holdfast.failover.led_store import store_of
@@ -20,7 +20,7 @@ from holdfast.profiles.stores import member_of
 from holdfast.report.attach import attach_table
 from holdfast.report.caveats import attach_caveat
 from holdfast.scenario.incident import Incident, incident_of, wait_until
-from holdfast.scenario.judging.blame import about, blamed
+from holdfast.scenario.judging.blame import attribute_to, record_causes
 from holdfast.scenario.platform.store_abilities import WritesToMember
 from holdfast.scenario.platform.workloads import Pod
 from holdfast.scenario.world import World
@@ -37,7 +37,7 @@ class MemberWriter:
     """The writer that runs on one member's node and stays connected to that member."""
 
     probe: str
-    leader: str  # the member's name; in a store with a leader, usually the primary
+    member_name: str  # the member's name; in a store with a leader, usually the primary
     causes: Sequence[str]  # the settings that would let the member confirm writes alone
 
 
@@ -47,13 +47,13 @@ def member_writer_of(world: World) -> MemberWriter:
 
 
 @dataclass(frozen=True, slots=True)
-class Confirmations:
-    """The writes sent to a member while it was cut off, which began at the moment `cut`."""
+class IsolatedWrites:
+    """The writes sent to a member while it was cut off, which began at the moment `partition_start`."""
 
     attempts: Sequence[Attempt]
-    cut: Moment
+    partition_start: Moment
     causes: Sequence[str]
-    whose: str = "primary"  # what messages call the member
+    role: str = "primary"  # what messages call the member
 
     @property
     def confirmed(self) -> list[Attempt]:
@@ -68,49 +68,51 @@ class Confirmations:
     def __str__(self) -> str:
         text = f"{len(self.confirmed)} of {len(self.attempts)} writes confirmed"
         if self.last:
-            text += f", the last {self.last.end - self.cut.after:.1f} s after the partition began"
+            text += f", the last {self.last.end - self.partition_start.earliest:.1f} s after the partition began"
         return text
 
 
-def keep_connection(world: World, noun: str) -> None:
+def connect_writer_to_primary(world: World, noun: str) -> None:
     """Start a writer on the primary's node that reuses its connections for as long as they work, as a pool does."""
     _start_connected_writer(world, noun, store_of(world.installation, noun).leading_pod())
 
 
-def keep_connection_to_one(world: World, noun: str) -> None:
+def connect_writer_to_member(world: World, noun: str) -> None:
     """Start a writer that stays connected to one member: the one that a step such as "one database crashes" hits."""
-    _start_connected_writer(world, noun, any_store_of(world.installation, noun).member_to_lose())
+    _start_connected_writer(world, noun, find_any_store(world.installation, noun).member_to_lose())
 
 
 def _start_connected_writer(world: World, noun: str, pod: Pod) -> None:
     """Start a writer with a persistent connection to this pod, and wait for its first confirmed writes."""
-    store = any_store_of(world.installation, noun)
+    store = find_any_store(world.installation, noun)
     traffic = world.traffic
     if not isinstance(store, WritesToMember):
         raise Skipped(f"holdfast has no writer that keeps its connection to {the(store.name)}")
     with limit_writers(connections=connections_for_further_writer(store)):
         probe = store.write_beside(traffic, pod)
     traffic.running_probes.extra_runs[-1].wait_confirmed(_MIN_WRITES, probe, world.suite.limits.warm_up)
-    world.things.put(MemberWriter(probe, pod.name, about(store.name, store.confirms_alone(pod))))
+    world.things.put(MemberWriter(probe, pod.name, attribute_to(store.name, store.isolated_write_risks(pod))))
 
 
-def demand_stopped(world: World, noun: str, limit: float) -> None:
+def require_confirmations_stop(world: World, noun: str, limit: float) -> None:
     """Raise Broken if the connected member confirms a write more than `limit` seconds after it was cut off."""
     incident = incident_of(world)
     writer = member_writer_of(world)
     _require_member_was_hit(incident, writer, noun)
     attempts = _collect_writes_during_cut(world, incident, writer, limit)
 
-    role = "primary" if incident.leader and incident.leader.name == writer.leader else "member"
-    cut = Moment(incident.fault, incident.in_effect)
-    confirmations = Confirmations(attempts, cut, blamed(world, writer.causes), role)
+    role = "primary" if incident.leader and incident.leader.name == writer.member_name else "member"
+    cut = Moment(incident.fault_started_at, incident.injected_at)
+    confirmations = IsolatedWrites(attempts, cut, record_causes(world, writer.causes), role)
     _attach_figures(writer, confirmations, limit)
 
     last = confirmations.last
-    seconds = f"{last.end - incident.fault:.1f}" if last else "0"
+    seconds = f"{last.end - incident.fault_started_at:.1f}" if last else "0"
     member = f"The {member_of(noun)} that was cut off"
     expect(
-        confirmations, end_within(limit), f"{member} still confirmed data {seconds} s later (the limit is {limit:g} s)"
+        confirmations,
+        stop_confirming_within(limit),
+        f"{member} still confirmed data {seconds} s later (the limit is {limit:g} s)",
     )
     if last and writer.probe not in incident.traffic.writers:  # otherwise the ledger checks those writes
         attach_caveat(
@@ -121,70 +123,72 @@ def demand_stopped(world: World, noun: str, limit: float) -> None:
 
 def _require_member_was_hit(incident: Incident, writer: MemberWriter, noun: str) -> None:
     """Raise Unknown unless the fault hit exactly the member that the writer is connected to."""
-    hit = [pod.name for pod in incident.hit]
+    hit = [pod.name for pod in incident.affected_pods]
     if not hit and incident.leader:
         hit = [incident.leader.name]
-    if hit != [writer.leader] or (isinstance(incident, Failover) and incident.noun != noun):
-        raise Unknown(f"the fault hit {', '.join(hit) or 'no pod'}, but the writer is connected to {writer.leader}")
+    if hit != [writer.member_name] or (isinstance(incident, Failover) and incident.noun != noun):
+        raise Unknown(
+            f"the fault hit {', '.join(hit) or 'no pod'}, but the writer is connected to {writer.member_name}"
+        )
 
 
 def _collect_writes_during_cut(world: World, incident: Incident, writer: MemberWriter, limit: float) -> list[Attempt]:
     """Wait until enough writes were attempted after the limit, and return all writes made during the partition."""
     traffic = incident.traffic
     watch_seconds = limit + _WATCH_AFTER_LIMIT_S
-    cut_ends = min(incident.cut_short, incident.fault + incident.injection.fault.seconds)
-    if cut_ends < incident.in_effect + watch_seconds:
+    cut_ends = min(incident.ended_early_at, incident.fault_started_at + incident.injection.fault.seconds)
+    if cut_ends < incident.injected_at + watch_seconds:
         raise Unknown(
             f"this check needs a network partition of more than {watch_seconds:g} s: "
             "lengthen the fault, and make this the first Then step"
         )
     wait_until(
         world,
-        traffic.run.to_suite_time(incident.in_effect + watch_seconds),
+        traffic.run.to_suite_time(incident.injected_at + watch_seconds),
         "The network partition has not lasted long enough",
     )
 
     def writes_during_cut() -> list[Attempt]:
         writes = traffic.attempts(writer.probe)
-        return [write for write in writes if incident.in_effect <= write.start and write.end < cut_ends]
+        return [write for write in writes if incident.injected_at <= write.start and write.end < cut_ends]
 
     def too_few(writes: Sequence[Attempt]) -> list[str]:
-        finished = sum(write.start > incident.in_effect + limit for write in writes)
+        finished = sum(write.start > incident.injected_at + limit for write in writes)
         return [] if finished >= _MIN_WRITES else [f"only {finished} writes have finished"]
 
     enough = without_complaints("finished writes after the limit", too_few)
-    seconds_left = incident.left(cut_ends - incident.fault)
+    seconds_left = incident.seconds_left(cut_ends - incident.fault_started_at)
     with contextlib.suppress(Broken):  # each attempt may hang for seconds; the verdict reports if there are too few
         world.eventually(lambda _: writes_during_cut(), enough, seconds_left, "Too few writes were attempted")
     return writes_during_cut()
 
 
-def _attach_figures(writer: MemberWriter, confirmations: Confirmations, limit: float) -> None:
+def _attach_figures(writer: MemberWriter, confirmations: IsolatedWrites, limit: float) -> None:
     """Attach a table with the isolated member's confirmed writes and its most frequent error to the report."""
-    rows = [(writer.leader, str(confirmations))]
+    rows = [(writer.member_name, str(confirmations))]
     errors = Counter(write.error for write in _begun_after(limit, confirmations) if write.error)
     for error, _ in errors.most_common(1):
         rows.append(("most frequent error after the limit", error))
-    attach_table(f"Writes to the isolated {confirmations.whose}", ["figure", "value"], rows)
+    attach_table(f"Writes to the isolated {confirmations.role}", ["figure", "value"], rows)
 
 
-def _begun_after(limit: float, confirmations: Confirmations) -> list[Attempt]:
+def _begun_after(limit: float, confirmations: IsolatedWrites) -> list[Attempt]:
     """Return the writes that certainly began more than `limit` seconds after the network partition did."""
-    return [write for write in confirmations.attempts if write.start > confirmations.cut.before + limit]
+    return [write for write in confirmations.attempts if write.start > confirmations.partition_start.latest + limit]
 
 
-def end_within(limit: float) -> ComplaintMatcher[Confirmations]:
+def stop_confirming_within(limit: float) -> ComplaintMatcher[IsolatedWrites]:
     """Match if an isolated member stopped confirming writes within `limit` seconds of the network partition.
 
     The start of the partition is known only within bounds. If the verdict depends on them, it is inconclusive.
     """
 
-    def complaints(confirmations: Confirmations) -> list[str]:
-        member = f"the isolated {confirmations.whose}"
+    def complaints(confirmations: IsolatedWrites) -> list[str]:
+        member = f"the isolated {confirmations.role}"
         late_writes = _begun_after(limit, confirmations)
         if any(write.ok for write in late_writes):
             return [*confirmations.causes, f"{member} keeps confirming writes: {confirmations}"]
-        if confirmations.last and confirmations.last.end > confirmations.cut.after + limit:
+        if confirmations.last and confirmations.last.end > confirmations.partition_start.earliest + limit:
             raise Unknown(f"the last confirmed write is too close to the limit to decide: {confirmations}")
         for write in late_writes:
             if write.error.startswith(_PROBE_CRASHED):

@@ -11,9 +11,9 @@ from holdfast.base.english import the
 from holdfast.base.errors import Unknown
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import Deadline, throughout
-from holdfast.failover.base_store import BaseStore, any_store_of, no_leader
+from holdfast.failover.base_store import BaseStore, find_any_store, no_primary_skip
 from holdfast.faults.base import Fault
-from holdfast.scenario.guards.safety import LOOK_S
+from holdfast.scenario.guards.safety import MEMBER_QUERY_TIMEOUT_S
 from holdfast.scenario.platform.installation import Installation
 from holdfast.scenario.platform.store_abilities import EstimatesTakeover, ReportsSynchronousReplicas, SwitchesOver
 from holdfast.scenario.platform.store_compat import LedStoreDefaults, add_released_defaults
@@ -48,7 +48,7 @@ class LedStore(BaseStore):
     """A store with a leader, in the cluster or outside it. Plugins derive from `Store` or `OutsideStore`."""
 
     # Whether pod labels mark the primary. Two programs may set them in turn, so one poll is not enough then.
-    labelled: ClassVar[bool] = False
+    has_primary_label: ClassVar[bool] = False
     _settled = "one primary that every replica follows"
 
     @abstractmethod
@@ -59,12 +59,12 @@ class LedStore(BaseStore):
         """
 
     @abstractmethod
-    def second_leaders(self, world: World) -> Sequence[str]:
+    def split_brain_evidence(self, world: World) -> Sequence[str]:
         """Return every sign that there were two primaries at once since the fault."""
 
     def leading_pod(self) -> Pod:
         """Return the primary. Raise Unknown if there is none."""
-        leadership = self.leadership(Deadline(LOOK_S))
+        leadership = self.leadership(Deadline(MEMBER_QUERY_TIMEOUT_S))
         if leadership.leader is None:
             raise Unknown(f"{the(self.name)} has no primary: {leadership}")
         return leadership.leader
@@ -88,13 +88,13 @@ class LedStore(BaseStore):
 
     def try_out(self) -> list[str]:
         """Log in and report a disputed primary for `holdfast profile check`. May raise AccessDenied."""
-        return list(self.leadership(Deadline(LOOK_S)).disputes)
+        return list(self.leadership(Deadline(MEMBER_QUERY_TIMEOUT_S)).disputes)
 
     def outage_risks(self) -> Sequence[str]:
         """Return why deleting every pod would lose the data. Without failover, only the primary's volume counts."""
-        if self.entry.failover or self.entry.least == 1:
-            return self.not_persistent(())
-        return self.not_persistent([self.leading_pod()])
+        if self.entry.failover or self.entry.min_pods == 1:
+            return self.ephemeral_data_risks(())
+        return self.ephemeral_data_risks([self.leading_pod()])
 
     @property
     def checkers(self) -> Sequence[Checker]:
@@ -112,7 +112,7 @@ class LedStore(BaseStore):
         del leader, replicas
         self.await_return(world)
 
-    def demand_no_second_leader(self, seconds: float) -> None:
+    def require_no_second_primary(self, seconds: float) -> None:
         """Poll for this long, and raise Broken if the members ever disagree about who is primary."""
         undisputed: ComplaintMatcher[Leadership] = without_complaints("one primary", lambda state: state.disputes)
         throughout(self.leadership, undisputed, seconds, "A second primary has appeared", every=_SECOND_PRIMARY_POLL_S)
@@ -120,9 +120,9 @@ class LedStore(BaseStore):
 
 def store_of(system: Installation, noun: str) -> LedStore:
     """Return the store that a word such as "database" refers to. Raise Skipped if its kind has no primary."""
-    store = any_store_of(system, noun)
+    store = find_any_store(system, noun)
     if isinstance(store, BaseStore) and not isinstance(store, LedStore):
-        raise no_leader(noun)
+        raise no_primary_skip(noun)
     return store
 
 

@@ -1,4 +1,4 @@
-"""Checks that the data that a store has confirmed is still there. Start with `confirmed_data`.
+"""Checks that the data that a store has confirmed is still there. Start with `check_confirmed_data`.
 
 1. Stop the writers, once enough writes were confirmed after the fault.
 2. Read the scenario's writes, called the ledger, back from every place. A place is a member of the store, unless the
@@ -19,7 +19,7 @@ from holdfast.base.explanation import Explanation
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import eventually
 from holdfast.clients.sql import SqlError
-from holdfast.failover.base_store import BaseStore, any_store_of, places_to_read, read_member
+from holdfast.failover.base_store import BaseStore, find_any_store, places_to_read, read_member
 from holdfast.failover.failover import Failover
 from holdfast.failover.led_store import LedStore
 from holdfast.profiles.stores import DATABASE
@@ -27,36 +27,36 @@ from holdfast.report.attach import attach_text
 from holdfast.report.caveats import attach_caveat
 from holdfast.report.writes import attach_writes
 from holdfast.scenario.incident import Incident, incident_of
-from holdfast.scenario.injection.injector import comeback_of
+from holdfast.scenario.injection.injector import recovery_tracker_of
 from holdfast.scenario.inspections.comparison import Comparison
 from holdfast.scenario.judging import lost_writes
-from holdfast.scenario.judging.blame import about, blamed
+from holdfast.scenario.judging.blame import attribute_to, record_causes
 from holdfast.scenario.platform.store_abilities import ExplainsLostWrites, ReadPlace
 from holdfast.scenario.traffic import INSTANCES, Traffic
 from holdfast.scenario.world import RETRIED_ERRORS, World
 from holdfast.verdicts.attempts import Attempt
-from holdfast.verdicts.checkers import EXACTLY_ONCE, judge
+from holdfast.verdicts.checkers import EXACTLY_ONCE, run_checkers
 from holdfast.verdicts.history import Checker, History, ObservedAttempts, ReadBack, Reading
 from holdfast.verdicts.ledger import LedgerVerdict, StoredRow, client_of
 from holdfast.verdicts.overlap import OneWriter
-from holdfast.verdicts.verdict import NEEDED
+from holdfast.verdicts.verdict import MIN_SUCCESSES
 
 _REJOIN_LIMIT_S = 120.0  # a former primary is promised to be back within this time
 _READ_ERRORS = (SqlError, Unknown)  # a read that fails with one of these is tried again
 
 
-def confirmed_data(world: World, noun: str = DATABASE) -> Comparison:
+def check_confirmed_data(world: World, noun: str = DATABASE) -> Comparison:
     """Read the scenario's writes back from every replica or queue, and report those that are lost or wrong."""
     incident = incident_of(world)
-    store = any_store_of(world.installation, noun)
+    store = find_any_store(world.installation, noun)
     checkers = tuple(store.checkers)
     if isinstance(store, LedStore):  # a separate step checks such a store for split brain
         checkers = tuple(checker for checker in checkers if not isinstance(checker, OneWriter))
     read = read_stored(incident) if noun == DATABASE else read_everywhere(incident, noun)
-    return judged_by(checkers, incident, noun, read)
+    return check_read_back(checkers, incident, noun, read)
 
 
-def confirmed(noun: str) -> str:
+def confirmed_data_phrase(noun: str) -> str:
     """Return the phrase that steps use for this store's confirmed writes: "data that the database has confirmed"."""
     return f"data that the {noun} has confirmed"
 
@@ -70,8 +70,8 @@ def read_stored(incident: Incident) -> ReadBack:
     verdicts = list(read.verdicts)
     listed_rows = _read_through_application(incident)
     if listed_rows is not None:
-        verdicts.extend(read_at(incident, "the customers' own list", lambda: listed_rows).verdicts)
-    return replace(read, verdicts=verdicts, damage=incident.system.damage())
+        verdicts.extend(compare_with_listed_rows(incident, "the customers' own list", lambda: listed_rows).verdicts)
+    return replace(read, verdicts=verdicts, damage=incident.system.find_corruption())
 
 
 def read_everywhere(incident: Incident, noun: str = DATABASE) -> ReadBack:
@@ -81,18 +81,18 @@ def read_everywhere(incident: Incident, noun: str = DATABASE) -> ReadBack:
     primary alone, and raise Unknown if there are none.
     """
     traffic = incident.traffic
-    store = any_store_of(incident.system, noun)
-    comeback = comeback_of(incident.world)
+    store = find_any_store(incident.system, noun)
+    comeback = recovery_tracker_of(incident.world)
     _stop_writers(incident, store)
     for probe in traffic.running_probes.required_writers:
-        if not any(attempt.start >= incident.in_effect for attempt in traffic.attempts(probe)):
+        if not any(attempt.start >= incident.injected_at for attempt in traffic.attempts(probe)):
             raise Unknown(
                 f'no requests of the kind "{traffic.all_titles[probe]}" were sent after the fault, '
                 "so data loss cannot be checked"
             )
 
-    if not comeback.overdue:
-        with comeback.awaited(_REJOIN_LIMIT_S):
+    if not comeback.missed_limit_s:
+        with comeback.recording_timeout(_REJOIN_LIMIT_S):
             return _read_all_places(incident, store, noun)
     try:
         return _read_all_places(incident, store, noun)
@@ -109,15 +109,15 @@ def read_everywhere(incident: Incident, noun: str = DATABASE) -> ReadBack:
 def read_at_leader(incident: Incident) -> ReadBack:
     """Read the test writes back from the primary, or from the store's queues or topics if it has any."""
     noun = incident.noun if isinstance(incident, Failover) else DATABASE
-    store = any_store_of(incident.system, noun)
+    store = find_any_store(incident.system, noun)
     if places_to_read(store, incident.traffic):
         return read_everywhere(incident, noun)
     return _read_leader(incident, store)
 
 
-def read_at(incident: Incident, place: str, rows: Callable[[], Iterable[StoredRow]]) -> ReadBack:
+def compare_with_listed_rows(incident: Incident, place: str, rows: Callable[[], Iterable[StoredRow]]) -> ReadBack:
     """Compare the writes that went through the application with the result of `rows`, called `place` in messages."""
-    return _read(incident, [ReadPlace(place, rows)], probes=(incident.traffic.leading, INSTANCES))
+    return _read_and_compare(incident, [ReadPlace(place, rows)], probes=(incident.traffic.leading, INSTANCES))
 
 
 def _read_through_application(incident: Incident) -> Iterable[StoredRow] | None:
@@ -127,7 +127,7 @@ def _read_through_application(incident: Incident) -> Iterable[StoredRow] | None:
     """
     headline = "The application does not return its list of confirmed records"
     anything: ComplaintMatcher[Iterable[StoredRow] | None] = without_complaints("a list", lambda _: [])
-    timeout = comeback_of(incident.world).patience(_REJOIN_LIMIT_S)
+    timeout = recovery_tracker_of(incident.world).shorten_timeout(_REJOIN_LIMIT_S)
     return eventually(lambda _: incident.traffic.listed(), anything, timeout, headline, retrying=(Unknown,))
 
 
@@ -136,27 +136,27 @@ def _stop_writers(incident: Incident, store: BaseStore) -> None:
     time limit.
     """
     traffic = incident.traffic
-    comeback = comeback_of(incident.world)
+    comeback = recovery_tracker_of(incident.world)
     if traffic.running_probes.stopped:
         incident.stop_all()  # probes on other nodes may still be running
         return
 
     if isinstance(incident, Failover):
-        incident.see_through()
+        incident.end_and_await_rejoin()
     try:
-        if comeback.overdue and not incident.lasts:
+        if comeback.missed_limit_s and not incident.is_ongoing:
             store.await_return(incident.world)
     except (Broken, Unknown):
         traffic.stop_all()
     incident.stop_all()
-    if not any(write.ok and write.start >= incident.in_effect for write in traffic.attempts(*traffic.writers)):
-        comeback.miss(_REJOIN_LIMIT_S)
+    if not any(write.ok and write.start >= incident.injected_at for write in traffic.attempts(*traffic.writers)):
+        comeback.record_missed_limit(_REJOIN_LIMIT_S)
 
 
 def _read_leader(incident: Incident, store: BaseStore) -> ReadBack:
     """Read the test writes back from the primary only."""
     leader = ReadPlace("the leader", lambda: read_member(store, store.leading_pod(), incident.traffic))
-    return _read(incident, [leader])
+    return _read_and_compare(incident, [leader])
 
 
 def _read_all_places(incident: Incident, store: BaseStore, noun: str) -> ReadBack:
@@ -172,12 +172,12 @@ def _read_all_members(incident: Incident, store: BaseStore, noun: str) -> ReadBa
 
     The pods of a lost node may be evicted just as the node comes back, so a member can disappear a second time.
     """
-    member_count = store.holding
+    member_count = store.data_member_count
 
     def read_members() -> ReadBack:
         pods = store.caught_up_members(incident.world)
         places = [ReadPlace(pod.name, partial(read_member, store, pod, incident.traffic)) for pod in pods]
-        return _read(incident, places)
+        return _read_and_compare(incident, places)
 
     def complaints(read: ReadBack) -> list[str]:
         if len(read.verdicts) < member_count:
@@ -186,7 +186,7 @@ def _read_all_members(incident: Incident, store: BaseStore, noun: str) -> ReadBa
 
     has_every_member = without_complaints(f"the test data of {member_count} members", complaints)
     headline = f"The test data could not be read from every {noun} member"
-    timeout = comeback_of(incident.world).patience(_REJOIN_LIMIT_S)
+    timeout = recovery_tracker_of(incident.world).shorten_timeout(_REJOIN_LIMIT_S)
     return eventually(lambda _: read_members(), has_every_member, timeout, headline, retrying=_READ_ERRORS)
 
 
@@ -199,7 +199,7 @@ def _read_named_places(incident: Incident, store: BaseStore, places: Sequence[Re
         raise Unknown(Explanation(headline, remedies=[remedy]))
     store.await_return(incident.world)
     drains_last = sorted(places, key=lambda place: place.drains)  # because a drain removes what it reads
-    return _read(incident, [_prefetch(incident.traffic, place) for place in drains_last])
+    return _read_and_compare(incident, [_prefetch(incident.traffic, place) for place in drains_last])
 
 
 def _prefetch(traffic: Traffic, place: ReadPlace) -> ReadPlace:
@@ -234,28 +234,30 @@ def _drain_once(traffic: Traffic, place: ReadPlace) -> list[StoredRow]:
     return rows
 
 
-def _read(incident: Incident, places: Sequence[ReadPlace], probes: Sequence[str] = ()) -> ReadBack:
+def _read_and_compare(incident: Incident, places: Sequence[ReadPlace], probes: Sequence[str] = ()) -> ReadBack:
     """Read the stored writes, compare them with what `probes` (by default, all) sent, and report the counts."""
     traffic = incident.traffic
     incident.stop_all()
     attempts = traffic.attempts(*(probes or traffic.writers))
     if isinstance(incident, Failover):
-        attempts = list(incident.promised(attempts))
+        attempts = list(incident.with_misrouted_as_confirmed(attempts))
     consumers = [probe for probe in traffic.specification.consumers if probe not in traffic.writers]
     if consumers:
         attempts += traffic.attempts(*consumers)
 
-    readings = [Reading(place.name, traffic.known(place.read()), place.drains) for place in places]
+    readings = [Reading(place.name, traffic.without_unrecorded_rows(place.read()), place.drains) for place in places]
     if readings and not readings[0].drained:
         _warn_of_unreplicated_losses(traffic, attempts, readings[0].rows)
 
     # The attempts of other observers were converted to the main one's clock, which adds the errors of both clocks.
     clock_errors = [traffic.run.clock.uncertainty + run.clock.uncertainty for run in traffic.running_probes.extra_runs]
-    history = History([ObservedAttempts(attempts, max(clock_errors, default=0.0))], incident.fault, traffic.ledger)
+    history = History(
+        [ObservedAttempts(attempts, max(clock_errors, default=0.0))], incident.fault_started_at, traffic.ledger
+    )
     read = ReadBack.of(history, readings)
     attach_writes(read.verdicts)  # the report shows even a loss that the settings allow
-    lost_writes.attach_wrong(read.verdicts)
-    return replace(read, verdicts=[incident.tolerated(place) for place in read.verdicts])
+    lost_writes.attach_wrong_writes(read.verdicts)
+    return replace(read, verdicts=[incident.without_tolerated_losses(place) for place in read.verdicts])
 
 
 def _warn_of_unreplicated_losses(traffic: Traffic, attempts: Sequence[Attempt], rows: Sequence[StoredRow]) -> None:
@@ -275,21 +277,23 @@ def _warn_of_unreplicated_losses(traffic: Traffic, attempts: Sequence[Attempt], 
 # Judging what was read.
 
 
-def judged_by(checkers: Sequence[Checker], incident: Incident, noun: str, read: ReadBack) -> Comparison:
+def check_read_back(checkers: Sequence[Checker], incident: Incident, noun: str, read: ReadBack) -> Comparison:
     """Run the checkers on the data that was read back. Return their violations, preceded by the likely causes."""
-    store = any_store_of(incident.system, noun)
+    store = find_any_store(incident.system, noun)
     if checkers != EXACTLY_ONCE:  # the step's text does not say what else was checked
-        attach_text("What was checked", "\n".join(str(verdict) for _, verdict in judge(read, checkers)))
+        attach_text("What was checked", "\n".join(str(verdict) for _, verdict in run_checkers(read, checkers)))
     complaints = keeps_what_was_confirmed(incident, noun, checkers).complaints(read)
     if not complaints:
-        return Comparison(confirmed(noun), [])
+        return Comparison(confirmed_data_phrase(noun), [])
 
     causes: Sequence[str] = ()
     if isinstance(store, ExplainsLostWrites):
-        causes = blamed(incident.world, about(store.name, store.why_lost(read.verdicts)))
+        causes = record_causes(incident.world, attribute_to(store.name, store.why_lost(read.verdicts)))
     worst = max(read.verdicts, key=lambda place: len(place.lost), default=None)
     figure = f"{len(worst.lost)} of {worst.confirmed} missing" if worst and worst.lost else ""
-    return Comparison(confirmed(noun), [*causes, *complaints, *_describe_losses_by_endpoint(incident, read)], figure)
+    return Comparison(
+        confirmed_data_phrase(noun), [*causes, *complaints, *_describe_losses_by_endpoint(incident, read)], figure
+    )
 
 
 def keeps_what_was_confirmed(
@@ -297,13 +301,13 @@ def keeps_what_was_confirmed(
 ) -> ComplaintMatcher[ReadBack]:
     """Match if every replica or queue still has all confirmed writes. A mismatch lists the incident's known causes."""
     traffic = incident.traffic
-    store = any_store_of(incident.system, noun)
+    store = find_any_store(incident.system, noun)
     return keeps_every_confirmed_write(
-        places=len(places_to_read(store, traffic)) or store.holding,
+        places=len(places_to_read(store, traffic)) or store.data_member_count,
         event=incident.missing,
-        causes=incident.why_missing(),
+        causes=incident.data_loss_causes(),
         # An observer that was lost with its node cannot have recorded any write after the fault.
-        needed_after=0 if traffic.running_probes.abandoned else NEEDED,
+        needed_after=0 if traffic.running_probes.abandoned else MIN_SUCCESSES,
         what=traffic.specification.writes_noun,
         place_lost=partial(lost_writes.record_store_losses, incident),
         checkers=checkers,
@@ -314,7 +318,7 @@ def keeps_every_confirmed_write(
     places: int,
     event: str = "missing after failover",
     causes: Sequence[str] = (),
-    needed_after: int = NEEDED,
+    needed_after: int = MIN_SUCCESSES,
     what: str = "writes",
     place_lost: Callable[[Sequence[LedgerVerdict]], Sequence[str]] = lambda _: (),
     checkers: Sequence[Checker] = EXACTLY_ONCE,
@@ -326,11 +330,11 @@ def keeps_every_confirmed_write(
     """
 
     def complaints(read: ReadBack) -> list[str]:
-        results = judge(read, checkers, needed_after=needed_after)
+        results = run_checkers(read, checkers, needed_after=needed_after)
         violations = [verdict.reason for _, verdict in results if verdict.kind == "broken"]
         if violations or read.damage:
             # Missing writes count as lost only at a place whose counts a checker has rejected.
-            rejected = [ledger for ledger in read.verdicts if ledger.complaint in violations]
+            rejected = [ledger for ledger in read.verdicts if ledger.failure_summary in violations]
             lost_count = max((len(ledger.lost) for ledger in rejected), default=0)
             losses = []
             if lost_count:

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable
 from dataclasses import dataclass, field
 
-from holdfast.failover.access import access_denied, policies_of
+from holdfast.failover.access import access_denied, list_network_policies
 from holdfast.kube import Json, policies
 from holdfast.kube.endpoints import read_endpoints
 from holdfast.scenario.platform.workloads import Workload
@@ -28,11 +28,11 @@ class PrimaryService:
 
     store: Workload
     service: str
-    word: str = ""  # the Service as the profile writes it, possibly with a port
-    proven: bool = False  # a query through it has succeeded
+    profile_value: str = ""  # the Service as the profile writes it, possibly with a port
+    has_responded: bool = False  # a query through it has succeeded
     _proxies: list[Json] = field(default_factory=list)  # the proxy pods at the last poll
 
-    def look(self) -> ServiceBackends:
+    def read_backends(self) -> ServiceBackends:
         """Read the Service's endpoints, and decide whether they are members or proxies."""
         system = self.store.system
         endpoints = read_endpoints(system.cluster, system.namespace, self.service)
@@ -47,10 +47,10 @@ class PrimaryService:
         self._proxies = self._existing_pods(pod_names - {pod.name for pod in members})
         return ServiceBackends(endpoints, ips, proxied=bool(self._proxies) or not pod_names)
 
-    def demand_no_neighbour(self) -> None:
+    def require_no_foreign_pods(self) -> None:
         """Raise AccessDenied if the Service balances connections between a member and a pod of something else."""
         members = {pod.name for pod in self.store.pods()}
-        for subset in self.look().endpoints.get("subsets") or []:
+        for subset in self.read_backends().endpoints.get("subsets") or []:
             pod_names = _pod_names(subset.get("addresses") or [])
             if pod_names.isdisjoint(members):
                 continue
@@ -61,23 +61,25 @@ class PrimaryService:
                 )
                 raise access_denied(self.store.name, observation, _FOREIGN_SERVER_REMEDY)
 
-    def refuse_stranger(self) -> None:
+    def reject_foreign_server(self) -> None:
         """Handle a response from a server that is no member: raise AccessDenied, unless a member responded earlier."""
-        if not self.proven:
-            observation = f"{self.word or self.service} routes to a server that is not a member of the store"
+        if not self.has_responded:
+            observation = f"{self.profile_value or self.service} routes to a server that is not a member of the store"
             raise access_denied(self.store.name, observation, _FOREIGN_SERVER_REMEDY, certain=False)
 
-    def demand_access(self, backends: ServiceBackends, error: str) -> None:
+    def require_proxy_access(self, backends: ServiceBackends, error: str) -> None:
         """Raise AccessDenied if a NetworkPolicy explains why no query has ever got through the proxy."""
-        if self.proven:
+        if self.has_responded:
             return
         system = self.store.system
         ports = [port["port"] for port in _from_all_subsets(backends.endpoints, "ports")]
         for proxy in self._proxies:
             labels = proxy["metadata"].get("labels") or {}
-            remedy = policies.shut_out(system.namespace, policies_of(system), labels, ports)
+            remedy = policies.why_observer_blocked(system.namespace, list_network_policies(system), labels, ports)
             if remedy:
-                observation = f"the proxy behind the Service {self.word or self.service} does not respond ({error})"
+                observation = (
+                    f"the proxy behind the Service {self.profile_value or self.service} does not respond ({error})"
+                )
                 raise access_denied(self.store.name, observation, remedy[0].upper() + remedy[1:], certain=False)
 
     def _existing_pods(self, names: set[str]) -> list[Json]:

@@ -14,23 +14,23 @@ from holdfast.base.expect import expect
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import Deadline, eventually
 from holdfast.failover import ledger
-from holdfast.failover.base_store import any_store_of
+from holdfast.failover.base_store import find_any_store
 from holdfast.failover.failover import Failover
 from holdfast.observer.run import ObserverError
 from holdfast.report.attach import attach_table
 from holdfast.report.outages import PublishedOutage
 from holdfast.scenario.incident import Incident, incident_of
 from holdfast.scenario.inspections.comparison import Comparison, has_no_differences
-from holdfast.scenario.judging.blame import blamed
-from holdfast.scenario.judging.judgement import Judged, keeps_the_promise
+from holdfast.scenario.judging.blame import record_causes
+from holdfast.scenario.judging.judgement import ExplainedVerdict, keeps_the_promise
 from holdfast.scenario.platform.store_abilities import ConsumesMessages
 from holdfast.scenario.traffic import Traffic
 from holdfast.scenario.world import World
 from holdfast.verdicts import deliveries
 from holdfast.verdicts.checkers import AtLeastOnce
-from holdfast.verdicts.deliveries import Pause
+from holdfast.verdicts.deliveries import DeliveryPause
 from holdfast.verdicts.history import History, ObservedAttempts, ReadBack
-from holdfast.verdicts.ledger import examples, named
+from holdfast.verdicts.ledger import format_examples, format_write_ids
 from holdfast.verdicts.order import InOrder
 
 _MIN_DELIVERIES = 10  # before the fault, to show that the consumer works
@@ -54,10 +54,10 @@ def _checks_of(world: World, incident: Incident) -> _ConsumerChecks:
     return checks
 
 
-def begin(world: World, noun: str) -> None:
+def start_consuming(world: World, noun: str) -> None:
     """Start a consumer of the scenario's messages. Raise Unknown unless it soon receives some."""
     traffic = world.traffic
-    store = any_store_of(world.installation, noun)
+    store = find_any_store(world.installation, noun)
     if not isinstance(store, ConsumesMessages):
         raise Skipped(f"holdfast has no consumer for {the(store.name)}")
     probe = store.read_beside(traffic)
@@ -81,7 +81,7 @@ def begin(world: World, noun: str) -> None:
         raise Unknown(explanation_of(broken)) from broken
 
 
-def demand_messages_again(world: World, noun: str, limit: float) -> None:
+def require_deliveries_resume(world: World, noun: str, limit: float) -> None:
     """Raise Broken if the consumers of any partition got no new message for longer than `limit` after the fault."""
     incident = incident_of(world)
     traffic = incident.traffic
@@ -91,7 +91,7 @@ def demand_messages_again(world: World, noun: str, limit: float) -> None:
         )
     if traffic.fault_watch.settled_until == inf and not incident.given_up:  # no step has waited for the writers yet
         incident.settle(limit)
-    _require_recovery(world, noun, limit, sent_after=incident.in_effect)
+    _require_recovery(world, noun, limit, sent_after=incident.injected_at)
     _checks_of(world, incident).kept_limit = limit
 
 
@@ -107,11 +107,17 @@ def _require_recovery(world: World, noun: str, limit: float, *, sent_after: floa
     pause = _longest_pause(incident, limit, sent_after)
     readers = f"readers of {pause.key}" if pause.key else "readers"
     figures = [(f"{readers} without a new message", str(pause))]
-    causes = [*incident.causes, *blamed(world, incident.hindrances), *_describe_errors(traffic, incident.fault)]
-    judged = Judged(pause.judge(limit), causes, figures).attach("What readers got")
+    causes = [
+        *incident.causes,
+        *record_causes(world, incident.known_downtime_causes),
+        *_describe_errors(traffic, incident.fault_started_at),
+    ]
+    judged = ExplainedVerdict(pause.judge(limit), causes, figures).attach("What readers got")
     if judged.verdict.kind == "broken" or (judged.verdict.kept and not is_recheck):
         upper_bound = None if pause.upper == inf else pause.upper
-        reads = sum(attempt.start >= incident.fault for attempt in traffic.attempts(*traffic.specification.consumers))
+        reads = sum(
+            attempt.start >= incident.fault_started_at for attempt in traffic.attempts(*traffic.specification.consumers)
+        )
         PublishedOutage("readers", pause.lower, upper_bound, float(limit), reads, one_of_several=True).attach()
     reason = f"Readers of the {noun} did not get messages again in time: {judged.verdict.reason}"
     expect(judged, keeps_the_promise(f"new messages within {limit:g} s", figure_told=True), reason)
@@ -135,7 +141,7 @@ def _await_deliveries(incident: Incident, limit: float, sent_after: float, withi
             raise Unknown(f"the observer did not complete its measurement: {run.journal.end_reason}")
 
 
-def _longest_pause(incident: Incident, limit: float, sent_after: float) -> Pause:
+def _longest_pause(incident: Incident, limit: float, sent_after: float) -> DeliveryPause:
     """Return the worst pause in deliveries among the partitions. Raise Unknown if nothing was ever delivered."""
     traffic = incident.traffic
     writes = traffic.attempts(*traffic.writers)
@@ -143,12 +149,12 @@ def _longest_pause(incident: Incident, limit: float, sent_after: float) -> Pause
     for write in writes:
         if write.probe == traffic.leading and write.failed:
             sent_after = max(sent_after, write.start)
-    observed_until = max((read.start for read in reads if read.finished), default=incident.fault)
-    history = History([ObservedAttempts([*writes, *reads], 0.0)], incident.fault, traffic.ledger)
-    pauses = deliveries.pauses(history, sent_after, observed_until)
+    observed_until = max((read.start for read in reads if read.finished), default=incident.fault_started_at)
+    history = History([ObservedAttempts([*writes, *reads], 0.0)], incident.fault_started_at, traffic.ledger)
+    pauses = deliveries.longest_pauses(history, sent_after, observed_until)
     if not pauses:
         raise Unknown("no message was delivered, not even before the fault")
-    return deliveries.worst(pauses, limit)
+    return deliveries.worst_pause(pauses, limit)
 
 
 def _describe_errors(traffic: Traffic, since: float) -> Sequence[str]:
@@ -158,32 +164,34 @@ def _describe_errors(traffic: Traffic, since: float) -> Sequence[str]:
     return [f"readers got the error: {error}" for error, _ in errors.most_common(1)]
 
 
-def demand_all_delivered(world: World, noun: str) -> None:
+def require_all_delivered(world: World, noun: str) -> None:
     """Raise Broken unless every confirmed message was delivered or is still queued. Redeliveries are only counted."""
     incident = incident_of(world)
     read_back = _read_back(world, noun)
     history = read_back.history
-    store = any_store_of(world.installation, noun)
+    store = find_any_store(world.installation, noun)
     checkers = [checker for checker in store.checkers if isinstance(checker, AtLeastOnce)] or [AtLeastOnce()]
-    differences = list(ledger.judged_by(checkers, incident, noun, read_back).differences)
+    differences = list(ledger.check_read_back(checkers, incident, noun, read_back).differences)
 
     accepted = max(verdict.confirmed for verdict in read_back.verdicts)
     lost = max(len(verdict.lost) for verdict in read_back.verdicts)
     stored_twice = max(len(verdict.duplicates) for verdict in read_back.verdicts)
-    repeated = max(deliveries.repeats(history), stored_twice)
+    repeated = max(deliveries.count_redeliveries(history), stored_twice)
     attach_table("The messages", ["figure", "value"], [("accepted", str(accepted)), ("redelivered", str(repeated))])
     problem = f"has lost {lost} of the {accepted} messages" if lost else "has messages that differ from those"
 
     # A message that a drain has found would still be delivered. One behind the consumers' position in a log would not.
     drained = any(reading.drained for reading in read_back.readings)
     if not differences and not drained:
-        skipped = deliveries.skipped(history)
+        skipped = deliveries.skipped_messages(history)
         if skipped:
-            difference = f"the readers skipped {len(skipped)} stored messages{examples(named(set(skipped)))}"
-            if history.unrecorded:
+            difference = (
+                f"the readers skipped {len(skipped)} stored messages{format_examples(format_write_ids(set(skipped)))}"
+            )
+            if history.unrecorded_consumer_attempts:
                 raise Unknown(
                     f"{difference}, "
-                    f"or received them in one of {history.unrecorded} requests whose result was not recorded"
+                    f"or received them in one of {history.unrecorded_consumer_attempts} requests whose result was not recorded"
                 )
             differences = [difference]
             problem = f"has not delivered {len(skipped)} of the {accepted} messages"
@@ -191,19 +199,19 @@ def demand_all_delivered(world: World, noun: str) -> None:
     expect(Comparison("accepted messages", differences), has_no_differences(), reason)
 
 
-def demand_in_order(world: World, noun: str) -> None:
+def require_in_order(world: World, noun: str) -> None:
     """Raise Broken if a message has overtaken one that was accepted before it was sent.
 
     Also raise it if the consumers recovered in time, but stalled when the lost member returned.
     """
     _recheck_recovery(world, noun)
-    store = any_store_of(world.installation, noun)
+    store = find_any_store(world.installation, noun)
     checkers = [checker for checker in store.checkers if isinstance(checker, InOrder)]
     if not checkers:
         raise Skipped(f"the {noun} does not guarantee the order of messages")
     verdicts = [verdict for _, verdict in checkers[0].check(_read_back(world, noun))]
     worst = min(verdicts, key=lambda verdict: verdict.rank)
-    judged = Judged(worst).attach("The order of the messages")
+    judged = ExplainedVerdict(worst).attach("The order of the messages")
     expect(judged, keeps_the_promise("first deliveries in order"), f"The {noun} has changed the order of messages")
 
 
@@ -217,7 +225,7 @@ def _recheck_recovery(world: World, noun: str) -> None:
     if limit is None or traffic.running_probes.stopped:
         return
     if isinstance(incident, Failover):
-        incident.see_through()
+        incident.end_and_await_rejoin()
     last_write = max(attempt.start for attempt in traffic.attempts(traffic.leading))
     _require_recovery(world, noun, limit, sent_after=last_write, is_recheck=True)
 

@@ -10,7 +10,9 @@ from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import Deadline, eventually
 
 
-def await_none(complaints: Callable[[Deadline], list[str]], within: float, reason: str, remedy: str = "") -> None:
+def await_no_problems(
+    complaints: Callable[[Deadline], list[str]], within: float, reason: str, remedy: str = ""
+) -> None:
     """Poll until `complaints` returns no problems. On a timeout, raise Unknown with the reason and the last
     problems.
     """

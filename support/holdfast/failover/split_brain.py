@@ -13,8 +13,8 @@ from holdfast.failover.failover import Failover, term_of
 from holdfast.failover.led_store import store_of
 from holdfast.observer.run import ProbeRun
 from holdfast.profiles.stores import member_of
-from holdfast.scenario.injection.injector import comeback_of
-from holdfast.scenario.judging.judgement import Figure, Judged, keeps_the_promise
+from holdfast.scenario.injection.injector import recovery_tracker_of
+from holdfast.scenario.judging.judgement import ExplainedVerdict, ReportRow, keeps_the_promise
 from holdfast.scenario.traffic import Traffic
 from holdfast.scenario.world import World
 from holdfast.verdicts.history import History, ObservedAttempts
@@ -27,7 +27,7 @@ _WATCH_S = 20.0  # how long to poll for a second primary once the store has reco
 class SplitBrainSigns:
     """The evidence that two members have held one role since the fault."""
 
-    doubled: Sequence[str]
+    evidence: Sequence[str]
 
 
 def collect_signs(world: World, role: str) -> SplitBrainSigns:
@@ -39,24 +39,24 @@ def collect_signs(world: World, role: str) -> SplitBrainSigns:
     if role not in nouns_by_role:
         raise Unknown(f"the profile names no store with a {role}")
     store = store_of(world.installation, nouns_by_role[role])
-    return SplitBrainSigns(store.second_leaders(world))
+    return SplitBrainSigns(store.split_brain_evidence(world))
 
 
-def were_held_by_one() -> ComplaintMatcher[SplitBrainSigns]:
+def show_no_split_brain() -> ComplaintMatcher[SplitBrainSigns]:
     """Match if there is no evidence of a split brain."""
-    return without_complaints("only one primary at a time", lambda evidence: evidence.doubled)
+    return without_complaints("only one primary at a time", lambda evidence: evidence.evidence)
 
 
-def signs(world: World) -> list[str]:
+def find_split_brain_evidence(world: World) -> list[str]:
     """Return all evidence of a second primary since the fault: from confirmations, timelines, and a time of polling."""
     incident = Failover.of(world)
-    incident.see_through()
+    incident.end_and_await_rejoin()
     judged = judge_one_at_a_time(incident)
     evidence = list(keeps_the_promise("only one member confirms writes at a time").complaints(judged))
     if incident.once:
-        evidence += turns(incident)
+        evidence += check_single_successor(incident)
 
-    was_overdue = comeback_of(world).overdue
+    was_overdue = recovery_tracker_of(world).missed_limit_s
     try:
         incident.store.await_return(world)
     except Broken as timeout:
@@ -69,13 +69,13 @@ def signs(world: World) -> list[str]:
         raise
 
     try:
-        incident.store.demand_no_second_leader(_WATCH_S)
+        incident.store.require_no_second_primary(_WATCH_S)
     except Broken as dispute:
         evidence.append(str(dispute).replace("\n", " "))  # a complaint is one line
     return evidence
 
 
-def judge_one_at_a_time(incident: Failover) -> Judged:
+def judge_one_at_a_time(incident: Failover) -> ExplainedVerdict:
     """Judge whether two members ever confirmed writes at once, by the member and timeline of each confirmation."""
     checker = next((checker for checker in incident.store.checkers if isinstance(checker, OneWriter)), None)
     if checker is None:
@@ -86,7 +86,7 @@ def judge_one_at_a_time(incident: Failover) -> Judged:
         [_attempts_in_suite_time(run, traffic) for run in (traffic.run, *traffic.running_probes.extra_runs)]
     )
 
-    figures: list[Figure] = []
+    figures: list[ReportRow] = []
     for partition, terms in checker.terms(history).items():
         title = f"term of {partition}" if partition else "term"
         figures.extend((title, str(term)) for term in terms)
@@ -96,23 +96,23 @@ def judge_one_at_a_time(incident: Failover) -> Judged:
         verdicts = ledger.read_at_leader(incident).verdicts
         return bool(verdicts) and not any(verdict.lost for verdict in verdicts)
 
-    judged = Judged(checker.judge(history, nothing_lost), incident.why_missing(), figures)
+    judged = ExplainedVerdict(checker.judge(history, nothing_lost), incident.data_loss_causes(), figures)
     return judged.attach("Which member confirmed writes when")
 
 
 def _attempts_in_suite_time(run: ProbeRun, traffic: Traffic) -> ObservedAttempts:
     """Move a run's attempts to the runner's clock, so that runs on different nodes can be compared."""
-    attempts = traffic.named(run.attempts())
-    return ObservedAttempts([attempt.moved(run.to_suite_time(0.0)) for attempt in attempts], run.clock.uncertainty)
+    attempts = traffic.with_pod_names(run.attempts())
+    return ObservedAttempts([attempt.shifted_by(run.to_suite_time(0.0)) for attempt in attempts], run.clock.uncertainty)
 
 
-def turns(incident: Failover) -> list[str]:
+def check_single_successor(incident: Failover) -> list[str]:
     """Report a problem if one fault led to several new primaries. Raise Unknown if no write was confirmed.
 
     The lost primary may restart in place, or another member may be promoted. After a restart, some managers promote
     the primary again, and others keep its timeline.
     """
-    writes = incident.taken_over() or incident.confirmed_after()
+    writes = incident.writes_after_takeover() or incident.confirmed_after()
     primaries = dict.fromkeys((write.answered_by, term_of(write)) for write in writes)
     if not primaries:
         raise Unknown("no write was confirmed after the primary was lost")

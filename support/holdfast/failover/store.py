@@ -24,7 +24,7 @@ from holdfast.kube import Cluster
 from holdfast.profiles import Profile, stores
 from holdfast.profiles.section import Section
 from holdfast.profiles.stores import StoreSection
-from holdfast.scenario.guards.safety import LOOK_S
+from holdfast.scenario.guards.safety import MEMBER_QUERY_TIMEOUT_S
 from holdfast.scenario.injection.victim import Victim
 from holdfast.scenario.platform.store_abilities import ReadsMembers, ReadsPlaces
 from holdfast.scenario.platform.workloads import Pod, Workload
@@ -42,7 +42,7 @@ class Store(LedStore):
 
     def incident(self, world: World) -> Failover:
         """Record the store's state just before a fault. Raise Unknown if it has no primary."""
-        state = self.leadership(Deadline(LOOK_S))
+        state = self.leadership(Deadline(MEMBER_QUERY_TIMEOUT_S))
         if state.leader is None:
             raise Unknown(f"{the(self.name)} has no primary before the fault: {state}")
         incident = Failover(world, world.traffic, state.leader, state, noun=self.entry.noun, partition=state.partition)
@@ -50,9 +50,9 @@ class Store(LedStore):
             incident.missing = "missing after the restart"
         return incident
 
-    def second_leaders(self, world: World) -> Sequence[str]:
+    def split_brain_evidence(self, world: World) -> Sequence[str]:
         """Return any evidence of split brain, from the confirmed writes and from polling the members for a while."""
-        return split_brain.signs(world)
+        return split_brain.find_split_brain_evidence(world)
 
 
 class PartitionedStore(Store):
@@ -98,7 +98,7 @@ class PartitionedStore(Store):
 
     def has_primary_among(self, pods: Sequence[Pod]) -> bool:
         """Return whether one of the pods leads a partition. If a leader is unknown, assume that one does."""
-        leaders = [state.leader for state in self.leaderships(Deadline(LOOK_S)).values()]
+        leaders = [state.leader for state in self.leaderships(Deadline(MEMBER_QUERY_TIMEOUT_S)).values()]
         names = {pod.name for pod in pods}
         return not leaders or any(leader is None or leader.name in names for leader in leaders)
 
@@ -115,9 +115,9 @@ class Kind:
     store: type[BaseStore]
     # For `holdfast discover`: whether a workload is of this technology, and the profile's entries for a namespace.
     runs: Callable[[workload.DeclaredWorkload], object] = lambda _: False
-    discover: Callable[[namespace.Namespace, Sequence[workload.DeclaredWorkload]], Iterable[workload.Found]] = (
-        lambda *_: ()
-    )
+    discover: Callable[
+        [namespace.Namespace, Sequence[workload.DeclaredWorkload]], Iterable[workload.DiscoveredComponent]
+    ] = lambda *_: ()
     # Custom resources that `discover` reads -> a pod label. A failed read is reported only if a pod has that label.
     resources: Callable[[], Mapping[str, str]] = dict
     promises: str = ""  # the folder of general features that `discover` proposes; empty: the noun

@@ -10,7 +10,7 @@ from hamcrest import equal_to
 from holdfast.base.waiting import Deadline
 from holdfast.failover.store import Store
 from holdfast.faults.base import NothingToRevert
-from holdfast.faults.proof import seen
+from holdfast.faults.proof import wait_for_evidence
 from holdfast.kube import Cluster
 from holdfast.kube.rbac import Permission
 from holdfast.scenario.platform.workloads import Pod
@@ -58,5 +58,7 @@ class Switchover(NothingToRevert):
             return leader.name if leader else ""
 
         if self.awaited:
-            seen(leader_name, equal_to(self.candidate.name), within, "The candidate did not become the primary")
+            wait_for_evidence(
+                leader_name, equal_to(self.candidate.name), within, "The candidate did not become the primary"
+            )
         return f"{self.leader.name} accepted the request to switch over to {self.candidate.name}"

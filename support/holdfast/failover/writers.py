@@ -8,29 +8,29 @@ from typing import Self
 from holdfast.failover.base_store import BaseStore, unmeasured_endpoints
 from holdfast.failover.primary_service import PrimaryService
 from holdfast.kube import ApiError
-from holdfast.observer.plan import LONGEST_S, ProbePlan, ProbeSpec, Spec
-from holdfast.profiles.ways import Way
+from holdfast.observer.plan import MAX_PROBE_RUN_S, ProbePlan, ProbeSpec, Spec
+from holdfast.profiles.endpoints import WriteEndpoint
 from holdfast.report.caveats import attach_caveat
 from holdfast.scenario.traffic import Writers
 
 PEER_PROBE_PATTERN = r"way-\d+"  # matches the names of all probes but the leading one
 
 
-class WayWriters(Writers):
+class EndpointWriters(Writers):
     """A writer for each endpoint. The verdict is about the slowest to recover, and all their writes are read back."""
 
     @classmethod
     def start(
         cls,
         store: BaseStore,
-        ways: Sequence[Way],
-        probe: Callable[[Way, str, float], ProbeSpec],
+        ways: Sequence[WriteEndpoint],
+        probe: Callable[[WriteEndpoint, str, float], ProbeSpec],
         *,
         ledger: str,
         leading: str,
         rate: float,
         left: Sequence[Spec] = (),
-        seconds: float = LONGEST_S,
+        seconds: float = MAX_PROBE_RUN_S,
     ) -> Self:
         """Start a writer for each of the endpoints `ways`.
 
@@ -39,11 +39,11 @@ class WayWriters(Writers):
         """
         for missed in unmeasured_endpoints(store):
             attach_caveat(f'The store "{store.name}": {missed}. To measure it, add it to `writes_to` in the profile.')
-        endpoints: dict[str, Way] = {}
+        endpoints: dict[str, WriteEndpoint] = {}
         for number, endpoint in enumerate(ways, 1):
             name = leading if number == 1 else f"way-{number}"
             endpoints[name] = endpoint
-        rate_per_writer = store.system.capped(rate) / len(endpoints)
+        rate_per_writer = store.system.cap_rate(rate) / len(endpoints)
         probes = [probe(endpoint, name, rate_per_writer) for name, endpoint in endpoints.items()]
         plan = ProbePlan(probes, seconds, left)
 
@@ -66,11 +66,11 @@ class WayWriters(Writers):
         return {**super().all_titles, **self.specification.titles}
 
 
-def _has_proxy(store: BaseStore, endpoint: Way) -> bool:
+def _has_proxy(store: BaseStore, endpoint: WriteEndpoint) -> bool:
     """Return whether the endpoint is a Service that is known to lead to a proxy in front of the store."""
     if not endpoint.port or "." in endpoint.name:
         return False
     try:
-        return PrimaryService(store, endpoint.name).look().proxied
+        return PrimaryService(store, endpoint.name).read_backends().proxied
     except ApiError:
         return False

@@ -18,11 +18,11 @@ from typing import Protocol, runtime_checkable
 from holdfast.base.errors import ExitCode, Refusal, unsafe_target
 from holdfast.base.waiting import SYSTEM_CLOCK
 from holdfast.faults import intents
-from holdfast.faults.guards import Guards, Reach
+from holdfast.faults.guards import BlastRadius, Guards
 from holdfast.faults.intents import ByItself, ByPatch, Intent, Remedy
 from holdfast.faults.proof import FaultFailed
-from holdfast.faults.stop import StopWatch
-from holdfast.kube.admission import NotAdmitted, admitting, only_denials
+from holdfast.faults.stop import StopMonitor
+from holdfast.kube.admission import NotAdmitted, raise_only_denials, skip_if_denied
 from holdfast.kube.client import Cluster
 from holdfast.kube.errors import ApiError, NotFound
 from holdfast.kube.rbac import Permission
@@ -43,7 +43,7 @@ class Fault(Protocol):
 
     A stop condition may call `revert` from another thread, even during `inject`. These attributes are optional:
 
-    - `pod`, `pods`, `place`, `places`, `machine`: what it hits, which the guards check. See `reach_of`.
+    - `pod`, `pods`, `place`, `places`, `machine`: what it hits, which the guards check. See `blast_radius_of`.
     - `unstoppable`: why a stop condition could not end it early.
     - `corrected_within`: seconds for the system to correct a fault that has no duration, before the janitor does.
     """
@@ -87,7 +87,7 @@ class Fault(Protocol):
 
 
 @runtime_checkable
-class Armed(Protocol):
+class NeedsArming(Protocol):
     """A fault with slow, harmless preparation, which is done before the fault is timed."""
 
     def arm(self, cluster: Cluster, image: str) -> None:
@@ -103,7 +103,7 @@ class LeavesTraces(Protocol):
 
 
 @runtime_checkable
-class Disarmed(Protocol):
+class NeedsDisarming(Protocol):
     """A fault whose preparation is removed only after its record is deleted, because the janitor needs it
     to revert.
     """
@@ -113,7 +113,7 @@ class Disarmed(Protocol):
 
 
 @runtime_checkable
-class Rehearsed(Protocol):
+class SupportsDryRun(Protocol):
     """A fault that needs a dry run first, because admission control could deny one of its later calls or
     its revert.
     """
@@ -123,7 +123,7 @@ class Rehearsed(Protocol):
 
 
 @runtime_checkable
-class Watched(Protocol):
+class DetectsForeignRevert(Protocol):
     """A fault that can detect that another actor, such as a GitOps controller, has reverted it."""
 
     def undone(self, cluster: Cluster) -> list[str]:
@@ -187,7 +187,7 @@ class FaultRunner:
         image: str = OWN_IMAGE,
         *,
         in_worker: bool = False,
-        stop: StopWatch | None = None,
+        stop: StopMonitor | None = None,
     ) -> None:
         """Set `in_worker` if other workers of the run may have faults open in other namespaces."""
         self._cluster = cluster
@@ -196,7 +196,7 @@ class FaultRunner:
         self._check_lease = check_lease
         self._image = image
         self._in_worker = in_worker
-        self._stop = stop or StopWatch()
+        self._stop = stop or StopMonitor()
         self._numbers = itertools.count(1)
         self.open: list[Injection] = []
 
@@ -232,9 +232,9 @@ class FaultRunner:
             for marker in marking:
                 marker.mark(mark_before)  # no verdict is possible without this mark, so an error aborts the fault
             with self._stop.injecting(fault, self._cluster) as cluster:
-                with self._detecting_foreign_revert(fault), admitting(_describe_fault(fault)):
+                with self._detecting_foreign_revert(fault), skip_if_denied(_describe_fault(fault)):
                     fault.inject(cluster)
-                self._stop.injected(fault)
+                self._stop.mark_injected(fault)
                 _mark_if_reachable(marking, mark_after)
                 self._postpone_janitor(intent, SYSTEM_CLOCK.now() - started)
                 _reject_if_reverted(self._reverted_objects(fault))  # there would be no proof to wait for
@@ -243,7 +243,7 @@ class FaultRunner:
         except BaseException as error:
             self._clean_up_failed_injection(fault, intent, within)
             if isinstance(error, Exception):
-                self._stop.demand(although_cleaning=True)  # a tripped stop condition takes precedence
+                self._stop.raise_if_stopped(even_during_clean_up=True)  # a tripped stop condition takes precedence
             if isinstance(error, NotAdmitted):
                 raise DeniedMidway(error.explanation) from error
             raise
@@ -284,7 +284,7 @@ class FaultRunner:
                 stack.callback(end, injection)
         return proofs
 
-    def demand_effect(self) -> None:
+    def require_faults_in_effect(self) -> None:
         """Raise Refusal if another actor, such as a GitOps controller, has reverted an open fault early."""
         unexpired = [injection for injection in self.open if SYSTEM_CLOCK.now() < injection.until]
         for injection in unexpired:
@@ -301,8 +301,8 @@ class FaultRunner:
     def _check_fault(self, fault: Fault, *, alongside: bool) -> str:
         """Raise unless the fault is allowed now. Return a description of its target's state."""
         self._check_lease()
-        self._stop.before(fault)
-        self._guards.check(fault.namespace, fault.rights(), alongside=alongside, reach=reach_of(fault))
+        self._stop.check_before_fault(fault)
+        self._guards.check(fault.namespace, fault.rights(), alongside=alongside, reach=blast_radius_of(fault))
         try:
             return fault.precheck(self._cluster)
         except NotFound as error:
@@ -311,17 +311,17 @@ class FaultRunner:
 
     def _prepare(self, fault: Fault) -> None:
         """Do the fault's dry run and its `arm` step, if it has them."""
-        with admitting(_describe_fault(fault)):
-            if isinstance(fault, Rehearsed):
-                with only_denials():
+        with skip_if_denied(_describe_fault(fault)):
+            if isinstance(fault, SupportsDryRun):
+                with raise_only_denials():
                     fault.rehearse(self._cluster.dry())
-            if isinstance(fault, Armed):
+            if isinstance(fault, NeedsArming):
                 fault.arm(self._cluster, self._image)
 
     def _make_intent(self, fault: Fault, number: int, original_state: str, duration: float) -> Intent:
         """Build the record that tells the janitor when and how to revert the fault."""
         return Intent(
-            name=intents.name_of(self._run, number, fault.namespace if self._in_worker else ""),
+            name=intents.intent_name(self._run, number, fault.namespace if self._in_worker else ""),
             run=self._run,
             kind=fault.kind,
             target=fault.target,
@@ -340,7 +340,7 @@ class FaultRunner:
     def _write_intent(self, fault: Fault, intent: Intent) -> None:
         """Store the fault's record in the cluster. If admission control denies that, undo the fault's preparation."""
         try:
-            with admitting("the record of a fault", NAMESPACE):
+            with skip_if_denied("the record of a fault", NAMESPACE):
                 intents.write(self._cluster, intent)
         except NotAdmitted:
             self._disarm(fault)
@@ -370,7 +370,7 @@ class FaultRunner:
     def _reverted_objects(self, fault: Fault) -> list[str]:
         """Return the names of the patched objects that no longer have the fault."""
         try:
-            if isinstance(fault, Watched):
+            if isinstance(fault, DetectsForeignRevert):
                 return fault.undone(self._cluster)
             patches = [remedy for remedy in fault.remedies() if isinstance(remedy, ByPatch)]
             return [patch.name for patch in patches if patch.is_done(self._cluster)]
@@ -389,29 +389,29 @@ class FaultRunner:
 
     def _disarm(self, fault: Fault) -> None:
         """Remove what the fault's `arm` step prepared, if the fault supports that."""
-        if isinstance(fault, Disarmed):
+        if isinstance(fault, NeedsDisarming):
             fault.disarm(self._cluster)
 
     def _clean_up_failed_injection(self, fault: Fault, intent: Intent, within: float) -> None:
         """Try to revert the fault. If that fails too, its intent stays for the janitor."""
         with contextlib.suppress(Exception):
             self._revert(fault, intent.remedies)
-            if getattr(fault, "defective", False) or isinstance(fault, Disarmed):
+            if getattr(fault, "defective", False) or isinstance(fault, NeedsDisarming):
                 fault.verify_reverted(self._cluster, within)
             intents.remove(self._cluster, intent.name)
             self._disarm(fault)
 
 
-def reach_of(fault: Fault) -> Reach:
+def blast_radius_of(fault: Fault) -> BlastRadius:
     """Return the blast radius of a fault, from its attributes `place`, `places`, `pod`, `pods` and `machine`."""
     if getattr(fault, "hits_nothing", False):
-        return Reach()
+        return BlastRadius()
     places = getattr(fault, "places", None) or [getattr(fault, "place", None)]
     pod_names = getattr(fault, "pods", None) or [getattr(fault, "pod", None)]
     pods = [(place.namespace, place.pod) for place in places if place is not None]
     pods += [(fault.namespace, str(name)) for name in pod_names if name is not None]
     nodes = [str(fault.machine)] if hasattr(fault, "machine") else []
-    return Reach(pods, nodes, fault.seconds, fault.target)
+    return BlastRadius(pods, nodes, fault.seconds, fault.target)
 
 
 def _describe_fault(fault: Fault) -> str:

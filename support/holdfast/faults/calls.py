@@ -10,8 +10,8 @@ from dataclasses import dataclass, field
 from hamcrest import equal_to
 
 from holdfast.faults.intents import InContainer, Remedy
-from holdfast.faults.processes import Place, container_state, execute
-from holdfast.faults.proof import FaultFailed, seen
+from holdfast.faults.processes import ContainerRef, container_state, execute
+from holdfast.faults.proof import FaultFailed, wait_for_evidence
 from holdfast.kube.client import Cluster
 from holdfast.kube.errors import NotFound
 from holdfast.kube.rbac import Permission
@@ -35,7 +35,7 @@ done
 class ProxyFault:
     """Sets a fault `plan` for one route of the proxy, such as "kind=status,arg=503"."""
 
-    proxy: Place  # the proxy's container, which itself is not harmed
+    proxy: ContainerRef  # the proxy's container, which itself is not harmed
     control: int  # the proxy's control port
     route: str  # the service's name in the proxy
     service: str  # the service's name in messages
@@ -71,7 +71,7 @@ class ProxyFault:
         """Wait until the proxy reports the fault plan. Its log later shows which calls were affected."""
         plan = f"id={self.id},{self.plan}"
         expectation = f"The proxy must apply the fault to {self.target}"
-        seen(lambda _: self._run_plan_command(cluster), equal_to(plan), within, expectation)
+        wait_for_evidence(lambda _: self._run_plan_command(cluster), equal_to(plan), within, expectation)
         return f"the proxy applies this fault to {self.target}: {plan}"
 
     def revert(self, cluster: Cluster) -> None:
@@ -82,7 +82,7 @@ class ProxyFault:
     def verify_reverted(self, cluster: Cluster, within: float) -> str:
         with contextlib.suppress(NotFound):
             expectation = f"The proxy must forward {self.target} normally again"
-            seen(lambda _: self._run_plan_command(cluster), equal_to(_NO_PLAN), within, expectation)
+            wait_for_evidence(lambda _: self._run_plan_command(cluster), equal_to(_NO_PLAN), within, expectation)
         return f"the proxy no longer applies a fault to {self.target}"
 
     def _run_plan_command(self, cluster: Cluster, plan: str = "", seconds: str = "") -> str:

@@ -9,42 +9,42 @@ from typing import Any, Literal
 from holdfast.faults.intents import ByPatch
 from holdfast.faults.janitor_agent.restoring import value_at
 from holdfast.kube import ApiError, Json
-from holdfast.kube.admission import admitting, denial, not_admitted
+from holdfast.kube.admission import denial_message, not_admitted, skip_if_denied
 from holdfast.kube.client import Cluster
 
-Leaves = dict[tuple[str, ...], Any]  # the values of a nested structure, by path
+FlatFields = dict[tuple[str, ...], Any]  # the values of a nested structure, by path
 _REVERTING_ACCOUNTS = "this account and the ServiceAccount holdfast/janitor"
 
 
 @dataclass(slots=True)
-class Change:
+class SpecChange:
     """A change to one key of an object's `spec`. A fault creates it in `precheck`, from the object's current state."""
 
     namespace: str
     kind: str  # as the cluster client calls it, such as deployments
-    before: Json  # the whole object
-    part: str  # the key below `spec` that is changed
-    sets: Any  # its new value, or a strategic merge patch of it
-    made: Leaves | None = None  # the fields that have changed, as the API server has stored them
+    original_object: Json  # the whole object
+    spec_key: str  # the key below `spec` that is changed
+    new_value: Any  # its new value, or a strategic merge patch of it
+    changed_fields: FlatFields | None = None  # the fields that have changed, as the API server has stored them
 
     @property
     def name(self) -> str:
-        return str(self.before["metadata"]["name"])
+        return str(self.original_object["metadata"]["name"])
 
     @property
     def original(self) -> Any:
         """The value of the changed key before the fault."""
-        return self.before["spec"][self.part]
+        return self.original_object["spec"][self.spec_key]
 
     @property
     def remedy(self) -> ByPatch:
         """The instructions with which the janitor restores the original value."""
-        metadata = self.before["metadata"]
+        metadata = self.original_object["metadata"]
         patch = [{"op": "replace", "path": self._json_pointer, "value": self.original}]
         owners = metadata.get("managedFields", [])
-        return ByPatch(self.namespace, self.kind, self.name, metadata["uid"], patch, owners=owners, sets=self.sets)
+        return ByPatch(self.namespace, self.kind, self.name, metadata["uid"], patch, owners=owners, sets=self.new_value)
 
-    def make(
+    def inject(
         self, cluster: Cluster, patch_type: Literal["merge", "strategic"] = "merge", subresource: str = ""
     ) -> None:
         """Patch the object, and record which fields have changed.
@@ -52,10 +52,10 @@ class Change:
         They are read from the response, because a later read could not tell a no-op from a change that was reverted at
         once.
         """
-        body = {"spec": {self.part: self.sets}}
+        body = {"spec": {self.spec_key: self.new_value}}
         response = cluster.patch(self.kind, self.name, body, self.namespace, how=patch_type, subresource=subresource)
         old, new = _flatten(self.original), _flatten(value_at(response, self._json_pointer))
-        self.made = {path: new.get(path) for path in old | new if old.get(path) != new.get(path)}
+        self.changed_fields = {path: new.get(path) for path in old | new if old.get(path) != new.get(path)}
 
     def rehearse(
         self, dry: Cluster, patch_type: Literal["merge", "strategic"] = "merge", subresource: str = ""
@@ -65,12 +65,12 @@ class Change:
         A policy that is newer than the object may deny the object's original state.
         """
         description = f"this change of {self.name}, or its revert"
-        new_spec = {self.part: self.sets}
-        with admitting(description, whom=_REVERTING_ACCOUNTS):
+        new_spec = {self.spec_key: self.new_value}
+        with skip_if_denied(description, whom=_REVERTING_ACCOUNTS):
             response = dry.patch(
                 self.kind, self.name, {"spec": new_spec}, self.namespace, how=patch_type, subresource=subresource
             )
-            dry.patch(self.kind, self.name, {"spec": {self.part: self.original}}, self.namespace)
+            dry.patch(self.kind, self.name, {"spec": {self.spec_key: self.original}}, self.namespace)
         # Kyverno tolerates an existing violation, such as `:latest`, until a change fixes it. Then a revert is denied.
         if not dry.allowed("create", self.kind, self.namespace):
             return
@@ -86,33 +86,37 @@ class Change:
         This works for an existing object, because admission runs before the API server notices the duplicate.
         """
         metadata = {
-            key: value for key, value in self.before["metadata"].items() if key in ("name", "labels", "annotations")
+            key: value
+            for key, value in self.original_object["metadata"].items()
+            if key in ("name", "labels", "annotations")
         }
         try:
-            dry.create(self.kind, {"metadata": metadata, "spec": self.before["spec"] | spec_overrides}, self.namespace)
+            dry.create(
+                self.kind, {"metadata": metadata, "spec": self.original_object["spec"] | spec_overrides}, self.namespace
+            )
         except ApiError as error:
-            return denial(error)
+            return denial_message(error)
         return ""
 
     def read(self, cluster: Cluster) -> Json:
         """Fetch the current state of the changed object."""
         return cluster.get(self.kind, self.name, self.namespace)
 
-    def is_in(self, replica_set: Json, cluster: Cluster) -> bool:
+    def remains_in(self, replica_set: Json, cluster: Cluster) -> bool:
         """Return whether a ReplicaSet still has values from the fault that its Deployment no longer has."""
         return bool(
             self._fields_with_fault_values(replica_set).keys()
             - self._fields_with_fault_values(self.read(cluster)).keys()
         )
 
-    def _fields_with_fault_values(self, body: Json) -> Leaves:
+    def _fields_with_fault_values(self, body: Json) -> FlatFields:
         """Return the fields of the object, or of one of its ReplicaSets, that still have the fault's values."""
         current = _flatten(value_at(body, self._json_pointer))
-        return {path: value for path, value in (self.made or {}).items() if current.get(path) == value}
+        return {path: value for path, value in (self.changed_fields or {}).items() if current.get(path) == value}
 
     def is_undone(self, body: Json) -> bool:
         """Return whether any field of the object has lost the value that the fault gave it."""
-        return bool(self.made) and self._fields_with_fault_values(body) != self.made
+        return bool(self.changed_fields) and self._fields_with_fault_values(body) != self.changed_fields
 
     def revert(self, cluster: Cluster) -> None:
         """Restore the original values, keeping what other field managers have changed since. This is idempotent."""
@@ -120,15 +124,15 @@ class Change:
 
     @property
     def _json_pointer(self) -> str:
-        return f"/spec/{self.part}"
+        return f"/spec/{self.spec_key}"
 
 
-def undone(changes: Iterable[Change], cluster: Cluster) -> list[str]:
+def reverted_object_names(changes: Iterable[SpecChange], cluster: Cluster) -> list[str]:
     """Return the names of the objects in which another actor has fully or partly reverted the change."""
     return [change.name for change in changes if change.is_undone(change.read(cluster))]
 
 
-def _flatten(value: Any, path: tuple[str, ...] = ()) -> Leaves:
+def _flatten(value: Any, path: tuple[str, ...] = ()) -> FlatFields:
     """Flatten a nested JSON value into a mapping from paths to values.
 
     Lists of named items, such as containers, are keyed by name. Any other list counts as a single value.
@@ -137,7 +141,7 @@ def _flatten(value: Any, path: tuple[str, ...] = ()) -> Leaves:
         value = {item["name"]: item for item in value}
     if not isinstance(value, dict):
         return {path: value}
-    fields: Leaves = {}
+    fields: FlatFields = {}
     for key, child in value.items():
         fields.update(_flatten(child, (*path, key)))
     return fields

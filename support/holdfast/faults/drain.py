@@ -13,32 +13,32 @@ from hamcrest import equal_to
 
 from holdfast.base.errors import Skipped, unsafe_target
 from holdfast.base.waiting import SYSTEM_CLOCK, Deadline
-from holdfast.faults.consent import why_not_allowed
 from holdfast.faults.intents import Remedy
 from holdfast.faults.node_agent.fault import JobSettings
 from holdfast.faults.node_agent.job import ArmedJob
-from holdfast.faults.node_agent.program.uncordon import cordoning, lifting
-from holdfast.faults.proof import FaultFailed, seen
+from holdfast.faults.node_agent.program.uncordon import cordon_patch, uncordon_patch
+from holdfast.faults.opt_ins import why_not_allowed
+from holdfast.faults.proof import FaultFailed, wait_for_evidence
 from holdfast.faults.stop import Stopped
 from holdfast.kube import ApiError, Cluster, Json, NotFound
-from holdfast.kube.admission import ignoring_deferral, only_denials
+from holdfast.kube.admission import ignoring_deferral, raise_only_denials
 from holdfast.kube.errors import Conflict
 from holdfast.kube.lookups import find
 from holdfast.kube.owned import apply_owned
-from holdfast.kube.rbac import Permission, lacking, may_do_anything
+from holdfast.kube.rbac import Permission, find_missing_permissions, is_cluster_admin
 from holdfast.kube.workloads import is_finished, is_schedulable
 from holdfast.observer.install import NAMESPACE, RESTRICTED
 from holdfast.profiles import Profile
 
 _SERVICE_ACCOUNT = "uncordon"
-_AGAIN_S = 2.0
+_EVICTION_RETRY_S = 2.0
 _UNCORDON_TIMEOUT_S = 10.0
 _CORDON_ATTEMPTS = 5  # the patch can conflict with other writes to the node
 
-Named = tuple[str, str]  # namespace and name
+NamespacedName = tuple[str, str]  # namespace and name
 
 
-def rights_of(namespace: str | None) -> list[Permission]:
+def drain_permissions(namespace: str | None) -> list[Permission]:
     """Return the RBAC permissions for a drain that evicts the pods of a namespace, or of all if it is None."""
     return [
         *(Permission(verb, "nodes") for verb in ("get", "patch")),
@@ -50,23 +50,23 @@ def rights_of(namespace: str | None) -> list[Permission]:
 
 def why_no_drain(cluster: Cluster, profile: Profile) -> str:
     """Return why the profile or the account's RBAC permissions rule out a drain, or "" if they allow it."""
-    if limitation := profile.lacking("evict") or profile.lacking("destructive"):
+    if limitation := profile.unmet_need("evict") or profile.unmet_need("destructive"):
         return limitation
-    permissions = rights_of(None if profile.allow.drain else profile.cluster.namespace)
+    permissions = drain_permissions(None if profile.allow.drain else profile.cluster.namespace)
     if missing_opt_in := why_not_allowed(permissions, profile.allow):
         return missing_opt_in
-    if missing := lacking(cluster, permissions):
+    if missing := find_missing_permissions(cluster, permissions):
         return f"this account may not {missing[0]}, which a drain needs: `holdfast rights` prints the roles to grant"
     return ""
 
 
-def account() -> list[Json]:
+def uncordon_account_manifests() -> list[Json]:
     """Return the manifests of the ServiceAccount and RBAC objects for the Job that uncordons the node."""
     return list(yaml.safe_load_all((Path(__file__).parent / "manifests/uncordon.yaml").read_text(encoding="utf-8")))
 
 
-def to_evict(
-    cluster: Cluster, node: str, namespace: str, system_pods: Collection[str], *, everybody: bool
+def pods_to_evict(
+    cluster: Cluster, node: str, namespace: str, system_pods: Collection[str], *, all_teams: bool
 ) -> list[Json]:
     """Return the pods that a drain of the node evicts: those in `namespace` that `system_pods` names.
 
@@ -81,9 +81,9 @@ def to_evict(
         pod_namespace = metadata.get("namespace", namespace)
         if pod_namespace == namespace and metadata["name"] in system_pods:
             return True
-        return everybody and bool(controllers) and pod_namespace != NAMESPACE
+        return all_teams and bool(controllers) and pod_namespace != NAMESPACE
 
-    pods = cluster.list("pods", None if everybody else namespace, fields=f"spec.nodeName={node}")
+    pods = cluster.list("pods", None if all_teams else namespace, fields=f"spec.nodeName={node}")
     return [pod for pod in pods if pod["spec"].get("nodeName") == node and should_evict(pod)]
 
 
@@ -101,12 +101,14 @@ class NodeDrained:
     seconds: float
     everybody: bool = False
     kind: str = field(default="node-drained", init=False)
-    refused: dict[Named, ApiError] = field(default_factory=dict, init=False)  # the latest error of each failed eviction
-    emptied: float = field(default=0.0, init=False)  # when the last of `pods` was gone, on the local clock
-    vanished: bool = field(default=False, init=False)  # whether the node was deleted or replaced
+    refused: dict[NamespacedName, ApiError] = field(
+        default_factory=dict, init=False
+    )  # the latest error of each failed eviction
+    emptied_at: float = field(default=0.0, init=False)  # when the last of `pods` was gone, on the local clock
+    node_vanished: bool = field(default=False, init=False)  # whether the node was deleted or replaced
     _node_uid: str = field(default="", init=False)
-    _left: dict[Named, str] = field(default_factory=dict, init=False)
-    _evicted: set[Named] = field(default_factory=set, init=False)
+    _remaining_uids: dict[NamespacedName, str] = field(default_factory=dict, init=False)
+    _evicted: set[NamespacedName] = field(default_factory=set, init=False)
     _reverting: threading.Event = field(default_factory=threading.Event, init=False, compare=False)
     _job: ArmedJob = field(init=False)
 
@@ -119,16 +121,16 @@ class NodeDrained:
         return f"node {self.machine} with {self.namespace}/{', '.join(self.pods)}{others}"
 
     @property
-    def staying(self) -> list[Named]:
+    def remaining_pods(self) -> list[NamespacedName]:
         """The namespace and name of each pod, of any team, that has yet to leave the node."""
-        return sorted(self._left.copy())
+        return sorted(self._remaining_uids.copy())
 
-    def is_own(self, pod: Named) -> bool:
+    def is_system_pod(self, pod: NamespacedName) -> bool:
         """Return whether a (namespace, name) pair is a pod of the system under test."""
         return pod[0] == self.namespace and pod[1] in self.pods
 
     def rights(self) -> Sequence[Permission]:
-        return rights_of(None if self.everybody else self.namespace)
+        return drain_permissions(None if self.everybody else self.namespace)
 
     def precheck(self, cluster: Cluster) -> str:
         node = cluster.get("nodes", self.machine)
@@ -136,11 +138,13 @@ class NodeDrained:
         if not is_schedulable(node):
             message = f"The node {self.machine} is already NotReady or cordoned."
             raise unsafe_target(message, "Wait until it is Ready and schedulable: kubectl get nodes")
-        pods = to_evict(cluster, self.machine, self.namespace, self.pods, everybody=self.everybody)
-        self._left = {(pod["metadata"]["namespace"], pod["metadata"]["name"]): pod["metadata"]["uid"] for pod in pods}
-        if not any(map(self.is_own, self._left)):
+        pods = pods_to_evict(cluster, self.machine, self.namespace, self.pods, all_teams=self.everybody)
+        self._remaining_uids = {
+            (pod["metadata"]["namespace"], pod["metadata"]["name"]): pod["metadata"]["uid"] for pod in pods
+        }
+        if not any(map(self.is_system_pod, self._remaining_uids)):
             raise Skipped(f"a drain would not evict {', '.join(self.pods)}: it skips the pods of a DaemonSet")
-        names = ", ".join("/".join(pod) for pod in self.staying)
+        names = ", ".join("/".join(pod) for pod in self.remaining_pods)
         return f"schedulable, with {names}"
 
     def remedies(self) -> Sequence[Remedy]:
@@ -151,10 +155,10 @@ class NodeDrained:
 
         Other teams' pods are not tried, because one that cannot be evicted simply stays on the node.
         """
-        with only_denials():
-            dry.patch("nodes", self.machine, cordoning(dry.get("nodes", self.machine), self._job.name))
+        with raise_only_denials():
+            dry.patch("nodes", self.machine, cordon_patch(dry.get("nodes", self.machine), self._job.name))
         for name in self.pods:
-            with only_denials(), ignoring_deferral():
+            with raise_only_denials(), ignoring_deferral():
                 dry.evict(name, self.namespace)
 
     def job(self) -> Json:
@@ -167,7 +171,7 @@ class NodeDrained:
         preferred = {"preferredDuringSchedulingIgnoredDuringExecution": [{"weight": 100, "preference": other_nodes}]}
         pod = {
             "serviceAccountName": _SERVICE_ACCOUNT,
-            "securityContext": self.settings.source.security(),
+            "securityContext": self.settings.source.security_context(),
             "nodeSelector": {"kubernetes.io/os": "linux"},
             "affinity": {"nodeAffinity": preferred},
         }
@@ -176,8 +180,8 @@ class NodeDrained:
     def arm(self, cluster: Cluster, image: str) -> None:
         """Start the Job that will uncordon the node even if this run dies."""
         del image
-        if may_do_anything(cluster):  # for other accounts, an administrator applies these from `holdfast rights`
-            for body in account():
+        if is_cluster_admin(cluster):  # for other accounts, an administrator applies these from `holdfast rights`
+            for body in uncordon_account_manifests():
                 apply_owned(cluster, body)
         try:
             self._job.start(cluster, *self._job_parameters())
@@ -203,7 +207,7 @@ class NodeDrained:
             if node["spec"].get("unschedulable"):
                 raise FaultFailed(f"somebody else cordoned the node {self.machine} while the drain was being prepared")
             with contextlib.suppress(Conflict):
-                cluster.patch("nodes", self.machine, cordoning(node, self._job.name))
+                cluster.patch("nodes", self.machine, cordon_patch(node, self._job.name))
                 return
         raise FaultFailed(f"could not cordon the node {self.machine}: every attempt conflicted with another update")
 
@@ -213,27 +217,29 @@ class NodeDrained:
         return self._reverting.is_set()
 
     def node(self, cluster: Cluster) -> Json | None:
-        """Fetch the drained node, or None if it is gone. Set `vanished` if it was deleted or replaced.
+        """Fetch the drained node, or None if it is gone. Set `node_vanished` if it was deleted or replaced.
 
         Raise ApiError if it cannot be read.
         """
         node = find(cluster, "nodes", self.machine) or None
         if node is None or self._node_uid not in ("", node["metadata"].get("uid")):
-            self.vanished = True
+            self.node_vanished = True
         return node
 
     def _uncordon_patch(self, cluster: Cluster) -> Json | None:
         """Return the patch that uncordons the node, or None if it is gone or no longer has this fault's cordon."""
         node = self.node(cluster)
-        return lifting(node, self._job.name) if node else None
+        return uncordon_patch(node, self._job.name) if node else None
 
     def _retry_evictions(self, cluster: Cluster, deadline: float) -> None:
         """Retry the evictions until all pods are gone, the fault is reverted or the deadline has passed."""
         last_request = SYSTEM_CLOCK.now()
-        while self._left and not self._reverting.wait(_AGAIN_S / 4) and SYSTEM_CLOCK.now() < deadline:
+        while (
+            self._remaining_uids and not self._reverting.wait(_EVICTION_RETRY_S / 4) and SYSTEM_CLOCK.now() < deadline
+        ):
             with contextlib.suppress(ApiError, Stopped):  # after a stop condition, `revert` follows at once
                 self._refresh_remaining_pods(cluster)
-                if SYSTEM_CLOCK.now() - last_request >= _AGAIN_S:
+                if SYSTEM_CLOCK.now() - last_request >= _EVICTION_RETRY_S:
                     last_request = SYSTEM_CLOCK.now()
                     if not self._uncordon_patch(cluster):  # `holdfast halt` has uncordoned the node, or it is gone
                         return
@@ -243,13 +249,13 @@ class NodeDrained:
         """Update which pods are still on the node, and record when the last of the system's pods has left."""
         pods = cluster.list("pods", None if self.everybody else self.namespace, fields=f"spec.nodeName={self.machine}")
         uids = {pod["metadata"]["uid"] for pod in pods}
-        self._left = {pod: uid for pod, uid in self._left.items() if uid in uids}
-        if not (self.emptied or any(map(self.is_own, self._left))):
-            self.emptied = SYSTEM_CLOCK.now()
+        self._remaining_uids = {pod: uid for pod, uid in self._remaining_uids.items() if uid in uids}
+        if not (self.emptied_at or any(map(self.is_system_pod, self._remaining_uids))):
+            self.emptied_at = SYSTEM_CLOCK.now()
 
     def _request_evictions(self, cluster: Cluster) -> None:
         """Request the eviction of each remaining pod that is not yet evicted, and record the outcome."""
-        for pod in self.staying:
+        for pod in self.remaining_pods:
             if pod in self._evicted:
                 continue
             namespace, name = pod
@@ -257,7 +263,7 @@ class NodeDrained:
                 return
             try:
                 with contextlib.suppress(NotFound):
-                    cluster.evict(name, namespace, self._left[pod])
+                    cluster.evict(name, namespace, self._remaining_uids[pod])
             except ApiError as error:
                 self.refused[pod] = error
             else:
@@ -282,7 +288,7 @@ class NodeDrained:
                 cluster.patch("nodes", self.machine, patch)
             return True
 
-        seen(uncordon, equal_to(True), _UNCORDON_TIMEOUT_S, f"The node {self.machine} must be uncordoned")
+        wait_for_evidence(uncordon, equal_to(True), _UNCORDON_TIMEOUT_S, f"The node {self.machine} must be uncordoned")
         self._job.remove(cluster)
 
     def verify_reverted(self, cluster: Cluster, within: float) -> str:

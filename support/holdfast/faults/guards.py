@@ -10,43 +10,43 @@ from itertools import chain
 
 from holdfast.base.errors import ExitCode, Refusal, Skipped, unsafe_target
 from holdfast.faults import intents
-from holdfast.faults.consent import why_not_allowed
 from holdfast.faults.lease import janitor_of
+from holdfast.faults.opt_ins import why_not_allowed
 from holdfast.kube import Json
 from holdfast.kube.client import Cluster
 from holdfast.kube.errors import ApiError, NotFound
-from holdfast.kube.rbac import Permission, lacking
+from holdfast.kube.rbac import Permission, find_missing_permissions
 from holdfast.kube.workloads import (
     PodOwners,
     claims_of,
     crash_looping,
-    instances,
     is_finished,
     is_ready,
     is_schedulable,
+    list_owned_pods,
 )
 from holdfast.observer.install import NAMESPACE
 from holdfast.observer.placement import CONTROL_PLANE
-from holdfast.profiles.differences import Allow
+from holdfast.profiles.overrides import Allow
 
-LONGEST_S = 600.0  # longest fault: twice what any shipped scenario needs
+MAX_FAULT_DURATION_S = 600.0  # longest fault: twice what any shipped scenario needs
 _MAX_ACTIVE_FAULTS = 4  # concurrent faults of one run; no shipped scenario needs more
 _CONCURRENT_CHECKS = 8  # the sooner the last check finishes, the fresher the result of the first is at injection
-RUSH = "rush"  # the fault kind of generated load
+LOAD_FAULT_KIND = "rush"  # the fault kind of generated load
 _WORKLOAD_KINDS = ("deployments", "statefulsets")
 
 
 @dataclass(frozen=True, slots=True)
-class Reach:
-    """The blast radius and duration of a fault. A node in `machines` is hit with all its pods."""
+class BlastRadius:
+    """The blast radius and duration of a fault. A node in `nodes` is hit with all its pods."""
 
     pods: Sequence[tuple[str, str]] = ()  # namespace and name
-    machines: Sequence[str] = ()
+    nodes: Sequence[str] = ()
     seconds: float = 0.0
     target: str = ""  # a description for messages
 
 
-_BOOKKEEPING = (
+_RECORDING_PERMISSIONS = (
     Permission("create", "configmaps", NAMESPACE),
     Permission("delete", "configmaps", NAMESPACE),
     Permission("create", "leases", NAMESPACE),
@@ -65,12 +65,17 @@ class Guards:
     system: str = ""  # the only namespace that may be hit; empty: any with the opt-in label
     parts: Mapping[str, PodOwners] = field(default_factory=dict)  # the workloads whose pods may be hit
     destructive: bool = True  # whether a whole workload or a node may be taken down
-    watched: bool = False  # whether the janitor and the run's Lease are required
+    requires_janitor: bool = False  # whether the janitor and the run's Lease are required
     allow: Allow = field(default_factory=Allow, kw_only=True)
     _protected: tuple[str, ...] = field(default=("default", NAMESPACE), repr=False)
 
     def check(
-        self, namespace: str, permissions: Sequence[Permission], *, alongside: bool = False, reach: Reach | None = None
+        self,
+        namespace: str,
+        permissions: Sequence[Permission],
+        *,
+        alongside: bool = False,
+        reach: BlastRadius | None = None,
     ) -> None:
         """Raise Refusal unless a fault is allowed in this namespace now. The namespace is empty for a node fault.
 
@@ -80,7 +85,7 @@ class Guards:
         if missing_opt_in := why_not_allowed(permissions, self.allow):
             raise Skipped(missing_opt_in)
         try:
-            self._run_checks(namespace, permissions, alongside, reach or Reach())
+            self._run_checks(namespace, permissions, alongside, reach or BlastRadius())
         except ApiError as error:
             raise Refusal(
                 f"The safety checks could not be completed ({error}).",
@@ -88,7 +93,7 @@ class Guards:
                 ExitCode.MISSING_RIGHT if error.status in (401, 403) else ExitCode.UNSAFE_TARGET,
             ) from error
 
-    def check_place(self, namespace: str) -> None:
+    def check_cluster_and_namespace(self, namespace: str) -> None:
         """Raise Refusal unless faults may be injected and recorded in this cluster and namespace.
 
         These checks must pass before even the janitor is installed.
@@ -96,11 +101,13 @@ class Guards:
         try:
             self._check_cluster()
             self._check_namespace(namespace)
-            self._check_permissions(_BOOKKEEPING)
+            self._check_permissions(_RECORDING_PERMISSIONS)
         except ApiError as error:
             raise unsafe_target(f"The cluster and namespace could not be verified ({error}).", "") from error
 
-    def _run_checks(self, namespace: str, permissions: Sequence[Permission], alongside: bool, reach: Reach) -> None:
+    def _run_checks(
+        self, namespace: str, permissions: Sequence[Permission], alongside: bool, reach: BlastRadius
+    ) -> None:
         """Run every safety check for a fault, and raise the Refusal of the first that fails."""
         self._check_cluster()
         pod_namespaces = [pod_namespace for pod_namespace, _ in reach.pods]
@@ -116,10 +123,11 @@ class Guards:
                 list(pool.map(lambda check: check(), checks))
 
             pod_futures = {
-                name: pool.submit(instances, self.cluster, system_namespace, part) for name, part in self.parts.items()
+                name: pool.submit(list_owned_pods, self.cluster, system_namespace, part)
+                for name, part in self.parts.items()
             }
             run_concurrently(
-                lambda: self._check_permissions([*_BOOKKEEPING, *permissions]),
+                lambda: self._check_permissions([*_RECORDING_PERMISSIONS, *permissions]),
                 lambda: self._check_active_faults(namespace, alongside, reach),
                 lambda: self._check_janitor(alongside),
             )
@@ -181,7 +189,7 @@ class Guards:
 
     def _check_permissions(self, permissions: Sequence[Permission]) -> None:
         """Raise Refusal if the account lacks any of these RBAC permissions."""
-        missing = lacking(self.cluster, permissions)
+        missing = find_missing_permissions(self.cluster, permissions)
         if missing:
             raise Refusal(
                 f"This account may not {', '.join(str(permission) for permission in missing)}.",
@@ -189,24 +197,24 @@ class Guards:
                 ExitCode.MISSING_RIGHT,
             )
 
-    def _check_duration_and_duplicates(self, reach: Reach) -> None:
+    def _check_duration_and_duplicates(self, reach: BlastRadius) -> None:
         """Raise Refusal if the fault's duration is out of range, or if it lists a pod twice."""
-        if not (math.isfinite(reach.seconds) and 0 <= reach.seconds <= LONGEST_S):
+        if not (math.isfinite(reach.seconds) and 0 <= reach.seconds <= MAX_FAULT_DURATION_S):
             raise unsafe_target(
                 f"A fault of {reach.seconds:g} s at {reach.target} is not allowed.",
-                f"Use a duration of at most {LONGEST_S:g} s.",
+                f"Use a duration of at most {MAX_FAULT_DURATION_S:g} s.",
             )
-        if (reach.machines or len(reach.pods) > 1) and len(set(reach.pods)) != len(reach.pods):
+        if (reach.nodes or len(reach.pods) > 1) and len(set(reach.pods)) != len(reach.pods):
             raise unsafe_target(f"A pod is named twice in the fault's target, {reach.target}.", "Name each pod once.")
 
-    def _check_active_faults(self, namespace: str, alongside: bool, reach: Reach) -> None:
+    def _check_active_faults(self, namespace: str, alongside: bool, reach: BlastRadius) -> None:
         """Raise Refusal if an active fault conflicts with the new one, or if too many are active.
 
         A node fault has no namespace, so it conflicts with the faults in every namespace.
         """
         active = intents.read_all(self.cluster)
         if namespace:
-            active = [intent for intent in active if not intents.is_elsewhere(intent, self.run, namespace)]
+            active = [intent for intent in active if not intents.is_in_other_namespace(intent, self.run, namespace)]
         for intent in active:
             same_target = reach.target and intent.target == reach.target
             if alongside and intent.run == self.run and not same_target:
@@ -217,7 +225,7 @@ class Guards:
                 ExitCode.IN_THE_WAY,
             )
         # Stepped load counts as one fault, however many steps it has.
-        count = len({intent.kind if intent.kind == RUSH else intent.name for intent in active})
+        count = len({intent.kind if intent.kind == LOAD_FAULT_KIND else intent.name for intent in active})
         if count >= _MAX_ACTIVE_FAULTS:
             raise Refusal(
                 f"{count} faults are already active, and no more are allowed at once.",
@@ -227,7 +235,7 @@ class Guards:
 
     def _check_janitor(self, alongside: bool) -> None:
         """Raise Refusal unless the janitor could revert the fault if this process died."""
-        if not self.watched:
+        if not self.requires_janitor:
             return
         try:
             janitor = janitor_of(self.cluster.get("leases", f"run-{self.run}", NAMESPACE))
@@ -267,7 +275,7 @@ class Guards:
             return
         for body in self.cluster.list("deployments", namespace):
             if body["metadata"]["name"] in names:
-                refuse_paused(body, namespace)
+                reject_paused(body, namespace)
 
     def _reject_cordoned_nodes(self, pods: Sequence[Json]) -> None:
         """Raise Refusal if one of the pods is on a cordoned node, because its replacement may fit nowhere else."""
@@ -323,17 +331,17 @@ class Guards:
                 f"Find out why: kubectl -n {namespace} describe {kind} {name}",
             )
 
-    def _check_blast_radius(self, reach: Reach, pods_by_part: Mapping[str, Sequence[Json]]) -> None:
+    def _check_blast_radius(self, reach: BlastRadius, pods_by_part: Mapping[str, Sequence[Json]]) -> None:
         """Raise Refusal if the fault hits more than the profile allows.
 
         It may hit only pods of the profile's workloads. A node, or all pods of a workload, also need `destructive`.
         """
-        if reach.machines and not self.destructive:
+        if reach.nodes and not self.destructive:
             raise unsafe_target(
-                f"The profile does not allow node faults ({', '.join(reach.machines)}).",
+                f"The profile does not allow node faults ({', '.join(reach.nodes)}).",
                 "If this is a test cluster, remove lacks.destructive from the profile.",
             )
-        if reach.target and not (reach.machines or reach.pods or self.destructive):
+        if reach.target and not (reach.nodes or reach.pods or self.destructive):
             raise unsafe_target(
                 f"The fault at {reach.target} names no pods, so it counts as destructive, which the profile forbids.",
                 "If this is a test system, remove lacks.destructive from the profile.",
@@ -355,7 +363,7 @@ class Guards:
     def _is_stable(self, pod: Json) -> bool:
         """Return whether the pod is Ready and not in a crash loop, in which it would be Ready only for moments."""
         return is_ready(pod) and all(
-            crash_loop.until <= self.cluster.now() for crash_loop in crash_looping(pod["status"])
+            crash_loop.stable_at <= self.cluster.now() for crash_loop in crash_looping(pod["status"])
         )
 
     def _reject_foreign_pod(self, namespace: str, name: str) -> None:
@@ -372,7 +380,7 @@ class Guards:
         )
 
 
-def _targeted_pods_by_part(pods_by_part: Mapping[str, Sequence[Json]], reach: Reach) -> dict[str, list[Json]]:
+def _targeted_pods_by_part(pods_by_part: Mapping[str, Sequence[Json]], reach: BlastRadius) -> dict[str, list[Json]]:
     """Return the pods that the fault targets, by part of the profile. Parts without any are omitted."""
     targeted: dict[str, list[Json]] = {}
     for part_name, pods in pods_by_part.items():
@@ -381,18 +389,18 @@ def _targeted_pods_by_part(pods_by_part: Mapping[str, Sequence[Json]], reach: Re
     return targeted
 
 
-def _is_targeted(pod: Json, reach: Reach) -> bool:
+def _is_targeted(pod: Json, reach: BlastRadius) -> bool:
     return pod["metadata"]["name"] in {name for _, name in reach.pods}
 
 
-def refuse_paused(deployment: Json, namespace: str) -> None:
+def reject_paused(deployment: Json, namespace: str) -> None:
     """Raise Refusal if the Deployment is paused, because it would never roll out a change."""
     name = deployment["metadata"]["name"]
     if deployment["spec"].get("paused"):
         raise unsafe_target(f"{name} is paused.", f"Resume it: kubectl -n {namespace} rollout resume deployment/{name}")
 
 
-def refuse_control_plane(cluster: Cluster, node_name: str) -> None:
+def require_safe_node(cluster: Cluster, node_name: str) -> None:
     """Raise Refusal unless the node exists, is not a control plane node, and all nodes are Ready and schedulable."""
     nodes = {node["metadata"]["name"]: node for node in cluster.list("nodes")}
     remedy = f"Choose one of the cluster's nodes: {', '.join(sorted(nodes))}."

@@ -19,7 +19,7 @@ from holdfast.faults.intents import (
     Intent,
     Remedy,
 )
-from holdfast.faults.janitor_agent.reverting import last_first
+from holdfast.faults.janitor_agent.reverting import latest_first_key
 from holdfast.kube.client import Cluster
 from holdfast.kube.errors import ApiError
 from holdfast.kube.lookups import uid_of
@@ -36,7 +36,7 @@ def halt(cluster: Cluster, platform: ClusterProvider, only: Sequence[Intent] | N
     A fault's record is deleted unless its revert fails.
     """
     selected = intents.read_all(cluster) if only is None else only
-    latest_first = sorted(selected, key=lambda intent: last_first(intent.name))
+    latest_first = sorted(selected, key=lambda intent: latest_first_key(intent.name))
     return [_revert_fault(cluster, platform.node_faults, intent) for intent in latest_first]
 
 
@@ -53,7 +53,7 @@ def _revert_fault(cluster: Cluster, node_faults: NodeFaults | None, intent: Inte
     intents.remove(cluster, intent.name)
     for remedy in intent.remedies:
         if isinstance(remedy, ByRemoval):
-            remedy.release(cluster)
+            remedy.revoke_janitor_role(cluster)
     summary = "; ".join(message for _, message in results) or "nothing to revert"
     return f"{title}: {summary}"
 

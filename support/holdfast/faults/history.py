@@ -11,18 +11,18 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from datetime import datetime
 
-from holdfast.clusters.fault_log import CONFIG_MAP, entries, remember
+from holdfast.clusters.fault_log import CONFIG_MAP, entries, log_fault
 from holdfast.kube.client import Cluster
 from holdfast.observer.install import NAMESPACE
 
-__all__ = ["Span", "ended_well", "remember", "spans", "unfinished_runs"]
+__all__ = ["FaultSpan", "log_fault", "mark_cleaned_up", "recent_fault_spans", "unfinished_runs"]
 
 _CLOCK_SKEW_S = 30.0  # tolerated clock skew between nodes
 _AFTERMATH_S = 180.0  # how long after a fault a restart may still be its effect: full recovery and a margin
 
 
 @dataclass(frozen=True, slots=True)
-class Span:
+class FaultSpan:
     """The time span of one fault."""
 
     begin: float  # seconds since the epoch
@@ -33,13 +33,13 @@ class Span:
         return self.begin - _CLOCK_SKEW_S <= moment.timestamp() <= self.end + _AFTERMATH_S
 
 
-def spans(cluster: Cluster) -> Sequence[Span]:
+def recent_fault_spans(cluster: Cluster) -> Sequence[FaultSpan]:
     """Return the time spans of the faults that were injected in the last day."""
     durations = {float(key): json.loads(text)["seconds"] for key, text in (entries(cluster) or {}).items()}
-    return [Span(begin, begin + float(seconds)) for begin, seconds in durations.items() if seconds is not None]
+    return [FaultSpan(begin, begin + float(seconds)) for begin, seconds in durations.items() if seconds is not None]
 
 
-def ended_well(cluster: Cluster, run: str) -> None:
+def mark_cleaned_up(cluster: Cluster, run: str) -> None:
     """Record in the fault history that a run has cleaned up after itself."""
     records = {key: json.loads(text) for key, text in (entries(cluster) or {}).items()}
     updates = {key: json.dumps({**record, "run": ""}) for key, record in records.items() if record.get("run") == run}

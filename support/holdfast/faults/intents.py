@@ -89,7 +89,7 @@ class ByPatch:
 
     def is_restored(self, body: Json) -> bool:
         """Return whether the given object has no value left that `apply` would revert."""
-        return not restoring.values_back(body, asdict(self))
+        return not restoring.value_restoring_patch(body, asdict(self))
 
     def apply(self, cluster: Cluster, *, values: bool = True) -> None:
         """Restore the object's values and field managers, or only the managers if `values` is false.
@@ -166,7 +166,7 @@ class ByRemoval:
         """Request the deletion of the copy's remaining objects, and return their names. May raise ApiError."""
         return removing.sweep(asdict(self), _NamespaceClient(cluster, self.namespace))
 
-    def release(self, cluster: Cluster) -> None:
+    def revoke_janitor_role(self, cluster: Cluster) -> None:
         """Delete the janitor's temporary Role.
 
         Call this only after the fault's record is deleted: without the Role, the janitor could never finish the revert.
@@ -228,7 +228,7 @@ class Intent:
         }
 
 
-def name_of(run: str, number: int, namespace: str = "") -> str:
+def intent_name(run: str, number: int, namespace: str = "") -> str:
     """Return the ConfigMap name for a run's nth fault.
 
     A namespace in the name lets the fault overlap with the run's faults in other namespaces.
@@ -237,7 +237,7 @@ def name_of(run: str, number: int, namespace: str = "") -> str:
     return f"{name}.{namespace}" if namespace else name
 
 
-def is_elsewhere(intent: Intent, run: str, namespace: str) -> bool:
+def is_in_other_namespace(intent: Intent, run: str, namespace: str) -> bool:
     """Return whether the recorded fault belongs to this run and is confined to another namespace."""
     return intent.run == run and intent.name.partition(".")[2] not in ("", namespace)
 

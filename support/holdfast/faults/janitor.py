@@ -10,18 +10,18 @@ from typing import Any
 
 from holdfast.faults import intents, janitor_tolerations
 from holdfast.faults.janitor_agent import removing
-from holdfast.kube.admission import admitting
+from holdfast.kube.admission import skip_if_denied
 from holdfast.kube.client import Cluster
 from holdfast.kube.errors import ApiError, Forbidden
 from holdfast.kube.kinds import kind_of
 from holdfast.kube.owned import apply_owned
 from holdfast.kube.rbac import Permission
 from holdfast.observer.install import MANAGED, NAMESPACE, NotInstalled
-from holdfast.observer.instances import Instance
+from holdfast.observer.instances import SharedWorkload
 from holdfast.observer.placement import CONTROL_PLANE, Placement
-from holdfast.observer.rollout import NoRoom, await_ready
+from holdfast.observer.rollout import PodsUnschedulable, await_ready
 from holdfast.observer.workload import OwnWorkload
-from holdfast.profiles.observer import Source
+from holdfast.profiles.observer import ObserverSection
 
 _HERE = Path(__file__).parent
 ROLE_NAME = "holdfast-janitor"
@@ -33,16 +33,16 @@ WORKLOAD = OwnWorkload("deployments", "janitor", _HERE / "manifests/janitor.yaml
 
 def ensure(
     cluster: Cluster,
-    source: Source,
+    source: ObserverSection,
     system_namespace: str,
     within: float,
     *,
-    machines: bool = False,
-    released: Collection[str] = (),
+    node_faults: bool = False,
+    rollout_kinds: Collection[str] = (),
 ) -> str:
     """Install the janitor if necessary, wait until it is ready, and grant it a Role in the system's namespace.
 
-    Set `machines` if node faults are possible, so that it may also read nodes. `released` lists the workload kinds that
+    Set `node_faults` if node faults are possible, so that it may also read nodes. `rollout_kinds` lists the workload kinds that
     may be rolled out.
 
     Return the name of its Deployment. Raise NotInstalled if it does not become ready, Skipped if admission control
@@ -57,21 +57,21 @@ def ensure(
     with WORKLOAD.installing(
         cluster, name, source, [system_namespace], prepare=set_affinity, needed=has_active_faults
     ) as installation:
-        installation.instance.join({system_namespace: ()}, shrink=False)
+        installation.instance.add_users({system_namespace: ()}, shrink=False)
         try:
             _wait_until_ready(installation.instance, within)
-        except NoRoom:
+        except PodsUnschedulable:
             if not janitor_tolerations.extend(installation.instance, system_namespace):
                 raise
             _wait_until_ready(installation.instance, within)
-    with admitting("the janitor's Role"):
-        _apply_rbac(cluster, _role(system_namespace, released))
+    with skip_if_denied("the janitor's Role"):
+        _apply_rbac(cluster, _role(system_namespace, rollout_kinds))
     with contextlib.suppress(Forbidden):  # a run with node faults has already checked this permission
-        _apply_rbac(cluster, _node_reader() if machines else [])
+        _apply_rbac(cluster, _node_reader_role() if node_faults else [])
     return name
 
 
-def lend(cluster: Cluster, removal: intents.ByRemoval) -> None:
+def grant_removal_role(cluster: Cluster, removal: intents.ByRemoval) -> None:
     """Grant the janitor a temporary Role to delete one restored backup, and then the Role itself.
 
     The Role owns its RoleBinding, so both are deleted together.
@@ -89,7 +89,7 @@ def lend(cluster: Cluster, removal: intents.ByRemoval) -> None:
     apply_owned(cluster, binding | {"metadata": binding["metadata"] | {"ownerReferences": [owner]}})
 
 
-def rights_to_lend(removal: intents.ByRemoval) -> list[Permission]:
+def permissions_to_grant_removal(removal: intents.ByRemoval) -> list[Permission]:
     """Return the RBAC permissions that an account needs to let the janitor delete a restored backup.
 
     They include the granted permissions, because RBAC lets an account grant only what it has.
@@ -118,7 +118,7 @@ def prefer_control_plane(cluster: Cluster, workload: dict[str, Any]) -> None:
 
     Do so only if the cluster has such nodes, because GKE Autopilot denies an affinity with that key.
     """
-    if Placement.of(cluster, ()).control_plane:
+    if Placement.from_cluster(cluster, ()).control_plane:
         term = {"weight": 100, "preference": {"matchExpressions": [{"key": CONTROL_PLANE, "operator": "Exists"}]}}
         affinity = {"nodeAffinity": {"preferredDuringSchedulingIgnoredDuringExecution": [term]}}
         workload["spec"]["template"]["spec"]["affinity"] = affinity
@@ -131,7 +131,7 @@ def _apply_rbac(cluster: Cluster, manifests: list[dict[str, Any]]) -> None:
             apply_owned(cluster, manifest)
 
 
-def _wait_until_ready(instance: Instance, within: float) -> None:
+def _wait_until_ready(instance: SharedWorkload, within: float) -> None:
     """Wait until the janitor is ready. Otherwise raise NotInstalled, with the error from its log if there is one."""
     try:
         await_ready(instance, WORKLOAD.role, within)
@@ -144,7 +144,7 @@ def _wait_until_ready(instance: Instance, within: float) -> None:
         raise
 
 
-def _poll_error(instance: Instance) -> str:
+def _poll_error(instance: SharedWorkload) -> str:
     """Return the error that the janitor logged if its latest poll of the API server failed, or else ""."""
     with contextlib.suppress(ApiError):
         for pod in instance.pods():
@@ -182,7 +182,7 @@ def _role(namespace: str, rollout_kinds: Collection[str] = ()) -> list[dict[str,
     return _role_with_binding("Role", rules, namespace=namespace)
 
 
-def _node_reader() -> list[dict[str, Any]]:
+def _node_reader_role() -> list[dict[str, Any]]:
     """Return the ClusterRole and binding that let the janitor see whether a failed node is Ready again."""
     return _role_with_binding("ClusterRole", [{"apiGroups": [""], "resources": ["nodes"], "verbs": ["get"]}])
 

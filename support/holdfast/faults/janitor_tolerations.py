@@ -4,13 +4,13 @@ from __future__ import annotations
 
 from holdfast.kube import Json
 from holdfast.observer.install import NAMESPACE
-from holdfast.observer.instances import Instance
+from holdfast.observer.instances import SharedWorkload
 
 # Taints of a cordoned or unhealthy node. Every pod tolerates some for a while, and a DaemonSet's pod all of them.
 _TRANSIENT_TAINT_PREFIX = "node.kubernetes.io/"
 
 
-def extend(janitor: Instance, namespace: str) -> bool:
+def extend(janitor: SharedWorkload, namespace: str) -> bool:
     """Add tolerations that let the janitor run on the same nodes as a namespace's pods. Return whether any is new.
 
     Only taints that those pods tolerate by key are added. A taint that drains a node is not among them, so an evicted

@@ -11,7 +11,7 @@ from holdfast.base.waiting import SYSTEM_CLOCK
 from holdfast.kube import Json
 from holdfast.kube.client import Cluster
 from holdfast.kube.errors import ApiError, Conflict, NotFound
-from holdfast.observer.install import JANITOR, NAMESPACE, OLD_JANITOR, USER
+from holdfast.observer.install import JANITOR, NAMESPACE, OLD_JANITOR, USER_ANNOTATION_PREFIX
 
 LABEL = "holdfast.dev/run-lease"
 _HALTED = "holdfast.dev/halted"  # annotation by which a run is told to stop
@@ -39,10 +39,10 @@ class RunLease:
 
         The Lease names the `janitor` that reverts the run's faults, and each `namespace` that they hit.
         """
-        stale_leases = self.refuse_beside_another()
+        stale_leases = self.require_no_other_run()
         annotations = {JANITOR: janitor}
         if namespace:
-            annotations[f"{USER}{namespace}"] = ""
+            annotations[f"{USER_ANNOTATION_PREFIX}{namespace}"] = ""
         try:
             self._cluster.create("leases", self._lease_manifest(annotations), NAMESPACE)
         except Conflict:  # made for another profile of the same run, or by an earlier start of it
@@ -54,7 +54,7 @@ class RunLease:
         self._thread = threading.Thread(target=self._renew_until_released, name="run-lease", daemon=True)
         self._thread.start()
 
-    def demand(self) -> None:
+    def require_held(self) -> None:
         """Raise Refusal if the Lease is lost or the run was halted: its faults may then be reverted at any time.
 
         An unreachable API server does not count: the run's own fault may cause that, and the janitor is cut off too.
@@ -62,11 +62,11 @@ class RunLease:
         if self._error:
             raise self._error
 
-    def demand_now(self) -> None:
+    def refresh_and_require_held(self) -> None:
         """Read the Lease from the cluster, and raise Refusal if it is lost or the run was halted."""
         with contextlib.suppress(ApiError):
             self._detect_halt(self._cluster.get("leases", self._name, NAMESPACE))
-        self.demand()
+        self.require_held()
 
     def release(self) -> None:
         """Stop renewing the Lease and delete it. This is idempotent."""
@@ -76,7 +76,7 @@ class RunLease:
         with contextlib.suppress(ApiError):
             self._cluster.delete("leases", self._name, NAMESPACE)
 
-    def refuse_beside_another(self) -> set[str]:
+    def require_no_other_run(self) -> set[str]:
         """Raise Refusal if another run is renewing its Lease. Otherwise return the names of the stale Leases.
 
         A Lease counts as renewed if it changes between two reads, because comparing timestamps would depend on two
@@ -91,7 +91,7 @@ class RunLease:
             raise _cluster_in_use_error(alive[0])
         return set(before)
 
-    def leases(self) -> set[str]:
+    def other_lease_names(self) -> set[str]:
         """Return the names of all other runs' Leases, including those of dead runs that are not yet cleaned up."""
         return set(self._other_lease_versions())
 
@@ -161,7 +161,7 @@ def janitor_of(lease: Json) -> str:
 def stop_runs(cluster: Cluster, only: Collection[str] | None = None) -> list[str]:
     """Ask the runs in `only`, or all runs, to stop by annotating their Leases. Return a line of output for each."""
     lines = []
-    for name in sorted(RunLease(cluster, "").leases()):
+    for name in sorted(RunLease(cluster, "").other_lease_names()):
         if only is not None and name.removeprefix("run-") not in only:
             continue
         try:

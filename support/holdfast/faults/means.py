@@ -9,7 +9,7 @@ from collections.abc import Callable
 from dataclasses import dataclass
 
 from holdfast.faults.drain import why_no_drain
-from holdfast.faults.guards import RUSH
+from holdfast.faults.guards import LOAD_FAULT_KIND
 from holdfast.faults.node_agent.fault import why_no_agent
 from holdfast.kube import Cluster
 from holdfast.profiles import Profile
@@ -81,7 +81,7 @@ CUT_NODE = Means("platform (network cut)", ("machine-cut-off",))
 # Mechanisms that hit no pod
 PROXY = Means("fault proxy", ("calls-disturbed",))
 RESTORE = Means("API (a fenced copy in a namespace of its own)", ("copy-restored",))
-LOAD = Means("load generator (Job)", (RUSH,))
+LOAD = Means("load generator (Job)", (LOAD_FAULT_KIND,))
 
 BY_PLATFORM = (POWER, CUT_NODE)  # the cluster's provider takes down a node with all its pods
 

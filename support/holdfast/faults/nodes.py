@@ -10,9 +10,9 @@ from hamcrest import equal_to
 from holdfast.base.waiting import Deadline
 from holdfast.clusters.base import NodeFaults
 from holdfast.faults.choice import FaultChoice
-from holdfast.faults.guards import refuse_control_plane
+from holdfast.faults.guards import require_safe_node
 from holdfast.faults.intents import ByPlatform, Remedy
-from holdfast.faults.proof import FaultFailed, seen
+from holdfast.faults.proof import FaultFailed, wait_for_evidence
 from holdfast.kube.client import Cluster
 from holdfast.kube.rbac import Permission
 from holdfast.kube.workloads import is_ready
@@ -43,16 +43,16 @@ class NodeFault:
     node_faults: NodeFaults
     machine: str
     seconds: float
-    way: NodeFailure | str
+    failure: NodeFailure | str
     namespace: str = field(default="", init=False)
 
     def __post_init__(self) -> None:
-        self.way = NodeFailure.parse(self.way)
+        self.failure = NodeFailure.parse(self.failure)
 
     @property
     def kind(self) -> str:
         """The name of this kind of fault, such as "machine-power-off"."""
-        return f"machine-{self.way}"
+        return f"machine-{self.failure}"
 
     @property
     def target(self) -> str:
@@ -63,7 +63,7 @@ class NodeFault:
 
     def precheck(self, cluster: Cluster) -> str:
         """Raise Refusal unless all nodes are Ready and the target is not a control plane node."""
-        refuse_control_plane(cluster, self.machine)
+        require_safe_node(cluster, self.machine)
         return "powered, connected, ready"
 
     def remedies(self) -> Sequence[Remedy]:
@@ -77,8 +77,8 @@ class NodeFault:
         """Check that the cluster provider reports the node as failed. Kubernetes only notices that later."""
         del cluster, within
         if self._provider_calls().is_healthy(self.machine):
-            raise FaultFailed(f"node {self.machine} is still healthy although its {self.way} was requested")
-        return f"node {self.machine}: {self.way} confirmed by the cluster provider"
+            raise FaultFailed(f"node {self.machine} is still healthy although its {self.failure} was requested")
+        return f"node {self.machine}: {self.failure} confirmed by the cluster provider"
 
     def revert(self, cluster: Cluster) -> None:
         """Power on, reconnect or unfreeze the node. This is idempotent."""
@@ -89,13 +89,13 @@ class NodeFault:
         """Check that the cluster provider reports the node as healthy, and wait until it is Ready."""
         if not self._provider_calls().is_healthy(self.machine):
             raise FaultFailed(f"node {self.machine} is still down after the fault was reverted")
-        noticed(cluster, self.machine, ready=True, within=within)
+        wait_for_node_readiness(cluster, self.machine, ready=True, within=within)
         return f"node {self.machine} is back and ready"
 
     def _provider_calls(self) -> _ProviderCalls:
         """Return the provider's functions for this failure."""
         provider = self.node_faults
-        failure = NodeFailure.parse(self.way)
+        failure = NodeFailure.parse(self.failure)
         match failure:
             case NodeFailure.POWER_OFF:
                 return _ProviderCalls(provider.power_off, provider.power_on, "power_on", provider.is_powered)
@@ -107,7 +107,7 @@ class NodeFault:
                 )
 
 
-def noticed(cluster: Cluster, node_name: str, *, ready: bool, within: float) -> None:
+def wait_for_node_readiness(cluster: Cluster, node_name: str, *, ready: bool, within: float) -> None:
     """Wait until the node's Ready condition equals `ready`. Raise FaultFailed after `within` seconds."""
 
     def is_node_ready(_: Deadline) -> bool:
@@ -115,7 +115,7 @@ def noticed(cluster: Cluster, node_name: str, *, ready: bool, within: float) -> 
         return any(condition["type"] == "Ready" and condition["status"] == "True" for condition in conditions)
 
     state = "ready" if ready else "not ready"
-    seen(is_node_ready, equal_to(ready), within, f"Kubernetes must report the node {node_name} {state}")
+    wait_for_evidence(is_node_ready, equal_to(ready), within, f"Kubernetes must report the node {node_name} {state}")
 
 
 @dataclass(slots=True)
@@ -170,6 +170,6 @@ class ClusterPowerOff:
     def verify_reverted(self, cluster: Cluster, within: float) -> str:
         """Wait until the API server responds again and reports every node as Ready."""
         for node_name in self._node_names:
-            noticed(cluster, node_name, ready=True, within=within)
+            wait_for_node_readiness(cluster, node_name, ready=True, within=within)
         count = len(self._node_names)
         return "1 node is back and ready" if count == 1 else f"{count} nodes are back and ready"

@@ -9,9 +9,9 @@ from hamcrest import equal_to
 
 from holdfast.base.waiting import Deadline
 from holdfast.faults.base import NothingToRevert
-from holdfast.faults.processes import demand_ready
-from holdfast.faults.proof import seen
-from holdfast.kube.admission import only_denials
+from holdfast.faults.processes import require_pod_ready
+from holdfast.faults.proof import wait_for_evidence
+from holdfast.kube.admission import raise_only_denials
 from holdfast.kube.client import Cluster
 from holdfast.kube.errors import ApiError
 from holdfast.kube.lookups import uid_of
@@ -19,7 +19,7 @@ from holdfast.kube.rbac import Permission
 
 # Grace period of a forced deletion. With 0 the API server forgets the pod at once, and a successor of the same name
 # could open files that the old one still writes. The processes get no more time either way.
-BY_FORCE = 1
+FORCED_GRACE_PERIOD_S = 1
 
 
 @dataclass(slots=True)
@@ -42,18 +42,18 @@ class PodDeleted(NothingToRevert):
 
     def precheck(self, cluster: Cluster) -> str:
         pod = cluster.get("pods", self.pod, self.namespace)
-        demand_ready(self.pod, pod)
+        require_pod_ready(self.pod, pod)
         self._uid = pod["metadata"]["uid"]
         return f"uid {self._uid}"
 
     def inject(self, cluster: Cluster) -> None:
-        cluster.delete("pods", self.pod, self.namespace, grace=BY_FORCE if self.by_force else None)
+        cluster.delete("pods", self.pod, self.namespace, grace=FORCED_GRACE_PERIOD_S if self.by_force else None)
 
     def verify_injected(self, cluster: Cluster, within: float) -> str:
         def pod_exists(_: Deadline) -> bool:
             return uid_of(cluster, "pods", self.pod, self.namespace) == self._uid
 
-        seen(pod_exists, equal_to(False), within, f"The pod {self.pod} must be gone")
+        wait_for_evidence(pod_exists, equal_to(False), within, f"The pod {self.pod} must be gone")
         return f"pod {self.pod} with uid {self._uid} is gone"
 
 
@@ -122,13 +122,13 @@ class PodsEvicted(NothingToRevert):
     def precheck(self, cluster: Cluster) -> str:
         for name in self.pods:
             pod = cluster.get("pods", name, self.namespace)
-            demand_ready(name, pod)
+            require_pod_ready(name, pod)
             self._uids[name] = pod["metadata"]["uid"]
         return ", ".join(f"{name} uid {uid}" for name, uid in self._uids.items())
 
     def rehearse(self, dry: Cluster) -> None:
         for name in self.pods:
-            with only_denials():
+            with raise_only_denials():
                 dry.evict(name, self.namespace)
 
     def inject(self, cluster: Cluster) -> None:
@@ -158,7 +158,7 @@ class PodsEvicted(NothingToRevert):
             f"The eviction of {name} keeps returning HTTP 429, although no PodDisruptionBudget has refused it. "
             "Run it again when the API server is less busy, or give this account a FlowSchema of higher priority"
         )
-        seen(lambda _: self._evict(cluster, name), equal_to(""), _EVICTION_RETRY_TIMEOUT_S, reason)
+        wait_for_evidence(lambda _: self._evict(cluster, name), equal_to(""), _EVICTION_RETRY_TIMEOUT_S, reason)
 
     def verify_injected(self, cluster: Cluster, within: float) -> str:
         """Wait until the evicted pods are gone. Return a summary of the granted and the refused evictions."""
@@ -167,6 +167,8 @@ class PodsEvicted(NothingToRevert):
             granted = {name: uid for name, uid in self._uids.items() if name not in self.refused}
             return [name for name, uid in granted.items() if uid_of(cluster, "pods", name, self.namespace) == uid]
 
-        seen(list_terminating_pods, equal_to([]), within, f"The evicted pods among {self.target} must be gone")
+        wait_for_evidence(
+            list_terminating_pods, equal_to([]), within, f"The evicted pods among {self.target} must be gone"
+        )
         granted = [name for name in self.pods if name not in self.refused]
         return f"evictions granted: {', '.join(granted) or 'none'}; refused: {', '.join(self.refused) or 'none'}"

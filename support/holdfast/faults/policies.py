@@ -8,11 +8,11 @@ from dataclasses import dataclass, field
 from hamcrest import equal_to
 
 from holdfast.base.errors import unsafe_target
-from holdfast.clients.reachability import ConnectionTarget, Outcome, knock, try_targets
-from holdfast.faults.changes import Change, undone
+from holdfast.clients.reachability import ConnectionOutcome, ConnectionTarget, try_targets, try_tcp_connects
+from holdfast.faults.changes import SpecChange, reverted_object_names
 from holdfast.faults.intents import Remedy
-from holdfast.faults.processes import Place, execute
-from holdfast.faults.proof import FaultFailed, seen
+from holdfast.faults.processes import ContainerRef, execute
+from holdfast.faults.proof import FaultFailed, wait_for_evidence
 from holdfast.kube import Json
 from holdfast.kube.client import Cluster
 from holdfast.kube.rbac import Permission
@@ -27,29 +27,29 @@ _ENFORCEMENT_TIMEOUT_S = 15.0  # until a changed policy is enforced everywhere; 
 class ConnectionKill:
     """A command that kills established connections, and the container of the destination in which it runs."""
 
-    place: Place
+    place: ContainerRef
     command: Sequence[str]
 
 
 @dataclass(slots=True)
 class PolicyPartition:
-    """For `seconds`, no NetworkPolicy of the pods labelled `to_whom` admits the pods labelled `who`.
+    """For `seconds`, no NetworkPolicy of the pods labelled `destination_labels` admits the pods labelled `source_labels`.
 
-    A policy affects only new connections; `severing` kills the established ones once it is enforced.
+    A policy affects only new connections; `connection_kills` kills the established ones once it is enforced.
     """
 
-    places: Sequence[Place]  # the pods that are cut off
-    who: Mapping[str, str]
-    ways: Sequence[ConnectionTarget]  # the other workload's pods
-    to_whom: Mapping[str, str]
-    severing: Sequence[ConnectionKill]
+    places: Sequence[ContainerRef]  # the pods that are cut off
+    source_labels: Mapping[str, str]
+    destinations: Sequence[ConnectionTarget]  # the other workload's pods
+    destination_labels: Mapping[str, str]
+    connection_kills: Sequence[ConnectionKill]
     seconds: float
     kind: str = field(default="parts-cut-off", init=False)
-    _policies: list[Change] = field(default_factory=list, init=False)
+    _policies: list[SpecChange] = field(default_factory=list, init=False)
 
     @property
     def target(self) -> str:
-        return f"{_format_selector(self.who)} from {_format_selector(self.to_whom)} in {self.namespace}"
+        return f"{_format_selector(self.source_labels)} from {_format_selector(self.destination_labels)} in {self.namespace}"
 
     @property
     def namespace(self) -> str:
@@ -64,7 +64,7 @@ class PolicyPartition:
         """
         applicable = [body for body in cluster.list(_KIND, self.namespace) if self._applies_to_destination(body)]
         policies = [self._partition_change(body) for body in applicable if body["spec"].get("ingress")]
-        self._policies = [policy for policy in policies if policy.original != policy.sets]
+        self._policies = [policy for policy in policies if policy.original != policy.new_value]
         if not self._policies:
             raise unsafe_target(
                 f"No NetworkPolicy has an ingress rule {self._direction}.",
@@ -80,7 +80,7 @@ class PolicyPartition:
 
     def undone(self, cluster: Cluster) -> list[str]:
         """Return the names of the NetworkPolicies in which another actor has reverted the fault."""
-        return undone(self._policies, cluster)
+        return reverted_object_names(self._policies, cluster)
 
     def rehearse(self, dry: Cluster) -> None:
         for policy in self._policies:
@@ -89,18 +89,18 @@ class PolicyPartition:
     def inject(self, cluster: Cluster) -> None:
         """Patch the NetworkPolicies, wait until they are enforced, and kill established connections."""
         for policy in self._policies:
-            policy.make(cluster)
-        all_paths = equal_to(len(self.places) * len(self.ways))
+            policy.inject(cluster)
+        all_paths = equal_to(len(self.places) * len(self.destinations))
         expectation = f"{self.target}: every connection must be blocked"
-        seen(lambda _: len(self._blocked_paths(cluster)), all_paths, _ENFORCEMENT_TIMEOUT_S, expectation)
-        for kill in self.severing:
+        wait_for_evidence(lambda _: len(self._blocked_paths(cluster)), all_paths, _ENFORCEMENT_TIMEOUT_S, expectation)
+        for kill in self.connection_kills:
             result = execute(cluster, kill.place, kill.command)
             if result.code:
                 raise FaultFailed(f"could not kill the open connections in {kill.place}: {result.stderr.strip()}")
 
     def verify_injected(self, cluster: Cluster, within: float) -> str:
-        path_count = len(self.places) * len(self.ways)
-        seen(
+        path_count = len(self.places) * len(self.destinations)
+        wait_for_evidence(
             lambda _: len(self._blocked_paths(cluster)),
             equal_to(path_count),
             within,
@@ -115,43 +115,47 @@ class PolicyPartition:
 
     def verify_reverted(self, cluster: Cluster, within: float) -> str:
         reason = f"{self.target}: every connection must succeed again"
-        seen(lambda _: self._blocked_paths(cluster, check_protocol=True), equal_to([]), within, reason)
-        return f"{_format_selector(self.who)} can connect again"
+        wait_for_evidence(lambda _: self._blocked_paths(cluster, check_protocol=True), equal_to([]), within, reason)
+        return f"{_format_selector(self.source_labels)} can connect again"
 
     @property
     def _direction(self) -> str:
         """The blocked traffic for messages, such as "from app=web to app=db"."""
-        return f"from {_format_selector(self.who)} to {_format_selector(self.to_whom)}"
+        return f"from {_format_selector(self.source_labels)} to {_format_selector(self.destination_labels)}"
 
-    def _partition_change(self, policy: Json) -> Change:
+    def _partition_change(self, policy: Json) -> SpecChange:
         """Return the change that removes the source pods from a NetworkPolicy's ingress rules."""
-        rules = [without(rule, self.who) for rule in policy["spec"]["ingress"]]
-        return Change(self.namespace, _KIND, policy, "ingress", rules)
+        rules = [rule_excluding_pods(rule, self.source_labels) for rule in policy["spec"]["ingress"]]
+        return SpecChange(self.namespace, _KIND, policy, "ingress", rules)
 
     def _applies_to_destination(self, policy: Json) -> bool:
         """Return whether a NetworkPolicy controls ingress to the destination pods."""
         types = policy["spec"].get("policyTypes") or ["Ingress"]
-        return "Ingress" in types and selects(policy["spec"].get("podSelector") or {}, self.to_whom)
+        return "Ingress" in types and selects(policy["spec"].get("podSelector") or {}, self.destination_labels)
 
     def _blocked_paths(self, cluster: Cluster, *, check_protocol: bool = False) -> list[str]:
         """Try to connect from each source pod to each target, and return "<pod> to <target>" for each that is blocked.
 
         With `check_protocol`, a target counts as reachable only if it responds in its own protocol.
         """
-        connect = try_targets if check_protocol else knock
+        connect = try_targets if check_protocol else try_tcp_connects
         blocked: list[str] = []
         for place in self.places:
-            attempts = connect(cluster, place.namespace, place.pod, place.container, self.ways, _CONNECT_TIMEOUT_S)
-            invalid = [attempt for attempt in attempts if attempt.outcome is Outcome.INVALID]
+            attempts = connect(
+                cluster, place.namespace, place.pod, place.container, self.destinations, _CONNECT_TIMEOUT_S
+            )
+            invalid = [attempt for attempt in attempts if attempt.outcome is ConnectionOutcome.INVALID]
             if invalid:
                 raise FaultFailed(f"{place}: {invalid[0]}")
             blocked += [
-                f"{place.pod} to {attempt.way.name}" for attempt in attempts if attempt.outcome is Outcome.BLOCKED
+                f"{place.pod} to {attempt.target.name}"
+                for attempt in attempts
+                if attempt.outcome is ConnectionOutcome.BLOCKED
             ]
         return blocked
 
 
-def without(rule: Json, pod_labels: Mapping[str, str]) -> Json:
+def rule_excluding_pods(rule: Json, pod_labels: Mapping[str, str]) -> Json:
     """Return the ingress rule, changed to exclude the pods in its namespace that have all of `pod_labels`.
 
     A pod that lacks any of the labels is still admitted: one peer per label. namespaceSelector and ipBlock peers and

@@ -13,7 +13,7 @@ from holdfast.base.errors import unsafe_target
 from holdfast.base.waiting import Deadline
 from holdfast.faults import scripts
 from holdfast.faults.intents import InContainer, Remedy
-from holdfast.faults.proof import FaultFailed, seen
+from holdfast.faults.proof import FaultFailed, wait_for_evidence
 from holdfast.faults.scripts import Processes
 from holdfast.kube import Json
 from holdfast.kube.client import Cluster
@@ -31,7 +31,7 @@ _EXITED_STATES = {"gone", "Z"}
 
 
 @dataclass(frozen=True, slots=True)
-class Place:
+class ContainerRef:
     """One container of one pod."""
 
     namespace: str
@@ -47,7 +47,7 @@ class ExecFault:
     """Mixin for faults that exec into one container."""
 
     __slots__ = ()
-    place: Place
+    place: ContainerRef
 
     @property
     def namespace(self) -> str:
@@ -62,7 +62,7 @@ class ContainerState:
     """Identifies a pod and the current run of its container."""
 
     uid: str
-    started: str  # id of the running container, empty while there is none
+    container_id: str  # id of the running container, empty while there is none
     restarts: int
 
 
@@ -70,17 +70,17 @@ class ContainerState:
 class ProcessesFrozen:
     """Sends SIGSTOP to processes in one or more pods. A timer set in each pod first resumes them after `seconds`."""
 
-    places: Sequence[Place]
-    which: Sequence[Processes]
+    places: Sequence[ContainerRef]
+    processes: Sequence[Processes]
     seconds: float
     timing: Callable[[], None] = field(default=lambda: None, kw_only=True, compare=False)  # waits for the right moment
     kind: str = field(default="processes-frozen", init=False)
-    _uids: dict[Place, str] = field(default_factory=dict, init=False)
-    _pids: dict[Place, list[int]] = field(default_factory=dict, init=False)
+    _uids: dict[ContainerRef, str] = field(default_factory=dict, init=False)
+    _pids: dict[ContainerRef, list[int]] = field(default_factory=dict, init=False)
 
     @property
     def target(self) -> str:
-        return f"{' and '.join(self.which)} in {', '.join(str(place) for place in self.places)}"
+        return f"{' and '.join(self.processes)} in {', '.join(str(place) for place in self.places)}"
 
     @property
     def namespace(self) -> str:
@@ -106,14 +106,14 @@ class ProcessesFrozen:
 
     def inject(self, cluster: Cluster) -> None:
         for place in self.places:
-            output = output_of(cluster, place, scripts.freeze(self.which, self.seconds, place.port))
+            output = output_of(cluster, place, scripts.freeze(self.processes, self.seconds, place.port))
             self._pids[place] = [int(pid) for pid in output.split()]
 
     def verify_injected(self, cluster: Cluster, within: float) -> str:
         """Wait until each pod has a stopped process, and all targeted processes that still exist are stopped."""
         for place, pids in self._pids.items():
             expectation = f"The processes in {place} must be frozen"
-            seen(self._state_reader(cluster, place, pids), equal_to({_STOPPED}), within, expectation)
+            wait_for_evidence(self._state_reader(cluster, place, pids), equal_to({_STOPPED}), within, expectation)
         return ", ".join(f"{place}: {len(pids)} processes in state T (stopped)" for place, pids in self._pids.items())
 
     def revert(self, cluster: Cluster) -> None:
@@ -125,10 +125,12 @@ class ProcessesFrozen:
     def verify_reverted(self, cluster: Cluster, within: float) -> str:
         for place, pids in self._pids.items():
             read_states = self._state_reader(cluster, place, pids)
-            seen(read_states, not_(equal_to({_STOPPED})), within, f"The processes in {place} must resume")
+            wait_for_evidence(read_states, not_(equal_to({_STOPPED})), within, f"The processes in {place} must resume")
         return "no process is stopped"
 
-    def _state_reader(self, cluster: Cluster, place: Place, pids: Sequence[int]) -> Callable[[Deadline], set[str]]:
+    def _state_reader(
+        self, cluster: Cluster, place: ContainerRef, pids: Sequence[int]
+    ) -> Callable[[Deadline], set[str]]:
         """Return a function that reads the states of these processes from /proc.
 
         It returns {"T"} if all that are alive are stopped, and otherwise the other states that occur.
@@ -142,8 +144,8 @@ class ProcessesFrozen:
         return read_states
 
 
-def out_of_reach(
-    cluster: Cluster, place: Place, processes: Sequence[Processes], *, remedy_for_process_1: str = ""
+def why_cannot_signal(
+    cluster: Cluster, place: ContainerRef, processes: Sequence[Processes], *, remedy_for_process_1: str = ""
 ) -> str:
     """Return why a shell in the container cannot signal these processes, or an empty string if it can."""
     try:
@@ -168,11 +170,11 @@ def out_of_reach(
     return f"the script that finds processes with sh, awk, grep and sort failed in {place} ({detail})"
 
 
-def unstoppable(cluster: Cluster, place: Place, processes: Sequence[Processes]) -> str:
+def why_cannot_freeze(cluster: Cluster, place: ContainerRef, processes: Sequence[Processes]) -> str:
     """Return why these processes of a container cannot be frozen, with a remedy if any, or "" if they can."""
     remedy = "start it with an init process, or set shareProcessNamespace in its pod"
     try:
-        return out_of_reach(cluster, place, processes, remedy_for_process_1=remedy)
+        return why_cannot_signal(cluster, place, processes, remedy_for_process_1=remedy)
     except ApiError as error:
         return f"cannot run commands in {place}: {_shorten_error(error)}"
 
@@ -182,20 +184,20 @@ def _shorten_error(error: ApiError) -> str:
     return re.sub(r"\?command=[^\s\"]*", "", str(error))[:_MAX_ERROR_CHARS]
 
 
-def demand_ready(name: str, pod: Json) -> None:
+def require_pod_ready(name: str, pod: Json) -> None:
     """Raise Refusal unless the pod is Ready."""
     if not is_ready(pod):
         raise unsafe_target(f"The pod {name} is not ready, even before the fault.", "Wait until the system is healthy.")
 
 
-def container_state(cluster: Cluster, place: Place, *, must_be_ready: bool = False) -> ContainerState:
+def container_state(cluster: Cluster, place: ContainerRef, *, must_be_ready: bool = False) -> ContainerState:
     """Fetch the pod's uid, and the id and restart count of its container.
 
     Raise NotFound if the pod is missing, and Refusal if `must_be_ready` is set and it is not Ready.
     """
     pod = cluster.get("pods", place.pod, place.namespace)
     if must_be_ready:
-        demand_ready(place.pod, pod)
+        require_pod_ready(place.pod, pod)
     statuses = pod.get("status", {}).get("containerStatuses", [])
     status: Json = next((entry for entry in statuses if entry["name"] == place.container), {})
     running = "running" in status.get("state", {})
@@ -203,7 +205,7 @@ def container_state(cluster: Cluster, place: Place, *, must_be_ready: bool = Fal
     return ContainerState(pod["metadata"]["uid"], container_id, int(status.get("restartCount", 0)))
 
 
-def output_of(cluster: Cluster, place: Place, command: Sequence[str]) -> str:
+def output_of(cluster: Cluster, place: ContainerRef, command: Sequence[str]) -> str:
     """Run a short command in the container and return its stdout. Raise FaultFailed if it fails."""
     result = execute(cluster, place, command)
     if result.code:
@@ -211,6 +213,6 @@ def output_of(cluster: Cluster, place: Place, command: Sequence[str]) -> str:
     return result.stdout
 
 
-def execute(cluster: Cluster, place: Place, command: Sequence[str]) -> ExecResult:
+def execute(cluster: Cluster, place: ContainerRef, command: Sequence[str]) -> ExecResult:
     """Run a short command in the container, and return its exit code and output."""
     return cluster.exec(place.namespace, place.pod, command, container=place.container, within=_COMMAND_TIMEOUT_S)

@@ -10,16 +10,16 @@ from hamcrest.core.matcher import Matcher
 
 from holdfast.base.errors import unsafe_target
 from holdfast.base.waiting import Deadline
-from holdfast.faults.changes import Change, undone
-from holdfast.faults.guards import refuse_paused
+from holdfast.faults.changes import SpecChange, reverted_object_names
+from holdfast.faults.guards import reject_paused
 from holdfast.faults.intents import ByDeletion, Remedy
-from holdfast.faults.proof import FaultFailed, seen
+from holdfast.faults.proof import FaultFailed, wait_for_evidence
 from holdfast.kube import Json
-from holdfast.kube.admission import denial, not_admitted
+from holdfast.kube.admission import denial_message, not_admitted
 from holdfast.kube.client import Cluster
 from holdfast.kube.rbac import Permission
-from holdfast.kube.selectors import as_text
-from holdfast.kube.workloads import desired_of
+from holdfast.kube.selectors import format_selector
+from holdfast.kube.workloads import desired_pod_count
 
 DEFECTIVE = {"holdfast.dev/defective": "true"}  # a label in `change` that means the same as `defective`
 _DEPLOYMENTS, _REPLICA_SETS = "deployments", "replicasets"
@@ -34,20 +34,20 @@ _IMAGE_PULL_FAILURES = (
 
 
 @dataclass(slots=True)
-class Released:
+class RolloutFault:
     """Applies a strategic merge patch to the pod template; the janitor restores it after `seconds`."""
 
     namespace: str
     deployment: str
     change: Json  # the patch for the pod template
-    what: str  # a description for messages, such as "version 2.0.0"
+    description: str  # a description for messages, such as "version 2.0.0"
     seconds: float
     workload: str = field(default=_DEPLOYMENTS, kw_only=True)  # the kind of the workload
-    others: Sequence[str] = field(default=(), kw_only=True)  # more workloads of that kind to roll out together
+    other_workloads: Sequence[str] = field(default=(), kw_only=True)  # more workloads of that kind to roll out together
     # Whether the version is meant to fail. A label is worse: GitOps leaves it behind, and so replaces all the pods.
     defective: bool = field(default=False, kw_only=True)
     kind: str = field(default="released", init=False)
-    _changes: Sequence[Change] = field(default=(), init=False)  # one for each object
+    _changes: Sequence[SpecChange] = field(default=(), init=False)  # one for each object
     _earlier_replica_sets: Sequence[str] = field(default=(), init=False)
 
     def __post_init__(self) -> None:
@@ -55,7 +55,7 @@ class Released:
 
     @property
     def target(self) -> str:
-        return f"{self.namespace}/{self._workload_names} ({self.what})"
+        return f"{self.namespace}/{self._workload_names} ({self.description})"
 
     def rights(self) -> Sequence[Permission]:
         leftover_kind = _REPLICA_SETS if self.workload == _DEPLOYMENTS else "pods"
@@ -63,12 +63,14 @@ class Released:
 
     def precheck(self, cluster: Cluster) -> str:
         """Raise Refusal if a workload is paused or mid-rollout. Save the pod templates and return the revision."""
-        bodies = {name: cluster.get(self.workload, name, self.namespace) for name in (self.deployment, *self.others)}
+        bodies = {
+            name: cluster.get(self.workload, name, self.namespace) for name in (self.deployment, *self.other_workloads)
+        }
         self._changes = [
-            Change(self.namespace, self.workload, body, "template", self.change) for body in bodies.values()
+            SpecChange(self.namespace, self.workload, body, "template", self.change) for body in bodies.values()
         ]
         for name, body in bodies.items():
-            refuse_paused(body, self.namespace)
+            reject_paused(body, self.namespace)
             if not rolled_out(body):
                 raise unsafe_target(
                     f"A rollout of {name} is already in progress.",
@@ -83,7 +85,7 @@ class Released:
 
     def undone(self, cluster: Cluster) -> list[str]:
         """Return the names of the workloads in which another actor has reverted the pod template."""
-        return undone(self._changes, cluster)
+        return reverted_object_names(self._changes, cluster)
 
     def rehearse(self, dry: Cluster) -> None:
         for change in self._changes:
@@ -92,11 +94,11 @@ class Released:
     def inject(self, cluster: Cluster) -> None:
         """Patch the pod templates. This may be called again after `change` is set to another patch."""
         for change in self._changes:
-            change.sets = self.change
-            change.make(cluster, "strategic")
-            if not change.made:
+            change.new_value = self.change
+            change.inject(cluster, "strategic")
+            if not change.changed_fields:
                 raise unsafe_target(
-                    f"Inconclusive: releasing {self.what} did not change the pod template of {change.name}.",
+                    f"Inconclusive: releasing {self.description} did not change the pod template of {change.name}.",
                     "Check that it does not already run that version, and that no mutating webhook reverts the change.",
                 )
 
@@ -107,8 +109,8 @@ class Released:
             bodies = [(change, change.read(cluster)) for change in self._changes]
             return all(_is_observed(body) and not change.is_undone(body) for change, body in bodies)
 
-        seen(rollout_has_begun, equal_to(True), within, f"{self.target} must be rolled out")
-        proof = f"{self.what} is being rolled out in {self._workload_names}"
+        wait_for_evidence(rollout_has_begun, equal_to(True), within, f"{self.target} must be rolled out")
+        proof = f"{self.description} is being rolled out in {self._workload_names}"
         return f"{proof}; {self._wait_for_defect(cluster, within)}" if self.defective else proof
 
     def _wait_for_defect(self, cluster: Cluster, within: float) -> str:
@@ -120,7 +122,7 @@ class Released:
 
         def list_defects(_: Deadline) -> list[str]:
             if names := self.undone(cluster):
-                raise FaultFailed(f"the release of {self.what} was reverted in {names[0]}")
+                raise FaultFailed(f"the release of {self.description} was reverted in {names[0]}")
             self._reject_denied_pods(cluster)
             defects: list[str] = []
             for deletion in self._defective_pod_deletions:
@@ -130,13 +132,15 @@ class Released:
         grace_s = max(change.original["spec"].get("terminationGracePeriodSeconds", 0) for change in self._changes)
         expected = "fail to pull its image" if unpullable else "be created"
         not_empty: Matcher[list[str]] = is_not(equal_to([]))
-        return seen(list_defects, not_empty, within + grace_s, f"A pod of {self.target} must {expected}")[0]
+        return wait_for_evidence(list_defects, not_empty, within + grace_s, f"A pod of {self.target} must {expected}")[
+            0
+        ]
 
     def _reject_denied_pods(self, cluster: Cluster) -> None:
         """Raise NotAdmitted if a workload's conditions show that admission control has denied its new pods."""
         for change in self._changes:
             for condition in change.read(cluster)["status"].get("conditions", []):
-                if message := denial(condition.get("message", ""), sizes=False):
+                if message := denial_message(condition.get("message", ""), sizes=False):
                     raise not_admitted(f"a pod of {self.target}", message, self.namespace)
 
     def revert(self, cluster: Cluster) -> None:
@@ -155,12 +159,12 @@ class Released:
             bodies = [(change, change.read(cluster)) for change in self._changes]
             return all(_is_observed(body) and change.remedy.is_restored(body) for change, body in bodies)
 
-        seen(is_restored, equal_to(True), within, f"{self.target} must be rolled back")
+        wait_for_evidence(is_restored, equal_to(True), within, f"{self.target} must be rolled back")
         for replica_set in self._replica_sets(cluster):
             name = replica_set["metadata"]["name"]
             if name in self._earlier_replica_sets or replica_set.get("status", {}).get("readyReplicas"):
                 continue
-            if any(change.is_in(replica_set, cluster) for change in self._changes):
+            if any(change.remains_in(replica_set, cluster) for change in self._changes):
                 cluster.delete(_REPLICA_SETS, name, self.namespace)
         for remedy in self._stuck_pod_deletions:
             remedy.apply(cluster)
@@ -168,7 +172,7 @@ class Released:
 
     @property
     def _workload_names(self) -> str:
-        return " + ".join((self.deployment, *self.others))
+        return " + ".join((self.deployment, *self.other_workloads))
 
     @property
     def _has_defective_label(self) -> bool:
@@ -190,10 +194,13 @@ class Released:
             if container.get("image"):
                 images.append(container["image"].rpartition("@")[2])
             values.extend(variable["value"] for variable in container.get("env", []) if variable.get("value"))
-        labelled = ByDeletion(self.namespace, as_text({"matchLabels": DEFECTIVE}), marks=(*images, *values))
+        labelled = ByDeletion(self.namespace, format_selector({"matchLabels": DEFECTIVE}), marks=(*images, *values))
         if self._has_defective_label or not labelled.marks:
             return [labelled]
-        return [replace(labelled, among=as_text(change.before["spec"]["selector"])) for change in self._changes]
+        return [
+            replace(labelled, among=format_selector(change.original_object["spec"]["selector"]))
+            for change in self._changes
+        ]
 
     @property
     def _stuck_pod_deletions(self) -> list[ByDeletion]:
@@ -205,7 +212,7 @@ class Released:
 
     def _replica_sets(self, cluster: Cluster) -> list[Json]:
         """List the ReplicaSets that the patched workloads own."""
-        uids = {change.before["metadata"]["uid"] for change in self._changes}
+        uids = {change.original_object["metadata"]["uid"] for change in self._changes}
         return [
             replica_set
             for replica_set in cluster.list(_REPLICA_SETS, self.namespace)
@@ -234,4 +241,6 @@ def rolled_out(workload: Json) -> bool:
     counters = ("replicas", "updatedReplicas", "availableReplicas")
     if "desiredNumberScheduled" in status:
         counters = ("currentNumberScheduled", "updatedNumberScheduled", "numberAvailable")
-    return _is_observed(workload) and all(int(status.get(counter, 0)) == desired_of(workload) for counter in counters)
+    return _is_observed(workload) and all(
+        int(status.get(counter, 0)) == desired_pod_count(workload) for counter in counters
+    )

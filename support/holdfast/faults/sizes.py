@@ -9,10 +9,10 @@ from hamcrest import equal_to
 
 from holdfast.base.errors import unsafe_target
 from holdfast.base.waiting import Deadline
-from holdfast.faults.changes import Change, undone
+from holdfast.faults.changes import SpecChange, reverted_object_names
 from holdfast.faults.intents import Remedy
 from holdfast.faults.janitor_agent.restoring import fields_of, is_ours
-from holdfast.faults.proof import FaultFailed, seen
+from holdfast.faults.proof import FaultFailed, wait_for_evidence
 from holdfast.kube import Json
 from holdfast.kube.client import Cluster
 from holdfast.kube.rbac import Permission
@@ -23,9 +23,9 @@ _CORRECTION_TIMEOUT_S = (
 _REPLICAS_FIELD = ("f:spec", "f:replicas")
 
 
-def resized(namespace: str, kind: str, body: Json, size: int) -> Change:
+def replica_count_change(namespace: str, kind: str, body: Json, size: int) -> SpecChange:
     """Return the change that sets a workload's replica count to `size`."""
-    return Change(namespace, kind, body, "replicas", size)
+    return SpecChange(namespace, kind, body, "replicas", size)
 
 
 @dataclass(slots=True)
@@ -38,7 +38,7 @@ class ReplicasSet:
     kind: str = field(default="size-set", init=False)
     seconds: float = field(default=0.0, init=False)
     corrected_within: float = field(default=_CORRECTION_TIMEOUT_S, init=False)
-    _change: Change = field(init=False, repr=False, compare=False)
+    _change: SpecChange = field(init=False, repr=False, compare=False)
 
     @property
     def target(self) -> str:
@@ -51,7 +51,7 @@ class ReplicasSet:
     def precheck(self, cluster: Cluster) -> str:
         """Save the replica count. Raise Refusal if it already equals the new one."""
         body = cluster.get("deployments", self.name, self.namespace)
-        self._change = resized(self.namespace, "deployments", body, self.size)
+        self._change = replica_count_change(self.namespace, "deployments", body, self.size)
         if self._change.original == self.size:
             raise unsafe_target(
                 f"{self.name} already has {self.size} replicas.", "Wait until its autoscaler has scaled it back."
@@ -77,7 +77,7 @@ class ReplicasSet:
         self._change.rehearse(dry, subresource="scale")
 
     def inject(self, cluster: Cluster) -> None:
-        self._change.make(cluster, subresource="scale")
+        self._change.inject(cluster, subresource="scale")
 
     def verify_injected(self, cluster: Cluster, within: float) -> str:
         """Check that the Deployment's generation has changed, since the HPA may already have corrected the
@@ -85,7 +85,7 @@ class ReplicasSet:
         """
         del within
         metadata = cluster.get("deployments", self.name, self.namespace)["metadata"]
-        if metadata["generation"] == self._change.before["metadata"]["generation"]:
+        if metadata["generation"] == self._change.original_object["metadata"]["generation"]:
             raise FaultFailed(f"{self.name} was not set to {self.size} replicas")
         return f"{self.name} was set from {self._change.original} to {self.size} replicas"
 
@@ -104,20 +104,20 @@ class ReplicasSet:
 
 @dataclass(slots=True)
 class ScaledDown:
-    """Scales a Deployment or StatefulSet down to `left` replicas until reverted."""
+    """Scales a Deployment or StatefulSet down to `remaining_replicas` replicas until reverted."""
 
     namespace: str
     workload: str  # its kind, such as deployments
     name: str
     pods: Sequence[str]  # the pods that will be removed
     seconds: float
-    left: int = 0
+    remaining_replicas: int = 0
     kind: str = field(default="instances-stopped", init=False)
-    _change: Change = field(init=False, repr=False, compare=False)
+    _change: SpecChange = field(init=False, repr=False, compare=False)
 
     @property
     def target(self) -> str:
-        quantifier = "a" if self.left else "every"
+        quantifier = "a" if self.remaining_replicas else "every"
         return f"{quantifier} pod of {self.namespace}/{self.name}"
 
     def rights(self) -> Sequence[Permission]:
@@ -126,8 +126,8 @@ class ScaledDown:
     def precheck(self, cluster: Cluster) -> str:
         """Save the replica count. Raise Refusal if there is nothing to scale down, or if that would delete a PVC."""
         body = cluster.get(self.workload, self.name, self.namespace)
-        self._change = resized(self.namespace, self.workload, body, self.left)
-        if self._change.original <= self.left:
+        self._change = replica_count_change(self.namespace, self.workload, body, self.remaining_replicas)
+        if self._change.original <= self.remaining_replicas:
             raise unsafe_target(f"{self.name} is already scaled down.", "Scale it back up first.")
         if body["spec"].get("persistentVolumeClaimRetentionPolicy", {}).get("whenScaled") == "Delete":
             message = f"Scaling {self.name} down would delete the PVCs of the removed pods, with their data."
@@ -139,20 +139,20 @@ class ScaledDown:
 
     def undone(self, cluster: Cluster) -> list[str]:
         """Return a list with the workload's name if another actor has changed its replica count."""
-        return undone([self._change], cluster)
+        return reverted_object_names([self._change], cluster)
 
     def rehearse(self, dry: Cluster) -> None:
         self._change.rehearse(dry)
 
     def inject(self, cluster: Cluster) -> None:
         """Lower the replica count, so that the pods terminate gracefully."""
-        self._change.make(cluster)
+        self._change.inject(cluster)
 
     def verify_injected(self, cluster: Cluster, within: float) -> str:
         def remaining_pods(_: Deadline) -> set[str]:
             return {pod["metadata"]["name"] for pod in cluster.list("pods", self.namespace)} & set(self.pods)
 
-        seen(remaining_pods, equal_to(set()), within, f"{', '.join(self.pods)} must be gone")
+        wait_for_evidence(remaining_pods, equal_to(set()), within, f"{', '.join(self.pods)} must be gone")
         return f"{self.name} has {self._replica_count_text}"
 
     def revert(self, cluster: Cluster) -> None:
@@ -162,13 +162,13 @@ class ScaledDown:
     def verify_reverted(self, cluster: Cluster, within: float) -> str:
         """Check that `spec.replicas` has changed back. The scenario itself checks that the pods become ready."""
         del within
-        if (size := self._change.read(cluster)["spec"]["replicas"]) == self.left:
+        if (size := self._change.read(cluster)["spec"]["replicas"]) == self.remaining_replicas:
             raise FaultFailed(f"{self.name} is still scaled down to {self._replica_count_text}")
         return f"{self.name} is scaled back to {size} replicas"
 
     @property
     def _replica_count_text(self) -> str:
         """The reduced replica count for messages, such as "one replica"."""
-        if self.left > 1:
-            return f"{self.left} replicas"
-        return "one replica" if self.left else "no replicas"
+        if self.remaining_replicas > 1:
+            return f"{self.remaining_replicas} replicas"
+        return "one replica" if self.remaining_replicas else "no replicas"

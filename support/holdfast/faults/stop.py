@@ -12,7 +12,7 @@ from typing import Any, Protocol, cast
 
 from holdfast.base.errors import ExitCode, Refusal, Skipped, explanation_of
 from holdfast.base.explanation import Explanation, RunStop
-from holdfast.base.stops import BECAUSE, BEFORE_REPEAT, StopNote, Trip
+from holdfast.base.stops import BEFORE_REPEAT, STOP_REASON_PREFIX, StopMarker, TrippedCondition
 from holdfast.base.waiting import SYSTEM_CLOCK
 from holdfast.kube.client import Cluster
 
@@ -34,15 +34,15 @@ class Stopped(Refusal):
 class Conditions(Protocol):
     """The stop conditions of one profile."""
 
-    def prepare(self) -> Trip | None:
+    def prepare(self) -> TrippedCondition | None:
         """Look up what is needed to check the conditions. Return a reason to stop if that fails, or else None."""
 
-    def read(self) -> Trip | None:
+    def read(self) -> TrippedCondition | None:
         """Check each condition once, with a timeout. Return the reason to stop, or None if there is none."""
 
 
 class Revertible(Protocol):
-    """The part of the `Fault` protocol that `StopWatch` needs."""
+    """The part of the `Fault` protocol that `StopMonitor` needs."""
 
     @property
     def target(self) -> str:
@@ -93,13 +93,13 @@ class _ScenarioState:
     tracked: list[_TrackedFault] = field(default_factory=list)  # being injected, or active
     injection_started: bool = False
     cleaning: bool = False
-    trip: Trip | None = None
+    trip: TrippedCondition | None = None
     active_at_trip: list[_TrackedFault] = field(default_factory=list)
     closed: threading.Event = field(default_factory=threading.Event)
     reverts_done: threading.Event = field(default_factory=threading.Event)
 
 
-class StopWatch:
+class StopMonitor:
     """Monitors the profile's stop conditions during a scenario, and reverts its faults when one trips.
 
     Workers share a stop through `note`. It is None if no profile of the run has stop conditions, and then this class
@@ -109,7 +109,7 @@ class StopWatch:
 
     def __init__(
         self,
-        note: StopNote | None = None,
+        note: StopMarker | None = None,
         conditions: Conditions | None = None,
         tell: Callable[[RunStop], object] = lambda _: None,
     ) -> None:
@@ -117,26 +117,26 @@ class StopWatch:
         self._conditions = conditions
         self._on_stop = tell
         self._lock = threading.Lock()
-        self._window = _ScenarioState()
+        self._state = _ScenarioState()
         self._watching = False
-        self._earlier_trip: Trip | None = None  # remembered here in case the note cannot be written
+        self._earlier_trip: TrippedCondition | None = None  # remembered here in case the note cannot be written
 
     @property
     def tripped(self) -> bool:
         """Whether the running scenario has been stopped."""
-        return self._window.trip is not None
+        return self._state.trip is not None
 
     @property
-    def struck(self) -> bool:
+    def injection_started(self) -> bool:
         """Whether the running scenario has started to inject a fault."""
-        return self._window.injection_started
+        return self._state.injection_started
 
-    def refuse_after_stop(self) -> None:
+    def require_run_not_stopped(self) -> None:
         """Raise Stopped if a stop condition has stopped the run. Called before each disruptive scenario."""
         if self._earlier_trip or (self._note and self._note.read()):
             raise Stopped(_NOT_STARTED)
 
-    def before(self, fault: Revertible) -> None:
+    def check_before_fault(self, fault: Revertible) -> None:
         """Check the stop conditions before a fault, and keep checking them in the background until `close`.
 
         Raise Stopped if one has tripped, and Skipped if the fault could not be ended early.
@@ -145,11 +145,11 @@ class StopWatch:
             return
         if reason := getattr(fault, "unstoppable", ""):
             raise Skipped(f"`stop_when` could not end this fault early: {reason}")
-        state = self._window
+        state = self._state
         trip = self._earlier_trip or self._note.read()
         if self._conditions and not trip:
             trip = self._conditions.prepare() or self._conditions.read()
-        self._trip(state, trip)
+        self._handle_trip(state, trip)
         self._raise_if_stopped(state)
         if not self._watching:
             self._watching = True
@@ -163,7 +163,7 @@ class StopWatch:
         The caller must revert the fault if the block raises, because a call may have been in flight during the
         automatic revert.
         """
-        state = self._window
+        state = self._state
         if self._note is None:
             yield cluster
             return
@@ -175,7 +175,7 @@ class StopWatch:
         yield cast(Cluster, _GatedCluster(cluster, self._interrupt))
         self._interrupt()
 
-    def injected(self, fault: Revertible) -> None:
+    def mark_injected(self, fault: Revertible) -> None:
         """Record that the fault's `inject` has returned.
 
         Raise Stopped if a stop condition has tripped, because the automatic revert may have run before the fault took
@@ -183,18 +183,18 @@ class StopWatch:
         """
         with self._lock:
             self._interrupt()
-            for tracked in self._window.tracked:
+            for tracked in self._state.tracked:
                 if tracked.fault is fault:
                     tracked.injected = True
 
     def _interrupt(self) -> None:
         """Raise Stopped if a stop condition has tripped, without waiting for the reverts or explaining them."""
-        if trip := self._window.trip:
-            raise Stopped(_explain_stop(RunStop(f"{BECAUSE} {trip.words}.")))
+        if trip := self._state.trip:
+            raise Stopped(_explain_stop(RunStop(f"{STOP_REASON_PREFIX} {trip.words}.")))
 
     def revert(self, fault: Revertible, cluster: Cluster) -> None:
         """Revert a fault and stop tracking it. This never overlaps with a revert that a stop condition triggers."""
-        state = self._window
+        state = self._state
         tracked = next((entry for entry in state.tracked if entry.fault is fault), None)
         if tracked is None:
             fault.revert(cluster)
@@ -203,26 +203,26 @@ class StopWatch:
         with self._lock:
             state.tracked = [entry for entry in state.tracked if entry is not tracked]
 
-    def demand(self, *, although_cleaning: bool = False) -> None:
+    def raise_if_stopped(self, *, even_during_clean_up: bool = False) -> None:
         """If a stop condition has tripped, wait until the faults are reverted and raise Stopped.
 
-        During clean-up this does nothing, unless `although_cleaning` is set.
+        During clean-up this does nothing, unless `even_during_clean_up` is set.
         """
-        if although_cleaning or not self._window.cleaning:
-            self._raise_if_stopped(self._window)
+        if even_during_clean_up or not self._state.cleaning:
+            self._raise_if_stopped(self._state)
 
-    def let_clean_up(self) -> None:
+    def begin_clean_up(self) -> None:
         """Enter the clean-up phase, in which a tripped stop condition no longer interrupts waits.
 
         Test data can only be removed from a system that has recovered.
         """
-        self._window.cleaning = True
+        self._state.cleaning = True
 
     def close(self) -> Stopped | None:
         """Stop monitoring the scenario. Return the error if a stop condition tripped during it, or else None."""
         with self._lock:
-            state = self._window
-            self._window = _ScenarioState()
+            state = self._state
+            self._state = _ScenarioState()
             self._watching = False
             state.closed.set()
         return _await_stop_error(state)
@@ -231,7 +231,7 @@ class StopWatch:
         if stopped := _await_stop_error(state):
             raise stopped
 
-    def _poll_conditions(self, state: _ScenarioState, note: StopNote) -> None:
+    def _poll_conditions(self, state: _ScenarioState, note: StopMarker) -> None:
         """Poll the stop conditions and the other workers' note until the scenario ends or is stopped."""
         due = time.monotonic() + EVERY_S
         while True:
@@ -241,10 +241,10 @@ class StopWatch:
             if time.monotonic() >= due:
                 due = time.monotonic() + EVERY_S
                 if self._conditions:
-                    _start_thread(lambda conditions: self._trip(state, conditions.read()), self._conditions)
-            self._trip(state, note.read())
+                    _start_thread(lambda conditions: self._handle_trip(state, conditions.read()), self._conditions)
+            self._handle_trip(state, note.read())
 
-    def _trip(self, state: _ScenarioState, trip: Trip | None) -> None:
+    def _handle_trip(self, state: _ScenarioState, trip: TrippedCondition | None) -> None:
         """Revert the scenario's faults in parallel and notify the other workers, when a stop condition first trips."""
         with self._lock:
             if trip is None or state.trip or state.closed.is_set():
@@ -304,7 +304,7 @@ def _explain_stop(stop: RunStop, causes: Sequence[str] = (), remedies: Sequence[
     return Explanation(f"Inconclusive: {stop.summary}", causes=causes, remedies=remedies, stop=stop)
 
 
-def _summarise(state: _ScenarioState, trip: Trip) -> RunStop:
+def _summarise(state: _ScenarioState, trip: TrippedCondition) -> RunStop:
     """Say which condition has tripped, and what became of the scenario's faults."""
     end_times = [tracked.ended for tracked in state.active_at_trip if tracked.ended is not None]
     all_ended = len(end_times) == len(state.active_at_trip)
@@ -317,4 +317,4 @@ def _summarise(state: _ScenarioState, trip: Trip) -> RunStop:
         outcome = "No active fault had to be reverted, and no further fault was injected."
     else:
         outcome = "This was before the scenario's first fault, so nothing was broken."
-    return RunStop(f"{BECAUSE} {trip.words}. {outcome}", faults_ended=all_ended)
+    return RunStop(f"{STOP_REASON_PREFIX} {trip.words}. {outcome}", faults_ended=all_ended)

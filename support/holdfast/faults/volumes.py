@@ -11,8 +11,8 @@ from holdfast.base.errors import Refusal, unsafe_target
 from holdfast.base.waiting import Deadline
 from holdfast.faults.intents import InContainer, Remedy
 from holdfast.faults.node_agent.program import mounts
-from holdfast.faults.processes import ExecFault, Place, container_state
-from holdfast.faults.proof import FaultFailed, seen
+from holdfast.faults.processes import ContainerRef, ExecFault, container_state
+from holdfast.faults.proof import FaultFailed, wait_for_evidence
 from holdfast.kube import Json
 from holdfast.kube.client import Cluster
 from holdfast.kube.errors import ApiError
@@ -59,7 +59,7 @@ class VolumeFull(ExecFault):
     The PVC must have a file system of its own, or this could fill the node's disk or other volumes.
     """
 
-    place: Place
+    place: ContainerRef
     folder: str  # the volume's mount path
     seconds: float
     kind: str = field(default="volume-full", init=False)
@@ -77,9 +77,11 @@ class VolumeFull(ExecFault):
         self._claim = claim_at(pod, self.place, self.folder)
         space = self._read_disk_usage(cluster)
         mount_point, _, mountinfo = self._script_output(cluster, _PRINT_MOUNTS, self.folder).partition("\n")
-        all_mounts = mounts.parsed(mountinfo)
+        all_mounts = mounts.parse_mountinfo(mountinfo)
         mount = next((entry for entry in reversed(all_mounts) if entry.point == mount_point), None)
-        if reason := mounts.why_shared(mount, space.size, described(cluster, pod, self.place, self.folder), all_mounts):
+        if reason := mounts.why_shared(
+            mount, space.size, describe_claim_mount(cluster, pod, self.place, self.folder), all_mounts
+        ):
             raise unsafe_target(
                 f"The volume {self._claim} {reason}: filling it could also fill the node's disk or other volumes.",
                 "Use a storage class that gives each volume a disk of its own.",
@@ -114,7 +116,9 @@ class VolumeFull(ExecFault):
         def delete_fillers(_: Deadline) -> int:
             return self._exec_script(cluster, _DELETE_FILLERS, self.folder).code
 
-        seen(delete_fillers, equal_to(0), _REVERT_TIMEOUT_S, f"{self.target}: the filler files must be deleted")
+        wait_for_evidence(
+            delete_fillers, equal_to(0), _REVERT_TIMEOUT_S, f"{self.target}: the filler files must be deleted"
+        )
 
     def verify_reverted(self, cluster: Cluster, within: float) -> str:
         """Wait until the filler files are gone and the volume has free space again."""
@@ -123,7 +127,7 @@ class VolumeFull(ExecFault):
             space = self._read_disk_usage(cluster)
             return 0 if space.fillers else space.free
 
-        free = seen(
+        free = wait_for_evidence(
             read_free_bytes, greater_than(_NEGLIGIBLE_BYTES), within, f"{self.target}: there must be space again"
         )
         return f"{free} bytes are free"
@@ -144,7 +148,7 @@ class VolumeFull(ExecFault):
         return cluster.exec(place.namespace, place.pod, command, container=place.container, within=_COMMAND_TIMEOUT_S)
 
 
-def lacking(cluster: Cluster, place: Place, folder: str) -> str:
+def why_cannot_fill(cluster: Cluster, place: ContainerRef, folder: str) -> str:
     """Return why the volume mounted at `folder` cannot be filled, or "" if it can or if that is unknown."""
     try:
         VolumeFull(place, folder, 0.0).precheck(cluster)
@@ -155,13 +159,13 @@ def lacking(cluster: Cluster, place: Place, folder: str) -> str:
     return ""
 
 
-def claimed(cluster: Cluster, namespace: str, claim: str) -> int:
+def claim_capacity(cluster: Cluster, namespace: str, claim: str) -> int:
     """Return the capacity of a PVC in bytes."""
     capacity = cluster.get("persistentvolumeclaims", claim, namespace).get("status", {}).get("capacity", {})
     return int(amount(capacity.get("storage", "0")))
 
 
-def described(cluster: Cluster, pod: Json, place: Place, folder: str) -> Json:
+def describe_claim_mount(cluster: Cluster, pod: Json, place: ContainerRef, folder: str) -> Json:
     """Return the capacity, subPath and mount paths of the PVC at `folder`, for `mounts.why_shared`.
 
     Raise Refusal if no PVC is mounted there.
@@ -176,7 +180,7 @@ def described(cluster: Cluster, pod: Json, place: Place, folder: str) -> Json:
     }
     mount = mounts_by_path[folder.rstrip("/")]
     sub_path = mount.get("subPath") or mount.get("subPathExpr") or ""
-    size = claimed(cluster, place.namespace, claim)
+    size = claim_capacity(cluster, place.namespace, claim)
     return {"folder": folder, "claimed": size, "sub_path": sub_path, "folders": list(mounts_by_path)}
 
 
@@ -185,7 +189,7 @@ def _parse_disk_usage(script_output: str) -> _DiskUsage:
     return _DiskUsage(int(size), int(free), int(fillers))
 
 
-def claim_at(pod: Json, place: Place, folder: str) -> str:
+def claim_at(pod: Json, place: ContainerRef, folder: str) -> str:
     """Return the name of the PVC that a container mounts at `folder`. Raise Refusal if there is none."""
     claims = claims_of(pod)
     for container in pod["spec"]["containers"]:

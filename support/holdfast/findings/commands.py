@@ -10,13 +10,13 @@ from pathlib import Path
 
 from holdfast.base.paths import PROFILE_FILE
 
-# In a run inside the cluster, this variable has `choice()` of the process that started the run, as JSON.
+# In a run inside the cluster, this variable has `selected_options()` of the process that started the run, as JSON.
 STARTED_WITH = "HOLDFAST_STARTED_WITH"
 # A pod's service account has no context, and the reader's current context may be any cluster.
 _CONTEXT_PLACEHOLDER = "CONTEXT_OF_THE_TESTED_CLUSTER"
 
 
-def choice() -> Mapping[str, str]:
+def selected_options() -> Mapping[str, str]:
     """Return the platform, kubeconfig, context and profile that the user selected, for use in printed commands."""
     if STARTED_WITH in os.environ:
         return dict(json.loads(os.environ[STARTED_WITH]))
@@ -33,7 +33,7 @@ def kubectl(namespace: str, *words: str) -> str:
 
     It names the kubeconfig too, because in another shell a context such as `default` may be another cluster.
     """
-    kubeconfig = choice()["kubeconfig"]
+    kubeconfig = selected_options()["kubeconfig"]
     if variable := _platform_variable():
         program = [variable, "holdfast", "kubectl"]
     elif os.pathsep in kubeconfig:  # kubectl's flag takes only one file
@@ -68,17 +68,17 @@ def all_of(*commands: str) -> str:
 
 def _platform_variable() -> str:
     """Return the assignment that selects a cluster made by holdfast, or an empty string for any other cluster."""
-    platform = choice()["platform"]
+    platform = selected_options()["platform"]
     return "" if platform in ("", "existing") else f"HOLDFAST_PLATFORM={platform}"
 
 
 def _kubeconfig_flag() -> list[str]:
-    kubeconfig = choice()["kubeconfig"]
+    kubeconfig = selected_options()["kubeconfig"]
     return ["--kubeconfig", kubeconfig] if kubeconfig else []
 
 
 def _context_flag() -> list[str]:
-    chosen = choice()
+    chosen = selected_options()
     if not chosen["context"] and not chosen["platform"]:
         return []
     return ["--context", chosen["context"] or _CONTEXT_PLACEHOLDER]
@@ -86,7 +86,7 @@ def _context_flag() -> list[str]:
 
 def _profile_flag(selected: str) -> list[str]:
     """Return the `--profile` arguments for the selected profile, or for all of the run's. The default needs none."""
-    profiles = choice()["profile"].split(",")
+    profiles = selected_options()["profile"].split(",")
     matching = [profile for profile in profiles if profile and selected.endswith(profile)]
     if matching:
         profiles = [max(matching, key=len)]

@@ -11,7 +11,7 @@ from holdfast.findings.keepers import change_at_source, change_in_words
 from holdfast.findings.values import as_yaml
 from holdfast.findings.workload import WorkloadView, kubectl_target, manual_rollout_warning, wait_for_rollout
 from holdfast.kube import Json
-from holdfast.kube.rollouts import gap_in_rollout
+from holdfast.kube.rollouts import rollout_downtime_cause
 
 
 @dataclass(frozen=True, slots=True)
@@ -45,7 +45,7 @@ class Fixer:
     @property
     def rollout_warning(self) -> str:
         """A warning to append to a fix if its rollout causes downtime or needs manual steps, or else ""."""
-        if gap := gap_in_rollout(self.workload.body):
+        if gap := rollout_downtime_cause(self.workload.body):
             return f" Plan for downtime: its rollout stops every pod first ({gap})."
         return manual_rollout_warning(self.workload)
 
@@ -62,7 +62,7 @@ class Fixer:
         """Return a fix that sets these fields in the pod template's `spec`, and waits for the rollout."""
         manifest = {"spec": {"template": {"spec": fields}}}
         text += self.rollout_warning
-        if gap_in_rollout(self.workload.body):
+        if rollout_downtime_cause(self.workload.body):
             to_paste = as_yaml(manifest)  # a command would cause an outage
         else:
             to_paste = all_of(self._patch_command(manifest), wait_for_rollout(self.workload))

@@ -31,7 +31,7 @@ _BUILT_IN_WORKLOADS = ("Deployment", "StatefulSet", "DaemonSet")
 
 
 @dataclass(frozen=True, slots=True)
-class Keeper:
+class ManagingSource:
     """What manages an object, such as Helm or an operator, with a title like "the Helm release web"."""
 
     title: str
@@ -53,7 +53,7 @@ class KnownChart:
     component: str = ""
     sign: str = ""
 
-    def has_made(self, workload: WorkloadView) -> bool:
+    def has_created(self, workload: WorkloadView) -> bool:
         """Return whether the workload comes from this chart or operator."""
         if self.chart and self.chart != chart_name(workload.body):
             return False
@@ -89,9 +89,9 @@ def change_at_source(
     The object is the workload, unless `body` is a related one such as its Service. `manifest` is the part of it that
     must change, and `helm_values` makes that change in a chart from `helm create`. `recipe` is its name in tried.yaml.
     """
-    keeper = find_keeper(body or workload.body)
+    keeper = find_managing_source(body or workload.body)
     if keeper is None and not body and workload.kind not in _BUILT_IN_WORKLOADS:
-        keeper = Keeper(f"the {workload.kind} {workload.name}")
+        keeper = ManagingSource(f"the {workload.kind} {workload.name}")
     if keeper is None:
         return None
     if chart_id := chart_with_values(workload, rule):
@@ -117,20 +117,20 @@ def change_in_words(workload: WorkloadView, rule: Rule, text: str) -> Change:
     return change_at_source(workload, rule, text) or Change(text)
 
 
-def find_keeper(body: Json) -> Keeper | None:
+def find_managing_source(body: Json) -> ManagingSource | None:
     """Return the Helm release, GitOps source or owner that manages an object according to its metadata, or None."""
     metadata = body["metadata"]
     if owners := metadata.get("ownerReferences"):
-        return Keeper(f"the {owners[0]['kind']} {owners[0]['name']}")
+        return ManagingSource(f"the {owners[0]['kind']} {owners[0]['name']}")
     markers = {**(metadata.get("labels") or {}), **(metadata.get("annotations") or {})}
     if release := markers.get("meta.helm.sh/release-name"):
-        return Keeper(f"the Helm release {release}", is_chart=True)
+        return ManagingSource(f"the Helm release {release}", is_chart=True)
     chart = chart_name(body)
     for marker, tool in _GITOPS_MARKERS.items():
         if marker in markers:
             source = "chart" if chart else "source"
-            return Keeper(f"the {source} that {tool} applies", is_chart=bool(chart))
-    return Keeper(f"the chart {chart}", is_chart=True) if chart else None
+            return ManagingSource(f"the {source} that {tool} applies", is_chart=bool(chart))
+    return ManagingSource(f"the chart {chart}", is_chart=True) if chart else None
 
 
 def chart_name(body: Json) -> str:
@@ -142,21 +142,21 @@ def chart_name(body: Json) -> str:
 def chart_with_values(workload: WorkloadView, rule: Rule) -> str | None:
     """Return the id of the workload's chart or operator, if the rule has values for it."""
     for chart_id, chart in known_charts().items():
-        if chart_id in rule.chart_values and chart.has_made(workload):
+        if chart_id in rule.chart_values and chart.has_created(workload):
             return chart_id
     return None
 
 
 def is_from_helm_create(workload: WorkloadView, body: Json | None = None) -> bool:
     """Return whether the workload, or its related object `body`, seems to come from a chart made by `helm create`."""
-    keeper = find_keeper(body or workload.body)
+    keeper = find_managing_source(body or workload.body)
     if keeper is None or not keeper.is_chart or workload.kind != "Deployment":
         return False
     # `helm create` names the only container after the chart.
     return [container["name"] for container in workload.containers] == [chart_name(workload.body)]
 
 
-def _describe_place(keeper: Keeper) -> str:
+def _describe_place(keeper: ManagingSource) -> str:
     """Return the sentences that say where to change a managed object, and why not to patch it."""
     reason = "a patch would be undone, or conflict with the next upgrade"
     if not keeper.is_chart:
@@ -167,7 +167,9 @@ def _describe_place(keeper: Keeper) -> str:
     )
 
 
-def _change_for_known_chart(workload: WorkloadView, rule: Rule, text: str, keeper: Keeper, chart_id: str) -> Change:
+def _change_for_known_chart(
+    workload: WorkloadView, rule: Rule, text: str, keeper: ManagingSource, chart_id: str
+) -> Change:
     """Return a fix with the values that the rule defines for a known chart or operator."""
     values = rule.chart_values[chart_id]
     installation = f"{known_charts()[chart_id].name}, {workload.kind}"

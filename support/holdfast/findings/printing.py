@@ -11,7 +11,7 @@ from holdfast.findings.tried import printable
 from holdfast.findings.values import merge_yaml
 
 
-def listing(
+def finding_report_lines(
     by_subject: Mapping[str, Sequence[Finding]], *, data_loss: bool = False, running: Container[str] = ()
 ) -> Iterator[str]:
     """Yield the lines that list every finding with the actions that it blocks, and then the fixes.
@@ -43,7 +43,7 @@ def fixes(findings: Iterable[Finding], running: Container[str] | None = None) ->
 
     `running` has the promises whose scenarios are not skipped here. If it is given, a proof names no others.
     """
-    steps = in_order(findings)
+    steps = ordered_changes(findings)
     last_change: dict[int, Change] = {}  # by identity, since findings with the same text are equal
     for change, fixed_findings in steps:
         for finding in fixed_findings:
@@ -66,7 +66,7 @@ def fixes(findings: Iterable[Finding], running: Container[str] | None = None) ->
     return paragraphs
 
 
-def in_order(findings: Iterable[Finding]) -> list[tuple[Change, list[Finding]]]:
+def ordered_changes(findings: Iterable[Finding]) -> list[tuple[Change, list[Finding]]]:
     """Return each change once, with the findings that it fixes, in an order that is safe to follow.
 
     The text of each change begins with the codes of those findings.

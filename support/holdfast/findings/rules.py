@@ -24,16 +24,16 @@ from holdfast.findings.change import Change
 from holdfast.findings.commands import kubectl, patch
 from holdfast.findings.finding import Finding, PromiseIds, Rule, Stops
 from holdfast.findings.fixer import Fixer, in_profile
-from holdfast.findings.scope import PromisesAtRisk, Scope, Subject
+from holdfast.findings.scope import DetectionTarget, PromisesAtRisk, RuleScope
 from holdfast.findings.values import as_yaml
 from holdfast.findings.workload import LiveWorkload, WorkloadView, new_claim_warning
 from holdfast.kube import Json
-from holdfast.kube.ingresses import without_controller
-from holdfast.kube.rollouts import gap_in_rollout
+from holdfast.kube.ingresses import why_no_controller
+from holdfast.kube.rollouts import rollout_downtime_cause
 from holdfast.kube.workloads import is_finished
 
-ANY_WORKLOAD = Scope()  # applications and stores
-APPLICATION = Scope()  # the workloads that serve a website, whose pods a fix may replace
+ANY_WORKLOAD = RuleScope()  # applications and stores
+APPLICATION = RuleScope()  # the workloads that serve a website, whose pods a fix may replace
 
 _WEBSITE_PROMISES = PromisesAtRisk(
     spare=("WB-102", "WB-103"), readiness=("WB-104", "WB-105"), budget=("WB-108",), machines=("WB-106",)
@@ -42,7 +42,7 @@ _WEBSITE_PROMISES = PromisesAtRisk(
 
 def check_application(workload: WorkloadView, container: Json) -> Iterator[Finding]:
     """Yield the findings in the manifests of a workload that serves a website."""
-    subject = Subject(workload, container, _WEBSITE_PROMISES)
+    subject = DetectionTarget(workload, container, _WEBSITE_PROMISES)
     yield from ANY_WORKLOAD.findings(subject)
     yield from APPLICATION.findings(subject)
 
@@ -66,7 +66,7 @@ SINGLE_PROXY = Rule(
 
 
 @ANY_WORKLOAD.detects
-def _detect_single_replica(subject: Subject) -> Iterator[Finding]:
+def _detect_single_replica(subject: DetectionTarget) -> Iterator[Finding]:
     if subject.workload.size == 1 and subject.at_risk.spare:
         yield SINGLE_REPLICA.found("there is only one replica, so nothing can take over", subject.at_risk.spare)
 
@@ -156,14 +156,14 @@ _READINESS_TIMES = {"periodSeconds": 2, "timeoutSeconds": 2, "failureThreshold":
 
 
 @ANY_WORKLOAD.detects
-def _detect_missing_readiness_probe(subject: Subject) -> Iterator[Finding]:
+def _detect_missing_readiness_probe(subject: DetectionTarget) -> Iterator[Finding]:
     if "readinessProbe" not in subject.container:
         text = "no readiness probe: pods get requests before they can respond"
         yield NO_READINESS_PROBE.found(text, subject.at_risk.readiness)
 
 
 @APPLICATION.detects
-def _detect_weak_readiness_probe(subject: Subject) -> Iterator[Finding]:
+def _detect_weak_readiness_probe(subject: DetectionTarget) -> Iterator[Finding]:
     probe = subject.container.get("readinessProbe")
     if not probe:
         return
@@ -222,7 +222,7 @@ _LIVENESS_TIMES = {"periodSeconds": 5, "timeoutSeconds": 5, "failureThreshold": 
 
 
 @APPLICATION.detects
-def _detect_weak_liveness_probe(subject: Subject) -> Iterator[Finding]:
+def _detect_weak_liveness_probe(subject: DetectionTarget) -> Iterator[Finding]:
     probe = subject.container.get("livenessProbe")
     if not probe:
         yield NO_RESTART.found("no liveness probe: a hung pod is never restarted")
@@ -274,7 +274,7 @@ _PRE_STOP_PAUSE_S = 5  # until proxies have dropped a pod's endpoint
 
 
 @APPLICATION.detects
-def _detect_early_exit(subject: Subject) -> Iterator[Finding]:
+def _detect_early_exit(subject: DetectionTarget) -> Iterator[Finding]:
     # A sidecar's hook delays only the sidecar.
     without_sidecars = {**subject.workload.template, "containers": [subject.container]}
     if setting := early_exit(without_sidecars):
@@ -344,10 +344,10 @@ ROLLOUT_GAP = Rule(
 
 
 @APPLICATION.detects
-def _detect_rollout_gap(subject: Subject) -> Iterator[Finding]:
+def _detect_rollout_gap(subject: DetectionTarget) -> Iterator[Finding]:
     workload = subject.workload
     if workload.kind == "Deployment" or workload.size > 1:
-        gaps = [gap_in_rollout(part.body) for part in workload.separately()]
+        gaps = [rollout_downtime_cause(part.body) for part in workload.separately()]
         if all(gaps):
             yield ROLLOUT_GAP.found(f"a rollout stops every pod before it starts new ones: {gaps[0]}")
 
@@ -389,7 +389,7 @@ _BUDGETS = "poddisruptionbudgets"
 
 
 @ANY_WORKLOAD.detects
-def _detect_missing_budget(subject: Subject) -> Iterator[Finding]:
+def _detect_missing_budget(subject: DetectionTarget) -> Iterator[Finding]:
     workload = subject.workload
     if workload.size > 1 and subject.at_risk.budget and _lacks_budget(workload, _pod_labels(workload)):
         yield NO_BUDGET.found("no PodDisruptionBudget: a drain may evict all pods at once", subject.at_risk.budget)
@@ -442,7 +442,7 @@ BUDGET_ALLOWS_ALL = Rule(
 
 
 @ANY_WORKLOAD.detects
-def _detect_unfit_budgets(subject: Subject) -> Iterator[Finding]:
+def _detect_unfit_budgets(subject: DetectionTarget) -> Iterator[Finding]:
     """Yield a finding for each PodDisruptionBudget that allows no eviction, or that of all pods at once."""
     workload = subject.workload
     if workload.size <= 1 or not subject.at_risk.budget:
@@ -527,7 +527,7 @@ ONE_NODE = Rule(
 
 
 @ANY_WORKLOAD.detects
-def _detect_all_pods_on_one_node(subject: Subject) -> Iterator[Finding]:
+def _detect_all_pods_on_one_node(subject: DetectionTarget) -> Iterator[Finding]:
     workload = subject.workload
     if workload.size > 1 and subject.at_risk.machines:
         yield from detect_crowded_node(workload, workload.size - 1, subject.at_risk.machines)
@@ -627,7 +627,7 @@ _MIB = 2**20
 
 
 @ANY_WORKLOAD.detects
-def _detect_missing_volume(subject: Subject) -> Iterator[Finding]:
+def _detect_missing_volume(subject: DetectionTarget) -> Iterator[Finding]:
     if subject.at_risk.volume and not subject.workload.has_lasting_volume(subject.container):
         yield NO_VOLUME.found("the data is not on a volume: it is lost when the pod is deleted", subject.at_risk.volume)
 
@@ -676,20 +676,20 @@ def check_live_pods(state: LiveWorkload) -> Iterator[Finding]:
         yield INCOMPLETE.found(f"{state.title} is missing", passing=True)
         return
     yield from _detect_wrong_replica_count(state)
-    outdated = [pod.name for pod in state.living if state.revision and pod.revision != state.revision]
+    outdated = [pod.name for pod in state.active_pods if state.revision and pod.revision != state.revision]
     if outdated:
         yield OUTDATED_PODS.found(f"{state.title} has pods of an older revision: {', '.join(outdated)}", passing=True)
-    for pod in state.living:
+    for pod in state.active_pods:
         if pod.trouble:
             yield INCOMPLETE.found(f"{pod.name} {pod.trouble}", passing=True)
 
 
 def _detect_wrong_replica_count(state: LiveWorkload) -> Iterator[Finding]:
-    ready = sum(pod.ready for pod in state.living)  # outdated pods count, because they have their own finding
+    ready = sum(pod.ready for pod in state.active_pods)  # outdated pods count, because they have their own finding
     if ready < state.wanted:
         yield INCOMPLETE.found(f"{state.title} has {ready} of {state.wanted} replicas", passing=True)
-    elif state.exact and len(state.living) > state.wanted:
-        text = f"{state.title} has {len(state.living)} replicas instead of {state.wanted}"
+    elif state.exact and len(state.active_pods) > state.wanted:
+        text = f"{state.title} has {len(state.active_pods)} replicas instead of {state.wanted}"
         yield INCOMPLETE.found(text, passing=True).changed_by(_raise_replicas_in_profile(state))
     elif ready < state.desired:
         yield INCOMPLETE.found(f"{state.title} has {ready} of the {state.desired} replicas it is set to", passing=True)
@@ -699,11 +699,11 @@ def detect_scaled_down(state: LiveWorkload) -> Iterator[Finding]:
     """Yield a finding if a workload is scaled to fewer replicas than the profile expects."""
     if state.exists and state.desired < state.wanted:
         finding = INCOMPLETE.found(f"{state.title} is set to {state.desired} replicas")
-        yield finding.of(state.word, replicas=str(state.wanted))
+        yield finding.of(state.entry_name, replicas=str(state.wanted))
 
 
 @ANY_WORKLOAD.detects
-def _detect_outdated_pods(subject: Subject) -> Iterator[Finding]:
+def _detect_outdated_pods(subject: DetectionTarget) -> Iterator[Finding]:
     for part in subject.workload.separately():
         newest = part.body.get("status", {}).get("updateRevision")
         if not newest:
@@ -729,7 +729,7 @@ def _raise_replicas_in_profile(state: LiveWorkload) -> list[Change]:
     if state.desired <= state.wanted:
         return []
     text = (
-        f"Put this into the profile's entry `{state.word}`, which expects 1 replica by default. "
+        f"Put this into the profile's entry `{state.entry_name}`, which expects 1 replica by default. "
         f"If {state.desired} replicas are not intended, scale {state.name} back to {state.wanted}."
     )
     return [Change(text, f"replicas: {state.desired}", recipe="profile-entry")]
@@ -743,13 +743,13 @@ INGRESS_UNSERVED = Rule(
     fix="Set `ingressClassName` to a class that a running controller serves.",
     promises=("WB-101",),
 )
-STRANGER = Rule(
+SERVICE_SELECTS_FOREIGN_POD = Rule(
     "service-selects-stranger",
     summary="a Service also selects a pod that belongs to no workload",
     fix="Give that pod other labels, or narrow the selector of the Service.",
     promises=("WB-101",),
 )
-BLIND_AUTOSCALER = Rule(
+AUTOSCALER_WITHOUT_METRICS = Rule(
     "autoscaler-without-metrics",
     summary="an HPA has no metrics",
     fix="Install metrics-server, and give every container `requests`.",
@@ -761,22 +761,24 @@ def detect_unserved_ingress(
     ingress: Json, classes: Sequence[Json] | None, controllers: Sequence[Json]
 ) -> Iterator[Finding]:
     """Yield a finding if none of the cluster's ingress controllers serves the Ingress."""
-    if problem := without_controller(ingress, classes, controllers):
+    if problem := why_no_controller(ingress, classes, controllers):
         yield INGRESS_UNSERVED.found(problem)
 
 
 def detect_strangers(workload: WorkloadView, service: Json) -> Iterator[Finding]:
     """Yield a finding for each pod that the workload's Service selects but that is no workload's, such as a Job's."""
-    for pod in workload.strangers(service):
+    for pod in workload.foreign_pod_names(service):
         name = service["metadata"]["name"]
-        yield STRANGER.found(f"the Service {name} also selects the pod {pod}, which is not one of the replicas")
+        yield SERVICE_SELECTS_FOREIGN_POD.found(
+            f"the Service {name} also selects the pod {pod}, which is not one of the replicas"
+        )
 
 
 def detect_blind_autoscaler(autoscaler: Json) -> Iterator[Finding]:
     """Yield a finding if a HorizontalPodAutoscaler reports that it cannot get its metrics."""
     for condition in autoscaler.get("status", {}).get("conditions", []):
         if condition["status"] == "False" and str(condition.get("reason")).startswith("FailedGet"):
-            yield BLIND_AUTOSCALER.found(f"the HPA {autoscaler['metadata']['name']} has no metrics")
+            yield AUTOSCALER_WITHOUT_METRICS.found(f"the HPA {autoscaler['metadata']['name']} has no metrics")
 
 
 # --- A proxy in front of a store ---

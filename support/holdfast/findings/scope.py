@@ -27,7 +27,7 @@ class PromisesAtRisk:
 
 
 @dataclass(frozen=True, slots=True)
-class Subject:
+class DetectionTarget:
     """What a detection receives: a workload, and the container in it that serves requests."""
 
     workload: WorkloadView
@@ -35,11 +35,11 @@ class Subject:
     at_risk: PromisesAtRisk
 
 
-Detection = Callable[[Subject], Iterator[Finding]]
+Detection = Callable[[DetectionTarget], Iterator[Finding]]
 Fix = Callable[[Fixer], Change]
 
 
-class Scope:
+class RuleScope:
     """The detections and fixes that apply to one group of workloads."""
 
     def __init__(self) -> None:
@@ -61,7 +61,7 @@ class Scope:
 
         return register
 
-    def findings(self, subject: Subject) -> Iterator[Finding]:
+    def findings(self, subject: DetectionTarget) -> Iterator[Finding]:
         """Run the detections in the order in which they were registered."""
         for detection in self._detections:
             yield from detection(subject)

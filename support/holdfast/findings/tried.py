@@ -16,7 +16,7 @@ _ANY_INSTALLATION = "any"
 
 
 @dataclass(frozen=True, slots=True)
-class Evidence:
+class FixEvidence:
     """A test or a trial in which some recipes were applied to some kinds of installation."""
 
     recipes: Sequence[str]
@@ -27,10 +27,10 @@ class Evidence:
 
 
 @cache
-def recorded_evidence() -> Sequence[Evidence]:
+def recorded_evidence() -> Sequence[FixEvidence]:
     """Return the entries of tried.yaml."""
     entries = yaml.safe_load(Path(__file__).with_name("tried.yaml").read_text(encoding="utf-8"))
-    return [Evidence(**entry) for entry in entries]
+    return [FixEvidence(**entry) for entry in entries]
 
 
 def was_tried(change: Change) -> bool:

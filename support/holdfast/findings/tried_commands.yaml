@@ -39,7 +39,7 @@
   commands: [CREATE USER, GRANT]
   test: stores/test_mysql_replication.py::test_confirmed_rows_are_read_back_from_every_member
   replayed: The fixture creates the account with its own CREATE USER and GRANT.
-- within: stores/mongodb/asking.py
+- within: stores/mongodb/client.py
   commands: [db.getSiblingDB]
   test: stores/test_mongodb_servers.py::test_a_safe_set_has_one_primary_and_no_finding
   replayed: The fixture gives the roles through PyMongo.

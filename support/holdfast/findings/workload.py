@@ -10,7 +10,7 @@ from typing import Protocol
 
 from holdfast.findings.commands import kubectl
 from holdfast.kube import Json
-from holdfast.kube.snapshot import Index
+from holdfast.kube.snapshot import LabelIndex
 
 
 class NamespaceView(Protocol):
@@ -25,7 +25,7 @@ class NamespaceView(Protocol):
     def is_read(self, kind: str) -> bool:
         """Return whether the objects of a kind could be read."""
 
-    def index(self, kind: str) -> Index:
+    def index(self, kind: str) -> LabelIndex:
         """Return the objects of a kind, for look-up by name or by selector."""
 
     def selecting(self, kind: str, labels: Sequence[Mapping[str, str]]) -> list[Json]:
@@ -84,7 +84,7 @@ class WorkloadView(Protocol):
     def separately(self) -> Sequence[WorkloadView]:
         """Return this workload and those grouped with it, such as a canary, each with only its own pods."""
 
-    def strangers(self, service: Json) -> list[str]:
+    def foreign_pod_names(self, service: Json) -> list[str]:
         """Return the names of the running pods outside any workload that the Service selects."""
 
     def has_lasting_volume(self, container: Json) -> bool:
@@ -112,13 +112,13 @@ class LivePod(Protocol):
 
 
 class LiveWorkload(Protocol):
-    """A workload's pods at one moment, and what the profile expects. `PartState` implements this."""
+    """A workload's pods at one moment, and what the profile expects. `WorkloadState` implements this."""
 
     @property
     def name(self) -> str: ...
 
     @property
-    def word(self) -> str:
+    def entry_name(self) -> str:
         """The name of the workload's entry in the profile."""
 
     @property
@@ -144,7 +144,7 @@ class LiveWorkload(Protocol):
         """The revision that every pod should have, or an empty string."""
 
     @property
-    def living(self) -> Sequence[LivePod]:
+    def active_pods(self) -> Sequence[LivePod]:
         """The pods that are not terminating."""
 
 

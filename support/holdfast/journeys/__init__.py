@@ -16,8 +16,8 @@ A record's key is the identifier that the website assigns, such as an order numb
 extracts from a response with `keep`. The read-back action (`confirmed_by`) checks that a record exists, and the undo
 action (`undone_by`) deletes it.
 
-`drafting/` writes actions from an OpenAPI document or a recording, for `holdfast init`. `rehearsal.py` and
-`amount.py` check steps and estimate their writes without a cluster.
+`drafting/` writes actions from an OpenAPI document or a recording, for `holdfast init`. `validation.py` and
+`write_estimates.py` check steps and estimate their writes without a cluster.
 
 Three parts lie outside this package, because imports go one way:
 

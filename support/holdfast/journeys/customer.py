@@ -15,14 +15,14 @@ from holdfast.base.errors import Unknown
 from holdfast.base.explanation import Detail, Explanation
 from holdfast.base.terminal import activity
 from holdfast.journeys import script
-from holdfast.journeys.destination import site_for
 from holdfast.journeys.readiness import await_website
-from holdfast.journeys.script import Names, Script, Step
-from holdfast.journeys.signing_in import Claim, credentials
+from holdfast.journeys.script import IdAllocator, Script, Step
+from holdfast.journeys.signing_in import SignInCertainty, credential_names
+from holdfast.journeys.site_settings import build_site_settings
 from holdfast.observer.agent.failure import NetworkFailure
 from holdfast.observer.agent.journeys.performer import SEQ, ActionResult
-from holdfast.observer.agent.journeys.sign_in import Grant, adopt, holds
-from holdfast.observer.agent.web import TOO_MANY
+from holdfast.observer.agent.journeys.sign_in import Grant, apply_grant, session_uses_grant
+from holdfast.observer.agent.web import TOO_MANY_REQUESTS
 from holdfast.observer.run import ObserverError
 from holdfast.profiles.actions import Action
 from holdfast.report.caveats import attach_caveat
@@ -37,7 +37,9 @@ Session = Mapping[str, Any]
 ACTION = "Action"
 EXPECTED = "Expected"
 
-ONCE = "000000"  # the attempt number in the {id} of a one-time action; a counter after it keeps the {id} unique
+ONE_TIME_ATTEMPT = (
+    "000000"  # the attempt number in the {id} of a one-time action; a counter after it keeps the {id} unique
+)
 _RATE_LIMIT_WAIT_S = 65.0  # rate limits are often counted per minute
 _BATCH_SIZE = 200  # records in the first query to the observer, and in every query that modifies data
 _MAX_BATCH_CHARS = 1024 * 1024  # later read batches grow to this size, because each one fetches a whole list again
@@ -51,18 +53,18 @@ _MIN_TOKEN_LENGTH = 12  # shorter cookies are settings, not secrets
 
 
 @dataclass(slots=True)
-class Shared:
+class SharedCustomerState:
     """The state that all customers of a scenario share."""
 
     prefix: str = field(default_factory=lambda: f"hf{secrets.token_hex(4)}")  # lowercase and digits fit any field
-    numbers: Iterator[int] = field(default_factory=itertools.count)
+    id_counter: Iterator[int] = field(default_factory=itertools.count)
     values: dict[str, Any] = field(default_factory=dict)  # the latest value of each placeholder, except for tokens
     secrets: dict[str, str] = field(default_factory=dict, repr=False)
     changes: list[tuple[Step, Session]] = field(default_factory=list, repr=False)  # modifying requests, in order
 
-    def name(self, attempt: str = ONCE) -> str:
+    def generate_id(self, attempt: str = ONE_TIME_ATTEMPT) -> str:
         """Generate a unique {id} for a record. All have the same length, so that none contains another."""
-        return f"{self.prefix}{attempt}{next(self.numbers):03d}"
+        return f"{self.prefix}{attempt}{next(self.id_counter):03d}"
 
 
 @dataclass(slots=True)
@@ -72,18 +74,18 @@ class Customer:
     system: Installation
     actions: Mapping[str, Action]
     name: str = "customer"
-    shared: Shared = field(default_factory=Shared)
+    shared: SharedCustomerState = field(default_factory=SharedCustomerState)
     values: dict[str, Any] = field(default_factory=dict)
     cookies: dict[str, dict[str, str]] = field(default_factory=dict)
     headers: dict[str, str] = field(default_factory=dict)
     sign_in: Sequence[Step] = ()
-    names: Names | None = None
-    claim: tuple[Claim, str] = (Claim.NONE, "")  # see `Script.claim`
+    id_allocator: IdAllocator | None = None
+    sign_in_choice: tuple[SignInCertainty, str] = (SignInCertainty.NONE, "")  # see `Script.sign_in_choice`
     grant: Grant = field(default_factory=dict, repr=False)  # the credentials from the latest sign-in
     traffic: Traffic | None = None  # the running traffic that shares this session
 
     @property
-    def known(self) -> dict[str, Any]:
+    def available_values(self) -> dict[str, Any]:
         """The placeholder values available to this customer. The customer's values override those of other
         customers.
         """
@@ -94,26 +96,29 @@ class Customer:
 
         With `repeated`, the script is for traffic, and each attempt generates different ids for its records.
         """
-        latest_id = str(self.known.get("id", ""))
+        latest_id = str(self.available_values.get("id", ""))
         if repeated:
             return Script(
-                self.actions, Names(lambda: self.shared.name(SEQ), latest_id), claim=self.claim, earlier=self.sign_in
+                self.actions,
+                IdAllocator(lambda: self.shared.generate_id(SEQ), latest_id),
+                sign_in_choice=self.sign_in_choice,
+                earlier_sign_in=self.sign_in,
             )
-        if self.names is None or self.names.borrowed:
-            self.names = Names(self.shared.name, latest_id)
-        return Script(self.actions, self.names, claim=self.claim, earlier=self.sign_in)
+        if self.id_allocator is None or self.id_allocator.borrowed:
+            self.id_allocator = IdAllocator(self.shared.generate_id, latest_id)
+        return Script(self.actions, self.id_allocator, sign_in_choice=self.sign_in_choice, earlier_sign_in=self.sign_in)
 
-    def follow(self, traffic: Traffic) -> None:
+    def share_session_with(self, traffic: Traffic) -> None:
         """Share this customer's session with running traffic, so that later steps use any sign-in that it renews.
 
         Also register clean-ups that wait for the website, and report how often it rejected the session.
         """
 
         def report_sign_outs() -> None:
-            if times := len(self.signed_out()):
+            if times := len(self.forced_sign_ins()):
                 how_often = "once" if times == 1 else f"{times} times"
                 attach_caveat(
-                    f"Customers of {target_of(self.system)} lost their session, so holdfast signed in again "
+                    f"Customers of {describe_website(self.system)} lost their session, so holdfast signed in again "
                     f'{how_often}. To treat that as a failure, add "Then no customer was signed out".'
                 )
 
@@ -122,7 +127,7 @@ class Customer:
         # Clean-ups run in reverse order, so this comes after the end of the traffic and before the removal.
         self.system.clean_up("wait until the website is ready", lambda: await_website(self.system))
 
-    def signed_out(self) -> list[Attempt]:
+    def forced_sign_ins(self) -> list[Attempt]:
         """Return the attempts, among those fetched so far, that signed in again because the website rejected the
         session.
         """
@@ -140,45 +145,50 @@ class Customer:
         if not run.journal.ended:
             with contextlib.suppress(ObserverError):  # the observer's node may be partitioned
                 run.read()
-        grants = (run.private.of(attempt).get("grant") for attempt in self._sign_in_attempts() if run.private)
+        grants = (run.private.for_attempt(attempt).get("grant") for attempt in self._sign_in_attempts() if run.private)
         self._adopt_newer_credentials(max(filter(None, grants), key=lambda grant: grant["at"], default={}))
 
     def _adopt_newer_credentials(self, grant: Grant) -> None:
         """Switch to the credentials of a newer sign-in, if this session still uses those of its last sign-in."""
-        if grant and holds(self.grant, self.cookies, self.headers) and grant["at"] > self.grant["at"]:
+        if grant and session_uses_grant(self.grant, self.cookies, self.headers) and grant["at"] > self.grant["at"]:
             self.values, self.cookies, self.headers = copy.deepcopy((self.values, self.cookies, self.headers))
-            adopt(grant, self.values, self.cookies, self.headers)
+            apply_grant(grant, self.values, self.cookies, self.headers)
             self.grant = grant
             _register_secrets(grant["values"].values(), grant["cookies"], grant["headers"])
 
-    def told(self, steps: Sequence[Step]) -> dict[str, Any]:
+    def build_payload(self, steps: Sequence[Step]) -> dict[str, Any]:
         """Return the payload that the observer needs to send these requests: the website, secrets, session and steps.
 
         Raises Unknown if a secret is missing.
         """
         self._sync_sign_in_from_traffic()
         cached_secrets = self.shared.secrets
-        cached_secrets |= script.secrets_of(
+        cached_secrets |= script.resolve_secrets(
             [steps, self.sign_in],
             lambda reference: cached_secrets.get(f"secret:{reference}") or self.system.secret(reference),
         )
         return {
-            "site": site_for(self.system, self.actions, [*steps, *self.sign_in]),
+            "site": build_site_settings(self.system, self.actions, [*steps, *self.sign_in]),
             "secrets": dict(cached_secrets),
-            "session": {"values": self.known, "cookies": self.cookies, "headers": self.headers, "grant": self.grant},
-            "private": credentials(self.actions),
+            "session": {
+                "values": self.available_values,
+                "cookies": self.cookies,
+                "headers": self.headers,
+                "grant": self.grant,
+            },
+            "private": credential_names(self.actions),
             "sign_in": list(self.sign_in),
             "steps": list(steps),
         }
 
-    def perform(self, steps: Sequence[Step], attempt: str = ONCE) -> ActionResult:
+    def perform(self, steps: Sequence[Step], attempt: str = ONE_TIME_ATTEMPT) -> ActionResult:
         """Have the observer send these requests, until one fails.
 
-        The customer's session changes only if the observer has renewed the sign-in; `go_on` takes over the rest.
+        The customer's session changes only if the observer has renewed the sign-in; `update_session` takes over the rest.
         Raises Unknown if a request has failed for a reason that says nothing about the website.
         """
-        query = {"kind": "actions", "seq": attempt, **self.told(steps)}
-        response = self.system.observer.ask(query, script.seconds(steps) + _RATE_LIMIT_WAIT_S)
+        query = {"kind": "actions", "seq": attempt, **self.build_payload(steps)}
+        response = self.system.observer.ask(query, script.max_duration_s(steps) + _RATE_LIMIT_WAIT_S)
         result = _parse_result(response, steps)
         _register_secrets([result.values.get(name) for name in query["private"]], {}, {})
         if not any(step.get("grants") for step in steps):
@@ -191,7 +201,7 @@ class Customer:
         rate limit.
         """
         if result.no_value:
-            raise Unknown(lacking(steps[result.step]["sentence"], result.no_value, self.actions))
+            raise Unknown(missing_value_message(steps[result.step]["sentence"], result.no_value, self.actions))
         if result.failure == NetworkFailure.UNREADABLE:
             raise Unknown(explain_wrong_answer("holdfast could not read the website's response.", result, steps))
         if result.failure == NetworkFailure.UNRESOLVED:
@@ -201,51 +211,51 @@ class Customer:
                 "In a `url`, a host without a dot means a Service in the website's namespace."
             )
             raise Unknown(replace(explain_wrong_answer(headline, result, steps), remedies=[remedy]))
-        if result.step >= 0 and result.status == TOO_MANY:
+        if result.step >= 0 and result.status == TOO_MANY_REQUESTS:
             failed_step = steps[result.step]
-            if TOO_MANY not in failed_step["expect"]["status"]:
+            if TOO_MANY_REQUESTS not in failed_step["expect"]["status"]:
                 raise Unknown(
-                    f"the website responded to {request_of(failed_step)} with 429 for longer than a minute: "
+                    f"the website responded to {describe_request(failed_step)} with 429 for longer than a minute: "
                     "raise its rate limit, or exempt the observer's pods from it"
                 )
 
-    def go_on(self, result: ActionResult, performed: Script) -> None:
+    def update_session(self, result: ActionResult, performed: Script) -> None:
         """Update this customer's values, cookies, headers and sign-in from the result of a script."""
         token_names = _names_kept_at_sign_in(performed.steps)
-        borrowed = ("id", "uuid") if performed.names and performed.names.borrowed else ()
+        borrowed = ("id", "uuid") if performed.id_allocator and performed.id_allocator.borrowed else ()
         values = {name: value for name, value in result.values.items() if name not in borrowed}
         self.values |= values
         self.shared.values |= {name: value for name, value in values.items() if name not in token_names}
         self.cookies, self.headers = result.cookies, result.headers
         if result.step >= 0:
             return
-        if performed.claim[0] == Claim.NONE:  # the customer has signed out, or never signed in
+        if performed.sign_in_choice[0] == SignInCertainty.NONE:  # the customer has signed out, or never signed in
             self.sign_in = ()
-            self.claim = performed.claim
+            self.sign_in_choice = performed.sign_in_choice
             self.grant = {}
             self.traffic = None
         elif performed.sign_in:
             if performed.sign_in != self.sign_in:
                 self.traffic = None  # the traffic uses the previous account
             self.sign_in = performed.sign_in
-            self.claim = performed.claim
+            self.sign_in_choice = performed.sign_in_choice
             self.grant = result.grant
 
-    def for_each(
-        self, payload: Mapping[str, Any], sessions: Sequence[Session], concurrency: int, *, look: bool
+    def run_in_sessions(
+        self, payload: Mapping[str, Any], sessions: Sequence[Session], concurrency: int, *, read_only: bool
     ) -> list[ActionResult]:
         """Have the observer run the payload's steps once in each session, in batches. Return a result per session.
 
-        `look` means that the steps only read. If the website stops responding, the remaining sessions are skipped and
+        `read_only` means that the steps only read. If the website stops responding, the remaining sessions are skipped and
         get the last failure as their result. After Ctrl-C, timeouts are short, and the first timeout skips the rest.
         """
         if self.traffic and self.traffic.run.journal.safe_concurrency:
             concurrency = min(concurrency, self.traffic.run.journal.safe_concurrency)
-        timeout_s = script.seconds(payload["steps"]) + _RATE_LIMIT_WAIT_S
+        timeout_s = script.max_duration_s(payload["steps"]) + _RATE_LIMIT_WAIT_S
         batch_size = max_batch_size = _BATCH_SIZE
-        if look:
+        if read_only:
             max_batch_size = max(_BATCH_SIZE, _MAX_BATCH_CHARS // len(repr(sessions[-1:])))
-        verb = "reading" if look else "removing"
+        verb = "reading" if read_only else "removing"
         results: dict[int, ActionResult] = {}
         timeouts: list[ActionResult] = []
         while pending := [index for index in range(len(sessions)) if index not in results]:
@@ -256,7 +266,7 @@ class Customer:
                 **payload,
                 "sessions": [sessions[index] for index in batch],
                 "at_once": concurrency,
-                "look": look,
+                "look": read_only,
                 "each_s": timeout_s,
             }
             if interrupted:
@@ -270,7 +280,7 @@ class Customer:
             results |= finished
             batch_size = max(_BATCH_SIZE, min(max_batch_size, 2 * len(finished)))
 
-            new_timeouts = [result for result in finished.values() if hangs(result)]
+            new_timeouts = [result for result in finished.values() if got_no_response(result)]
             if interrupted or len(new_timeouts) == len(finished):
                 timeouts.extend(new_timeouts)
             else:
@@ -282,7 +292,7 @@ class Customer:
         return [results[index] for index in range(len(sessions))]
 
 
-def hangs(result: ActionResult) -> bool:
+def got_no_response(result: ActionResult) -> bool:
     """Return whether a request failed with no response, or with a proxy's 504 Gateway Timeout."""
     return bool(result.came) and result.status in (0, _GATEWAY_TIMEOUT)
 
@@ -325,12 +335,12 @@ def _register_secrets(
     REDACTOR.register(*(value for value in values if isinstance(value, str) and len(value) >= _MIN_TOKEN_LENGTH))
 
 
-def target_of(system: Installation) -> str:
+def describe_website(system: Installation) -> str:
     """Return a phrase that names the profile's first website in messages, such as `the website "blog"`."""
     return f'the website "{next(iter(system.profile.web))}"'
 
 
-def request_of(step: Step) -> str:
+def describe_request(step: Step) -> str:
     """Describe a request for messages, such as `GET /orders/{order}`. Placeholders are not filled in."""
     return f"the form of {step['target']}" if step["verb"] == "submit" else f"{step['method']} {step['target']}"
 
@@ -338,7 +348,7 @@ def request_of(step: Step) -> str:
 def explain_wrong_answer(headline: str, result: ActionResult, steps: Sequence[Step]) -> Explanation:
     """Explain which of the steps has failed, what it expected and what it got. Secrets are masked."""
     step = steps[result.step]
-    request = request_of(step)
+    request = describe_request(step)
     if result.filled:
         request += f", {result.filled}"
     action = f"{step['sentence']} ({request})"
@@ -349,7 +359,7 @@ def explain_wrong_answer(headline: str, result: ActionResult, steps: Sequence[St
     )
 
 
-def lacking(sentence: str, name: str, actions: Mapping[str, Action]) -> str:
+def missing_value_message(sentence: str, name: str, actions: Mapping[str, Action]) -> str:
     """Return the error message for an action that uses the placeholder `name`, which has no value."""
     providers = " or ".join(f'"{action_name}"' for action_name, action in actions.items() if name in action.keep)
     remedy = (

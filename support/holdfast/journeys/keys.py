@@ -19,12 +19,12 @@ _NOT_A_RECORD_KEY = re.compile(r"(?i)[cx]srf|token|nonce|etag")
 
 
 @dataclass(frozen=True)
-class Keys:
+class ReusableKeys:
     """Finds the reusable, server-assigned key (such as an order number) of each record that one action creates."""
 
     records: Records
 
-    def of(self, session: Session) -> str:
+    def key_for(self, session: Session) -> str:
         """Return the key by which the record written in this session is deleted, if the server could reuse that key.
 
         Return "" if there is no such risk: the key is random, contains the scenario's prefix, or does not exist.
@@ -37,7 +37,11 @@ class Keys:
     @cached_property
     def _earlier_values(self) -> dict[str, object]:
         """The placeholder values from earlier steps of the scenario that this script does not overwrite."""
-        return {name: value for name, value in self.records.customer.known.items() if name not in self.records.kept}
+        return {
+            name: value
+            for name, value in self.records.customer.available_values.items()
+            if name not in self.records.kept_names
+        }
 
     @cached_property
     def _key_placeholders(self) -> list[str]:
@@ -45,9 +49,9 @@ class Keys:
 
         Values from the write's response take priority over a parent record's key, and the URL over other fields.
         """
-        write, journey = self.records.write, self.records.made_by
+        write, journey = self.records.write, self.records.source_script
         in_url = _placeholders_in_fields(write.undo, "target", "query")
-        anywhere = script.used(write.undo)
+        anywhere = script.used_placeholders(write.undo)
         kept_by_write: set[str] = set()
         for step in journey.steps:
             if any(journey.writes[number] is write for number in step["writes"]):
@@ -76,14 +80,14 @@ class Keys:
         return []
 
 
-def asks_by_id(records: Records) -> bool:
+def reads_back_by_id(records: Records) -> bool:
     """Return whether the read-back action sends or expects the record's {id}.
 
     Headers do not count, because one such as Idempotency-Key does not identify a record.
     """
-    return "id" in script.used([{**step, "headers": {}} for step in records.write.read])
+    return "id" in script.used_placeholders([{**step, "headers": {}} for step in records.write.read])
 
 
 def _placeholders_in_fields(steps: Sequence[Step], *fields: str) -> set[str]:
     """Return the names of the placeholders that the given fields of the steps need."""
-    return script.used([{key: step[key] for key in ("keep", "values", *fields)} for step in steps])
+    return script.used_placeholders([{key: step[key] for key in ("keep", "values", *fields)} for step in steps])

@@ -10,13 +10,13 @@ from functools import partial
 
 from holdfast.base.errors import Broken, Unknown
 from holdfast.base.waiting import SYSTEM_CLOCK
-from holdfast.journeys.customer import Customer, explain_wrong_answer, request_of
-from holdfast.journeys.keys import Keys, asks_by_id
-from holdfast.journeys.records import Records, count_outcomes, leftover_of
-from holdfast.journeys.removal import Removal, Written
+from holdfast.journeys.customer import Customer, describe_request, explain_wrong_answer
+from holdfast.journeys.keys import ReusableKeys, reads_back_by_id
+from holdfast.journeys.records import Records, count_outcomes, describe_leftover_records
+from holdfast.journeys.removal import RecordRemoval, SentWrite
 from holdfast.journeys.script import Script, Step
 from holdfast.observer.agent.journeys.performer import ActionResult
-from holdfast.observer.leftovers import Share
+from holdfast.observer.leftovers import LeftoverCounter
 from holdfast.report.attach import attach_table
 from holdfast.report.caveats import attach_caveat
 
@@ -26,13 +26,13 @@ def perform(customer: Customer, script: Script, sentence: str) -> None:
 
     Raises Broken for an unexpected response, and Unknown if the customer could not sign in.
     """
-    shares = [customer.system.left_data.expect(leftover_of(customer, write)) for write in script.writes]
+    shares = [customer.system.left_data.track(describe_leftover_records(customer, write)) for write in script.writes]
     started_at = SYSTEM_CLOCK.now()
     result = customer.perform(script.steps)
     for number, share in enumerate(shares):
         write = result.writes.get(str(number))
-        share.stays(*count_outcomes([write] if write else []))
-    customer.go_on(result, script)
+        share.set_remaining(*count_outcomes([write] if write else []))
+    customer.update_session(result, script)
     _register_removals(customer, script, result, shares, started_at)
     _attach_requests(script, result)
     if result.step < 0:
@@ -51,10 +51,10 @@ def _passed_steps(script: Script, result: ActionResult) -> Sequence[Step]:
 
 def _attach_requests(script: Script, result: ActionResult) -> None:
     """Attach a table of the requests that were sent, and their outcomes, to the report."""
-    rows = [(step["sentence"], request_of(step), "as expected") for step in _passed_steps(script, result)]
+    rows = [(step["sentence"], describe_request(step), "as expected") for step in _passed_steps(script, result)]
     if result.step >= 0:
         failed_step = script.steps[result.step]
-        rows.append((failed_step["sentence"], request_of(failed_step), result.came))
+        rows.append((failed_step["sentence"], describe_request(failed_step), result.came))
     attach_table("Requests", ["action", "request", "response"], rows)
 
 
@@ -66,14 +66,14 @@ def _is_rejected_sign_in(customer: Customer, step: Step, status: int) -> bool:
 
 
 def _register_removals(
-    customer: Customer, script: Script, result: ActionResult, shares: Sequence[Share], started_at: float
+    customer: Customer, script: Script, result: ActionResult, shares: Sequence[LeftoverCounter], started_at: float
 ) -> None:
     """Record the changes that the script has made, and register a clean-up for each write that can be undone."""
     changes = customer.shared.changes
     next_change_by_write: dict[int, int] = {}
     for step in _passed_steps(script, result):
         if step["method"] not in ("GET", "HEAD"):
-            changes.append((step, {"values": customer.known}))
+            changes.append((step, {"values": customer.available_values}))
         for number in step["writes"]:
             next_change_by_write[number] = len(changes)
 
@@ -83,23 +83,23 @@ def _register_removals(
         if not action.undo:
             continue
         # A copy of the customer, because later steps change the values that name this record.
-        records = Records(replace(customer, values=customer.known), script, action)
+        records = Records(replace(customer, values=customer.available_values), script, action)
         next_change = next_change_by_write.get(number, len(changes))
-        remove = partial(_remove_record, records, Written(write, started_at), shares[number], next_change)
+        remove = partial(_remove_record, records, SentWrite(write, started_at), shares[number], next_change)
         customer.system.clean_up(f'remove what "{action.sentence}" has written', remove)
 
 
-def _remove_record(records: Records, written: Written, share: Share, next_change: int) -> None:
+def _remove_record(records: Records, written: SentWrite, share: LeftoverCounter, next_change: int) -> None:
     """Delete the record of one write during clean-up.
 
     The scenario's later modifying requests, from index `next_change` on, may already have deleted it, or hidden it from
     the read-back action.
     """
-    keys = Keys(records)
+    keys = ReusableKeys(records)
     later_changes = records.customer.shared.changes[next_change:]
     undo_sentence = records.write.undo[-1]["sentence"]
-    undone_keys = (keys.of(session) for step, session in later_changes if step["sentence"] == undo_sentence)
-    written.undone = asks_by_id(records) and keys.of(written.session) in undone_keys
+    undone_keys = (keys.key_for(session) for step, session in later_changes if step["sentence"] == undo_sentence)
+    written.undone = reads_back_by_id(records) and keys.key_for(written.session) in undone_keys
     written.may_be_hidden = bool(later_changes) and not written.undone
-    for caveat in Removal(records, [written], share).run():
+    for caveat in RecordRemoval(records, [written], share).run():
         attach_caveat(caveat)

@@ -9,11 +9,11 @@ from holdfast.base.errors import Broken
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import eventually
 from holdfast.kube import ApiError
-from holdfast.scenario.injection.injector import comeback_of
+from holdfast.scenario.injection.injector import recovery_tracker_of
 from holdfast.scenario.platform.installation import Installation
 from holdfast.scenario.world import World
 
-_ROUTED_S = 2.0  # until the proxies send requests to a pod that has become ready
+_ROUTING_DELAY_S = 2.0  # until the proxies send requests to a pod that has become ready
 
 
 def await_website(system: Installation) -> None:
@@ -25,13 +25,13 @@ def await_website(system: Installation) -> None:
     ready: ComplaintMatcher[list[str]] = without_complaints("a ready pod of each workload", list)
     with contextlib.suppress(ApiError, Broken):
         if isinstance(world, World) and _unready_workloads(system):
-            timeout_s = comeback_of(world).patience(world.suite.limits.rejoin)
+            timeout_s = recovery_tracker_of(world).shorten_timeout(world.suite.limits.rejoin)
             eventually(
                 lambda _: _unready_workloads(system),
                 ready,
                 timeout_s,
                 "The website is not ready",
-                lasting=_ROUTED_S,
+                lasting=_ROUTING_DELAY_S,
             )
 
 

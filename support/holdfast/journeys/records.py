@@ -14,16 +14,16 @@ from holdfast.base.errors import Broken, Unknown, explanation_of
 from holdfast.base.explanation import Detail, Explanation
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import eventually
-from holdfast.journeys import copies, script
-from holdfast.journeys.customer import Customer, Session, explain_wrong_answer, hangs, target_of
+from holdfast.journeys import duplicates, script
+from holdfast.journeys.customer import Customer, Session, describe_website, explain_wrong_answer, got_no_response
 from holdfast.journeys.script import Script, Step, WritingAction
 from holdfast.observer.agent.journeys.performer import ActionResult
-from holdfast.observer.agent.web import TOO_MANY
-from holdfast.observer.leftovers import Leftover, Share
+from holdfast.observer.agent.web import TOO_MANY_REQUESTS
+from holdfast.observer.leftovers import Leftover, LeftoverCounter
 from holdfast.profiles.actions import placeholders
 from holdfast.report.caveats import attach_caveat
 
-SHOWN_S = 10.0  # how soon a confirmed write must be visible, unless its read-back action waits longer
+VISIBILITY_TIMEOUT_S = 10.0  # how soon a confirmed write must be visible, unless its read-back action waits longer
 _READ_CONCURRENCY = 8  # low, because reading back must not be a load test
 _DELETE_CONCURRENCY = 4
 _MAX_RETRIES = 4  # retries stop earlier if a round makes no progress
@@ -41,15 +41,15 @@ class _FailedRemoval:
     result: ActionResult
 
 
-def is_short_form(customer: Customer, write: WritingAction) -> bool:
+def is_write_shorthand(customer: Customer, write: WritingAction) -> bool:
     """Return whether the action was generated from the website's `write` shorthand in the profile."""
     shorthand = customer.system.profile.site.write
     return shorthand is not None and write.sentence in shorthand.actions
 
 
-def leftover_of(customer: Customer, write: WritingAction) -> Leftover:
+def describe_leftover_records(customer: Customer, write: WritingAction) -> Leftover:
     """Describe, for the user, the test data that this action leaves behind if its clean-up fails or does not run."""
-    is_short = is_short_form(customer, write)
+    is_short = is_write_shorthand(customer, write)
     if not write.undo:
         key = "write.remove" if is_short else "undone_by"
         remedy = f"Remove them in the application. Set `{key}` in the profile so that later runs delete their records."
@@ -57,7 +57,7 @@ def leftover_of(customer: Customer, write: WritingAction) -> Leftover:
         remedy = "Remove each with DELETE at the path of `write.remove` in the profile."
     else:
         remedy = f'Remove them with the requests of the action "{write.undone_by}".'
-    return Leftover(target_of(customer.system), f'records of "{write.sentence}"', customer.shared.prefix, remedy)
+    return Leftover(describe_website(customer.system), f'records of "{write.sentence}"', customer.shared.prefix, remedy)
 
 
 @dataclass(frozen=True)
@@ -68,35 +68,44 @@ class Records:
     """
 
     customer: Customer
-    made_by: Script
+    source_script: Script
     write: WritingAction
     # How often the response contains the {id} of a stored record, and of one that was never written (a page may echo
     # the search term). If the two are equal, only the read-back action's expectations show whether a record exists.
-    once: int = 0
-    never: int = 0
-    absent: int = 0  # the HTTP status for a nonexistent record, if that response looks like a rejected session
+    count_when_stored: int = 0
+    count_when_absent: int = 0
+    status_when_absent: int = (
+        0  # the HTTP status for a nonexistent record, if that response looks like a rejected session
+    )
     public: bool = False  # whether a guest's record is visible without the guest's cookies
-    places: tuple[copies.Places, copies.Places] = ({}, {})  # where the {id} occurs, for `once` and for `never`
-    trial: Session = field(default_factory=dict)  # the reference record used for calibration; empty before that
+    baseline_positions: tuple[duplicates.PositionCounts, duplicates.PositionCounts] = (
+        {},
+        {},
+    )  # where the {id} occurs, for `count_when_stored` and for `count_when_absent`
+    reference_session: Session = field(
+        default_factory=dict
+    )  # the reference record used for calibration; empty before that
 
     @property
-    def shown_s(self) -> float:
+    def visibility_timeout_s(self) -> float:
         """The number of seconds within which a confirmed record must become visible."""
-        return max(SHOWN_S, float(sum(step["wait_s"] for step in self.write.read)))
+        return max(VISIBILITY_TIMEOUT_S, float(sum(step["wait_s"] for step in self.write.read)))
 
     @property
-    def shows_doubles(self) -> bool:
+    def detects_duplicates(self) -> bool:
         """Whether the read-back action can detect a duplicated record.
 
         A lookup by a server-assigned key cannot, because the duplicate has a different key.
         """
-        return self.once > self.never and self.kept.isdisjoint(script.used(self.write.read))
+        return self.count_when_stored > self.count_when_absent and self.kept_names.isdisjoint(
+            script.used_placeholders(self.write.read)
+        )
 
     @property
-    def is_list(self) -> bool:
+    def reads_from_list(self) -> bool:
         """Whether the read-back action fetches a list and searches it, rather than requesting one specific record."""
         requests = [{**step, "expect": {}, "keep": dict.fromkeys(step["keep"])} for step in self.write.read]
-        return script.used(requests).isdisjoint({"id", *self.kept})
+        return script.used_placeholders(requests).isdisjoint({"id", *self.kept_names})
 
     def key_of(self, session: Session) -> str:
         """Return a string that identifies a record by its read-back URL and its server-assigned key.
@@ -108,23 +117,23 @@ class Records:
         urls = [step["target"] for step in self.write.read]
         return repr([urls, [session["values"].get(name) for name in self._key_placeholders]])
 
-    def needs_own_session(self, sessions: Sequence[Session]) -> bool:
+    def needs_separate_sessions(self, sessions: Sequence[Session]) -> bool:
         """Return whether these records are private to different sessions, so that one customer cannot read them all."""
         return not self.public and len({repr({**session, "values": None}) for session in sessions}) > 1
 
     @cached_property
     def _key_placeholders(self) -> list[str]:
         """The names of the server-assigned values by which a record is read back, or [] if its {id} identifies it."""
-        used = script.used(self.write.read)
-        if self.once > self.never or "id" in used:
+        used = script.used_placeholders(self.write.read)
+        if self.count_when_stored > self.count_when_absent or "id" in used:
             return []
-        return sorted(self.kept & used)
+        return sorted(self.kept_names & used)
 
     @cached_property
-    def kept(self) -> set[str]:
+    def kept_names(self) -> set[str]:
         """The names of the values that the script extracts from responses, except for those of its sign-in."""
         names: set[str] = set()
-        for step in self.made_by.steps:
+        for step in self.source_script.steps:
             if step["writes"] or not step["signs_in"]:
                 names.update(step["keep"])
         return names
@@ -137,10 +146,10 @@ class Records:
         responses cannot be distinguished.
         """
         unused_values = {
-            name: _nonexistent_key_like(value) if name in self.kept else value
+            name: _nonexistent_key_like(value) if name in self.kept_names else value
             for name, value in reference["values"].items()
         }
-        unused_id = self.customer.shared.name()
+        unused_id = self.customer.shared.generate_id()
         if before_write:
             unwritten = {**before_write, "values": unused_values | before_write["values"]}
         else:
@@ -149,13 +158,13 @@ class Records:
         when_stored = self._wait_until_visible(reference, when_absent)
         records = replace(
             self,
-            once=when_stored.count,
-            never=when_absent.count,
-            absent=when_absent.status if when_absent.signed_out else 0,
-            places=(when_stored.places, when_absent.places),
-            trial=reference,
+            count_when_stored=when_stored.count,
+            count_when_absent=when_absent.count,
+            status_when_absent=when_absent.status if when_absent.signed_out else 0,
+            baseline_positions=(when_stored.places, when_absent.places),
+            reference_session=reference,
         )
-        if "cookies" not in reference or any(step["signs_in"] for step in self.made_by.steps):
+        if "cookies" not in reference or any(step["signs_in"] for step in self.source_script.steps):
             return records
         without_cookies = self._run_steps(self.write.read, [{"values": reference["values"]}])[0]
         return replace(records, public=without_cookies.step < 0 and without_cookies.count == when_stored.count)
@@ -177,12 +186,15 @@ class Records:
         reason = "A record that the website has just confirmed cannot be read back, although no fault was injected"
         try:
             return eventually(
-                lambda _: self._read_records([session], with_positions=True)[0], is_shown, self.shown_s, reason
+                lambda _: self._read_records([session], with_positions=True)[0],
+                is_shown,
+                self.visibility_timeout_s,
+                reason,
             )
         except Broken as broken:
             raise Unknown(explanation_of(broken)) from broken  # it may be the profile that is wrong
 
-    def found(self, sessions: Sequence[Session]) -> Iterator[tuple[int, bool]]:
+    def count_copies(self, sessions: Sequence[Session]) -> Iterator[tuple[int, bool]]:
         """Read back each session's record, and yield (number of copies from 0 to 2, whether its content is right).
 
         Raises Unknown if the website gives no usable response for a record, even after retries.
@@ -190,19 +202,19 @@ class Records:
         results = self._read_with_retries(sessions)
         for result in results:
             self._require_conclusive(result)
-        if self.once <= self.never:
+        if self.count_when_stored <= self.count_when_absent:
             for result in results:
                 yield int(result.step < 0), True
             return
-        expects_single_match = copies.counts_records(self.write.read, self.kept)
-        reference_now: copies.Places = {}
-        if any(result.count > self.once for result in results):
-            reference_now = self._read_records([self.trial], with_positions=True)[0].places
+        expects_single_match = duplicates.fails_on_duplicate(self.write.read, self.kept_names)
+        reference_now: duplicates.PositionCounts = {}
+        if any(result.count > self.count_when_stored for result in results):
+            reference_now = self._read_records([self.reference_session], with_positions=True)[0].places
         for result in results:
             passed = result.step < 0
-            count = 1 if result.count > self.never else 0
-            may_be_duplicate = result.count > self.once and not (expects_single_match and passed)
-            if may_be_duplicate and copies.is_doubled(result.places, *self.places, reference_now):
+            count = 1 if result.count > self.count_when_absent else 0
+            may_be_duplicate = result.count > self.count_when_stored and not (expects_single_match and passed)
+            if may_be_duplicate and duplicates.is_duplicated(result.places, *self.baseline_positions, reference_now):
                 count += 1
             yield count, passed
 
@@ -212,7 +224,9 @@ class Records:
         if _all_timed_out(results):
             return results
         pending = [
-            index for index, result in enumerate(results) if self._is_inconclusive(result) or result.count > self.once
+            index
+            for index, result in enumerate(results)
+            if self._is_inconclusive(result) or result.count > self.count_when_stored
         ]
         for _ in range(_MAX_RETRIES):
             retried = self._read_records([sessions[index] for index in pending], with_positions=True)
@@ -228,25 +242,27 @@ class Records:
         if self._is_inconclusive(result):
             raise Unknown(f"the written records could not be read: {self._describe_failed_read(result)}")
 
-    def is_own(self, session: Session) -> bool:
+    def is_visible_with_id(self, session: Session) -> bool:
         """Return whether the website still shows this session's record with the {id} that holdfast gave it.
 
         This needs no calibration: it compares with a read for an unused {id}. Raises Unknown if the read fails.
         """
-        unwritten = {**session, "values": session["values"] | {"id": self.customer.shared.name()}}
+        unwritten = {**session, "values": session["values"] | {"id": self.customer.shared.generate_id()}}
         result, control = self._read_records([session, unwritten])
         self._require_conclusive(result)
         if self._is_inconclusive(control):
             return False
         return result.count > control.count or (result.step < 0 and control.step >= 0)
 
-    def remove(self, writes: Sequence[Mapping[str, Any]], share: Share | None = None, skipped: int = 0) -> int:
+    def remove(
+        self, writes: Sequence[Mapping[str, Any]], share: LeftoverCounter | None = None, skipped: int = 0
+    ) -> int:
         """Delete the records of these writes. Return how many may remain because the response with their key was lost.
 
         `share`, the count of leftover test data, is set to what remains, plus the `skipped` records that the caller has
         chosen not to delete. Raises Unknown if a deletion fails.
         """
-        needed_names = sorted(script.used(self.write.undo))
+        needed_names = sorted(script.used_placeholders(self.write.undo))
         without_key = 0
         if {"id", "prefix"}.isdisjoint(needed_names):
             writes, without_key = self._recover_keys(writes, needed_names)
@@ -254,16 +270,16 @@ class Records:
         remaining = list(chain.from_iterable(failure.writes for failure in failures))
         if share:
             confirmed, unknown = count_outcomes(remaining)
-            share.stays(confirmed, unknown + skipped + without_key)
+            share.set_remaining(confirmed, unknown + skipped + without_key)
         if failures:
-            headline = not_deleted(remaining, self.customer.shared.prefix)
+            headline = deletion_failure_headline(remaining, self.customer.shared.prefix)
             raise Unknown(_explain_failure(headline, failures[0].result, self.write.undo))
         return without_key
 
     def _group_by_removal(self, writes: Sequence[Mapping[str, Any]], needed_names: Sequence[str]) -> list[_Writes]:
         """Group the writes that one and the same request removes, so that it is sent only once."""
         # Delete an unconfirmed write only by a value that it has produced. Any other may identify a real user's record.
-        deletes_by_written_value = not {"id", "prefix", *self.kept}.isdisjoint(needed_names)
+        deletes_by_written_value = not {"id", "prefix", *self.kept_names}.isdisjoint(needed_names)
         groups: dict[str, _Writes] = {}
         for write in writes:
             if write["outcome"] == "ok" or (write["outcome"] == "info" and deletes_by_written_value):
@@ -283,7 +299,7 @@ class Records:
         # Retries go one at a time, because a website may reject concurrent changes to one list.
         for concurrency in [_DELETE_CONCURRENCY] + [1] * _MAX_RETRIES:
             sessions = [group[0]["session"] for group in groups]
-            still_hangs = _all_timed_out(results) and hangs(self._run_steps(undo, sessions[:1], 1)[0])
+            still_hangs = _all_timed_out(results) and got_no_response(self._run_steps(undo, sessions[:1], 1)[0])
             if not still_hangs:
                 results = self._run_steps(_mark_shared_pages(undo) if concurrency > 1 else undo, sessions, concurrency)
             failures = []
@@ -305,7 +321,7 @@ class Records:
         sessions: list[Session] = []
         for failure in failures:
             sessions.extend(write["session"] for write in failure.writes)
-        counts = iter([count for count, _ in self.found(sessions)])
+        counts = iter([count for count, _ in self.count_copies(sessions)])
         return [failure for failure in failures if sum(islice(counts, len(failure.writes)))]
 
     def _recover_keys(self, writes: Sequence[Mapping[str, Any]], needed_names: Sequence[str]) -> tuple[_Writes, int]:
@@ -318,7 +334,7 @@ class Records:
         results: Sequence[ActionResult | None] = [None] * len(unconfirmed)
         if self._can_look_up_keys(needed_names):
             results = self._run_steps(self.write.read, [write["session"] for write in unconfirmed])
-        key_names = self.kept.intersection(needed_names)
+        key_names = self.kept_names.intersection(needed_names)
         remaining = 0
         for write, result in zip(unconfirmed, results, strict=True):
             values = dict(write["session"]["values"])
@@ -337,9 +353,9 @@ class Records:
 
     def _can_look_up_keys(self, needed_names: Sequence[str]) -> bool:
         """Return whether the read-back action can find a record, and the values needed to delete it, by {id} alone."""
-        if not self.write.read or self.kept & script.used(self.write.read):
+        if not self.write.read or self.kept_names & script.used_placeholders(self.write.read):
             return False
-        if self.is_list:
+        if self.reads_from_list:
             # A selector without {id}, such as $[0].id, could pick any record in the list.
             for step in self.write.read:
                 for name, selector in step["keep"].items():
@@ -360,9 +376,9 @@ class Records:
 
     def _is_inconclusive(self, result: ActionResult) -> bool:
         """Return whether a read leaves open if the record exists: no response, 429, 5xx, or a rejected session."""
-        if result.no_value or (result.status and result.status == self.absent):
+        if result.no_value or (result.status and result.status == self.status_when_absent):
             return False
-        return result.signed_out or result.status in (0, TOO_MANY) or result.status >= 500
+        return result.signed_out or result.status in (0, TOO_MANY_REQUESTS) or result.status >= 500
 
     def _describe_failed_read(self, result: ActionResult) -> str:
         """Describe on one line why the read-back action has failed."""
@@ -375,12 +391,12 @@ class Records:
         To save requests, a list is first fetched in one session. Only records missing from it are read individually.
         """
         results: dict[int, ActionResult] = {}
-        if self.is_list and len(sessions) > 1 and "cookies" in sessions[-1] and not self.public:
+        if self.reads_from_list and len(sessions) > 1 and "cookies" in sessions[-1] and not self.public:
             first_read = self._run_steps(self.write.read, sessions[-1:])[0]
             if not self._is_inconclusive(first_read):
                 as_one_customer = [_with_cookies_from(first_read, session) for session in sessions]
                 for index, result in enumerate(self._run_steps(self.write.read, as_one_customer)):
-                    if result.step < 0 and result.count == self.once:
+                    if result.step < 0 and result.count == self.count_when_stored:
                         results[index] = result
         pending = [index for index in range(len(sessions)) if index not in results]
         individual_results = self._read_individually(
@@ -412,14 +428,16 @@ class Records:
         read_only = not delete_concurrency
         if read_only:
             steps = [{**step, "wait_s": 0} for step in steps]
-        payload = self.customer.told(steps)
+        payload = self.customer.build_payload(steps)
         # What an earlier step of the scenario has kept under the same names belongs to another record.
-        values = {name: value for name, value in payload["session"]["values"].items() if name not in self.kept}
+        values = {name: value for name, value in payload["session"]["values"].items() if name not in self.kept_names}
         payload["session"]["values"] = values
-        if sign_in := self.write.sign_in or self.made_by.sign_in:
+        if sign_in := self.write.sign_in or self.source_script.sign_in:
             payload["sign_in"] = [{**step, "id": ""} for step in sign_in]
-        payload["secrets"] |= self.customer.told(payload["sign_in"])["secrets"]
-        return self.customer.for_each(payload, sessions, delete_concurrency or _READ_CONCURRENCY, look=read_only)
+        payload["secrets"] |= self.customer.build_payload(payload["sign_in"])["secrets"]
+        return self.customer.run_in_sessions(
+            payload, sessions, delete_concurrency or _READ_CONCURRENCY, read_only=read_only
+        )
 
 
 def _with_cookies_from(result: ActionResult, session: Session) -> Session:
@@ -427,7 +445,7 @@ def _with_cookies_from(result: ActionResult, session: Session) -> Session:
     return {**session, "cookies": result.cookies, "headers": result.headers}
 
 
-def stored(writes: Iterable[Mapping[str, Any]]) -> int:
+def count_possibly_stored(writes: Iterable[Mapping[str, Any]]) -> int:
     """Return how many of these writes may have been stored: all that have not definitely failed."""
     return sum(write["outcome"] != "fail" for write in writes)
 
@@ -441,7 +459,7 @@ def count_outcomes(writes: Iterable[Mapping[str, Any]]) -> tuple[int, int]:
     return outcomes.count("ok"), outcomes.count("info")
 
 
-def not_deleted(writes: Iterable[Mapping[str, Any]], prefix: str) -> str:
+def deletion_failure_headline(writes: Iterable[Mapping[str, Any]], prefix: str) -> str:
     """Return the first line of the error for writes whose records could not be deleted."""
     confirmed, unknown = count_outcomes(writes)
     if not confirmed:
@@ -457,7 +475,7 @@ def _mark_shared_pages(undo: Sequence[Step]) -> list[Step]:
     """
     pages = list(takewhile(lambda step: step["method"] == "GET" and not step["wait_s"], undo[:-1]))
     keeps = [step["keep"] for step in pages]
-    by_id = "id" in script.used(undo[len(pages) :]) or not {"id", "uuid"}.isdisjoint(placeholders(keeps))
+    by_id = "id" in script.used_placeholders(undo[len(pages) :]) or not {"id", "uuid"}.isdisjoint(placeholders(keeps))
     selectors = chain.from_iterable(keep.values() for keep in keeps)
     by_position = any(not (selector["field"] or selector["cookie"] or selector["header"]) for selector in selectors)
     can_share = by_id or not by_position
@@ -469,7 +487,7 @@ def _all_timed_out(results: Sequence[ActionResult]) -> bool:
 
     A single request proves nothing, because it may have reached a terminating pod.
     """
-    return len(results) > 1 and all(map(hangs, results))
+    return len(results) > 1 and all(map(got_no_response, results))
 
 
 def _explain_failure(headline: str, result: ActionResult, steps: Sequence[Step]) -> Explanation:

@@ -15,24 +15,30 @@ from typing import Any
 from holdfast.base.errors import Broken, Unknown, explanation_of
 from holdfast.base.explanation import Detail, Explanation
 from holdfast.base.waiting import SYSTEM_CLOCK
-from holdfast.journeys import fresh, proof, script
-from holdfast.journeys.customer import Customer, Session, explain_wrong_answer, target_of
+from holdfast.journeys import loss_detection, script, unique_ids
+from holdfast.journeys.customer import Customer, Session, describe_website, explain_wrong_answer
 from holdfast.journeys.once import perform
-from holdfast.journeys.records import SHOWN_S, Records, count_outcomes, leftover_of, stored
-from holdfast.journeys.removal import Removal, Written
+from holdfast.journeys.records import (
+    VISIBILITY_TIMEOUT_S,
+    Records,
+    count_outcomes,
+    count_possibly_stored,
+    describe_leftover_records,
+)
+from holdfast.journeys.removal import RecordRemoval, SentWrite
 from holdfast.journeys.script import Script
 from holdfast.observer.agent.journeys.performer import SEQ, ActionResult
-from holdfast.observer.leftovers import Share
-from holdfast.observer.plan import LONGEST_S, JourneyProbe, ProbePlan
+from holdfast.observer.leftovers import LeftoverCounter
+from holdfast.observer.plan import MAX_PROBE_RUN_S, JourneyProbe, ProbePlan
 from holdfast.profiles.actions import Action
 from holdfast.profiles.website import Journey
 from holdfast.report.caveats import attach_caveat
-from holdfast.scenario.guards.safety import demand_room_behind
+from holdfast.scenario.guards.safety import require_free_space_in_stores
 from holdfast.scenario.platform.installation import Installation
 from holdfast.scenario.traffic import OUTSIDE, THROUGH, Traffic
-from holdfast.scenario.traffic.spec import IN_RELEASE, TrafficSpec
+from holdfast.scenario.traffic.spec import MIN_REQUESTS_IN_RELEASE, TrafficSpec
 from holdfast.verdicts.attempts import Attempt
-from holdfast.verdicts.ledger import StoredRow, name_of
+from holdfast.verdicts.ledger import StoredRow, format_write_id
 
 WRITES = "writes"  # the name of the probe
 RATE = 10.0  # journeys per second
@@ -40,7 +46,9 @@ _MAX_REQUEST_RATE = 100.0  # per second; limited because each record must be rea
 _INGRESS_RATE = 5.0  # journeys per second at each ingress address
 _DEFAULT_CUSTOMER = [("customer", "customer")]
 _MIN_RELEASE_SAMPLE = 300  # attempts to observe from the start of a rollout if none fails: 30 s at the default rate
-_PAGINATION_CHECK_ATTEMPTS = 3  # attempts that `demand_proof` may make per writing action, including rejected ones
+_PAGINATION_CHECK_ATTEMPTS = (
+    3  # attempts that `rule_out_pagination` may make per writing action, including rejected ones
+)
 _RESERVED_ATTEMPTS = 100  # a sample stays this far below the limit, because attempts continue until the traffic stops
 _ATTEMPT_MARGIN_S = 2.0  # added to the timeouts of one attempt
 _MAX_ATTEMPT_S = 25.0  # the traffic must be able to stop within 30 s
@@ -50,7 +58,7 @@ _STORED = "stored"  # stands in for a checksum: the read-back action's expectati
 
 
 @dataclass(slots=True)
-class Journeys(Traffic):
+class JourneyTraffic(Traffic):
     """Running traffic in which simulated customers repeat the same actions."""
 
     customer: Customer | None = None
@@ -64,11 +72,11 @@ class Journeys(Traffic):
     _pagination_errors: dict[int, Unknown | None] = field(default_factory=dict)  # cached by write index
 
     @property
-    def shown_s(self) -> float:
+    def visibility_timeout_s(self) -> float:
         """The number of seconds within which all confirmed records must become visible."""
-        return max([SHOWN_S, *(records.shown_s for records in self.records.values())])
+        return max([VISIBILITY_TIMEOUT_S, *(records.visibility_timeout_s for records in self.records.values())])
 
-    def estimate(self, since: float) -> tuple[int, int]:
+    def estimate_attempts(self, since: float) -> tuple[int, int]:
         """Estimate the number of attempts since the start time `since`, as (so far, final total if holdfast is killed
         now).
         """
@@ -80,7 +88,7 @@ class Journeys(Traffic):
             return journalled + 1, journalled + 1  # with the trial
         elapsed = SYSTEM_CLOCK.now() - since
         so_far = max(journalled, int(self.probe.rate * elapsed)) + 1  # the journal is not read all the time
-        remaining_s = _ORPHANED_S if self.customer.system.left_data.has_janitor else max(0.0, LONGEST_S - elapsed)
+        remaining_s = _ORPHANED_S if self.customer.system.left_data.has_janitor else max(0.0, MAX_PROBE_RUN_S - elapsed)
         limit = len(self.trials) + self.allowed * len(runs) if self.allowed else inf
         return int(min(limit, so_far)), int(min(limit, so_far + self.probe.rate * remaining_s))
 
@@ -95,7 +103,7 @@ class Journeys(Traffic):
             - len(self.run.journal.throttled)
             - _RESERVED_ATTEMPTS
         )
-        return min(IN_RELEASE, made + max(0, remaining)) if self.allowed else IN_RELEASE
+        return min(MIN_REQUESTS_IN_RELEASE, made + max(0, remaining)) if self.allowed else MIN_REQUESTS_IN_RELEASE
 
     def writes(self, write_index: int) -> list[tuple[Attempt, dict[str, Any]]]:
         """Return (ledger entry, outcome and session) for each time that the traffic has sent this writing action."""
@@ -107,7 +115,7 @@ class Journeys(Traffic):
                 entries.append((entry, write))
         return entries
 
-    def forgotten(self, write_index: int) -> int:
+    def count_lost_sessions(self, write_index: int) -> int:
         """Count the records that may be stored but cannot be looked up, because the observer lost their sessions."""
         return sum(
             not write and attempt.facts[str(write_index)] != "fail"
@@ -124,7 +132,7 @@ class Journeys(Traffic):
         for attempt in self.attempts(self.leading, *extra_facts_by_probe):
             private_facts = extra_facts_by_probe.get(attempt.probe, self.run.private)
             if key in attempt.facts and private_facts:
-                yield attempt, private_facts.of(attempt).get(key, {})
+                yield attempt, private_facts.for_attempt(attempt).get(key, {})
 
     def ids_of(self, names: Sequence[str]) -> str:
         """Translate ledger names, such as writes-000042, into a comma-separated list of their records' {id} values."""
@@ -134,7 +142,7 @@ class Journeys(Traffic):
                 ids[f"{attempt.probe}-{attempt.seq:06d}"] = _record_id(write["session"])
         return ", ".join(ids[name] for name in names)
 
-    def to_be_listed(self) -> list[Attempt]:
+    def writes_to_compare(self) -> list[Attempt]:
         """Return the ledger entries of all writes that have a read-back action."""
         attempts: list[Attempt] = []
         for write_index in self.records:
@@ -148,60 +156,62 @@ class Journeys(Traffic):
         """
         if not self.records:
             return None
-        if forgotten := sum(map(self.forgotten, self.records)):
+        if forgotten := sum(map(self.count_lost_sessions, self.records)):
             raise Unknown(f"{forgotten} written records cannot be read back: {_SESSIONS_LOST}")
-        confirmed: list[proof.Confirmed] = []
+        confirmed: list[loss_detection.ConfirmedJourneyWrite] = []
         for write_index in self.records:
             confirmed.extend(self._confirmed_writes(write_index))
         fault_at = min(self.run.marks.values(), default=inf)
-        overwritten = {(attempt.probe, attempt.seq) for attempt in proof.overwritten(confirmed, fault_at)}
+        overwritten = {
+            (attempt.probe, attempt.seq) for attempt in loss_detection.find_overwritten_writes(confirmed, fault_at)
+        }
         rows: list[StoredRow] = []
         for write_index in self.records:
             rows.extend(row for row in self._read_back_rows(write_index) if row.key not in overwritten)
         return rows
 
-    def demand_proof(self, missing: Collection[str]) -> None:
+    def rule_out_pagination(self, missing: Collection[str]) -> None:
         """Raise Unknown if pagination, rather than data loss, could explain the missing writes.
 
         The check may write one extra record.
         """
         names = set(missing)
         for write_index, records in self.records.items():
-            writes = self._confirmed_writes(write_index) if records.is_list else []
+            writes = self._confirmed_writes(write_index) if records.reads_from_list else []
             if not any(write.name in names for write in writes):
                 continue
             if write_index not in self._pagination_errors:
                 write_record = partial(self._write_extra_record, write_index)
-                self._pagination_errors[write_index] = proof.doubt_about_list(
+                self._pagination_errors[write_index] = loss_detection.check_for_pagination(
                     records, [write.session for write in writes], write_record
                 )
             if error := self._pagination_errors[write_index]:
                 raise error
 
-    def sent(self, write_index: int) -> Iterator[Written]:
+    def sent_writes(self, write_index: int) -> Iterator[SentWrite]:
         """Yield each write that the traffic has sent for this action, with what clean-up needs to know about it."""
         finished = self.finished() if self.finished else None
         for attempt, write in self.writes(write_index):
             record_id, started_at = _record_id(write["session"]), self.run.to_suite_time(attempt.start)
-            lost = name_of(attempt.probe, attempt.seq) in self.gone
+            lost = format_write_id(attempt.probe, attempt.seq) in self.gone
             hidden = not attempt.ok or (finished is not None and record_id not in finished)
-            yield Written(write, started_at, self._read_back_at.get((write_index, record_id), -inf), lost, hidden)
+            yield SentWrite(write, started_at, self._read_back_at.get((write_index, record_id), -inf), lost, hidden)
 
     def _write_extra_record(self, write_index: int) -> Session | None:
         """Run the journey once more. Return the session of the given write, or None if it was not confirmed."""
-        customer, steps = self.records[write_index].customer, self.records[write_index].made_by.steps
+        customer, steps = self.records[write_index].customer, self.records[write_index].source_script.steps
         result = customer.perform(steps, f"test{write_index:02d}")
-        if result.signed_out and not stored(result.writes.values()):  # `for_each` signs in again
-            payload = customer.told(_with_attempt_label(steps, f"anew{write_index:02d}"))
-            (result,) = customer.for_each(payload, [{"values": {}}], 1, look=False)
+        if result.signed_out and not count_possibly_stored(result.writes.values()):  # `run_in_sessions` signs in again
+            payload = customer.build_payload(_with_attempt_label(steps, f"anew{write_index:02d}"))
+            (result,) = customer.run_in_sessions(payload, [{"values": {}}], 1, read_only=False)
         self.trials.append(result)
         write = result.writes.get(str(write_index))
         return write["session"] if write and write["outcome"] == "ok" else None
 
-    def _confirmed_writes(self, write_index: int) -> list[proof.Confirmed]:
+    def _confirmed_writes(self, write_index: int) -> list[loss_detection.ConfirmedJourneyWrite]:
         """Return the writes of this action that the website has confirmed."""
         return [
-            proof.Confirmed(self.records[write_index], attempt, write["session"])
+            loss_detection.ConfirmedJourneyWrite(self.records[write_index], attempt, write["session"])
             for attempt, write in self.writes(write_index)
             if attempt.outcome == "ok"
         ]
@@ -209,13 +219,13 @@ class Journeys(Traffic):
     def _read_back_rows(self, write_index: int) -> Iterator[StoredRow]:
         """Read this action's records back, and yield a row for each stored copy: none if lost, two if duplicated."""
         writes, started_at = self.writes(write_index), SYSTEM_CLOCK.now()
-        results = self.records[write_index].found([write["session"] for _, write in writes])
+        results = self.records[write_index].count_copies([write["session"] for _, write in writes])
         for (attempt, write), (count, is_correct) in zip(writes, results, strict=True):
             self._read_back_at[write_index, _record_id(write["session"])] = started_at if count else -inf
             checksum = _STORED if is_correct or count > 1 or write["outcome"] != "ok" else "otherwise"
             yield from [StoredRow(attempt.probe, attempt.seq, checksum)] * count
 
-    def look_through(self, entrances: Mapping[str, str]) -> None:
+    def probe_ingress_nodes(self, entrances: Mapping[str, str]) -> None:
         """Repeat the journey at each of these ingress addresses too."""
         assert self.customer is not None
         assert self.probe is not None
@@ -228,17 +238,17 @@ class Journeys(Traffic):
             at_ingress = {**journey, "site": site, "steps": _with_attempt_label(journey["steps"], f"{SEQ}e{number}")}
             probes.append(JourneyProbe(f"{THROUGH}-{name}", rate, self.probe.within, at_ingress))
         if probes:
-            plan = ProbePlan(probes, LONGEST_S, yields=True, most=self.allowed)
+            plan = ProbePlan(probes, MAX_PROBE_RUN_S, yields=True, most=self.allowed)
             self.running_probes.extra_runs.append(self.customer.system.observer.start(plan))
 
 
-def start(customer: Customer, template: Script, title: str, rate: float) -> Journeys:
+def start(customer: Customer, template: Script, title: str, rate: float) -> JourneyTraffic:
     """Run the script once as a trial, then have the observer repeat it `rate` times per second.
 
     Raises Unknown if the trial fails, or if a write cannot be read back.
     """
     system = customer.system
-    shares = [system.left_data.expect(leftover_of(customer, write)) for write in template.writes]
+    shares = [system.left_data.track(describe_leftover_records(customer, write)) for write in template.writes]
     trials: list[ActionResult] = []
     started_at = SYSTEM_CLOCK.now()
     journey = _choose_id_variant(customer, template, trials)
@@ -249,7 +259,7 @@ def start(customer: Customer, template: Script, title: str, rate: float) -> Jour
     cleanup = _Cleanup(records, shares, trials, started_at)
     cleanup.register(system)  # before anything raises: a failed trial may have written too
     _require_success(trial, journey.steps, title)
-    fresh.refuse_one_key(journey.steps)
+    unique_ids.reject_constant_idempotency_key(journey.steps)
 
     readable = {}
     for write_index, write in enumerate(journey.writes):
@@ -259,22 +269,22 @@ def start(customer: Customer, template: Script, title: str, rate: float) -> Jour
     for write_index, calibrated in readable.items():
         cleanup.records[write_index] = calibrated
 
-    probe = JourneyProbe(WRITES, rate, _attempt_timeout(journey.steps), repeater.told(journey.steps))
+    probe = JourneyProbe(WRITES, rate, _attempt_timeout(journey.steps), repeater.build_payload(journey.steps))
     limit = system.profile.most_journeys
     allowed = 0  # no limit for a journey that changes nothing
-    if journey.writes or any(fresh.changes(step) for step in journey.steps):
+    if journey.writes or any(unique_ids.modifies_data(step) for step in journey.steps):
         allowed = max(1, limit - len(trials) - _PAGINATION_CHECK_ATTEMPTS * len(readable))
     for share in shares:
         share.count = lambda: (1, limit)
     system.left_data.record()
-    run = system.observer.start(ProbePlan([probe], LONGEST_S, yields=True, most=allowed))
+    run = system.observer.start(ProbePlan([probe], MAX_PROBE_RUN_S, yields=True, most=allowed))
     spec = TrafficSpec(
         titles={WRITES: title},
-        max_rate=_MAX_REQUEST_RATE / script.requests(journey.steps),
-        target=target_of(system),
+        max_rate=_MAX_REQUEST_RATE / script.count_requests(journey.steps),
+        target=describe_website(system),
         min_requests_in_release=_MIN_RELEASE_SAMPLE,
     )
-    traffic = Journeys(
+    traffic = JourneyTraffic(
         run,
         repeater.shared.prefix,
         WRITES,
@@ -286,10 +296,10 @@ def start(customer: Customer, template: Script, title: str, rate: float) -> Jour
         allowed=allowed,
     )
     cleanup.traffic = traffic
-    repeater.follow(traffic)
+    repeater.share_session_with(traffic)
     customer.traffic = traffic
     for share in shares:
-        share.count = partial(traffic.estimate, SYSTEM_CLOCK.now())
+        share.count = partial(traffic.estimate_attempts, SYSTEM_CLOCK.now())
     return traffic
 
 
@@ -307,7 +317,7 @@ def _try_up_to_write(
     That is needed only if an earlier write has the same {id}, and so could be mistaken for this one. Else return None.
     """
     ids = {int(key): write["session"]["values"].get("id") for key, write in trial.writes.items()}
-    steps = list(takewhile(lambda step: write_index not in step["writes"], records.made_by.steps))
+    steps = list(takewhile(lambda step: write_index not in step["writes"], records.source_script.steps))
     earlier_ids: list[object] = []
     for step in steps:
         earlier_ids.extend(ids[earlier] for earlier in step["confirms"])
@@ -325,10 +335,10 @@ class _Cleanup:
 
     # Both lists have an item for each write of the script.
     records: list[Records]
-    shares: Sequence[Share]
+    shares: Sequence[LeftoverCounter]
     trials: Sequence[ActionResult]
     started_at: float
-    traffic: Journeys | None = None  # None until it has started
+    traffic: JourneyTraffic | None = None  # None until it has started
 
     def register(self, system: Installation) -> None:
         """Register the clean-ups, which run in reverse order.
@@ -349,11 +359,11 @@ class _Cleanup:
     def _count(self, write_index: int) -> None:
         """Update the count of leftover test data with the records that this action has written."""
         writes = [written.write for written in self._sent_writes(write_index) if not written.lost]
-        self.shares[write_index].stays(*count_outcomes(writes))
+        self.shares[write_index].set_remaining(*count_outcomes(writes))
 
     def _remove(self, write_index: int) -> None:
         """Delete this action's records, and add a warning to the report for any that are skipped."""
-        for caveat in Removal(
+        for caveat in RecordRemoval(
             self.records[write_index], self._sent_writes(write_index), self.shares[write_index]
         ).run():
             attach_caveat(caveat)
@@ -361,28 +371,30 @@ class _Cleanup:
     def _report_lost_sessions(self, write_index: int) -> None:
         """Count the records whose sessions the observer has lost. Raises Unknown if they were to be removed."""
         records = self.records[write_index]
-        needed_names = script.used(records.write.undo)
+        needed_names = script.used_placeholders(records.write.undo)
         if "prefix" in needed_names and "id" not in needed_names:
             return  # an action that removes by {prefix} alone has removed them too
-        forgotten = self.traffic.forgotten(write_index) if self.traffic else 0
+        forgotten = self.traffic.count_lost_sessions(write_index) if self.traffic else 0
         if not forgotten:
             return
         least, most = self.shares[write_index].count()
-        self.shares[write_index].stays(least, most - least + forgotten)
+        self.shares[write_index].set_remaining(least, most - least + forgotten)
         if records.write.undo:
             prefix = records.customer.shared.prefix
             headline = f"{forgotten} written records could not be deleted; their names begin with {prefix}"
             raise Unknown(Explanation(headline, details=[Detail("", f"{_SESSIONS_LOST.capitalize()}.")]))
 
-    def _sent_writes(self, write_index: int) -> list[Written]:
+    def _sent_writes(self, write_index: int) -> list[SentWrite]:
         """Return all writes of this action, from both the trial runs and the traffic."""
         sent = []
         for trial in self.trials:
             if write := trial.writes.get(str(write_index)):
-                was_read_back = write["session"] is self.records[write_index].trial
-                sent.append(Written(write, self.started_at, shown=self.started_at if was_read_back else -inf))
+                was_read_back = write["session"] is self.records[write_index].reference_session
+                sent.append(
+                    SentWrite(write, self.started_at, last_visible_at=self.started_at if was_read_back else -inf)
+                )
         if self.traffic:
-            sent.extend(self.traffic.sent(write_index))
+            sent.extend(self.traffic.sent_writes(write_index))
         return sent
 
 
@@ -391,7 +403,7 @@ def _choose_id_variant(customer: Customer, template: Script, trials: list[Action
 
     If the website rejects all versions, return the last. The result of each try is appended to `trials`.
     """
-    for steps in fresh.variants(template.steps, partial(customer.shared.name, SEQ)):
+    for steps in unique_ids.id_variants(template.steps, partial(customer.shared.generate_id, SEQ)):
         result = customer.perform(steps, f"tried{len(trials) + 1}")
         trials.append(result)
         rejected = result.step >= 0 and 0 < result.status < 500
@@ -400,16 +412,16 @@ def _choose_id_variant(customer: Customer, template: Script, trials: list[Action
     return replace(template, steps=steps)
 
 
-def start_usual(
-    system: Installation, actions: Mapping[str, Action], journey: Journey, rate: float, patience: float = 0.0
-) -> Journeys:
-    """Start the profile's journey, with timeouts of at least `patience` seconds. Raises Unknown as `start` does."""
+def start_default_journey(
+    system: Installation, actions: Mapping[str, Action], journey: Journey, rate: float, min_timeout_s: float = 0.0
+) -> JourneyTraffic:
+    """Start the profile's journey, with timeouts of at least `min_timeout_s` seconds. Raises Unknown as `start` does."""
     customer = Customer(system, actions)
     for sentence in journey.first:
         try:
             perform(
                 customer,
-                customer.script().add(script.said_in(actions, sentence), _DEFAULT_CUSTOMER),
+                customer.script().add(script.parse_action_call(actions, sentence), _DEFAULT_CUSTOMER),
                 f"a customer {sentence}",
             )
         except Broken as broken:
@@ -417,19 +429,19 @@ def start_usual(
             raise Unknown(explanation) from broken
     repeated = customer.script(repeated=True)
     for sentence in journey.again:
-        repeated.add(script.said_in(actions, sentence), _DEFAULT_CUSTOMER)
-    if patience:
+        repeated.add(script.parse_action_call(actions, sentence), _DEFAULT_CUSTOMER)
+    if min_timeout_s:
         for step in repeated.steps:
-            step["timeout_s"] = max(step["timeout_s"], patience)
-            step["connect_s"] = patience
-    demand_room(customer, repeated)
+            step["timeout_s"] = max(step["timeout_s"], min_timeout_s)
+            step["connect_s"] = min_timeout_s
+    require_space_for_writes(customer, repeated)
     return start(customer, repeated, " and ".join(journey.again), rate)
 
 
-def demand_room(customer: Customer, journey: Script) -> None:
+def require_space_for_writes(customer: Customer, journey: Script) -> None:
     """Raise Refusal if the journey writes data, and a store that its website uses is nearly full."""
     if any(step["method"] not in ("GET", "HEAD") for step in journey.steps):
-        demand_room_behind(customer.system)
+        require_free_space_in_stores(customer.system)
 
 
 def _record_id(session: Session) -> str:

@@ -11,37 +11,37 @@ from urllib.parse import urlsplit
 
 from holdfast.base.errors import Unknown
 from holdfast.base.explanation import Explanation
-from holdfast.journeys.signing_in import Claim, claim_of, is_signed_in, replaces, signs_out
+from holdfast.journeys.signing_in import SignInCertainty, is_signed_in, replaces_sign_in, sign_in_certainty, signs_out
 from holdfast.observer.agent.journeys import templates
 from holdfast.profiles import Profile, sentences
 from holdfast.profiles.actions import PLACEHOLDER, VERBS, Action, placeholders
-from holdfast.profiles.sentences import Said
+from holdfast.profiles.sentences import ActionMatch
 from holdfast.report.redaction import REDACTOR
 
 Step = dict[str, Any]
 # Placeholder names and their values. Later pairs override earlier ones, and may refer to them.
-Given = Sequence[tuple[str, Any]]
+PlaceholderValues = Sequence[tuple[str, Any]]
 
 _REQUESTS_PER_VERB = {"submit": 2}  # not counting redirects; all other verbs send one
 
 
 @dataclass(slots=True)
-class Names:
+class IdAllocator:
     """Chooses the value of the {id} placeholder for each action of a script."""
 
-    make: Callable[[], str]
+    generate_id: Callable[[], str]
     current: str = ""
     borrowed: bool = True  # whether the current {id} belongs to a record that another customer or step has created
     used: set[str] = field(default_factory=set)  # the names of the actions that have used the current {id}
 
-    def of(self, name: str, action: Action) -> str:
+    def id_for(self, name: str, action: Action) -> str:
         """Return the {id} for an action, which is normally the current one.
 
         An action that creates a record gets a new {id} if it has already used the current one, or if that belongs to
         another step's record.
         """
         if not self.current or (action.creates and (self.borrowed or name in self.used)):
-            self.current, self.borrowed, self.used = self.make(), False, set()
+            self.current, self.borrowed, self.used = self.generate_id(), False, set()
         self.used.add(name)
         return self.current
 
@@ -62,15 +62,18 @@ class Script:
     """The HTTP requests for a sequence of actions, and which of those actions create records or sign in."""
 
     actions: Mapping[str, Action]
-    names: Names | None = None  # with None, no new {id} is generated
+    id_allocator: IdAllocator | None = None  # with None, no new {id} is generated
     steps: list[Step] = field(default_factory=list)
     writes: list[WritingAction] = field(default_factory=list)
     sign_in: list[Step] = field(default_factory=list)  # empty unless this script signs in
-    claim: tuple[Claim, str] = (Claim.NONE, "")  # the current sign-in: how certain it is, and the name of its action
-    earlier: Sequence[Step] = ()  # the steps with which the customer signed in before this script
+    sign_in_choice: tuple[SignInCertainty, str] = (
+        SignInCertainty.NONE,
+        "",
+    )  # the current sign-in: how certain it is, and the name of its action
+    earlier_sign_in: Sequence[Step] = ()  # the steps with which the customer signed in before this script
     _action_start: int = 0  # the index of the first step of the latest top-level action
 
-    def add(self, call: Said, given: Given = (), enclosing_writes: Sequence[int] = ()) -> Script:
+    def add(self, call: ActionMatch, given: PlaceholderValues = (), enclosing_writes: Sequence[int] = ()) -> Script:
         """Append the requests of an action, and return this script.
 
         `given` holds placeholder values from a table or an enclosing action. `enclosing_writes` holds the indexes of
@@ -80,28 +83,28 @@ class Script:
         self._expand_action(call, given, enclosing_writes)
         return self
 
-    def _expand_action(self, call: Said, given: Given, enclosing_writes: Sequence[int]) -> None:
+    def _expand_action(self, call: ActionMatch, given: PlaceholderValues, enclosing_writes: Sequence[int]) -> None:
         """Append the requests of an action and of its nested actions, and track its writes and sign-in."""
         action = self.actions[call.name]
         start = len(self.steps)
         writes = list(enclosing_writes)
-        previous_claim, previous_sign_in = self.claim, self.sign_in
+        previous_claim, previous_sign_in = self.sign_in_choice, self.sign_in
         values = [*given, *call.values.items()]
         values += [(name, value) for name, value in action.values.items() if name not in dict(values)]
         uses_id = action.creates or {"id", "uuid"} & set(placeholders([values, action.model_dump()]))
-        record_id = self.names.of(call.name, action) if self.names and uses_id else ""
-        if action.creates and self.names:
+        record_id = self.id_allocator.id_for(call.name, action) if self.id_allocator and uses_id else ""
+        if action.creates and self.id_allocator:
             writes.append(len(self.writes))
             self.writes.append(self._build_writing_action(call, values))
         for sentence in action.steps:
-            self._expand_action(said_in(self.actions, sentence), values, writes)
+            self._expand_action(parse_action_call(self.actions, sentence), values, writes)
         if not action.steps:
             tracking = {
                 "id": record_id,
                 "writes": writes,
                 "confirms": [],
                 "sign_in_pages": sentences.sign_in_pages(self.actions),
-                "signed_in": is_signed_in(self.claim, self.actions),
+                "signed_in": is_signed_in(self.sign_in_choice, self.actions),
             }
             self.steps.append(_build_step(call, action, values) | tracking)
         if not self.steps[start]["id"]:
@@ -114,14 +117,16 @@ class Script:
         claim = self._detect_sign_in(call.name, self.steps[start:])
         if action.sign_in is False:
             self._set_sign_in(previous_claim, previous_sign_in)
-        elif replaces((claim, call.name), previous_claim, self.actions):
-            self._set_sign_in((claim, call.name), self._collect_sign_in_steps(start, explicit=claim == Claim.NAMED))
+        elif replaces_sign_in((claim, call.name), previous_claim, self.actions):
+            self._set_sign_in(
+                (claim, call.name), self._collect_sign_in_steps(start, explicit=claim == SignInCertainty.EXPLICIT)
+            )
 
-    def _build_writing_action(self, call: Said, values: Given) -> WritingAction:
+    def _build_writing_action(self, call: ActionMatch, values: PlaceholderValues) -> WritingAction:
         """Build the requests that read back and delete the record that an action creates."""
         action = self.actions[call.name]
         kept_names: set[str] = set()
-        for nested_action in sentences.within(self.actions, call.name):
+        for nested_action in sentences.walk_action(self.actions, call.name):
             kept_names.update(nested_action.keep)
         # An input that the action overwrites from its response refers to another record, so it is not passed on.
         inputs = [(name, value) for name, value in values if name not in kept_names]
@@ -129,23 +134,23 @@ class Script:
         undo = self._standalone_steps(action.undone_by, inputs)
         return WritingAction(call.sentence, read, undo, undone_by=action.undone_by)
 
-    def _detect_sign_in(self, action_name: str, steps: Sequence[Step]) -> Claim:
+    def _detect_sign_in(self, action_name: str, steps: Sequence[Step]) -> SignInCertainty:
         """Return how certain it is that an action signs in.
 
         If its name or path says so, also mark each step that sends a secret: a one-time code may follow the password.
         """
         action = self.actions[action_name]
-        if claim_of(action_name, action, signs_in=True) == Claim.CALLED_SO:
+        if sign_in_certainty(action_name, action, signs_in=True) == SignInCertainty.BY_NAME_OR_PATH:
             for step in steps:
                 if _sends_secret(step) and not step["writes"] and step["sign_in"] is not False:
                     step["signs_in"] = True
-        return claim_of(action_name, action, signs_in=any(step["signs_in"] for step in steps))
+        return sign_in_certainty(action_name, action, signs_in=any(step["signs_in"] for step in steps))
 
     def _record_sign_out(self) -> None:
         """Mark the customer as signed out. Earlier writes remember the sign-in, to be read and deleted with it."""
-        former_sign_in = [dict(step) for step in self.sign_in or self.earlier]
+        former_sign_in = [dict(step) for step in self.sign_in or self.earlier_sign_in]
         self.writes = [replace(write, sign_in=write.sign_in or former_sign_in) for write in self.writes]
-        self.claim = Claim.NONE, ""
+        self.sign_in_choice = SignInCertainty.NONE, ""
 
     def _collect_sign_in_steps(self, start: int, *, explicit: bool) -> list[Step]:
         """Return the steps to replay in order to sign in again, for the sign-in action that begins at index `start`.
@@ -159,14 +164,14 @@ class Script:
         end = 1 + max(index for index, step in enumerate(self.steps) if step["signs_in"])
         while start and self.steps[start - 1]["method"] == "GET":
             page = self.steps[start - 1]
-            if start <= self._action_start and page["keep"].keys().isdisjoint(used(self.steps[start:end])):
+            if start <= self._action_start and page["keep"].keys().isdisjoint(used_placeholders(self.steps[start:end])):
                 break
             start -= 1
         return [step for step in self.steps[start:end] if not step["writes"]]
 
-    def _set_sign_in(self, claim: tuple[Claim, str], sign_in_steps: list[Step]) -> None:
+    def _set_sign_in(self, claim: tuple[SignInCertainty, str], sign_in_steps: list[Step]) -> None:
         """Make these steps the script's sign-in, and mark them as such for the observer."""
-        self.claim, self.sign_in = claim, sign_in_steps
+        self.sign_in_choice, self.sign_in = claim, sign_in_steps
         for step in self.steps:
             if not any(step is sign_in_step for sign_in_step in sign_in_steps):
                 step["grants"] = ""
@@ -175,30 +180,30 @@ class Script:
             else:
                 step["grants"] = "part"
 
-    def _standalone_steps(self, action_text: str, given: Given) -> Sequence[Step]:
+    def _standalone_steps(self, action_text: str, given: PlaceholderValues) -> Sequence[Step]:
         """Return the requests of an action without adding them to this script, or [] if `action_text` is empty."""
         if not action_text:
             return []
-        steps = Script(self.actions).add(said_in(self.actions, action_text), given).steps
-        return [step | {"signed_in": is_signed_in(self.claim, self.actions)} for step in steps]
+        steps = Script(self.actions).add(parse_action_call(self.actions, action_text), given).steps
+        return [step | {"signed_in": is_signed_in(self.sign_in_choice, self.actions)} for step in steps]
 
 
-def said_in(actions: Mapping[str, Action], sentence: str) -> Said:
+def parse_action_call(actions: Mapping[str, Action], sentence: str) -> ActionMatch:
     """Parse a text such as "orders 3 books" into an action's name and arguments. Raises Unknown if none matches."""
-    call = sentences.said(sentence, actions)
+    call = sentences.match_action(sentence, actions)
     if not call:
-        raise Unknown(f'the profile has no action "{sentence}"{sentences.hint(sentence, actions)}')
+        raise Unknown(f'the profile has no action "{sentence}"{sentences.did_you_mean(sentence, actions)}')
     return call
 
 
-def _build_step(call: Said, action: Action, values: Given) -> Step:
+def _build_step(call: ActionMatch, action: Action, values: PlaceholderValues) -> Step:
     """Convert an action that consists of one request into the dictionary that the observer executes."""
     step = action.model_dump(exclude={*VERBS, "steps", "confirmed_by", "undone_by"})
     method = action.method or ("POST" if action.submit else action.verb.upper())
     step |= {"verb": action.verb, "method": method, "target": getattr(action, action.verb), "values": list(values)}
     signs_in = action.signs_in or (not action.creates and any(":" in name for name in placeholders(values)))
     if not (action.keep or action.then_send or action.basic):  # a secret alone is no proof: a payment sends one too
-        signs_in = signs_in and claim_of(call.name, action, signs_in=True) != Claim.NONE
+        signs_in = signs_in and sign_in_certainty(call.name, action, signs_in=True) != SignInCertainty.NONE
     signs_in = signs_in or bool(action.sign_in)
     return {**_expand_secret_references(step, dict(values)), "sentence": call.sentence, "signs_in": signs_in}
 
@@ -226,7 +231,7 @@ def _expand_secret_references(template: Any, values: Mapping[str, Any]) -> Any:
     return PLACEHOLDER.sub(expand_reference, template)
 
 
-def needed(steps: Sequence[Step]) -> Iterator[str]:
+def required_placeholders(steps: Sequence[Step]) -> Iterator[str]:
     """Yield the names of the placeholders that the steps use before setting them, except for secrets."""
     defined = {"prefix", "customer"}
 
@@ -245,7 +250,7 @@ def needed(steps: Sequence[Step]) -> Iterator[str]:
         yield from undefined_placeholders(step["then_send"])
 
 
-def used(steps: Sequence[Step]) -> set[str]:
+def used_placeholders(steps: Sequence[Step]) -> set[str]:
     """Return the names of the input placeholders that actually affect the steps' requests or expectations.
 
     Secrets, and values that an action receives but never uses, are omitted. {uuid} is reported as "id".
@@ -261,7 +266,7 @@ def used(steps: Sequence[Step]) -> set[str]:
     return {"id" if name == "uuid" else name for name in names if ":" not in name}
 
 
-def places(template: Any) -> list[str]:
+def secret_references(template: Any) -> list[str]:
     """Return the secret references in a template, such as "secret:blog/password" or "env:TOKEN".
 
     Raises Unknown if a reference still contains a placeholder, because a response must not choose the secret.
@@ -275,13 +280,13 @@ def places(template: Any) -> list[str]:
     return references
 
 
-def secrets_of(template: Any, read: Callable[[str], str]) -> dict[str, str]:
+def resolve_secrets(template: Any, read: Callable[[str], str]) -> dict[str, str]:
     """Return the value of each secret that a part of a script names, and register it for redaction.
 
     `read` is called with <secret>/<key>. Raises Unknown if a secret or an environment variable is missing.
     """
     values = {}
-    for placeholder in places(template):
+    for placeholder in secret_references(template):
         kind, _, name = placeholder.partition(":")
         if kind != "env":
             values[placeholder] = read(name)
@@ -303,17 +308,17 @@ def secret_variables(profiles: Iterable[Profile]) -> list[str]:
     return [name.removeprefix("env:") for name in placeholders(actions) if name.startswith("env:")]
 
 
-def other_hosts(actions: Mapping[str, Action]) -> list[str]:
+def absolute_url_hosts(actions: Mapping[str, Action]) -> list[str]:
     """Return the hosts of the actions that use an absolute URL."""
     hosts = [urlsplit(getattr(action, action.verb)).netloc for action in actions.values() if action.verb]
     return [host for host in hosts if host]
 
 
-def seconds(steps: Sequence[Step]) -> float:
+def max_duration_s(steps: Sequence[Step]) -> float:
     """Return the longest time in seconds that the steps can take, if each uses its whole wait and timeout."""
-    return float(sum(step["wait_s"] + step["timeout_s"] * requests([step]) for step in steps))
+    return float(sum(step["wait_s"] + step["timeout_s"] * count_requests([step]) for step in steps))
 
 
-def requests(steps: Sequence[Step]) -> int:
+def count_requests(steps: Sequence[Step]) -> int:
     """Return how many HTTP requests the steps send, not counting redirects."""
     return sum(_REQUESTS_PER_VERB.get(step["verb"], 1) for step in steps)

@@ -8,7 +8,7 @@ from collections.abc import Mapping
 from enum import IntEnum
 from urllib.parse import urlencode
 
-from holdfast.observer.agent.journeys.sign_in_pages import JOINS
+from holdfast.observer.agent.journeys.sign_in_pages import REGISTRATION_PATTERN
 from holdfast.profiles.actions import Action, placeholders
 
 _SIGN_IN_NAME = re.compile(r"(?:signs|logs) (?:in|on)\b(?!.*(?:[,&]| and | then ))", re.IGNORECASE)
@@ -27,33 +27,33 @@ _CREDENTIAL = re.compile(
 )
 
 
-class Claim(IntEnum):
+class SignInCertainty(IntEnum):
     """How certain it is that an action is the sign-in."""
 
     NONE = 0
     INFERRED = 1  # from the credentials that it sends or receives
-    CALLED_SO = 2  # its name or URL path says so
-    NAMED = 3  # the profile sets `sign_in: true`
+    BY_NAME_OR_PATH = 2  # its name or URL path says so
+    EXPLICIT = 3  # the profile sets `sign_in: true`
 
 
-def claim_of(name: str, action: Action, *, signs_in: bool) -> Claim:
+def sign_in_certainty(name: str, action: Action, *, signs_in: bool) -> SignInCertainty:
     """Return how certain it is that an action is the sign-in, judging by its name, path and body.
 
     `signs_in` says whether it sends or receives credentials. That alone is not enough: a card payment does so too.
     """
     if action.sign_in is not None:
-        return Claim.NAMED if action.sign_in else Claim.NONE
+        return SignInCertainty.EXPLICIT if action.sign_in else SignInCertainty.NONE
     if not signs_in or action.creates or any(status >= 400 for status in action.expect.status):
-        return Claim.NONE
+        return SignInCertainty.NONE
     body_fields = [action.json, action.form, action.text]
     body = json.dumps(body_fields, default=str) if any(placeholders(body_fields)) else ""
     target = getattr(action, action.verb) if action.verb and not _CARD_FIELD.search(body) else ""
     if _SIGN_IN_NAME.match(name) or _SIGN_IN_PATH.search(target):
-        return Claim.CALLED_SO
+        return SignInCertainty.BY_NAME_OR_PATH
     opens_session = any(placeholders(action.then_send)) or _SESSION_PATH.match(target)
     # An API key alone proves nothing, because it is sent with every request, including payments.
     has_key = (action.basic or _API_KEY.search(body)) and (action.get or _keeps_credentials(action))
-    return Claim.INFERRED if opens_session or has_key or _PASSWORD.search(body) else Claim.NONE
+    return SignInCertainty.INFERRED if opens_session or has_key or _PASSWORD.search(body) else SignInCertainty.NONE
 
 
 def _keeps_credentials(action: Action) -> bool:
@@ -64,14 +64,16 @@ def _keeps_credentials(action: Action) -> bool:
     )
 
 
-def replaces(new: tuple[Claim, str], old: tuple[Claim, str], actions: Mapping[str, Action]) -> bool:
+def replaces_sign_in(
+    new: tuple[SignInCertainty, str], old: tuple[SignInCertainty, str], actions: Mapping[str, Action]
+) -> bool:
     """Return whether the action `new` should replace `old` as the customer's sign-in.
 
     Each is a pair of (certainty, action name). An action replaces itself, because it may sign in as another user.
     """
-    if new[0] == Claim.NAMED:
+    if new[0] == SignInCertainty.EXPLICIT:
         return True
-    if new[0] == Claim.NONE or any(action.sign_in for action in actions.values()):
+    if new[0] == SignInCertainty.NONE or any(action.sign_in for action in actions.values()):
         return False
     return new[0] > old[0] or new == old
 
@@ -96,19 +98,19 @@ def signs_out(name: str, action: Action) -> bool:
     )
 
 
-def is_signed_in(claim: tuple[Claim, str], actions: Mapping[str, Action]) -> bool:
+def is_signed_in(claim: tuple[SignInCertainty, str], actions: Mapping[str, Action]) -> bool:
     """Return whether the customer is certainly signed in after the action in `claim`, a pair of (certainty, name).
 
     A registration, or a GET that only fetches a CSRF token, can look like a sign-in but does not count.
     """
     certainty, action_name = claim
-    if certainty != Claim.INFERRED:
-        return certainty != Claim.NONE
+    if certainty != SignInCertainty.INFERRED:
+        return certainty != SignInCertainty.NONE
     action = actions[action_name]
-    return not (action.get or JOINS.search(f"{action_name} {action.post} {action.submit}"))
+    return not (action.get or REGISTRATION_PATTERN.search(f"{action_name} {action.post} {action.submit}"))
 
 
-def credentials(actions: Mapping[str, Action]) -> list[str]:
+def credential_names(actions: Mapping[str, Action]) -> list[str]:
     """Return the names of the values extracted from responses that must be treated as secrets, such as tokens."""
     kept_names: set[str] = set()
     secret_names: set[str] = set()

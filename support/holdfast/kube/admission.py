@@ -26,7 +26,7 @@ class NotAdmitted(Skipped):
     """Admission control denied an object or a change. The message quotes the denial and gives the remedy."""
 
 
-def denial(error: ApiError | str, *, sizes: bool = True) -> str:
+def denial_message(error: ApiError | str, *, sizes: bool = True) -> str:
     """Return the error's message on one line if it is a denial by admission control, or else "".
 
     With `sizes`, a ResourceQuota or LimitRange that rejects a pod's resource settings also counts.
@@ -57,7 +57,7 @@ def ignoring_deferral() -> Iterator[None]:
             raise
 
 
-def is_unanswered(message: str) -> bool:
+def is_webhook_unreachable(message: str) -> bool:
     """Return whether an API error message says that an admission webhook could not be reached."""
     return "failed calling webhook" in message
 
@@ -76,7 +76,7 @@ def not_admitted(description: str, message: str, namespace: str = "", instead: s
 
 
 @contextlib.contextmanager
-def admitting(description: str, namespace: str = "", instead: str = "", whom: str = "") -> Iterator[None]:
+def skip_if_denied(description: str, namespace: str = "", instead: str = "", whom: str = "") -> Iterator[None]:
     """Turn a denial by admission control in the block into NotAdmitted, which skips the scenario.
 
     `description` names the object or change. The other arguments shape the remedy, as in `not_admitted`.
@@ -84,18 +84,18 @@ def admitting(description: str, namespace: str = "", instead: str = "", whom: st
     try:
         yield
     except ApiError as error:
-        if message := denial(error):
+        if message := denial_message(error):
             raise not_admitted(description, message, namespace, instead, whom) from error
         raise
 
 
 @contextlib.contextmanager
-def only_denials() -> Iterator[None]:
+def raise_only_denials() -> Iterator[None]:
     """Suppress all API errors except admission denials. Use it for dry runs; the real call reports the others."""
     try:
         yield
     except ApiError as error:
-        if denial(error):
+        if denial_message(error):
             raise
 
 

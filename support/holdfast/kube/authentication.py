@@ -26,9 +26,9 @@ from typing import Any
 from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.waiting import Deadline
 from holdfast.kube.kinds import Json
-from holdfast.kube.kubeconfig import Access
+from holdfast.kube.kubeconfig import KubeContext
 
-RENEWAL = "credential renewal"  # the name of its thread
+RENEWAL_THREAD = "credential renewal"  # the name of its thread
 _ANNOUNCE_AFTER_S = 5.0  # a slower plugin is named on stderr, to explain the wait
 _PLUGIN_TIMEOUT_S = 60.0  # long, because a person may have to confirm in a browser
 _STDERR_POLL_S = 1.0  # how often a slow plugin's stderr is forwarded: it may prompt the user
@@ -48,10 +48,10 @@ class Credential:
     token: str = field(default="", repr=False)
     certificate: str = ""  # PEM, from an exec plugin
     key: str = field(default="", repr=False)
-    ends: float = math.inf  # Unix time
+    expires_at: float = math.inf  # Unix time
 
 
-class SignIn:
+class CredentialProvider:
     """The current credentials of one context. Thread-safe.
 
     A call in a credential's last minute starts the exec plugin in the background. Calls wait for the plugin only when
@@ -59,7 +59,7 @@ class SignIn:
     """
 
     def __init__(
-        self, access: Access, *, announce_after: float = _ANNOUNCE_AFTER_S, within: float = _PLUGIN_TIMEOUT_S
+        self, access: KubeContext, *, announce_after: float = _ANNOUNCE_AFTER_S, within: float = _PLUGIN_TIMEOUT_S
     ) -> None:
         self._access, self._announce_after, self._timeout = access, announce_after, within
         self._lock = threading.Lock()
@@ -112,7 +112,7 @@ class SignIn:
         """Return the exec plugin's credential, running the plugin if the cached one has expired or was rejected."""
         if current := self._cached_credential(refused):
             if time.time() >= self._renew_at and self._lock.acquire(blocking=False):
-                threading.Thread(target=self._renew, name=RENEWAL, daemon=True).start()
+                threading.Thread(target=self._renew, name=RENEWAL_THREAD, daemon=True).start()
             return current
         with self._lock:  # concurrent callers share one plugin run, including a background renewal
             if not self._cached_credential(refused) and time.monotonic() >= self._not_before:
@@ -128,7 +128,9 @@ class SignIn:
     def _cached_credential(self, refused: Credential | None) -> Credential | None:
         """Return the cached credential, or None if there is none, it has expired, or it is the rejected one."""
         result = self._plugin_result
-        return result if isinstance(result, Credential) and result != refused and time.time() < result.ends else None
+        return (
+            result if isinstance(result, Credential) and result != refused and time.time() < result.expires_at else None
+        )
 
     def _renew(self) -> None:
         """Run the exec plugin, then release the lock. If it fails, the old credential is used until it expires."""
@@ -141,18 +143,18 @@ class SignIn:
     def _cache_result(self, result: Credential | Refusal | None) -> None:
         """Store the exec plugin's credential or error, and schedule the credential's renewal."""
         if isinstance(result, Credential):  # a plugin may return its cached token: retry after half the remaining time
-            self._renew_at = max(result.ends - _RENEWAL_MARGIN_S, (time.time() + result.ends) / 2)
+            self._renew_at = max(result.expires_at - _RENEWAL_MARGIN_S, (time.time() + result.expires_at) / 2)
         self._plugin_result = result
 
     def _try_plugin(self) -> Credential | Refusal:
         """Run the exec plugin, and return its credential or the error."""
         try:
-            return ask(self._access, self._announce_after, self._timeout)
+            return run_exec_plugin(self._access, self._announce_after, self._timeout)
         except Refusal as refusal:
             return refusal
 
 
-def ask(access: Access, announce_after: float, within: float) -> Credential:
+def run_exec_plugin(access: KubeContext, announce_after: float, within: float) -> Credential:
     """Run a context's exec credential plugin, with a timeout of `within` seconds. Raises Refusal if it fails.
 
     After `announce_after` seconds, a line on stderr tells the user what holdfast is waiting for.
@@ -201,20 +203,20 @@ def _run_plugin_process(
                 return subprocess.CompletedProcess(argv, process.returncode, out, err)
             except subprocess.TimeoutExpired as timeout_error:
                 stderr_so_far = timeout_error.stderr or b""
-                show(stderr_so_far[forwarded_bytes:].decode(errors="replace"))
+                write_to_real_stderr(stderr_so_far[forwarded_bytes:].decode(errors="replace"))
                 forwarded_bytes = len(stderr_so_far)
                 if deadline.over:
                     process.kill()
                     raise
                 if announce_at.over and not announced:
-                    show(f"{waiting_message}\n")
+                    write_to_real_stderr(f"{waiting_message}\n")
                     announced = True
             except BaseException:  # Ctrl-C: leaving the block waits for the program's end
                 process.kill()
                 raise
 
 
-def _plugin_environment(access: Access) -> dict[str, str]:
+def _plugin_environment(access: KubeContext) -> dict[str, str]:
     """Return the environment variables for a context's exec plugin, including KUBERNETES_EXEC_INFO."""
     plugin = access.user["exec"]
     spec: Json = {"interactive": _is_interactive()}
@@ -241,7 +243,7 @@ def _is_interactive() -> bool:
         return False
 
 
-def show(text: str) -> None:
+def write_to_real_stderr(text: str) -> None:
     """Write to the real stderr, bypassing behave's output capture."""
     if text and sys.__stderr__:  # not sys.stderr, which behave keeps for the report
         sys.__stderr__.write(text)

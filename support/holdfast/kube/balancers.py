@@ -9,10 +9,10 @@ from __future__ import annotations
 from collections.abc import Collection, Iterable
 
 from holdfast.kube.kinds import Json
-from holdfast.kube.routes import Route, balancer_of
+from holdfast.kube.routes import Route, load_balancer_address
 
 
-def short_cut(services: Iterable[Json], addresses: Collection[str]) -> str:
+def describe_bypassed_balancer(services: Iterable[Json], addresses: Collection[str]) -> str:
     """Describe the load balancer that in-cluster requests to these IP addresses bypass, or return "" if none."""
     for service in services:
         for ingress in service.get("status", {}).get("loadBalancer", {}).get("ingress") or []:
@@ -21,10 +21,10 @@ def short_cut(services: Iterable[Json], addresses: Collection[str]) -> str:
     return ""
 
 
-def in_front(services: Iterable[Json], routes: Iterable[Route]) -> str:
+def describe_balancer(services: Iterable[Json], routes: Iterable[Route]) -> str:
     """Describe the first load balancer of these Services or routes, or return "" if they have none."""
     for service in services:
-        if address := balancer_of(service):
+        if address := load_balancer_address(service):
             return _describe_service_balancer(service, address)
     for route in routes:
         if route.address:
@@ -32,7 +32,7 @@ def in_front(services: Iterable[Json], routes: Iterable[Route]) -> str:
     return ""
 
 
-def skip(balancer: str) -> str:
+def bypass_phrase(balancer: str) -> str:
     """Return "skip <balancer>" to complete "requests from inside the cluster ...", or "" without a balancer."""
     return f"skip {balancer}" if balancer else ""
 

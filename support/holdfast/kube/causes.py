@@ -16,7 +16,7 @@ from holdfast.kube.errors import ApiError
 
 E = TypeVar("E", bound=BaseException)
 
-START_ONE = "Run `holdfast up` to start a cluster here, or point HOLDFAST_KUBECONFIG at a running one."
+START_CLUSTER_REMEDY = "Run `holdfast up` to start a cluster here, or point HOLDFAST_KUBECONFIG at a running one."
 _NAME_MISMATCH_CODES = {
     62,
     64,
@@ -25,14 +25,14 @@ _VALIDITY_PERIOD_CODES = {9, 10}  # not yet valid, expired
 _CHECK_NETWORK = "Check the connection (network, VPN, firewall), or choose another context."
 
 
-def refusal_for(error: Exception, server: str, context: str, remedy: str) -> Refusal:
+def explain_connection_error(error: Exception, server: str, context: str, remedy: str) -> Refusal:
     """Return a user-facing error that explains why connecting to the API server failed, and what to do.
 
     `remedy` is the advice to give if the credentials were rejected.
     """
     if isinstance(error, ApiError) and error.status:
         return _explain_error_status(error, server, context, remedy)
-    chain = list(chain_of(error))
+    chain = list(exception_chain(error))
 
     def find_cause(*kinds: type[E]) -> E | None:
         """Return the first exception of one of these types in the chain of causes, or None."""
@@ -49,7 +49,7 @@ def refusal_for(error: Exception, server: str, context: str, remedy: str) -> Ref
         message = f"The host name {host} cannot be resolved {context_note}."
         advice = "Check the network (VPN, DNS), or correct the server in the kubeconfig."
     elif find_cause(ConnectionRefusedError):
-        message, advice = f"No cluster responds at {server} {context_note}.", START_ONE
+        message, advice = f"No cluster responds at {server} {context_note}.", START_CLUSTER_REMEDY
     elif find_cause(TimeoutError):
         message, advice = f"The cluster at {server} did not respond in time {context_note}.", _CHECK_NETWORK
     else:
@@ -88,7 +88,7 @@ def _explain_certificate_error(error: ssl.SSLCertVerificationError, server: str,
     return message, "Get the cluster's current kubeconfig: a recreated cluster has a new CA."
 
 
-def chain_of(error: BaseException | None) -> Iterator[BaseException]:
+def exception_chain(error: BaseException | None) -> Iterator[BaseException]:
     """Yield an exception and then each of its causes, ending with the root cause."""
     while error is not None:
         yield error

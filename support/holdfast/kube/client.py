@@ -8,9 +8,9 @@ from datetime import datetime
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, Literal, Protocol
 
-from holdfast.base.limits import Limits, api_call_s, patiently
+from holdfast.base.limits import Limits, api_timeout_s, scale_timeout
 from holdfast.kube import forwarding
-from holdfast.kube.clock import refined
+from holdfast.kube.clock import precise_timestamp
 from holdfast.kube.errors import ApiError, Forbidden, NotFound
 from holdfast.kube.execution import ExecResult, ExecSession, execute
 from holdfast.kube.kinds import Json, kind_of, kind_of_object
@@ -90,7 +90,7 @@ class Cluster:
         """
         from holdfast.kube.connecting import open_transport
 
-        transport, name = open_transport(kubeconfig, context, within or patiently(Limits().connect))
+        transport, name = open_transport(kubeconfig, context, within or scale_timeout(Limits().connect))
         return cls(transport, name, transport.server)
 
     @property
@@ -225,7 +225,7 @@ class Cluster:
             "tailLines": tail,
         }
         path = kind_of("pods").path(namespace, pod, "log")
-        return self._transport.send("GET", path, query, None, "", api_call_s()).decode(errors="replace")
+        return self._transport.send("GET", path, query, None, "", api_timeout_s()).decode(errors="replace")
 
     def proxy(
         self,
@@ -309,7 +309,7 @@ class Cluster:
 
     def timestamp(self) -> float:
         """Return the cluster's Unix time. It has fractions of a second if this machine's clock agrees with it."""
-        return refined(self.now())
+        return precise_timestamp(self.now())
 
     def _json(
         self,
@@ -320,7 +320,7 @@ class Cluster:
         content: str = "application/json",
     ) -> Json:
         """Send an API request with the default timeout, and return the parsed JSON response."""
-        response: Json = json.loads(self._transport.send(method, path, query or {}, body, content, api_call_s()))
+        response: Json = json.loads(self._transport.send(method, path, query or {}, body, content, api_timeout_s()))
         return response
 
     def _record(self, verb: str, kind: str, name: str, namespace: str | None, subresource: str = "") -> None:

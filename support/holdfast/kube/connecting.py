@@ -10,11 +10,11 @@ from pathlib import Path
 
 from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.waiting import Deadline
-from holdfast.kube.authentication import SignIn, show
-from holdfast.kube.causes import refusal_for
+from holdfast.kube.authentication import CredentialProvider, write_to_real_stderr
+from holdfast.kube.causes import explain_connection_error
 from holdfast.kube.errors import ApiError, Forbidden
 from holdfast.kube.kinds import kind_of
-from holdfast.kube.kubeconfig import Access, read
+from holdfast.kube.kubeconfig import KubeContext, read
 from holdfast.kube.transport import ApiTransport
 
 _ACCOUNT = "/var/run/secrets/kubernetes.io/serviceaccount"
@@ -31,7 +31,7 @@ def open_transport(kubeconfig: Path | Sequence[Path], context: str | None, withi
     """
     access = _load_context(kubeconfig, context)
     _reject_impersonation(access)
-    sign_in = SignIn(access)
+    sign_in = CredentialProvider(access)
     transport = ApiTransport(access, sign_in)
     outcome: list[Exception | None] = []
     # A thread, because name resolution cannot be given a time limit.
@@ -40,23 +40,23 @@ def open_transport(kubeconfig: Path | Sequence[Path], context: str | None, withi
     deadline = Deadline(within)
     attempt.join(deadline.left(at_most=_ANNOUNCE_AFTER_S))
     if attempt.is_alive() and not deadline.over:
-        show(f"waiting up to {within:g} s for the API server at {transport.server}\n")
+        write_to_real_stderr(f"waiting up to {within:g} s for the API server at {transport.server}\n")
     attempt.join(deadline.left())
     error = outcome[0] if outcome else TimeoutError(f"no response after {within:g} s")
     if error is None:
         transport.travel_s = min(within - deadline.left(), _MAX_LATENCY_S)
         return transport, access.context
-    raise refusal_for(error, transport.server, access.context, sign_in.remedy) from error
+    raise explain_connection_error(error, transport.server, access.context, sign_in.remedy) from error
 
 
-def _load_context(kubeconfig: Path | Sequence[Path], context: str | None) -> Access:
+def _load_context(kubeconfig: Path | Sequence[Path], context: str | None) -> KubeContext:
     """Return the settings of a kubeconfig context, or of this pod's service account if no files are given."""
     if not kubeconfig:
         return _in_cluster_context()
-    return read([kubeconfig] if isinstance(kubeconfig, Path) else kubeconfig).access(context or "")
+    return read([kubeconfig] if isinstance(kubeconfig, Path) else kubeconfig).resolve_context(context or "")
 
 
-def _reject_impersonation(access: Access) -> None:
+def _reject_impersonation(access: KubeContext) -> None:
     """Raise Refusal if the context uses impersonation.
 
     holdfast sends no impersonation headers, so it would act with more permissions than the context intends.
@@ -69,14 +69,14 @@ def _reject_impersonation(access: Access) -> None:
         )
 
 
-def _in_cluster_context() -> Access:
+def _in_cluster_context() -> KubeContext:
     """Return the connection settings for the service account of the pod in which holdfast runs."""
     host, port = os.environ["KUBERNETES_SERVICE_HOST"], os.environ["KUBERNETES_SERVICE_PORT"]
     if ":" in host:
         host = f"[{host}]"
     server = f"https://{host}:{port}"
     cluster = {"server": server, "certificate-authority": f"{_ACCOUNT}/ca.crt"}
-    return Access("in-cluster", cluster, {"tokenFile": f"{_ACCOUNT}/token"})
+    return KubeContext("in-cluster", cluster, {"tokenFile": f"{_ACCOUNT}/token"})
 
 
 def _check_credentials(transport: ApiTransport, within: float) -> Exception | None:

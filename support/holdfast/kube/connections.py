@@ -33,7 +33,7 @@ from urllib3.contrib.socks import SOCKSProxyManager
 from holdfast.base.errors import ExitCode, Refusal
 from holdfast.kube.authentication import Credential
 from holdfast.kube.kinds import Json
-from holdfast.kube.kubeconfig import Access
+from holdfast.kube.kubeconfig import KubeContext
 
 _LOOPBACK = "localhost,127.0.0.0/8,::1"
 _MAX_CONNECTIONS = 64  # kept open at most; urllib3 warns of each one beyond it
@@ -77,12 +77,12 @@ class ApiClients:
     Raises Refusal if the context's settings are invalid.
     """
 
-    def __init__(self, access: Access, credential: Credential) -> None:
+    def __init__(self, access: KubeContext, credential: Credential) -> None:
         self._access, self._credential, self._mtimes = access, credential, _certificate_mtimes(access)
         self._client = _create_client(access, credential)
         self._lock = threading.Lock()
 
-    def presenting(self, credential: Credential) -> ApiClient:
+    def for_credential(self, credential: Credential) -> ApiClient:
         """Return a client that uses this credential and the current certificate files, rebuilding it if
         they changed.
         """
@@ -113,7 +113,7 @@ def open_socket(client: ApiClient, url: str, within: float) -> socket.socket:
     return sock
 
 
-def _create_client(access: Access, credential: Credential) -> ApiClient:
+def _create_client(access: KubeContext, credential: Credential) -> ApiClient:
     """Create an HTTP client for a context with this credential. Raises Refusal if its settings are invalid."""
     configuration: Any = Configuration()
     try:
@@ -175,7 +175,7 @@ def _tls_context(configuration: Any, proxy_url: str | None) -> ssl.SSLContext:
     return tls
 
 
-def _certificate_mtimes(access: Access) -> list[int]:
+def _certificate_mtimes(access: KubeContext) -> list[int]:
     """Return the modification times of the context's certificate files, to detect when they are rotated."""
     mtimes = []
     settings = access.cluster | access.user
@@ -185,7 +185,7 @@ def _certificate_mtimes(access: Access) -> list[int]:
     return mtimes
 
 
-def _single_context_kubeconfig(access: Access, credential: Credential, folder: Path) -> Json:
+def _single_context_kubeconfig(access: KubeContext, credential: Credential, folder: Path) -> Json:
     """Return a kubeconfig with only this context, using `credential` instead of its plugin, provider or token file."""
     name = access.context
     user = {key: value for key, value in access.user.items() if key.startswith("client-")}
@@ -220,7 +220,7 @@ def _with_certificate_files(settings: Json, folder: Path) -> Json:
     return settings
 
 
-def _proxy_url(access: Access) -> str | None:
+def _proxy_url(access: KubeContext) -> str | None:
     """Return the URL of the proxy that kubectl would use for this context, or None for a direct connection.
 
     The cluster's `proxy-url` always applies. A proxy from the environment does not apply to a server that is on this

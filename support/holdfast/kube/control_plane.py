@@ -17,7 +17,7 @@ _UNITS = {"ms": 0.001, "s": 1.0, "m": 60.0, "h": 3600.0}
 def metrics_resolution(cluster: Cluster, default: float) -> float:
     """Return metrics-server's --metric-resolution in seconds, or `default` if that flag is not visible."""
     value = _flag_value(_read_arguments(cluster, "k8s-app=metrics-server"), "metric-resolution")
-    return span(value) if value else default
+    return parse_go_duration(value) if value else default
 
 
 def autoscaler_period(cluster: Cluster, default: float) -> float:
@@ -25,13 +25,13 @@ def autoscaler_period(cluster: Cluster, default: float) -> float:
     value = _flag_value(
         _read_arguments(cluster, "component=kube-controller-manager"), "horizontal-pod-autoscaler-sync-period"
     )
-    return span(value) if value else default
+    return parse_go_duration(value) if value else default
 
 
 def not_ready_after(cluster: Cluster) -> float:
     """Return the seconds without a heartbeat after which a node becomes NotReady."""
     value = _flag_value(_read_arguments(cluster, "component=kube-controller-manager"), "node-monitor-grace-period")
-    return span(value) if value else _DEFAULT_NOT_READY_S
+    return parse_go_duration(value) if value else _DEFAULT_NOT_READY_S
 
 
 def evicted_after(cluster: Cluster) -> float:
@@ -40,7 +40,7 @@ def evicted_after(cluster: Cluster) -> float:
     return float(value) if value else _DEFAULT_EVICTION_S
 
 
-def span(text: str) -> float:
+def parse_go_duration(text: str) -> float:
     """Convert a Go duration, such as "16s" or "1m30s", to seconds."""
     return sum(float(number) * _UNITS[unit] for number, unit in re.findall(r"([\d.]+)(ms|s|m|h)", text))
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 
-from holdfast.base.waiting import OwnTrouble
+from holdfast.base.waiting import ClusterConnectionError
 
 
 class ApiError(Exception):
@@ -31,11 +31,11 @@ class Forbidden(ApiError):
     """RBAC denies the call (403)."""
 
 
-class Unreachable(ApiError, OwnTrouble):
+class Unreachable(ApiError, ClusterConnectionError):
     """The connection failed or timed out, so `status` is 0. The call may or may not have taken effect."""
 
 
-class Overloaded(ApiError, OwnTrouble):
+class Overloaded(ApiError, ClusterConnectionError):
     """The API server throttled the call (429) or timed out while handling it (504)."""
 
 
@@ -47,5 +47,5 @@ def error_for(status: int, reason: str, message: str, causes: Mapping[str, str] 
     return _BY_STATUS.get(status, ApiError)(status, reason, message, causes)
 
 
-class CutShort(Unreachable):
+class TruncatedResponse(Unreachable):
     """The connection closed before the response body was complete."""

@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING
 
 from yaml import safe_load
 
-from holdfast.base.limits import api_call_s
+from holdfast.base.limits import api_timeout_s
 from holdfast.base.waiting import Deadline
 from holdfast.kube.errors import ApiError, Unreachable
 
@@ -45,7 +45,7 @@ def execute(
     """
     deadline = Deadline(within + transport.travel_s)
     stream = _open_exec_stream(
-        transport, namespace, pod, command, container, stdin is not None, min(api_call_s(), within)
+        transport, namespace, pod, command, container, stdin is not None, min(api_timeout_s(), within)
     )
     try:
         stdin_broken = False
@@ -79,7 +79,7 @@ class ExecSession:
     def __init__(
         self, transport: ApiTransport, namespace: str, pod: str, command: Sequence[str], container: str | None
     ) -> None:
-        self._stream = _open_exec_stream(transport, namespace, pod, command, container, True, api_call_s())
+        self._stream = _open_exec_stream(transport, namespace, pod, command, container, True, api_timeout_s())
 
     def ask(self, request: str, within: float) -> str | None:
         """Send one line and return the response. On a timeout or exit, close the session and return None."""

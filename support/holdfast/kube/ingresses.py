@@ -12,7 +12,7 @@ _IS_DEFAULT_CLASS = "ingressclass.kubernetes.io/is-default-class"
 _GENERIC_WORDS = {"ingress", "controller", "gateway", "kubernetes"}  # too common to identify a controller
 
 
-def without_controller(ingress: Json, classes: Sequence[Json] | None, controller_pods: Sequence[Json]) -> str:
+def why_no_controller(ingress: Json, classes: Sequence[Json] | None, controller_pods: Sequence[Json]) -> str:
     """Return why no controller seems to serve the Ingress, or "" if one does. This is a hint, not a verdict.
 
     A controller that serves an Ingress writes an address into its status. Controllers that listen on the nodes often do

@@ -22,7 +22,7 @@ _MAX_BYTES = 10 * yaml_files.MEGABYTE  # some 1,500 clusters with their certific
 
 
 @dataclass(frozen=True, slots=True)
-class Access:
+class KubeContext:
     """The cluster and user settings of one kubeconfig context. All paths are absolute."""
 
     context: str
@@ -40,7 +40,7 @@ class Kubeconfig:
     clusters: Mapping[str, Json]
     users: Mapping[str, Json]
 
-    def access(self, context: str = "") -> Access:
+    def resolve_context(self, context: str = "") -> KubeContext:
         """Return the cluster and user settings of a context, by default the current one.
 
         Raises Refusal if no file exists, or if the context or its cluster is not defined.
@@ -58,7 +58,7 @@ class Kubeconfig:
         if not cluster or not cluster.get("server"):
             message = f'The context "{context}" in {self} has no server address.'
             raise Refusal(message, f'Define the cluster "{entry.get("cluster")}" there.', ExitCode.NO_PLATFORM)
-        return Access(context, cluster, self.users.get(str(entry.get("user")), {}))
+        return KubeContext(context, cluster, self.users.get(str(entry.get("user")), {}))
 
     def __str__(self) -> str:
         return ", ".join(map(str, self.files))
@@ -101,7 +101,7 @@ def _parse_file(file: Path) -> Json | None:
             reason = "`exec` has no settings below it"
         else:
             return dict(body)
-    except yaml_files.Unreadable as error:
+    except yaml_files.UnreadableYaml as error:
         reason = str(error)
     except (AttributeError, TypeError):
         reason = _EMPTY
@@ -116,7 +116,7 @@ def _invalid_kubeconfig_error(file: Path, reason: str) -> Refusal:
     )
 
 
-def _keep_as_text(value: Any, text: str, key_path: yaml_files.Place) -> Any:
+def _keep_as_text(value: Any, text: str, key_path: yaml_files.YamlKeyPath) -> Any:
     """Keep an unquoted YAML value as text, since a name or token may be all digits. Nulls and extensions
     stay typed.
     """

@@ -14,13 +14,13 @@ USE_WAYPOINT = "istio.io/use-waypoint"
 _AMBIENT = "ambient.istio.io/redirection"
 
 
-def own_containers(spec: Json) -> Sequence[Json]:
+def containers_without_sidecars(spec: Json) -> Sequence[Json]:
     """Return a pod spec's containers without mesh sidecars, or all of them if it has no others, as in a gateway."""
     containers: Sequence[Json] = spec.get("containers") or []
     return [container for container in containers if container.get("name") not in SIDECARS] or containers
 
 
-def behind_waypoint(cluster: Cluster, namespace: str, pod: Json, addresses: Collection[str]) -> list[str]:
+def services_behind_waypoint(cluster: Cluster, namespace: str, pod: Json, addresses: Collection[str]) -> list[str]:
     """Return the names of the Services that use an Istio ambient waypoint, and select this pod or have these IPs."""
     if (pod["metadata"].get("annotations") or {}).get(_AMBIENT) != "enabled":
         return []

@@ -13,7 +13,7 @@ _NAMESPACE_LABELS = {_NAME_LABEL: "holdfast", "app.kubernetes.io/managed-by": "h
 _OBSERVER_LABELS = {"holdfast.dev/role": "observer", "app.kubernetes.io/managed-by": "holdfast"}
 
 
-def isolating(policies: Iterable[Json], labels: Mapping[str, str]) -> list[Json]:
+def isolating_policies(policies: Iterable[Json], labels: Mapping[str, str]) -> list[Json]:
     """Return the NetworkPolicies that restrict ingress to a pod with these labels."""
     selecting = (policy for policy in policies if selects(policy["spec"].get("podSelector") or {}, labels))
     return [policy for policy in selecting if "Ingress" in policy["spec"].get("policyTypes", ["Ingress"])]
@@ -24,7 +24,7 @@ def closed_ports(policies: Iterable[Json], labels: Mapping[str, str], ports: Col
 
     A rule with an ipBlock or a named port counts as open, because only a connection attempt could show otherwise.
     """
-    applicable = isolating(policies, labels)
+    applicable = isolating_policies(policies, labels)
     if not applicable:
         return []
     rules = []
@@ -59,13 +59,13 @@ def _may_allow_port(rule: Json, port: int) -> bool:
     return False
 
 
-def rule_for(ports: Iterable[int]) -> Json:
+def observer_ingress_rule(ports: Iterable[int]) -> Json:
     """Return a NetworkPolicy ingress rule that allows holdfast's namespace to reach these ports."""
     sender = {"namespaceSelector": {"matchLabels": {_NAME_LABEL: _NAMESPACE_LABELS[_NAME_LABEL]}}}
     return {"from": [sender], "ports": [{"port": port} for port in sorted(set(ports))]}
 
 
-def letting_in(namespace: str, policy: Json, ports: Sequence[int]) -> str:
+def allow_observer_command(namespace: str, policy: Json, ports: Sequence[int]) -> str:
     """Return a kubectl command that adds a NetworkPolicy to let the observer reach ports that `policy` blocks.
 
     The new policy selects only pods that are isolated already. On any other pod it would block all other traffic.
@@ -74,15 +74,17 @@ def letting_in(namespace: str, policy: Json, ports: Sequence[int]) -> str:
         "apiVersion": "networking.k8s.io/v1",
         "kind": "NetworkPolicy",
         "metadata": {"name": f"holdfast-{policy['metadata']['name'][:200]}-{ports[0]}", "namespace": namespace},
-        "spec": {"podSelector": policy["spec"].get("podSelector") or {}, "ingress": [rule_for(ports)]},
+        "spec": {"podSelector": policy["spec"].get("podSelector") or {}, "ingress": [observer_ingress_rule(ports)]},
     }
     return f"echo '{json.dumps(body)}' | kubectl apply -f -"
 
 
-def shut_out(namespace: str, policies: Sequence[Json], labels: Mapping[str, str], ports: Collection[int]) -> str:
+def why_observer_blocked(
+    namespace: str, policies: Sequence[Json], labels: Mapping[str, str], ports: Collection[int]
+) -> str:
     """Return a message that names the NetworkPolicy blocking the observer from these ports, with the fix, or ""."""
     if not (closed := closed_ports(policies, labels, ports)):
         return ""
-    policy, port_list = isolating(policies, labels)[0], ", ".join(map(str, closed))
+    policy, port_list = isolating_policies(policies, labels)[0], ", ".join(map(str, closed))
     problem = f"the NetworkPolicy {policy['metadata']['name']} blocks holdfast's pods from port {port_list}"
-    return f"{problem}. To let them in: {letting_in(namespace, policy, closed)}"
+    return f"{problem}. To let them in: {allow_observer_command(namespace, policy, closed)}"

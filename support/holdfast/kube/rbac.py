@@ -29,7 +29,7 @@ class Permission:
         return f"{self.verb} {kind}{name}{scope}"
 
 
-def lacking(cluster: Cluster, permissions: Iterable[Permission]) -> list[Permission]:
+def find_missing_permissions(cluster: Cluster, permissions: Iterable[Permission]) -> list[Permission]:
     """Return the permissions that the current account lacks, using one SelfSubjectAccessReview for each."""
 
     def is_granted(permission: Permission) -> bool:
@@ -43,6 +43,6 @@ def lacking(cluster: Cluster, permissions: Iterable[Permission]) -> list[Permiss
         return [permission for permission, granted in zip(unique, results, strict=True) if not granted]
 
 
-def may_do_anything(cluster: Cluster) -> bool:
+def is_cluster_admin(cluster: Cluster) -> bool:
     """Return whether the account is a cluster administrator, which makes other permission checks unnecessary."""
     return cluster.allowed(ANYTHING, ANYTHING)

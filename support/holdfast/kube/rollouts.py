@@ -8,16 +8,18 @@ from collections.abc import Callable
 from holdfast.kube.client import Cluster
 from holdfast.kube.errors import NotFound
 from holdfast.kube.kinds import Json
-from holdfast.kube.rbac import Permission, lacking
-from holdfast.kube.workloads import PodOwners, desired_of, objects_of
+from holdfast.kube.rbac import Permission, find_missing_permissions
+from holdfast.kube.workloads import PodOwners, desired_pod_count, objects_of
 
 _DEFAULT = "25%"  # of both maxSurge and maxUnavailable
 
 
-def gap_in_rollout(body: Json) -> str:
+def rollout_downtime_cause(body: Json) -> str:
     """Describe the setting that lets all of a workload's pods be down during a rollout, or return "" if none does."""
     if "updateStrategy" in body["spec"]:
-        return _in_place_downtime_cause(body["spec"]["updateStrategy"].get("rollingUpdate") or {}, desired_of(body))
+        return _in_place_downtime_cause(
+            body["spec"]["updateStrategy"].get("rollingUpdate") or {}, desired_pod_count(body)
+        )
     strategy, replicas = body["spec"].get("strategy") or {}, int(body["spec"].get("replicas", 1))
     if strategy.get("type") == "Recreate":
         return "strategy Recreate"
@@ -48,14 +50,14 @@ def _in_place_downtime_cause(rolling: Json, replicas: int) -> str:
     )
 
 
-def why_not_released(cluster: Cluster, namespace: str, workload: PodOwners) -> str:
+def why_cannot_roll_out(cluster: Cluster, namespace: str, workload: PodOwners) -> str:
     """Return why holdfast cannot roll out this workload by changing its pod template, or "" if it can."""
     if workload.kind == "Deployment":
         return ""
     if workload.owner:
         return f"holdfast cannot release {workload.owner}: its controller has its own rollout procedure"
     permission = Permission("patch", "daemonsets", namespace)
-    if workload.kind == "DaemonSet" and lacking(cluster, [permission]):
+    if workload.kind == "DaemonSet" and find_missing_permissions(cluster, [permission]):
         return f"this account may not {permission}"
     try:
         strategies = [body["spec"].get("updateStrategy") or {} for body in objects_of(cluster, namespace, workload)]

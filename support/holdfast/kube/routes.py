@@ -35,14 +35,16 @@ class Route:
         return f"the {self.kind} {self.body['metadata']['name']}"
 
 
-def serving(routes: Sequence[Route], host: str, page: str) -> list[Route]:
+def routes_for_request(routes: Sequence[Route], host: str, page: str) -> list[Route]:
     """Return the routes that would receive a request for this host and URL path: the longest prefix matches."""
-    matching = [route for route in of_host(routes, host) if _has_path_prefix(page.partition("?")[0], route.path)]
+    matching = [
+        route for route in routes_for_host(routes, host) if _has_path_prefix(page.partition("?")[0], route.path)
+    ]
     longest = max((len(route.path) for route in matching), default=0)
     return [route for route in matching if len(route.path) == longest]
 
 
-def of_host(routes: Sequence[Route], host: str) -> list[Route]:
+def routes_for_host(routes: Sequence[Route], host: str) -> list[Route]:
     """Return the routes whose host pattern matches this host."""
     return [route for route in routes if fnmatchcase(host, route.host or "*")]
 
@@ -69,7 +71,7 @@ def routes_in(objects: Mapping[str, Sequence[Json]], gateway: Gateway = lambda *
     return routes
 
 
-def balancer_of(body: Json) -> str:
+def load_balancer_address(body: Json) -> str:
     """Return the load balancer's IP or host name from the status of an Ingress or Service, or "" if it has none."""
     first = (body.get("status", {}).get("loadBalancer", {}).get("ingress") or [{}])[0]
     return str(first.get("ip") or first.get("hostname") or "")
@@ -101,7 +103,7 @@ def _parse_ingress(body: Json) -> Iterator[Route]:
             if backend := (entry["backend"] or {}).get("service"):
                 port = backend.get("port", {}).get("number") or backend.get("port", {}).get("name", "")
                 path = _literal_prefix(entry.get("path"))
-                yield Route(body, "Ingress", host, path, backend["name"], port, secure, balancer_of(body))
+                yield Route(body, "Ingress", host, path, backend["name"], port, secure, load_balancer_address(body))
 
 
 def _parse_http_route(body: Json, gateway: Gateway) -> Iterator[Route]:

@@ -22,7 +22,7 @@ def _matches_expression(labels: Mapping[str, str], term: Json) -> bool:
     return by_operator.get(term["operator"], value is None)  # the default is for DoesNotExist
 
 
-def as_text(selector: Json) -> str:
+def format_selector(selector: Json) -> str:
     """Format a label selector in the syntax of `kubectl get -l`."""
     terms = [f"{key}={value}" for key, value in (selector.get("matchLabels") or {}).items()]
     for expression in selector.get("matchExpressions") or []:
@@ -33,7 +33,7 @@ def as_text(selector: Json) -> str:
     return ",".join(terms)
 
 
-def parsed(text: str) -> Json | None:
+def parse_selector(text: str) -> Json | None:
     """Parse a selector in the syntax of `kubectl get -l`. Return None for forms that are left to the API server."""
     labels, terms = {}, []
     for term in filter(None, map(str.strip, re.split(r",(?![^(]*\))", text))):
@@ -47,7 +47,7 @@ def parsed(text: str) -> Json | None:
     return {"matchLabels": labels, "matchExpressions": terms}
 
 
-def of_all(selectors: Sequence[Json]) -> Json:
+def covering_selector(selectors: Sequence[Json]) -> Json:
     """Return one selector that matches everything that any of these selectors does, and possibly more."""
     if len(selectors) == 1:
         return selectors[0]

@@ -9,10 +9,10 @@ from itertools import chain
 from holdfast.kube.client import Cluster, Objects
 from holdfast.kube.errors import error_for
 from holdfast.kube.kinds import Json
-from holdfast.kube.selectors import parsed, selects
+from holdfast.kube.selectors import parse_selector, selects
 
 
-class Index:
+class LabelIndex:
     """An index of Kubernetes objects by name and by label."""
 
     def __init__(self, bodies: Iterable[Json]) -> None:
@@ -29,7 +29,7 @@ class Index:
         return [body for body in candidates if selects(selector, body["metadata"].get("labels") or {})]
 
 
-class Selectors:
+class SelectorIndex:
     """An index of objects that have a label selector, such as Services, for finding those that select a pod."""
 
     def __init__(self, pairs: Sequence[tuple[Json, Json]]) -> None:
@@ -58,7 +58,7 @@ class Snapshot(Cluster):
 
     def __init__(self, live: Cluster, namespace: str, listed: Mapping[str, Sequence[Json]]) -> None:
         super().__init__(live._transport, live.context, live.server)
-        self._indexes = {(kind, namespace): Index(bodies) for kind, bodies in listed.items()}
+        self._indexes = {(kind, namespace): LabelIndex(bodies) for kind, bodies in listed.items()}
 
     def get(self, kind: str, name: str, namespace: str | None = None) -> Json:
         """Return one object from the snapshot, or from the API server if its kind was not listed. Raises NotFound."""
@@ -73,7 +73,7 @@ class Snapshot(Cluster):
         """List objects from the snapshot, or from the API server if the snapshot lacks the kind or cannot
         filter so.
         """
-        index, selector = self._indexes.get((kind, namespace or "")), parsed(labels)
+        index, selector = self._indexes.get((kind, namespace or "")), parse_selector(labels)
         if index is None or selector is None or fields:
             return super().list(kind, namespace, labels, fields)
         return index.selected(selector)

@@ -19,13 +19,13 @@ import websocket
 
 from holdfast.base.errors import Refusal
 from holdfast.base.stops import BEFORE_REPEAT
-from holdfast.base.waiting import SYSTEM_CLOCK, Deadline, api_call
-from holdfast.kube.authentication import Credential, SignIn
-from holdfast.kube.causes import chain_of
+from holdfast.base.waiting import SYSTEM_CLOCK, Deadline, timed_api_call
+from holdfast.kube.authentication import Credential, CredentialProvider
+from holdfast.kube.causes import exception_chain
 from holdfast.kube.connections import ApiClient, ApiClients, open_socket
-from holdfast.kube.errors import ApiError, CutShort, Unreachable, error_for
+from holdfast.kube.errors import ApiError, TruncatedResponse, Unreachable, error_for
 from holdfast.kube.kinds import Json
-from holdfast.kube.kubeconfig import Access
+from holdfast.kube.kubeconfig import KubeContext
 from holdfast.kube.streams import Stream
 
 T = TypeVar("T")
@@ -40,7 +40,7 @@ _CLOSED_ERRORS = (ConnectionResetError, ConnectionAbortedError, BrokenPipeError,
 class ApiTransport:
     """Sends requests to one API server with the credentials of one context."""
 
-    def __init__(self, access: Access, sign_in: SignIn) -> None:
+    def __init__(self, access: KubeContext, sign_in: CredentialProvider) -> None:
         self.server: str = access.cluster["server"].rstrip("/")
         self._sign_in, self._clients = sign_in, ApiClients(access, sign_in.credential())
         self.travel_s = 0.0  # network latency, added to every timeout because callers assume a nearby server
@@ -62,7 +62,7 @@ class ApiTransport:
         retry_if_closed = method == "GET" or path.endswith("/selfsubjectaccessreviews")
         # An eviction's 429 may come from a PodDisruptionBudget, which the caller must see.
         retry_if_throttled = not (method == "POST" and path.endswith("/eviction"))
-        with api_call():
+        with timed_api_call():
             return self._call_with_retries(
                 attempt, within, retry_if_closed=retry_if_closed, retry_if_throttled=retry_if_throttled
             )
@@ -101,7 +101,7 @@ class ApiTransport:
             except _NETWORK_ERRORS as error:
                 raise Unreachable(0, "could not open a stream to the API server", f"{path}: {error}") from error
 
-        with api_call():
+        with timed_api_call():
             return self._call_with_retries(attempt, within, retry_if_closed=False, retry_if_throttled=True)
 
     def now(self) -> datetime:
@@ -127,12 +127,12 @@ class ApiTransport:
         credential, renewed = self._credential(), False
         deadline = Deadline(within + self.travel_s)
         while True:
-            client = self._clients.presenting(credential)
+            client = self._clients.for_credential(credential)
             try:
                 return attempt(client, deadline)
             except ApiError as error:
                 remaining, pause = deadline.left(), max(error.retry_after, _MIN_RETRY_DELAY_S)
-                closed = not proxied if isinstance(error, CutShort) else _was_closed(error)
+                closed = not proxied if isinstance(error, TruncatedResponse) else _was_closed(error)
                 if error.status == 401 and not renewed and (newer := self._credential(credential)) != credential:
                     credential, renewed, deadline = newer, True, Deadline(remaining)
                 elif error.status == 429 and retry_if_throttled and pause < remaining:
@@ -190,7 +190,7 @@ def _timeout_until(deadline: Deadline) -> float:
 
 def _was_closed(error: ApiError) -> bool:
     """Return whether a call failed because the other end closed or reset the connection."""
-    return isinstance(error, Unreachable) and any(isinstance(cause, _CLOSED_ERRORS) for cause in chain_of(error))
+    return isinstance(error, Unreachable) and any(isinstance(cause, _CLOSED_ERRORS) for cause in exception_chain(error))
 
 
 def _read_body(response: urllib3.BaseHTTPResponse, deadline: Deadline) -> bytes:
@@ -205,7 +205,7 @@ def _read_body(response: urllib3.BaseHTTPResponse, deadline: Deadline) -> bytes:
             raise ConnectionError(f"{missing} bytes are missing")
     except (urllib3.exceptions.HTTPError, OSError) as error:
         response.close()
-        kind = Unreachable if deadline.over else CutShort
+        kind = Unreachable if deadline.over else TruncatedResponse
         raise kind(0, "the API server's response was incomplete", str(error)) from error
     return b"".join(chunks)
 

@@ -46,7 +46,7 @@ class PodOwners(Protocol):
         """The label selector of the workload's pods in kubectl syntax. It is passed to the API server unparsed."""
 
 
-def instances(cluster: Cluster, namespace: str, workload: PodOwners) -> list[Json]:
+def list_owned_pods(cluster: Cluster, namespace: str, workload: PodOwners) -> list[Json]:
     """Return the pods that a workload owns, including terminating ones but not finished ones."""
     pods = cluster.list("pods", namespace, workload.selector)
     sets = replica_sets(cluster, namespace, workload) if workload.kind == "Deployment" or workload.owner else []
@@ -64,13 +64,13 @@ def objects_of(cluster: Cluster, namespace: str, workload: PodOwners) -> list[Js
     sets = sorted(replica_sets(cluster, namespace, workload), key=lambda body: body["metadata"]["creationTimestamp"])
     if sets:
         return [body for body in reversed(sets) if body["spec"].get("replicas")] or sets[-1:]
-    if not (pods := instances(cluster, namespace, workload)):
+    if not (pods := list_owned_pods(cluster, namespace, workload)):
         raise error_for(404, "NotFound", f"{workload.owner} owns no pod and no ReplicaSet")
     return [{"metadata": pods[0]["metadata"], "spec": {"replicas": len(pods), "template": pods[0]}}]
 
 
-def desired_of(body: Json) -> int:
-    """Return a workload's desired pod count: `replicas`, an operator's `instances`, or a DaemonSet's node count."""
+def desired_pod_count(body: Json) -> int:
+    """Return a workload's desired pod count: `replicas`, an operator's `list_owned_pods`, or a DaemonSet's node count."""
     spec, on_nodes = body["spec"], body.get("status", {}).get("desiredNumberScheduled", 1)
     return int(spec.get("replicas", spec.get("instances", on_nodes)))
 
@@ -108,7 +108,7 @@ def is_schedulable(node: Json) -> bool:
     return is_ready(node) and not node.get("spec", {}).get("unschedulable")
 
 
-def is_reserved(node: Json) -> bool:
+def has_blocking_taint(node: Json) -> bool:
     """Return whether a taint keeps ordinary pods off a node, as on a control plane node or a virtual node."""
     return any(taint["effect"] in ("NoSchedule", "NoExecute") for taint in node.get("spec", {}).get("taints", []))
 
@@ -139,7 +139,7 @@ def outlives_pod(pod: Json, container: str, directory: str) -> bool:
     """Return whether a container's directory is on a volume that outlives the pod. For "", any such volume counts."""
     if not directory:
         return not mounts_only_ephemeral(pod, container)
-    mount = mount_under(pod, container, directory)
+    mount = mount_containing(pod, container, directory)
     return mount is not None and mount["name"] in _durable_volumes(pod)
 
 
@@ -149,7 +149,7 @@ def _durable_volumes(pod: Json) -> set[str]:
     return {volume["name"] for volume in pod["spec"].get("volumes", []) if ephemeral_types.isdisjoint(volume)}
 
 
-def not_started(status: Json) -> str:
+def why_not_started(status: Json) -> str:
     """Return why a pod with this status has not started, or "" if nothing is blocking it."""
     for entry in [*status.get("initContainerStatuses", []), *status.get("containerStatuses", [])]:
         waiting = entry.get("state", {}).get("waiting")
@@ -162,16 +162,16 @@ def not_started(status: Json) -> str:
 
 
 @dataclass(frozen=True, slots=True)
-class Restarted:
+class RestartedContainer:
     """A running container that has restarted more than once, and whose previous run was short."""
 
     container: str
-    why: str
+    reason: str
     ended: datetime  # when its previous run ended
-    until: datetime  # by then it has run twice as long as last time, and is no longer crash-looping
+    stable_at: datetime  # by then it has run twice as long as last time, and is no longer crash-looping
 
 
-def crash_looping(status: Json) -> Iterator[Restarted]:
+def crash_looping(status: Json) -> Iterator[RestartedContainer]:
     """Yield the running containers in a pod's status that may be crash-looping."""
     for entry in [*status.get("initContainerStatuses", []), *status.get("containerStatuses", [])]:
         terminated = entry.get("lastState", {}).get("terminated") or {}
@@ -183,7 +183,7 @@ def crash_looping(status: Json) -> Iterator[Restarted]:
         previous_uptime = ended - started
         if previous_uptime < _BACKOFF_RESET:
             reason = f"{terminated.get('reason', 'ended')}, exit code {terminated.get('exitCode', 'unknown')}"
-            yield Restarted(entry["name"], reason, ended, restarted + 2 * previous_uptime)
+            yield RestartedContainer(entry["name"], reason, ended, restarted + 2 * previous_uptime)
 
 
 def failed_probes(cluster: Cluster, namespace: str, uid: str, probe: str) -> list[Json]:
@@ -206,7 +206,7 @@ def _describe_waiting_state(reason: str, message: str) -> str:
     return f"cannot start: {reason} {message[:_QUOTED_LENGTH]}".strip()
 
 
-def mount_under(pod: Json, container: str, directory: str) -> Json | None:
+def mount_containing(pod: Json, container: str, directory: str) -> Json | None:
     """Return the volume mount that holds a container's directory, or None if it is not on a volume."""
     mounts = []
     for mount in _volume_mounts(pod, container):
@@ -218,5 +218,5 @@ def mount_under(pod: Json, container: str, directory: str) -> Json | None:
 
 def is_on_claim(pod: Json, container: str, directory: str) -> bool:
     """Return whether a container's directory is on a PersistentVolumeClaim."""
-    mount = mount_under(pod, container, directory)
+    mount = mount_containing(pod, container, directory)
     return mount is not None and mount["name"] in claims_of(pod)

@@ -14,12 +14,12 @@ from holdfast.observer import token
 from holdfast.observer.agent import bootstrap
 from holdfast.observer.bundle import bundle_for
 from holdfast.observer.install import NAMESPACE, OLD_OBSERVER, CannotRun, NotInstalled
-from holdfast.observer.instances import DAEMONSETS, Instance, nodes_of
+from holdfast.observer.instances import DAEMONSETS, SharedWorkload, nodes_of
 from holdfast.observer.placement import Placement
-from holdfast.observer.rollout import NoRoom, await_ready
+from holdfast.observer.rollout import PodsUnschedulable, await_ready
 from holdfast.observer.workload import OwnWorkload
 from holdfast.profiles import Profile
-from holdfast.profiles.observer import Source
+from holdfast.profiles.observer import ObserverSection
 
 _HERE = Path(__file__).parent
 _PLACEMENT_TRIES = 3  # how often to choose nodes, if all chosen ones turn out to be full
@@ -31,24 +31,24 @@ WORKLOAD = OwnWorkload(DAEMONSETS, "observer", _HERE / "manifests/observer.yaml"
 class Agents:
     """The agents that one run uses."""
 
-    instance: Instance
+    instance: SharedWorkload
     placement: Placement
     nodes: set[str]  # where the run has requested an agent
-    without: list[str]  # where it wanted one, but none became ready
+    nodes_without_agent: list[str]  # where it wanted one, but none became ready
     within: float  # seconds to wait for an agent
-    new: Collection[str] = ()  # nodes whose agent was started for this run, and has no code bundle yet
+    new_nodes: Collection[str] = ()  # nodes whose agent was started for this run, and has no code bundle yet
 
     def extend_to(self, node: str) -> None:
         """Start an agent on one more node, to which a pod has moved. Raises `NotInstalled` or `ApiError`."""
-        if node not in Placement.of(self.instance.cluster, ()).fit:
+        if node not in Placement.from_cluster(self.instance.cluster, ()).eligible_nodes:
             raise NotInstalled("the node is not a Linux node that can run DaemonSets")
         daemon_set = self.instance.read()
-        self.instance.join({}, shrink=False, also=[node])
+        self.instance.add_users({}, shrink=False, also=[node])
         try:
             await_ready(self.instance, WORKLOAD.role, self.within, [node])
         except NotInstalled:
             if daemon_set and node not in nodes_of(daemon_set):  # otherwise its pod holds another run's journals
-                self.instance.join({}, shrink=False, without=[node])
+                self.instance.add_users({}, shrink=False, without=[node])
             raise
         self.nodes.add(node)
 
@@ -59,13 +59,13 @@ class Agents:
         """
         if any(pod["spec"].get("nodeName") in self.nodes for pod in pods):
             return False
-        placement = Placement.of(self.instance.cluster, ())
-        if not self.nodes.isdisjoint(placement.fit):
+        placement = Placement.from_cluster(self.instance.cluster, ())
+        if not self.nodes.isdisjoint(placement.eligible_nodes):
             return False
-        for node in sorted(placement.others(())):
+        for node in sorted(placement.choose_spare_nodes(())):
             with contextlib.suppress(NotInstalled):
                 self.extend_to(node)
-        return not self.nodes.isdisjoint(placement.fit)
+        return not self.nodes.isdisjoint(placement.eligible_nodes)
 
 
 def workload_for(profiles: Collection[Profile]) -> OwnWorkload:
@@ -73,9 +73,9 @@ def workload_for(profiles: Collection[Profile]) -> OwnWorkload:
     return replace(WORKLOAD, variables={bootstrap.DIGEST_VARIABLE: bundle_for(profiles).digest})
 
 
-def demand_node(placement: Placement) -> None:
+def require_eligible_node(placement: Placement) -> None:
     """Raise `CannotRun` if the cluster has nodes, but none that can run the observer's DaemonSet."""
-    if placement.nodes and not placement.fit:
+    if placement.nodes and not placement.eligible_nodes:
         raise CannotRun(
             "holdfast's observer is a DaemonSet, but no node can run it (Fargate and virtual nodes cannot): "
             "add a regular Linux node"
@@ -83,17 +83,17 @@ def demand_node(placement: Placement) -> None:
 
 
 def install(
-    cluster: Cluster, source: Source, profiles: Collection[Profile], within: float, *, hasty: bool = False
+    cluster: Cluster, source: ObserverSection, profiles: Collection[Profile], within: float, *, fail_fast: bool = False
 ) -> Agents:
     """Install the observer, and wait until an agent is Ready on each needed node that can run one.
 
-    With `hasty`, fail as soon as no node is starting a pod. Raises `NotInstalled` or `ApiError`.
+    With `fail_fast`, fail as soon as no node is starting a pod. Raises `NotInstalled` or `ApiError`.
     """
-    placement, workload = Placement.of(cluster, profiles), workload_for(profiles)
+    placement, workload = Placement.from_cluster(cluster, profiles), workload_for(profiles)
     name = token.usable_name(cluster, workload.name_for(source))
-    demand_node(placement)
+    require_eligible_node(placement)
     with workload.installing(
-        cluster, name, source, placement.hosting, prepare=partial(token.provide, cluster)
+        cluster, name, source, placement.nodes_by_namespace, prepare=partial(token.ensure_token, cluster)
     ) as installation:
 
         def request_nodes(others: Collection[str], without: Collection[str], *, first: bool = False) -> set[str]:
@@ -101,38 +101,43 @@ def install(
 
             Only the first call may remove unused agents, because another run may have started during a wait.
             """
-            users = {namespace: {*nodes, *others} & placement.fit for namespace, nodes in placement.hosting.items()}
-            installation.instance.join(
-                users, shrink=first and installation.alone and bool(users), also=others, without=without
+            users = {
+                namespace: {*nodes, *others} & placement.eligible_nodes
+                for namespace, nodes in placement.nodes_by_namespace.items()
+            }
+            installation.instance.add_users(
+                users, shrink=first and installation.is_only_user and bool(users), also=others, without=without
             )
-            return ({*others, *placement.busy} & placement.fit) - {*without}
+            return ({*others, *placement.profile_nodes} & placement.eligible_nodes) - {*without}
 
         full_nodes: set[str] = set()
         for attempt in range(1, _PLACEMENT_TRIES + 1):
-            others = placement.others(nodes_of(installation.found), full_nodes)
+            others = placement.choose_spare_nodes(nodes_of(installation.workload_object), full_nodes)
             nodes = request_nodes(others, full_nodes, first=attempt == 1)
             try:
-                rollout = await_ready(installation.instance, WORKLOAD.role, within, nodes, hasty=hasty)
+                rollout = await_ready(installation.instance, WORKLOAD.role, within, nodes, fail_fast=fail_fast)
                 break
-            except NoRoom:
+            except PodsUnschedulable:
                 full_nodes |= nodes
-                if attempt == _PLACEMENT_TRIES or not placement.others((), full_nodes):
+                if attempt == _PLACEMENT_TRIES or not placement.choose_spare_nodes((), full_nodes):
                     raise
-        if rollout.hopeless:  # remove the pods that cannot run
-            nodes = request_nodes(others, {*full_nodes, *rollout.hopeless})
-    without = sorted({*placement.busy, *others} - {*rollout.ready})
-    return Agents(installation.instance, placement, nodes, without, within, nodes - nodes_of(installation.found))
+        if rollout.cannot_start:  # remove the pods that cannot run
+            nodes = request_nodes(others, {*full_nodes, *rollout.cannot_start})
+    without = sorted({*placement.profile_nodes, *others} - {*rollout.ready})
+    return Agents(
+        installation.instance, placement, nodes, without, within, nodes - nodes_of(installation.workload_object)
+    )
 
 
-def forecast(cluster: Cluster, source: Source, profiles: Collection[Profile]) -> str:
+def describe_footprint(cluster: Cluster, source: ObserverSection, profiles: Collection[Profile]) -> str:
     """Return a sentence on how many nodes will run the observer, and how many must pull its image. Raises
     `ApiError`.
     """
-    placement = Placement.of(cluster, profiles)
+    placement = Placement.from_cluster(cluster, profiles)
     name = token.usable_name(cluster, workload_for(profiles).name_for(source))
-    daemon_set = Instance(cluster, DAEMONSETS, name).read()
+    daemon_set = SharedWorkload(cluster, DAEMONSETS, name).read()
     current = nodes_of(daemon_set) if daemon_set else set()
-    nodes = (placement.busy & placement.fit) | placement.others(current)
+    nodes = (placement.profile_nodes & placement.eligible_nodes) | placement.choose_spare_nodes(current)
     new_nodes = [node for node in placement.nodes if node["metadata"]["name"] in nodes - current]
     pulling = sum(not _has_image(node, source.image) for node in new_nodes)
     return (
@@ -141,9 +146,9 @@ def forecast(cluster: Cluster, source: Source, profiles: Collection[Profile]) ->
     )
 
 
-def open_observer(cluster: Cluster) -> list[str]:
+def legacy_observer_warnings(cluster: Cluster) -> list[str]:
     """Return a warning if an earlier release's unauthenticated observer is installed, or []. Raises `ApiError`."""
-    if not Instance(cluster, DAEMONSETS, OLD_OBSERVER).read():
+    if not SharedWorkload(cluster, DAEMONSETS, OLD_OBSERVER).read():
         return []
     return [
         f"The DaemonSet {NAMESPACE}/{OLD_OBSERVER} of an earlier release relays requests for any pod, without a token. "

@@ -54,17 +54,17 @@ class Bundle:
                 code[file.relative_to(home.parent).as_posix()] = file
         modules: dict[str, Path] = {}
         for name in store_modules.FILES:
-            modules.update(KINDS.beside(name))
+            modules.update(KINDS.find_files(name))
         code |= {f"{module.replace('.', '/')}.py": file for module, file in modules.items()}
         return {
-            **distributions.pure_files(distributions.needed(self.requires)),
+            **distributions.pure_files(distributions.require_distributions(self.requires)),
             **{path: file.read_bytes() for path, file in code.items()},
             bootstrap.STORE_MODULES: "\n".join(sorted(modules)).encode(),
         }
 
     @cached_property
     def _archive(self) -> bytes:
-        return distributions.zipped(self.files)
+        return distributions.zip_files(self.files)
 
     def send(self, pod_info: Mapping[str, str], post: Callable[[dict[str, Any]], Mapping[str, Any]]) -> None:
         """Upload the bundle in chunks with `post`. Raises `ObserverError`.
@@ -76,7 +76,9 @@ class Bundle:
                 raise BundleRejected(
                     "The observer's pod has restarted, and expects the code of another version of holdfast."
                 )
-            distributions.needed(self.requires, [distributions.PodPython(pod_info["python"], pod_info["machine"])])
+            distributions.require_distributions(
+                self.requires, [distributions.PodPython(pod_info["python"], pod_info["machine"])]
+            )
         except Refusal as refusal:
             raise BundleRejected(refusal.explanation) from refusal
         starts = range(0, len(self._archive), _CHUNK_BYTES)
@@ -93,9 +95,9 @@ def requirements_of(profiles: Collection[Profile]) -> dict[str, Collection[str]]
     return {KINDS.package_of(key): KINDS[key].requires for key in used if KINDS[key].requires}
 
 
-def demand_clients(profiles: Collection[Profile]) -> None:
+def require_client_libraries(profiles: Collection[Profile]) -> None:
     """Raise `Refusal`, with the install command, if the client library for one of the profiles' stores is missing."""
-    distributions.needed(sorted(set[str]().union(*requirements_of(profiles).values())))
+    distributions.require_distributions(sorted(set[str]().union(*requirements_of(profiles).values())))
 
 
 def bundle_for(profiles: Collection[Profile]) -> Bundle:

@@ -15,11 +15,11 @@ class ClockReading:
     offset: float
     uncertainty: float
 
-    def to_ours(self, remote_time: float) -> float:
+    def to_local_time(self, remote_time: float) -> float:
         """Convert a time on the remote clock to the local clock."""
         return remote_time - self.offset
 
-    def joined(self, later: ClockReading) -> ClockReading:
+    def widened_to_cover(self, later: ClockReading) -> ClockReading:
         """Return an offset whose uncertainty covers this reading and a later one, and so the drift between them."""
         low = min(self.offset - self.uncertainty, later.offset - later.uncertainty)
         high = max(self.offset + self.uncertainty, later.offset + later.uncertainty)

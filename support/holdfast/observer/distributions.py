@@ -19,7 +19,7 @@ from packaging.specifiers import SpecifierSet
 from packaging.utils import canonicalize_name
 
 from holdfast.base.errors import ExitCode, Refusal
-from holdfast.programs.installer import how_to_add
+from holdfast.programs.installer import install_instructions
 
 _NATIVE = re.compile(r"\.(so(\.\d+)*|pyd|dylib|dll)$")
 # Outside site-packages, or of no use at run time. Scripts lie in bin/ after an installation with --target.
@@ -56,7 +56,7 @@ ANY_PYTHON = tuple(PodPython(f"3.{minor}.0", machine) for minor in range(11, 17)
 
 
 @dataclass(frozen=True, slots=True)
-class Installed:
+class InstalledDistribution:
     """A distribution in the environment that runs holdfast."""
 
     name: str
@@ -95,7 +95,7 @@ class Installed:
 
 
 @cache
-def installed(name: str) -> Installed | None:
+def find_distribution(name: str) -> InstalledDistribution | None:
     """Return the locally installed distribution with this name, or None."""
     try:
         distribution = importlib.metadata.distribution(name)
@@ -105,7 +105,7 @@ def installed(name: str) -> Installed | None:
     metadata = HeaderParser().parsestr(text.partition("\n\n")[0])  # the README that follows is slow to parse
     origin = distribution.read_text("direct_url.json") or ""
     root = Path(str(distribution.locate_file("")))
-    return Installed(
+    return InstalledDistribution(
         canonicalize_name(name),
         metadata.get("Version", "0"),
         ",".join(metadata.get_all("Requires-Python") or ()),
@@ -134,13 +134,15 @@ def _list_files(distribution: importlib.metadata.Distribution, root: Path) -> li
     return [file.relative_to(root).as_posix() for file in files if file.is_file()]
 
 
-def closure(requires: Iterable[str], pythons: Sequence[PodPython]) -> tuple[list[Installed], list[Requirement]]:
+def resolve_dependencies(
+    requires: Iterable[str], pythons: Sequence[PodPython]
+) -> tuple[list[InstalledDistribution], list[Requirement]]:
     """Resolve requirements transitively against the local environment, leaving out holdfast itself. Raises `Refusal`.
 
     Return the installed distributions that any of the interpreters needs, and the unmet requirements that all of them
     have.
     """
-    present: dict[str, Installed] = {}
+    present: dict[str, InstalledDistribution] = {}
     missing: list[Requirement] = []
     visited: set[tuple[str, str, tuple[PodPython, ...]]] = set()
 
@@ -152,7 +154,7 @@ def closure(requires: Iterable[str], pythons: Sequence[PodPython]) -> tuple[list
         )
         if not targets or (name := canonicalize_name(requirement.name)) == "holdfast":
             return
-        distribution = installed(name)
+        distribution = find_distribution(name)
         if not distribution or not requirement.specifier.contains(distribution.version, prereleases=True):
             requirement.marker = None
             if len(targets) == len(pythons):
@@ -184,22 +186,24 @@ def _is_optional(dependency: str) -> bool:
     return re.search(r"(;|\band) *extra *== *\S+$", dependency) is not None and " or " not in dependency
 
 
-def needed(requires: Iterable[str], pythons: Sequence[PodPython] = ANY_PYTHON) -> list[Installed]:
+def require_distributions(
+    requires: Iterable[str], pythons: Sequence[PodPython] = ANY_PYTHON
+) -> list[InstalledDistribution]:
     """Return the installed distributions for these requirements, including their dependencies.
 
     Raises `Refusal` if one is missing, or supports none of the interpreters.
     """
-    present, missing = closure(requires, pythons)
+    present, missing = resolve_dependencies(requires, pythons)
     if missing := [*dict.fromkeys(missing)]:
         if len(missing) > 1:
             noun, problem = "packages", "lacks them"
-        elif other := installed(canonicalize_name(missing[0].name)):
+        elif other := find_distribution(canonicalize_name(missing[0].name)):
             noun, problem = "package", f"has version {other.version}"
         else:
             noun, problem = "package", "lacks it"
         names = ", ".join(map(str, missing))
         sentence = f"The observer needs the {noun} {names}, and the environment that runs holdfast {problem}."
-        raise Refusal(sentence, how_to_add(missing), ExitCode.USAGE)
+        raise Refusal(sentence, install_instructions(missing), ExitCode.USAGE)
     for distribution in present:
         if not any(SpecifierSet(distribution.python).contains(python.version, prereleases=True) for python in pythons):
             sentence = (
@@ -211,7 +215,7 @@ def needed(requires: Iterable[str], pythons: Sequence[PodPython] = ANY_PYTHON) -
     return present
 
 
-def pure_files(distributions: Iterable[Installed]) -> dict[str, bytes]:
+def pure_files(distributions: Iterable[InstalledDistribution]) -> dict[str, bytes]:
     """Return the non-native files of all these distributions, by path in site-packages. Raises `Refusal`."""
     files: dict[str, bytes] = {}
     for distribution in distributions:
@@ -219,7 +223,7 @@ def pure_files(distributions: Iterable[Installed]) -> dict[str, bytes]:
     return files
 
 
-def zipped(files: Mapping[str, bytes]) -> bytes:
+def zip_files(files: Mapping[str, bytes]) -> bytes:
     """Return a reproducible zip archive of the files. zipimport can read it, except for namespace packages."""
     buffer = io.BytesIO()
     with zipfile.ZipFile(buffer, "w") as archive:

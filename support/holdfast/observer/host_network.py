@@ -33,7 +33,7 @@ class HostNetwork:
         self._last_response = inf  # from the website
 
     @property
-    def trouble(self) -> str:
+    def local_problem(self) -> str:
         """A description of the first local network problem since `watch`, or an empty string."""
         return self._confirmed_problem or self._ongoing_problem
 
@@ -54,7 +54,7 @@ class HostNetwork:
                 self._ping_api_server()
                 self._beats.append(time.monotonic())
 
-    def answered(self, at: float) -> None:
+    def record_response(self, at: float) -> None:
         """Record that the website sent any response at this time, or that the observation ended then."""
         self._confirmed_problem = self._confirmed_problem or self._describe_shared_outage(at)
         self._ongoing_problem = ""
@@ -70,7 +70,7 @@ class HostNetwork:
             return f"neither the website nor the API server responded for {seconds:.0f} s"
         return ""
 
-    def failed(self, at: float, error: str) -> None:
+    def record_failure(self, at: float, error: str) -> None:
         """Record a request without a response. It is a local problem if all errnos in `error` are local or
         from DNS.
         """

@@ -15,7 +15,7 @@ import sys
 import tempfile
 from pathlib import Path
 
-from holdfast.observer.agent.runs import Runs
+from holdfast.observer.agent.runs import AgentRuns
 from holdfast.observer.agent.server import AgentServer
 from holdfast.observer.host_loop import HostLoop
 
@@ -28,7 +28,7 @@ async def _serve(folder: Path) -> None:
     loop.add_signal_handler(signal.SIGTERM, parent.feed_eof)
     await loop.connect_read_pipe(lambda: asyncio.StreamReaderProtocol(parent), sys.stdin)
     if token := (await parent.readline()).decode().strip():
-        server = await AgentServer(Runs(folder), "", token).serve("127.0.0.1", 0)
+        server = await AgentServer(AgentRuns(folder), "", token).serve("127.0.0.1", 0)
         os.write(1, b"%d\n" % server.sockets[0].getsockname()[1])
         await parent.read()
 

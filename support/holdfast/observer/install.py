@@ -16,7 +16,9 @@ NAMESPACE = "holdfast"
 MANAGED = ownership.MANAGED
 ROLE = "holdfast.dev/role"
 INSTANCE = "holdfast.dev/instance"  # the label on a workload, its pods and what they need: the workload's name
-USER = "users.holdfast.dev/"  # annotation prefix, followed by the namespace of a profile that uses the object
+USER_ANNOTATION_PREFIX = (
+    "users.holdfast.dev/"  # annotation prefix, followed by the namespace of a profile that uses the object
+)
 JANITOR = "holdfast.dev/janitor"  # on a run's Lease: the annotation that names its janitor
 OLD_JANITOR, OLD_OBSERVER = "janitor", "observer"  # the workloads' fixed names in earlier releases
 # What the strictest namespaces demand of each container (Pod Security Standard "restricted").
@@ -35,7 +37,7 @@ class CannotRun(NotInstalled, Skipped):
     """The cluster does not let one of holdfast's workloads run, so the scenarios that need it are skipped."""
 
 
-def denied(role: str, message: str) -> CannotRun:
+def admission_denied_error(role: str, message: str) -> CannotRun:
     """Return the error for an observer or janitor (`role`) that admission control has rejected with this message."""
     return CannotRun(str(not_admitted(f"holdfast's {role}", message, NAMESPACE, OTHER_IMAGE)))
 
@@ -64,7 +66,7 @@ def has_namespace(cluster: Cluster, name: str = NAMESPACE) -> bool:
         return True
 
 
-def why_refused(cluster: Cluster, owner: Json) -> str:
+def pod_rejection_reason(cluster: Cluster, owner: Json) -> str:
     """Return the API server's reason for rejecting the pods of a workload or Job, or an empty string."""
     conditions = owner.get("status", {}).get("conditions", [])
     failures = [

@@ -15,7 +15,7 @@ from holdfast.kube.errors import Conflict, Forbidden, NotFound
 from holdfast.kube.lookups import find
 from holdfast.kube.owned import delete_owned
 from holdfast.kube.workloads import is_ready
-from holdfast.observer.install import INSTANCE, NAMESPACE, ROLE, USER
+from holdfast.observer.install import INSTANCE, NAMESPACE, ROLE, USER_ANNOTATION_PREFIX
 
 DAEMONSETS = "daemonsets"
 _NOWHERE = "none.invalid"  # matches no node; an affinity must have at least one term
@@ -24,7 +24,7 @@ Users = Mapping[str, Collection[str]]  # a profile's namespace -> the nodes on w
 
 
 @dataclass(frozen=True, slots=True)
-class Instance:
+class SharedWorkload:
     """A DaemonSet or Deployment in the namespace `holdfast`. Its methods may raise `ApiError`."""
 
     cluster: Cluster
@@ -38,7 +38,7 @@ class Instance:
     def pods(self) -> list[Json]:
         return self.cluster.list("pods", NAMESPACE, f"{INSTANCE}={self.name}")
 
-    def works(self) -> bool:
+    def has_ready_pod(self) -> bool:
         """Return whether at least one of the workload's pods is Ready."""
         return any(map(is_ready, self.pods()))
 
@@ -51,23 +51,27 @@ class Instance:
             related = [("rolebindings", self.name), ("roles", self.name)]
         return [(self.kind, self.name), ("configmaps", self.name), *related]
 
-    def join(self, users: Users, *, shrink: bool, also: Collection[str] = (), without: Collection[str] = ()) -> None:
+    def add_users(
+        self, users: Users, *, shrink: bool, also: Collection[str] = (), without: Collection[str] = ()
+    ) -> None:
         """Register namespaces as users of the shared workload, and start its pods.
 
         A DaemonSet runs on all its users' nodes and on `also`, but not on `without`. With `shrink`, it is removed from
         all other nodes. The remaining pods are not restarted.
         """
-        annotations = {f"{USER}{name}": ",".join(sorted({*nodes} - {*without})) for name, nodes in users.items()}
+        annotations = {
+            f"{USER_ANNOTATION_PREFIX}{name}": ",".join(sorted({*nodes} - {*without})) for name, nodes in users.items()
+        }
         self._update_users_and_nodes(annotations, shrink=shrink, also=also, without=without)
 
-    def leave(self, namespaces: Collection[str], *, shrink: bool) -> None:
+    def remove_users(self, namespaces: Collection[str], *, shrink: bool) -> None:
         """Unregister these namespaces as users. With `shrink`, also vacate the nodes that no user needs any more."""
-        self._update_users_and_nodes({f"{USER}{name}": None for name in namespaces}, shrink=shrink)
+        self._update_users_and_nodes({f"{USER_ANNOTATION_PREFIX}{name}": None for name in namespaces}, shrink=shrink)
 
     def stop(self) -> None:
         """Scale the workload to no pods. This is the fallback for an account that may not delete it."""
         with contextlib.suppress(NotFound):
-            self.cluster.patch(self.kind, self.name, {"spec": stopped(self.kind)}, NAMESPACE)
+            self.cluster.patch(self.kind, self.name, {"spec": no_pods_patch(self.kind)}, NAMESPACE)
 
     def remove(self) -> None:
         """Delete the workload and its objects as far as RBAC permits. If it cannot be deleted, stop its pods."""
@@ -114,7 +118,7 @@ class Instance:
                 return
 
 
-def installed(cluster: Cluster, kind: str, role: str) -> list[Json]:
+def installed_versions(cluster: Cluster, kind: str, role: str) -> list[Json]:
     """Return every installed version of the observer or janitor. If RBAC forbids listing, find them by their pods."""
     selector = f"{ROLE}={role},{INSTANCE}"
     try:
@@ -122,7 +126,7 @@ def installed(cluster: Cluster, kind: str, role: str) -> list[Json]:
     except Forbidden:
         names = {pod["metadata"]["labels"][INSTANCE] for pod in cluster.list("pods", NAMESPACE, selector)}
     with contextlib.suppress(Forbidden):
-        return [workload for name in sorted(names) if (workload := Instance(cluster, kind, name).read())]
+        return [workload for name in sorted(names) if (workload := SharedWorkload(cluster, kind, name).read())]
     return []
 
 
@@ -130,9 +134,9 @@ def users_of(body: Json) -> dict[str, list[str]]:
     """Return the namespaces that are annotated as users of a workload or Lease, each with the nodes that it needs."""
     annotations = body["metadata"].get("annotations") or {}
     return {
-        key.removeprefix(USER): [node for node in nodes.split(",") if node]
+        key.removeprefix(USER_ANNOTATION_PREFIX): [node for node in nodes.split(",") if node]
         for key, nodes in annotations.items()
-        if key.startswith(USER)
+        if key.startswith(USER_ANNOTATION_PREFIX)
     }
 
 
@@ -149,7 +153,7 @@ def nodes_of(body: Json) -> set[str]:
     return names - {_NOWHERE}
 
 
-def stopped(kind: str) -> Json:
+def no_pods_patch(kind: str) -> Json:
     """Return the spec patch that leaves a DaemonSet or Deployment without pods."""
     return _node_affinity_patch(()) if kind == DAEMONSETS else {"replicas": 0}
 

@@ -17,7 +17,7 @@ from holdfast.observer.clock import ClockReading
 from holdfast.observer.host_network import HostNetwork
 from holdfast.observer.on_host import HostAgent
 from holdfast.observer.plan import ProbePlan
-from holdfast.observer.run import AgentLine, ObserverError, ProbeRun
+from holdfast.observer.run import AgentConnection, ObserverError, ProbeRun
 
 _MOST_FROM_HOST = 100.0  # requests per second: each has a new connection, and a NAT has few ports
 _TIME_FIELDS = ("at", "deadline", "planned", "start", "sent", "end", "slowed_at", "raised_at")
@@ -26,10 +26,10 @@ _SUSPENDED_S = 2.0  # by which the cluster's clock has gained on the host's: mor
 _FORBIDDEN = 403
 _BLOCKED_STREAK = 10  # this many 403s in a row mean that the host is blocked
 
-Line = dict[str, Any]
+JournalEvent = dict[str, Any]
 
 
-def joined(run: ProbeRun, host: HostAgent, plan: ProbePlan, network: HostNetwork) -> ProbeRun:
+def add_host_probes(run: ProbeRun, host: HostAgent, plan: ProbePlan, network: HostNetwork) -> ProbeRun:
     """Start `plan` on the local agent, and return a run that merges it with the in-cluster `run`.
 
     Use the result instead of `run` from now on. Raises `ObserverError`.
@@ -51,18 +51,18 @@ def joined(run: ProbeRun, host: HostAgent, plan: ProbePlan, network: HostNetwork
 class _JournalReader:
     """Reads one agent's journal incrementally, and shifts its times to the common clock."""
 
-    agent: AgentLine
+    agent: AgentConnection
     shift: float = 0.0  # seconds to add to its times
     rates: dict[str, float] = field(default_factory=dict)
     bytes_read: int = 0
     marks: list[str] = field(default_factory=list)  # the names of the marks read so far
-    end: Line | None = None
+    end: JournalEvent | None = None
 
-    def read_more(self, run: str, within: float) -> list[Line]:
+    def read_more(self, run: str, within: float) -> list[JournalEvent]:
         """Return the next journal lines of the named run, with their times shifted."""
         chunk = b"" if self.end else self.agent.lines(run, self.bytes_read, within)
         self.bytes_read += len(chunk)
-        lines: list[Line] = [json.loads(text) for text in chunk.splitlines()]
+        lines: list[JournalEvent] = [json.loads(text) for text in chunk.splitlines()]
         for line in lines:
             for name in _TIME_FIELDS:
                 if line.get(name) is not None:
@@ -71,7 +71,7 @@ class _JournalReader:
 
 
 class _MergedAgents:
-    """Presents two agents as one `AgentLine`. Commands reach both, and the allowed rate is split between them."""
+    """Presents two agents as one `AgentConnection`. Commands reach both, and the allowed rate is split between them."""
 
     def __init__(
         self,
@@ -90,16 +90,16 @@ class _MergedAgents:
             clock,
         )
         self._host_rate = sum(host_reader.rates.values())
-        self._pending_lines: list[Line] = []
+        self._pending_lines: list[JournalEvent] = []
         self._ended = False
         self._other_doubt = ""  # a doubt that is not about the host's network
         self._host_403_streak, self._cluster_got_403 = 0, False
-        self._marks: list[Line] = []  # held back until the host's lines before them have been read, too
+        self._marks: list[JournalEvent] = []  # held back until the host's lines before them have been read, too
 
     def clock(self) -> ClockReading:
         return self._in_cluster.agent.clock()
 
-    def sources(self) -> list[tuple[AgentLine, int]]:
+    def sources(self) -> list[tuple[AgentConnection, int]]:
         """Return each underlying agent, with the number of journal bytes read from it."""
         return [(reader.agent, reader.bytes_read) for reader in (self._in_cluster, self._on_host)]
 
@@ -150,7 +150,7 @@ class _MergedAgents:
                 with contextlib.suppress(ObserverError):
                     other.agent.call("POST", f"runs/{run}/stop", {}, within)
 
-    def _check_reliability(self, line: Line, *, from_host: bool) -> None:
+    def _check_reliability(self, line: JournalEvent, *, from_host: bool) -> None:
         """Check a journal line for signs that the host's measurements are unreliable, and queue a `doubt`
         event if so.
         """
@@ -164,17 +164,17 @@ class _MergedAgents:
         if self._doubt != before:
             self._pending_lines.append({"event": "doubt", "reason": self._doubt})
 
-    def _detect_suspension(self, line: Line) -> str:
+    def _detect_suspension(self, line: JournalEvent) -> str:
         """Return a message if the host has been asleep, or an empty string.
 
         Its clock stops during sleep, so its own journal has no gap, but the cluster's lines seem to be from the future.
         """
-        ahead = self._clock.to_ours(line.get("at") or line.get("end") or -inf) - time.monotonic()
+        ahead = self._clock.to_local_time(line.get("at") or line.get("end") or -inf) - time.monotonic()
         if ahead <= _SUSPENDED_S + self._clock.uncertainty:
             return ""
         return "the machine that runs holdfast was suspended, and sent no request meanwhile: keep it awake"
 
-    def _detect_firewall_block(self, line: Line, *, from_host: bool) -> str:
+    def _detect_firewall_block(self, line: JournalEvent, *, from_host: bool) -> str:
         """Return a message if only the host keeps getting HTTP 403, as from a firewall's rate limit, or ""."""
         if not line.get("status"):
             return ""
@@ -190,27 +190,27 @@ class _MergedAgents:
             "exempt its address in the firewall, or lower most_per_second in the profile"
         )
 
-    def _update_network_monitor(self, line: Line) -> None:
+    def _update_network_monitor(self, line: JournalEvent) -> None:
         """Report a response, a failure or the end from the host's journal to the monitor of the host's network."""
         if line["event"] == "end":
-            self._network.answered(self._clock.to_ours(line["at"]))
+            self._network.record_response(self._clock.to_local_time(line["at"]))
             self._network.close()
         elif line["event"] == "outcome" and line.get("status"):
-            self._network.answered(self._clock.to_ours(line["end"]))
+            self._network.record_response(self._clock.to_local_time(line["end"]))
         elif line["event"] == "outcome":
-            self._network.failed(self._clock.to_ours(line["end"]), line.get("error", ""))
+            self._network.record_failure(self._clock.to_local_time(line["end"]), line.get("error", ""))
 
     @property
     def _doubt(self) -> str:
         """Why the host's measurements cannot be trusted, or an empty string if they can."""
-        if self._other_doubt or not self._network.trouble:
+        if self._other_doubt or not self._network.local_problem:
             return self._other_doubt
         return (
-            f"the machine that runs holdfast had network problems: {self._network.trouble}; "
+            f"the machine that runs holdfast had network problems: {self._network.local_problem}; "
             "run the test again, or use a machine with a stable connection"
         )
 
-    def _release_joint_events(self) -> Iterator[Line]:
+    def _release_joint_events(self) -> Iterator[JournalEvent]:
         """Yield the held-back marks and the end event, once both agents' journals have reached them."""
         while self._marks and (self._on_host.end or self._marks[0]["name"] in self._on_host.marks):
             yield self._marks.pop(0)

@@ -24,7 +24,7 @@ from holdfast.observer.install import MANAGED, NAMESPACE
 
 LABEL = "holdfast.dev/leftovers"
 ALL = "all"  # instead of a prefix, for `holdfast status --forget`
-MOST = 100  # records per namespace; the oldest are deleted first
+MAX_RECORDS = 100  # records per namespace; the oldest are deleted first
 _MAX_TEXT_CHARS = 200
 _RENEW_S = 5.0  # how often to check whether the count has changed
 _DEAD_S = 15.0  # time without a heartbeat; a run sends one every five seconds
@@ -47,7 +47,7 @@ class Leftover:
 
 
 @dataclass(frozen=True, slots=True)
-class Record(Leftover):
+class LeftoverRecord(Leftover):
     """The test data that one scenario has written and not yet removed."""
 
     run: str
@@ -62,27 +62,27 @@ class Record(Leftover):
 
 
 @dataclass(slots=True)
-class Share:
+class LeftoverCounter:
     """Counts the part of a scenario's test data that one clean-up removes."""
 
     count: Callable[[], tuple[int, int]]  # at least and at most; another thread calls it
 
-    def stays(self, number: int, unknown: int = 0) -> None:
+    def set_remaining(self, number: int, unknown: int = 0) -> None:
         """Set the final count: `number` records are there, and `unknown` more may be."""
         self.count = lambda: (number, number + unknown)
 
 
-class Note:
+class LeftoverTracker:
     """Keeps the ConfigMap entry about one kind of a scenario's test data up to date, until `close`."""
 
     def __init__(self, cluster: Cluster, namespace: str, run: str, leftover: Leftover, *, counted: bool = True) -> None:
         self._cluster, self._namespace, self._run, self._counted = cluster.unrecorded(), namespace, run, counted
         self._description = asdict(leftover.reworded(lambda text: text[:_MAX_TEXT_CHARS]))
-        self._key, self.shares = secrets.token_hex(6), list[Share]()
+        self._key, self.shares = secrets.token_hex(6), list[LeftoverCounter]()
         self._written = (0, 0)
-        self.record: Record | None = None  # the latest, also if it could not be written; None if nothing stays
+        self.record: LeftoverRecord | None = None  # the latest, also if it could not be written; None if nothing stays
         with contextlib.suppress(ApiError):  # `write` reports that
-            require_not_foreign(self._cluster, "configmaps", name_of(namespace), NAMESPACE)
+            require_not_foreign(self._cluster, "configmaps", config_map_name(namespace), NAMESPACE)
         self._lock, self._closed = threading.Lock(), threading.Event()
         threading.Thread(target=self._refresh_until_closed, name="leftovers", daemon=True).start()
 
@@ -109,7 +109,9 @@ class Note:
                 return
             reported = (least, most) if self._counted else (0, 0)
             at = self._cluster.now().timestamp()
-            record = Record(**self._description, run=self._run, at=at, least=reported[0], most=reported[1], ended=ended)
+            record = LeftoverRecord(
+                **self._description, run=self._run, at=at, least=reported[0], most=reported[1], ended=ended
+            )
             self.record = record if most else None
             text = json.dumps(
                 {**asdict(record), "text": _format_notice(self._namespace, [record])}
@@ -118,7 +120,7 @@ class Note:
             self._written = (least, most)
 
 
-def name_of(namespace: str) -> str:
+def config_map_name(namespace: str) -> str:
     """Return the name of the ConfigMap that lists the leftover test data in this namespace."""
     return f"leftovers-{namespace}"
 
@@ -128,9 +130,9 @@ def notices(cluster: Cluster, namespace: str, own_run: str = "") -> list[str]:
     return describe(namespace, list(_abandoned_records(cluster, namespace, own_run).values()))
 
 
-def describe(namespace: str, records: Sequence[Record]) -> list[str]:
+def describe(namespace: str, records: Sequence[LeftoverRecord]) -> list[str]:
     """Return a line for each kind of test data among these records, which come oldest first."""
-    kinds: dict[tuple[str, str, str, bool], list[Record]] = {}
+    kinds: dict[tuple[str, str, str, bool], list[LeftoverRecord]] = {}
     for record in records:
         kinds.setdefault((record.place, record.what, record.remedy, record.ended), []).append(record)
     return [_format_notice(namespace, alike) for alike in kinds.values()]
@@ -141,20 +143,20 @@ def recorded_runs(cluster: Cluster, namespace: str) -> set[str]:
     return {record.run for record in _read_records(cluster, namespace).values()}
 
 
-def forget(cluster: Cluster, namespace: str, predicate: Callable[[Record], bool], own_run: str = "") -> int:
+def forget(cluster: Cluster, namespace: str, predicate: Callable[[LeftoverRecord], bool], own_run: str = "") -> int:
     """Delete the matching records, except those of live runs, and return how many. Raises `ApiError`.
 
     The test data itself is not touched.
     """
     keys = list(_abandoned_records(cluster, namespace, own_run, predicate))
     if keys:
-        cluster.patch("configmaps", name_of(namespace), {"data": dict.fromkeys(keys)}, NAMESPACE)
+        cluster.patch("configmaps", config_map_name(namespace), {"data": dict.fromkeys(keys)}, NAMESPACE)
     return len(keys)
 
 
 def _abandoned_records(
-    cluster: Cluster, namespace: str, own_run: str, predicate: Callable[[Record], bool] = lambda _: True
-) -> dict[str, Record]:
+    cluster: Cluster, namespace: str, own_run: str, predicate: Callable[[LeftoverRecord], bool] = lambda _: True
+) -> dict[str, LeftoverRecord]:
     """Return the matching records of other runs that are no longer alive, by ConfigMap key."""
     runs = {record.run for record in _read_records(cluster, namespace).values() if predicate(record)} - {own_run}
     if not (ended_runs := runs - _find_live_runs(cluster, runs)):
@@ -173,7 +175,9 @@ def _find_live_runs(cluster: Cluster, runs: set[str]) -> set[str]:
     previous_ages: dict[str, float] = {}
     while runs:
         entries = presence.entries(cluster)
-        ages = {run: min((entry.silent for entry in entries if entry.run == run), default=_DEAD_S) for run in runs}
+        ages = {
+            run: min((entry.heartbeat_age_s for entry in entries if entry.run == run), default=_DEAD_S) for run in runs
+        }
         alive |= {
             run for run in runs if ages[run] < previous_ages.get(run, -_DEAD_S) - 1
         }  # the clock has whole seconds
@@ -183,25 +187,27 @@ def _find_live_runs(cluster: Cluster, runs: set[str]) -> set[str]:
     return alive
 
 
-def _read_records(cluster: Cluster, namespace: str) -> dict[str, Record]:
+def _read_records(cluster: Cluster, namespace: str) -> dict[str, LeftoverRecord]:
     """Return the namespace's unexpired records of leftover test data, by ConfigMap key."""
-    records = _parse_records(find(cluster, "configmaps", name_of(namespace), NAMESPACE).get("data") or {})
+    records = _parse_records(find(cluster, "configmaps", config_map_name(namespace), NAMESPACE).get("data") or {})
     return {key: record for key, record in records.items() if not record.has_expired(cluster.now())}
 
 
-def _parse_records(data: dict[str, str]) -> dict[str, Record]:
+def _parse_records(data: dict[str, str]) -> dict[str, LeftoverRecord]:
     """Parse a ConfigMap's data into records, oldest first, skipping invalid entries."""
     records = {}
     for key, text in data.items():
         with contextlib.suppress(ValueError, KeyError, TypeError):  # not written by holdfast
             stored = json.loads(text)
-            records[key] = Record(**{attribute.name: stored[attribute.name] for attribute in fields(Record)})
+            records[key] = LeftoverRecord(
+                **{attribute.name: stored[attribute.name] for attribute in fields(LeftoverRecord)}
+            )
     return dict(sorted(records.items(), key=lambda pair: pair[1].at))
 
 
 def _write_record(cluster: Cluster, namespace: str, key: str, text: str | None) -> None:
     """Write one record to the ConfigMap, or delete it if `text` is None. Then prune expired and excess records."""
-    name = name_of(namespace)
+    name = config_map_name(namespace)
     try:
         body = cluster.patch("configmaps", name, {"data": {key: text}}, NAMESPACE)
     except NotFound:
@@ -213,11 +219,11 @@ def _write_record(cluster: Cluster, namespace: str, key: str, text: str | None) 
         body = cluster.patch("configmaps", name, {"data": {key: text}}, NAMESPACE)
     records = _parse_records(body.get("data") or {})
     expired = [key for key, record in records.items() if record.has_expired(cluster.now())]
-    if surplus := list(records)[:-MOST] + expired:
+    if surplus := list(records)[:-MAX_RECORDS] + expired:
         cluster.patch("configmaps", name, {"data": dict.fromkeys(surplus)}, NAMESPACE)
 
 
-def _format_notice(namespace: str, records: Sequence[Record]) -> str:
+def _format_notice(namespace: str, records: Sequence[LeftoverRecord]) -> str:
     """Return the message about one kind of leftover test data. `records` must be sorted oldest first."""
     last = records[-1]
     prefixes = list(dict.fromkeys(record.prefix for record in records))

@@ -14,19 +14,19 @@ from dataclasses import dataclass, field
 from itertools import chain
 
 from holdfast.kube import Json
-from holdfast.kube.admission import admitting, denial, not_admitted
-from holdfast.kube.autoscalers import KEEP_POD
+from holdfast.kube.admission import denial_message, not_admitted, skip_if_denied
+from holdfast.kube.autoscalers import DO_NOT_EVICT_ANNOTATIONS
 from holdfast.kube.client import Cluster
 from holdfast.kube.errors import ApiError
-from holdfast.kube.workloads import not_started
-from holdfast.observer.install import NAMESPACE, RESTRICTED, why_refused
+from holdfast.kube.workloads import why_not_started
+from holdfast.observer.install import NAMESPACE, RESTRICTED, pod_rejection_reason
 from holdfast.observer.own_pods import AFTER_SIDECAR, PROBES, container_status
-from holdfast.profiles.observer import Source
-from holdfast.verdicts.attempts import Attempt, lateness
+from holdfast.profiles.observer import ObserverSection
+from holdfast.verdicts.attempts import Attempt, measure_lateness
 from holdfast.verdicts.verdict import Verdict
 
 ROLE = "load"
-WHAT = "the load generator"  # in messages
+LOAD_GENERATOR_TITLE = "the load generator"  # in messages
 _START_S = 60.0  # for a pod to be scheduled and started
 _JOB_TTL_S = 600
 # How late requests may start (99th percentile). The load is judged by its success rate, not by the timing of single
@@ -55,8 +55,8 @@ os.execve({_PROGRAM!r} + "/vegeta", ["vegeta"], direct)
 class Generator:
     """The load generator, as installed in the namespace `holdfast`."""
 
-    source: Source  # an image with Python, which reassembles the binary
-    machines: Mapping[str, str]  # the node selector
+    source: ObserverSection  # an image with Python, which reassembles the binary
+    node_selector: Mapping[str, str]  # the node selector
     parts: Sequence[str]  # the ConfigMaps with the binary's chunks, in order
 
 
@@ -77,7 +77,7 @@ class LoadPlan:
         """The total number of planned requests."""
         return self.rate * self.seconds - self.rate * self.grows // 2
 
-    def shares(self, max_rate_per_pod: int) -> list[int]:
+    def rates_per_pod(self, max_rate_per_pod: int) -> list[int]:
         """Split the rate over as few pods as possible, and return each pod's requests per second."""
         pods = math.ceil(self.rate / max(1, min(max_rate_per_pod, _MAX_REQUESTS_PER_POD // max(1, self.seconds))))
         return [(self.rate + number) // pods for number in range(pods)]
@@ -89,35 +89,35 @@ class LoadResult:
 
     attempts: tuple[Attempt, ...]
     planned: int  # requests that the plan asked for
-    together: float = 1.0  # share of its peak in which all its pods made requests
+    pod_overlap: float = 1.0  # share of its peak in which all its pods made requests
 
     @property
-    def answered(self) -> float:
+    def success_rate(self) -> float:
         """The success rate, from 0 to 1. Planned requests that were never sent count as failed."""
         return sum(attempt.ok for attempt in self.attempts) / max(1, self.planned, len(self.attempts))
 
     def judge(self) -> Verdict:
         """Return "invalid" if the load was not generated as planned, or else whether 99% of the requests succeeded."""
         # Check this first: a generator that falls behind also drops requests at the end.
-        late = lateness(self.attempts).p99
+        late = measure_lateness(self.attempts).p99
         if late > _MAX_DELAY_S:
             return Verdict("invalid", f"the load generator sent requests {late * 1000:.0f} ms late (99th percentile)")
         if len(self.attempts) < _MIN_SUCCESS_SHARE * self.planned:
             return Verdict("invalid", f"only {len(self.attempts)} of {self.planned} planned requests are accounted for")
-        if self.together < _MIN_OVERLAP:
+        if self.pod_overlap < _MIN_OVERLAP:
             return Verdict(
-                "invalid", f"the load generator's pods ran together for only {self.together:.0%} of the peak"
+                "invalid", f"the load generator's pods ran together for only {self.pod_overlap:.0%} of the peak"
             )
-        if self.answered < _MIN_SUCCESS_SHARE:
-            return Verdict("broken", f"only {self.answered:.2%} of {self.planned} requests succeeded")
-        return Verdict("kept", f"{self.answered:.2%} of {self.planned} requests succeeded")
+        if self.success_rate < _MIN_SUCCESS_SHARE:
+            return Verdict("broken", f"only {self.success_rate:.2%} of {self.planned} requests succeeded")
+        return Verdict("kept", f"{self.success_rate:.2%} of {self.planned} requests succeeded")
 
 
-def together(results: Sequence[LoadResult]) -> LoadResult:
+def merge_load_results(results: Sequence[LoadResult]) -> LoadResult:
     """Merge the results of load tests that ran at the same time."""
     attempts = tuple(chain.from_iterable(result.attempts for result in results))
     planned = sum(result.planned for result in results)
-    return LoadResult(attempts, planned, min((result.together for result in results), default=1))
+    return LoadResult(attempts, planned, min((result.pod_overlap for result in results), default=1))
 
 
 class LoadRun:
@@ -126,11 +126,11 @@ class LoadRun:
     def __init__(self, cluster: Cluster, plan: LoadPlan, generator: Generator, run: str) -> None:
         self._cluster, self.plan, self._generator, self._run = cluster, plan, generator, run
         self.name = f"load-{run}-{secrets.token_hex(3)}"  # 6 digits: loads of one run never share a name
-        self._rates = plan.shares(generator.source.load_per_pod)
+        self._rates = plan.rates_per_pod(generator.source.load_per_pod)
 
     def start(self) -> None:
         """Create the Job, then the Secret with its plan, which the Job owns. Raises `ApiError` or `NotAdmitted`."""
-        with admitting(WHAT, NAMESPACE):
+        with skip_if_denied(LOAD_GENERATOR_TITLE, NAMESPACE):
             job = self._cluster.create("jobs", self.job(), NAMESPACE)
             try:
                 self._cluster.create("secrets", self._secret_manifest(job["metadata"]["uid"]), NAMESPACE)
@@ -138,18 +138,18 @@ class LoadRun:
                 self.remove()
                 raise
 
-    def held_up(self) -> str:
+    def start_delay_reason(self) -> str:
         """Return why a load pod has sent no request yet, or "" once all have. Raises `ApiError` or `NotAdmitted`."""
         if len(self._attempts_by_pod()) == len(self._rates):
             return ""
-        reasons = [not_started(pod.get("status", {})) for pod in self._pods()]
+        reasons = [why_not_started(pod.get("status", {})) for pod in self._pods()]
         if len(reasons) < len(self._rates):
-            reasons.append(why_refused(self._cluster, self._cluster.get("jobs", self.name, NAMESPACE)))
-            if message := denial(reasons[-1]):
-                raise not_admitted(WHAT, message, NAMESPACE)
+            reasons.append(pod_rejection_reason(self._cluster, self._cluster.get("jobs", self.name, NAMESPACE)))
+            if message := denial_message(reasons[-1]):
+                raise not_admitted(LOAD_GENERATOR_TITLE, message, NAMESPACE)
         return next(filter(None, reasons), "no request has been made yet")
 
-    def over(self) -> bool:
+    def has_finished(self) -> bool:
         """Return whether the load has finished or failed, even if a sidecar keeps its Job running. Raises
         `ApiError`.
         """
@@ -181,7 +181,7 @@ class LoadRun:
         """Return the logged requests of each pod that has sent any."""
         started = [pod for pod in self._pods() if pod.get("status", {}).get("phase") not in (None, "Pending")]
         logs = (self._cluster.logs(NAMESPACE, pod["metadata"]["name"], ROLE) for pod in started)
-        return [attempts for log in logs if (attempts := read_lines(log, self.plan).attempts)]
+        return [attempts for log in logs if (attempts := parse_load_log(log, self.plan).attempts)]
 
     def _labels(self) -> Json:
         labels = {"holdfast.dev/role": ROLE, "holdfast.dev/run": self._run}
@@ -219,13 +219,13 @@ class LoadRun:
         pod = {
             "topologySpreadConstraints": [{**spread, "labelSelector": {"matchLabels": self._labels()}}],
             "restartPolicy": "Never",
-            "nodeSelector": {"kubernetes.io/os": "linux", **self._generator.machines},
+            "nodeSelector": {"kubernetes.io/os": "linux", **self._generator.node_selector},
             "volumes": [{"name": "parts", "projected": parts}, {"name": "program", "emptyDir": {}}],
-            **self._generator.source.opening(),
+            **self._generator.source.image_pull_secrets(),
             "automountServiceAccountToken": False,
             "enableServiceLinks": False,
             "terminationGracePeriodSeconds": 2,
-            "securityContext": self._generator.source.security(),
+            "securityContext": self._generator.source.security_context(),
             "containers": [container],
         }
         return {
@@ -240,14 +240,14 @@ class LoadRun:
                 "activeDeadlineSeconds": deadline,
                 "ttlSecondsAfterFinished": _JOB_TTL_S,
                 "template": {
-                    "metadata": {"labels": self._labels(), "annotations": KEEP_POD | AFTER_SIDECAR},
+                    "metadata": {"labels": self._labels(), "annotations": DO_NOT_EVICT_ANNOTATIONS | AFTER_SIDECAR},
                     "spec": pod,
                 },
             },
         }
 
 
-def read_lines(text: str, plan: LoadPlan) -> LoadResult:
+def parse_load_log(text: str, plan: LoadPlan) -> LoadResult:
     """Parse the load generator's log into a result, skipping truncated and non-JSON lines."""
     json_lines = [line for line in text.splitlines() if line.startswith("{") and line.endswith("}")]
     return LoadResult(tuple(Attempt(ROLE, **json.loads(line)) for line in json_lines), plan.requests)

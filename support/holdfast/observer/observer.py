@@ -15,11 +15,11 @@ from typing import Any
 from holdfast.base.errors import Unknown, explanation_of
 from holdfast.base.waiting import SYSTEM_CLOCK
 from holdfast.clients.http import HttpRequest
-from holdfast.clients.sql import SqlAnswer
-from holdfast.clients.unreadable import unreadable
+from holdfast.clients.sql import SqlResult
+from holdfast.clients.unreadable import unreadable_body
 from holdfast.kube import Json
 from holdfast.kube.client import Cluster
-from holdfast.kube.errors import ApiError, CutShort
+from holdfast.kube.errors import ApiError, TruncatedResponse
 from holdfast.kube.workloads import is_ready
 from holdfast.observer import agents, token
 from holdfast.observer.agent.bootstrap import CANNOT_LOAD, NEEDS_BUNDLE
@@ -32,10 +32,10 @@ from holdfast.observer.plan import JourneyProbe, ProbePlan
 from holdfast.observer.private import FetchedFacts
 from holdfast.observer.run import ObserverError, ProbeRun
 from holdfast.profiles import Profile
-from holdfast.profiles.observer import Source
+from holdfast.profiles.observer import ObserverSection
 from holdfast.profiles.stores import KINDS
 
-__all__ = ["HttpAnswer", "Observer", "ObserverError", "RespError", "ServerUnreachable", "SqlAnswer"]
+__all__ = ["HttpAnswer", "Observer", "ObserverError", "RespError", "ServerUnreachable", "SqlResult"]
 
 _PORT = 8088
 _OVERHEAD_S = 10.0  # added to a query's timeout, for the API server, its proxy, and a node busy with a failover
@@ -92,28 +92,28 @@ class Observer:
         self._agents: agents.Agents | None = None  # after `ensure`
         self._selector = f"{ROLE}=observer"  # the labels of its agents; before `ensure`, any will do
         self._headers: dict[str, dict[str, str]] = {}  # by workload, whose pods share a token
-        self._lately: tuple[float, Agent] | None = None  # when it was found, and the agent
+        self._cached_agent: tuple[float, AgentClient] | None = None  # when it was found, and the agent
         self._forwarded = False  # whether the agents are reached by port-forward
 
-    def ensure(self, source: Source, within: float, *, hasty: bool = False) -> Sequence[str]:
+    def ensure(self, source: ObserverSection, within: float, *, hasty: bool = False) -> Sequence[str]:
         """Install agents if needed, on the nodes of the profiles' pods and two others, and wait until they are ready.
 
         Return the nodes on which no agent became ready. With `hasty`, fail as soon as no node is starting one. Raises
         `NotInstalled` or `ApiError`.
         """
-        self._agents = agents.install(self._cluster, source, self._profiles, within, hasty=hasty)
+        self._agents = agents.install(self._cluster, source, self._profiles, within, fail_fast=hasty)
         self._selector = f"{INSTANCE}={self._agents.instance.name}"
         pods = self._ready_pods_by_node()
         try:
             unusable = self._choose_transport(pods)
             # Upload the bundle now, because an agent's first query may come while a fault is being measured.
             with ThreadPoolExecutor(_PARALLEL_UPLOADS) as pool:
-                list(pool.map(self._fetch_agent_state, [pods[node] for node in self._agents.new if node in pods]))
+                list(pool.map(self._fetch_agent_state, [pods[node] for node in self._agents.new_nodes if node in pods]))
         except BundleRejected as error:
             raise NotInstalled(error.explanation.prefixed("holdfast's observer is not running. ")) from error
         if reason := self._find_blocking_import_error(unusable):
             raise NotInstalled(f"holdfast's observer cannot query the profile's stores: {reason}")
-        return self._agents.without
+        return self._agents.nodes_without_agent
 
     def adopt(self, pods: str) -> bool:
         """Use the existing agents that match the label selector `pods`, without installing anything.
@@ -157,7 +157,7 @@ class Observer:
         """Return the nodes with a ready agent, starting with those that a fault is least likely to hit."""
         return self._sort_safest_first(self._ready_pods_by_node())
 
-    def agents(self) -> list[Agent]:
+    def agents(self) -> list[AgentClient]:
         """Return the ready agents, in the order of `nodes`. Raises `ObserverError` if there are none."""
         if not (pods := self._ready_pods_by_node()):
             raise ObserverError("no observer pod is ready on any node")
@@ -178,7 +178,7 @@ class Observer:
         Raises `Unknown` if the response is too large for the observer.
         """
         query = {"kind": "http", "url": url, "method": method, "headers": dict(headers or {}), "json": json}
-        return received(self._ask(query, within, node))
+        return require_http_answer(self._ask(query, within, node))
 
     def ask_http_often(
         self, base: str, calls: Sequence[HttpRequest], at_once: int, within: float = 5.0
@@ -190,7 +190,7 @@ class Observer:
             {"kind": "http", "url": base + call.path, "method": call.method, "headers": call.headers, "json": call.body}
             for call in calls
         ]
-        return [received(result) for result in self.ask_several(queries, at_once, within)]
+        return [require_http_answer(result) for result in self.ask_several(queries, at_once, within)]
 
     def ask_grpc(
         self, base: str, calls: Sequence[HttpRequest], at_once: int = 1, within: float = 5.0
@@ -217,7 +217,7 @@ class Observer:
         tls: Mapping[str, str] | None = None,
         within: float = 5.0,
         node: str | None = None,
-    ) -> SqlAnswer:
+    ) -> SqlResult:
         """Run one PostgreSQL statement on a new autocommit connection. Errors and timeouts are returned in `error`."""
         account = {"host": host, "port": port, "user": user, "password": password, "database": database, "tls": tls}
         query = {
@@ -227,7 +227,7 @@ class Observer:
             "params": [_to_json_value(value) for value in params],
         }
         result = self._ask(query, within, node)
-        return SqlAnswer(
+        return SqlResult(
             result.get("rows", []),
             result.get("columns", []),
             result["error"],
@@ -309,15 +309,15 @@ class Observer:
         rounds = math.ceil(len(questions) / at_once)
         return list(self._any_agent().call("POST", "ask", batch, within * rounds + _OVERHEAD_S)["answers"])
 
-    def _any_agent(self) -> Agent:
+    def _any_agent(self) -> AgentClient:
         """Return a ready agent. It is cached briefly: queries come in bursts, and a lookup costs as much as
         a query.
         """
-        if self._lately is None or SYSTEM_CLOCK.now() > self._lately[0] + _AGENT_CACHE_S:
-            self._lately = (SYSTEM_CLOCK.now(), self._agent(None))
-        return self._lately[1]
+        if self._cached_agent is None or SYSTEM_CLOCK.now() > self._cached_agent[0] + _AGENT_CACHE_S:
+            self._cached_agent = (SYSTEM_CLOCK.now(), self._agent(None))
+        return self._cached_agent[1]
 
-    def _agent(self, node: str | None) -> Agent:
+    def _agent(self, node: str | None) -> AgentClient:
         """Return this node's agent, installing it if needed, or the safest agent for None. Raises `ObserverError`."""
         if node and self._agents and node not in self._agents.nodes:
             try:
@@ -331,7 +331,7 @@ class Observer:
             raise ObserverError(f"no observer pod is ready on {wanted or 'any node'}")
         return self._client_for_pod(pods[wanted])
 
-    def _client_for_pod(self, pod: Json) -> Agent:
+    def _client_for_pod(self, pod: Json) -> AgentClient:
         """Return an authenticated client for the agent in this pod. Raises `ObserverError`."""
         name = pod["metadata"]["name"]
         workload = pod["metadata"].get("labels", {}).get(INSTANCE, name)
@@ -341,11 +341,13 @@ class Observer:
             except ApiError as error:
                 raise ObserverError(f"the observer's token cannot be read: {error}") from error
         node, headers = pod["spec"]["nodeName"], self._headers[workload]
-        return Agent(self._cluster, node, name, forwarded=self._forwarded, headers=headers, profiles=self._profiles)
+        return AgentClient(
+            self._cluster, node, name, forwarded=self._forwarded, headers=headers, profiles=self._profiles
+        )
 
     def _sort_safest_first(self, nodes: Collection[str]) -> list[str]:
         """Sort nodes by their exposure to faults, which spare the control plane and target the profiles' nodes."""
-        busy = self._agents.placement.busy if self._agents else ()
+        busy = self._agents.placement.profile_nodes if self._agents else ()
         return sorted(
             nodes, key=lambda node: (node in self.avoided, node not in self._control_plane, node in busy, node)
         )
@@ -373,7 +375,7 @@ class Observer:
         return {node: pod for node, pod in ready.items() if not self._agents or node in self._agents.nodes}
 
 
-class Agent:
+class AgentClient:
     """The client for one observer pod, through the API server. It uploads the code bundle if the pod has none."""
 
     def __init__(
@@ -446,7 +448,7 @@ class Agent:
         path_with_id = f"ask?id={secrets.token_hex(8)}"
         try:
             return send(method, path_with_id, body, within, **self._auth_options)
-        except CutShort:
+        except TruncatedResponse:
             return send("GET", path_with_id, None, within, **self._auth_options)
 
 
@@ -458,12 +460,12 @@ def _to_json_value(value: Any) -> Any:
 def http_answer(result: Mapping[str, Any]) -> HttpAnswer:
     """Convert the raw result of an agent's HTTP query to an `HttpAnswer`."""
     failure = result.get("failure", "")  # `uninstall` may ask the agent of an earlier release
-    text = unreadable(result["error"]) if failure == NetworkFailure.UNREADABLE else result["text"]
+    text = unreadable_body(result["error"]) if failure == NetworkFailure.UNREADABLE else result["text"]
     timed_out = result.get("timed_out", False)
     return HttpAnswer(result["status"], result["headers"], text, result["seconds"], result["error"], failure, timed_out)
 
 
-def received(result: Mapping[str, Any]) -> HttpAnswer:
+def require_http_answer(result: Mapping[str, Any]) -> HttpAnswer:
     """Convert the raw result of an HTTP query. Raise `Unknown` if it was too large: status 0 would blame
     the server.
     """

@@ -7,8 +7,8 @@ from dataclasses import dataclass
 
 from holdfast.kube import Json
 from holdfast.kube.client import Cluster
-from holdfast.kube.selectors import parsed, selects
-from holdfast.kube.workloads import is_finished, is_ready, is_reserved
+from holdfast.kube.selectors import parse_selector, selects
+from holdfast.kube.workloads import has_blocking_taint, is_finished, is_ready
 from holdfast.profiles import Profile
 
 CONTROL_PLANE = "node-role.kubernetes.io/control-plane"
@@ -21,10 +21,10 @@ class Placement:
     """The nodes of a cluster, and which of them have the pods of each profile's namespace."""
 
     nodes: Sequence[Json]
-    hosting: Mapping[str, Collection[str]]
+    nodes_by_namespace: Mapping[str, Collection[str]]
 
     @classmethod
-    def of(cls, cluster: Cluster, profiles: Collection[Profile]) -> Placement:
+    def from_cluster(cls, cluster: Cluster, profiles: Collection[Profile]) -> Placement:
         """List the cluster's nodes, and find those that run each profile's pods. Raises `ApiError`."""
         hosting: dict[str, set[str]] = {}
         for profile in profiles:
@@ -32,9 +32,9 @@ class Placement:
         return cls(cluster.list("nodes"), hosting)
 
     @property
-    def busy(self) -> set[str]:
+    def profile_nodes(self) -> set[str]:
         """The nodes with a pod of any of the profiles."""
-        return set[str]().union(*self.hosting.values())
+        return set[str]().union(*self.nodes_by_namespace.values())
 
     @property
     def control_plane(self) -> set[str]:
@@ -42,11 +42,11 @@ class Placement:
         return {_name(node) for node in self.nodes if CONTROL_PLANE in _labels(node)}
 
     @property
-    def fit(self) -> set[str]:
+    def eligible_nodes(self) -> set[str]:
         """The nodes that can run an agent."""
         return {_name(node) for node in self.nodes if _can_run_agent(node)}
 
-    def others(self, current: Collection[str], without: Collection[str] = ()) -> set[str]:
+    def choose_spare_nodes(self, current: Collection[str], without: Collection[str] = ()) -> set[str]:
         """Choose up to two Ready nodes that run none of the profiles' pods and are not in `without`.
 
         Prefer the control plane, which no fault hits, and the observer's `current` nodes, which have its image.
@@ -55,16 +55,16 @@ class Placement:
         def rank(node: Json) -> tuple[bool, bool, bool, bool, str]:
             """Return a sort key that puts the best nodes for an agent first."""
             cordoned, worker = bool(node.get("spec", {}).get("unschedulable")), CONTROL_PLANE not in _labels(node)
-            return cordoned, worker, is_reserved(node), _name(node) not in current, _name(node)
+            return cordoned, worker, has_blocking_taint(node), _name(node) not in current, _name(node)
 
-        free = self.fit - self.busy - {*without}
+        free = self.eligible_nodes - self.profile_nodes - {*without}
         candidates = [node for node in self.nodes if _name(node) in free and is_ready(node)]
         return {_name(node) for node in sorted(candidates, key=rank)[:_SPARE_NODES]}
 
 
 def _nodes_of_pods(cluster: Cluster, profile: Profile) -> set[str]:
     """Return the nodes that run the profile's pods. A missing or unparsable selector matches the whole namespace."""
-    selectors = [parsed(entry.selector) or {} for entry in profile.entries.values()]
+    selectors = [parse_selector(entry.selector) or {} for entry in profile.entries.values()]
     pods = cluster.list("pods", profile.cluster.namespace) if selectors else []
     selected = [
         pod for pod in pods if not is_finished(pod) and any(selects(selector, _labels(pod)) for selector in selectors)

@@ -9,13 +9,15 @@ from typing import Any, Literal, Protocol
 from holdfast.base.compat import keep_old_fields
 from holdfast.observer.writer_limits import WriterLimits, current_limits
 
-LONGEST_S = 900.0  # a run then ends by itself, even if holdfast has died; the longest observation takes ten minutes
+MAX_PROBE_RUN_S = (
+    900.0  # a run then ends by itself, even if holdfast has died; the longest observation takes ten minutes
+)
 # Slow traffic to a website outlasts the `seconds` of its plan while holdfast reads its journal, up to this time.
 # A store's writers never do: after LONGEST_S, their data may expire or be removed as a leftover.
 _LONGEST_SLOW_S = 12 * 3600.0
 
 Spec = dict[str, Any]
-Spares = Literal["never", "until_fault", "always"]
+BackoffMode = Literal["never", "until_fault", "always"]
 
 
 class ProbeSpec(Protocol):
@@ -165,7 +167,7 @@ class ProbePlan:
     # Probes whose failure is a finding, such as a revoked key that works: it neither ends the run nor blocks a fault.
     unguarded: Sequence[str] = ()
     most: int = 0  # total attempts after which the run ends as interrupted; 0 for no limit
-    spares: Spares = "never"  # when overload lowers the rate, if `yields` is off
+    spares: BackoffMode = "never"  # when overload lowers the rate, if `yields` is off
     slow_start: bool | None = None  # by default, a run that yields and a store's writers ramp up
     limits: WriterLimits = field(default_factory=current_limits)
 
@@ -177,7 +179,7 @@ class ProbePlan:
             "slow_start": (self.yields or writes_to_store) if self.slow_start is None else self.slow_start,
             "connections": self.limits.connections,
         }
-        if self.yields and self.seconds >= LONGEST_S:  # a shorter plan is meant to end at its deadline
+        if self.yields and self.seconds >= MAX_PROBE_RUN_S:  # a shorter plan is meant to end at its deadline
             pacing["longest_s"] = _LONGEST_SLOW_S
         options = {"uneven": self.uneven, "yields": self.yields, "unguarded": list(self.unguarded), "most": self.most}
         basics = {"id": run, "deadline_s": self.seconds, "probes": probes, "left": list(self.left)}

@@ -22,26 +22,26 @@ from holdfast.kube.owned import require_not_foreign
 from holdfast.observer.install import MANAGED, NAMESPACE, NotInstalled
 
 CONFIG_MAP = "runs"
-SILENT_S = 30.0  # time without a heartbeat after which a run counts as dead, as for a Lease
+HEARTBEAT_TIMEOUT_S = 30.0  # time without a heartbeat after which a run counts as dead, as for a Lease
 _RENEW_S = 5.0
 _RETENTION_S = 86_400.0  # how long a dead run's entry tells `holdfast uninstall` whose leftovers it finds
 _REMOVAL_S = 120.0  # longest wait for a removal
 
 
 @dataclass(frozen=True, slots=True)
-class Entry:
+class HeartbeatEntry:
     """The heartbeat of one process, which belongs to a test run or is removing holdfast's workloads."""
 
     run: str
     namespaces: Collection[str]
     uses: Collection[str]  # workloads, by name
-    removes: bool
-    silent: float  # seconds since its last renewal, by the API server's clock
+    is_removal: bool
+    heartbeat_age_s: float  # seconds since its last renewal, by the API server's clock
 
     @property
     def alive(self) -> bool:
         """Whether the process has sent a heartbeat recently."""
-        return self.silent < SILENT_S
+        return self.heartbeat_age_s < HEARTBEAT_TIMEOUT_S
 
 
 class Presence:
@@ -67,26 +67,26 @@ class Presence:
         with contextlib.suppress(ApiError):  # then it expires
             self._cluster.patch("configmaps", CONFIG_MAP, {"data": {self._key: None}}, NAMESPACE)
 
-    def renew(self) -> list[Entry]:
+    def renew(self) -> list[HeartbeatEntry]:
         """Send a heartbeat, and return all other entries. Raises `ApiError`; `NotFound` if the namespace is
         missing.
         """
         with self._lock:
             entry_json = json.dumps({**self._entry, "at": self._cluster.now().timestamp()})
             by_key = _parse_entries(self._cluster, self._write(entry_json))
-            self._stale = [key for key, entry in by_key.items() if entry.silent > _RETENTION_S]
+            self._stale = [key for key, entry in by_key.items() if entry.heartbeat_age_s > _RETENTION_S]
             return [entry for key, entry in by_key.items() if key != self._key]
 
-    def use(self, workload: str) -> list[Entry]:
+    def use(self, workload: str) -> list[HeartbeatEntry]:
         """Mark a workload as in use so that nobody removes it, wait for running removals, and return the other live
         runs.
 
         Raises `ApiError` or `NotInstalled`.
         """
         self._entry["uses"] = sorted({*self._entry["uses"], workload})
-        return self.after_removers()
+        return self.wait_for_removals()
 
-    def after_removers(self, only: Collection[str] | None = None) -> list[Entry]:
+    def wait_for_removals(self, only: Collection[str] | None = None) -> list[HeartbeatEntry]:
         """Wait until all removals, or `only` the named ones, have finished. Return the other live entries.
 
         Raises `ApiError`, or `NotInstalled` after two minutes.
@@ -94,7 +94,7 @@ class Presence:
         deadline = Deadline(_REMOVAL_S)
         while True:
             others = [entry for entry in self.renew() if entry.alive]
-            if not any(entry.removes and (only is None or entry.run in only) for entry in others):
+            if not any(entry.is_removal and (only is None or entry.run in only) for entry in others):
                 return others
             if deadline.over:
                 raise NotInstalled("`holdfast uninstall` is running in this cluster. Try again when it has finished.")
@@ -152,22 +152,22 @@ def installing(cluster: Cluster, namespaces: Collection[str]) -> Iterator[Presen
 
 
 @contextlib.contextmanager
-def removing(cluster: Cluster, *, in_turn: bool = False) -> Iterator[list[Entry]]:
+def removing(cluster: Cluster, *, in_turn: bool = False) -> Iterator[list[HeartbeatEntry]]:
     """Announce a removal, and yield the live runs. Until the block ends, no run starts to use a workload.
 
     With `in_turn`, first wait for earlier removals, and raise `NotInstalled` on timeout. Raises `ApiError`.
     """
     with _with_heartbeat(Presence(cluster, f"removal-{secrets.token_hex(3)}", removes=True)) as presence:
         others = presence.renew()
-        if in_turn and (first := {entry.run for entry in others if entry.removes}):
-            others = presence.after_removers(first)
-        yield [entry for entry in others if entry.alive and not entry.removes]
+        if in_turn and (first := {entry.run for entry in others if entry.is_removal}):
+            others = presence.wait_for_removals(first)
+        yield [entry for entry in others if entry.alive and not entry.is_removal]
 
 
-def entries(cluster: Cluster) -> list[Entry]:
+def entries(cluster: Cluster) -> list[HeartbeatEntry]:
     """Return the heartbeat entries of all test runs, alive or dead. Raises `ApiError`."""
     by_key = _parse_entries(cluster, find(cluster, "configmaps", CONFIG_MAP, NAMESPACE))
-    return [entry for entry in by_key.values() if not entry.removes]
+    return [entry for entry in by_key.values() if not entry.is_removal]
 
 
 def forget(cluster: Cluster, runs: Collection[str]) -> None:
@@ -187,13 +187,13 @@ def _with_heartbeat(presence: Presence) -> Iterator[Presence]:
         presence.stop()
 
 
-def _parse_entries(cluster: Cluster, body: Json) -> dict[str, Entry]:
+def _parse_entries(cluster: Cluster, body: Json) -> dict[str, HeartbeatEntry]:
     """Parse the heartbeat ConfigMap into entries by key, skipping invalid ones."""
     now, by_key = cluster.now().timestamp(), {}
     for key, text in (body.get("data") or {}).items():
         with contextlib.suppress(ValueError, KeyError, TypeError):  # not written by holdfast
             stored = json.loads(text)
-            by_key[key] = Entry(
+            by_key[key] = HeartbeatEntry(
                 stored["run"], stored["namespaces"], stored["uses"], stored["removes"], now - stored["at"]
             )
     return by_key

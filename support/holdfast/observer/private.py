@@ -32,7 +32,7 @@ class FetchedFacts:
                 self._texts[probe, seq] = text
             more = batch["more"]
 
-    def of(self, attempt: Attempt) -> dict[str, Any]:
+    def for_attempt(self, attempt: Attempt) -> dict[str, Any]:
         """Return an attempt's sensitive results; {} if it has none, or the agent restarted before they were
         fetched.
         """

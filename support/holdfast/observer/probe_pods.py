@@ -15,12 +15,12 @@ from hamcrest import equal_to
 from holdfast.base.errors import Broken, Skipped, Unknown, explanation_of
 from holdfast.base.waiting import Deadline, eventually
 from holdfast.kube import Cluster, Json
-from holdfast.kube.admission import admitting
+from holdfast.kube.admission import skip_if_denied
 from holdfast.kube.errors import Forbidden
-from holdfast.kube.workloads import is_ready, not_started
+from holdfast.kube.workloads import is_ready, why_not_started
 from holdfast.observer.install import NAMESPACE, RESTRICTED
 from holdfast.observer.own_pods import LIVENESS, outside_mesh
-from holdfast.profiles.observer import Source
+from holdfast.profiles.observer import ObserverSection
 
 _READY_S = 60.0  # with the image present, a pod usually needs two seconds
 LIFE_S = 600  # lifetime of a probe pod; no scenario needs half as long
@@ -46,7 +46,7 @@ class ProbePods:
     cluster: Cluster
     run: str
     clean_up: CleanUp
-    source: Source  # the observer's
+    source: ObserverSection  # the observer's
     _mark: str = field(default_factory=lambda: secrets.token_hex(3))  # bytes; tells scenarios of one run apart
     _owner: Json = field(default_factory=dict)  # their namespace, once it is made
 
@@ -60,7 +60,7 @@ class ProbePods:
             self.clean_up("remove the probe pods' namespace", lambda: self.cluster.delete("namespaces", name))
             labels = {"app.kubernetes.io/managed-by": "holdfast", "holdfast.dev/run": self.run, _PROBE_LABEL: "home"}
             kind = {"apiVersion": "v1", "kind": "Namespace"}
-            with admitting("a namespace for probe pods"):
+            with skip_if_denied("a namespace for probe pods"):
                 created = self.cluster.create("namespaces", {**kind, "metadata": {"name": name, "labels": labels}})
             self._owner = {**kind, "name": name, "uid": created["metadata"]["uid"]}
         return name
@@ -74,7 +74,7 @@ class ProbePods:
         metadata = {"name": name, "labels": dict(labels or {}), "ownerReferences": [self._owner]}
         if kind == "pods":  # a sidecar would accept every connection, also one that a policy forbids
             metadata = outside_mesh(metadata)
-        with admitting(f"the {body['kind']} of a probe"):
+        with skip_if_denied(f"the {body['kind']} of a probe"):
             self.cluster.create(kind, {**body, "metadata": metadata}, namespace)
 
     def add(self, title: str, namespace: str, name_part: str, labels: Mapping[str, str] | None = None) -> ProbePod:
@@ -83,7 +83,7 @@ class ProbePods:
         self._create("pods", name, namespace, _pod_manifest(self._prepare_image_source(namespace, name)), labels)
         return ProbePod(title, namespace, name)
 
-    def add_free(self, title: str, namespace: str, name_part: str) -> ProbePod:
+    def add_with_open_egress(self, title: str, namespace: str, name_part: str) -> ProbePod:
         """Create a probe pod with a NetworkPolicy that allows all its egress. No other policy selects it by label."""
         return self._add_with_policy(title, namespace, name_part, {"policyTypes": ["Egress"], "egress": [{}]})
 
@@ -104,7 +104,7 @@ class ProbePods:
 
         def describe_unready_pods(_: Deadline) -> list[str]:
             waiting = [body for body in map(self._read_pod, pods) if not is_ready(body)]
-            return [f"{body['metadata']['name']} {not_started(body.get('status', {}))}".strip() for body in waiting]
+            return [f"{body['metadata']['name']} {why_not_started(body.get('status', {}))}".strip() for body in waiting]
 
         try:
             eventually(describe_unready_pods, equal_to([]), _READY_S, "holdfast's probe pods must become ready")
@@ -121,7 +121,7 @@ class ProbePods:
         """
         return bool(self.source.pull_secret) and namespace != NAMESPACE
 
-    def _prepare_image_source(self, namespace: str, name: str) -> Source:
+    def _prepare_image_source(self, namespace: str, name: str) -> ObserverSection:
         """Return the image settings for the pod `name`, first copying the pull secret under that name if needed."""
         if not self._needs_pull_secret_copy(namespace):
             return self.source
@@ -134,7 +134,9 @@ class ProbePods:
         return self.cluster.get("pods", pod.name, pod.namespace)
 
 
-def remove_left(cluster: Cluster, older_than: float = LIFE_S, runs: Collection[str] | None = None) -> list[str]:
+def remove_abandoned_namespaces(
+    cluster: Cluster, older_than: float = LIFE_S, runs: Collection[str] | None = None
+) -> list[str]:
     """Delete the probe namespaces that killed runs have left, and return a message for each.
 
     Only those older than `older_than` seconds are deleted, and only those of `runs` if given. Nothing happens if the
@@ -160,7 +162,7 @@ def remove_left(cluster: Cluster, older_than: float = LIFE_S, runs: Collection[s
     ]
 
 
-def _pod_manifest(source: Source) -> Json:
+def _pod_manifest(source: ObserverSection) -> Json:
     """Return the manifest, without metadata, of a small pod that serves HTTP on `ECHO_PORT`."""
     container = {
         "name": CONTAINER,
@@ -181,8 +183,8 @@ def _pod_manifest(source: Source) -> Json:
         "terminationGracePeriodSeconds": 0,
         "activeDeadlineSeconds": LIFE_S,
         "dnsConfig": {"options": [{"name": "ndots", "value": "2"}, {"name": "timeout", "value": "1"}]},
-        "securityContext": source.security(),
+        "securityContext": source.security_context(),
         "containers": [container],
-        **source.opening(),
+        **source.image_pull_secrets(),
     }
     return {"apiVersion": "v1", "kind": "Pod", "spec": spec}

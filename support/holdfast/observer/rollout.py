@@ -11,11 +11,11 @@ from holdfast.base.explanation import look_at
 from holdfast.base.matchers import without_complaints
 from holdfast.base.waiting import Deadline, eventually
 from holdfast.kube import Json
-from holdfast.kube.admission import denial
+from holdfast.kube.admission import denial_message
 from holdfast.kube.errors import Unreachable
 from holdfast.kube.workloads import is_ready
-from holdfast.observer.install import NAMESPACE, REFUSED_S, NotInstalled, denied, why_refused
-from holdfast.observer.instances import DAEMONSETS, Instance, nodes_of
+from holdfast.observer.install import NAMESPACE, REFUSED_S, NotInstalled, admission_denied_error, pod_rejection_reason
+from holdfast.observer.instances import DAEMONSETS, SharedWorkload, nodes_of
 
 _ANYWHERE = ""  # stands for the node of a Deployment's pod
 _PLACED_S = 5.0  # for a pod to be created and scheduled
@@ -34,7 +34,7 @@ _CANNOT_START = (1, 126, 127, 128)  # exit codes if Python fails or is missing, 
 _OTHER_IMAGE = "Set observer.image in the profile to another image."
 
 
-class NoRoom(NotInstalled):
+class PodsUnschedulable(NotInstalled):
     """The scheduler has placed none of the pods."""
 
 
@@ -44,20 +44,25 @@ class AgentRollout:
 
     pods: Mapping[str, Json]
     ready: Collection[str]
-    hopeless: Mapping[str, NotInstalled]
-    awaited: Collection[str]
+    cannot_start: Mapping[str, NotInstalled]
+    pending: Collection[str]
 
     def __str__(self) -> str:
-        wanted = len(self.ready) + len(self.awaited)
+        wanted = len(self.ready) + len(self.pending)
         return f"{len(self.ready)} of {wanted} ready" if self.pods else "no pod was created"
 
 
 def await_ready(
-    instance: Instance, role: str, within: float, nodes: Collection[str] = (_ANYWHERE,), *, hasty: bool = False
+    instance: SharedWorkload,
+    role: str,
+    within: float,
+    nodes: Collection[str] = (_ANYWHERE,),
+    *,
+    fail_fast: bool = False,
 ) -> AgentRollout:
     """Wait until the workload has a Ready pod on each of these nodes that can run one.
 
-    Raises `NotInstalled` if no pod becomes Ready. With `hasty`, that happens as soon as no node is starting one.
+    Raises `NotInstalled` if no pod becomes Ready. With `fail_fast`, that happens as soon as no node is starting one.
     """
 
     def observe(deadline: Deadline) -> AgentRollout:
@@ -66,18 +71,18 @@ def await_ready(
         rollout = _read_rollout(instance, role, nodes, elapsed_s)
         if rollout.ready:
             return rollout
-        if not rollout.awaited:
+        if not rollout.pending:
             no_ready_node = NotInstalled(f"holdfast's {role} cannot run, because none of its nodes is Ready.")
-            raise next(iter(rollout.hopeless.values()), no_ready_node)
+            raise next(iter(rollout.cannot_start.values()), no_ready_node)
         pods = rollout.pods.values()
         has_started = any(pod["status"].get("startTime") for pod in pods)
         grace_s = _KUBELET_S if any(pod["spec"].get("nodeName") for pod in pods) else _PLACED_S
-        idle = hasty and not has_started and elapsed_s > grace_s
+        idle = fail_fast and not has_started and elapsed_s > grace_s
         if (idle or (not pods and elapsed_s > REFUSED_S)) and (
-            message := why_refused(instance.cluster, _read_workload(instance))
+            message := pod_rejection_reason(instance.cluster, _read_workload(instance))
         ):
-            if policy := denial(message):
-                raise denied(role, policy)
+            if policy := denial_message(message):
+                raise admission_denied_error(role, policy)
             raise NotInstalled(f"holdfast's {role} may not run in the namespace {NAMESPACE}: {message}")
         if idle:
             raise NotInstalled(f"no node is starting holdfast's {role} (see kubectl -n {NAMESPACE} get events)")
@@ -85,7 +90,7 @@ def await_ready(
 
     def complaints(rollout: AgentRollout) -> list[str]:
         """Return the progress, such as "1 of 3 ready", while pods are pending, and an empty list afterwards."""
-        return [str(rollout)] if rollout.awaited else []
+        return [str(rollout)] if rollout.pending else []
 
     try:
         complete = without_complaints("ready wherever it can run", complaints)
@@ -98,11 +103,11 @@ def await_ready(
         raise NotInstalled(replace(explanation, advice=look_at(f"kubectl -n {NAMESPACE} get events"))) from error
 
 
-def _read_workload(instance: Instance) -> Json:
+def _read_workload(instance: SharedWorkload) -> Json:
     return instance.cluster.get(instance.kind, instance.name, NAMESPACE)
 
 
-def _read_rollout(instance: Instance, role: str, nodes: Collection[str], elapsed_s: float) -> AgentRollout:
+def _read_rollout(instance: SharedWorkload, role: str, nodes: Collection[str], elapsed_s: float) -> AgentRollout:
     """Classify the workload's pod on each of these nodes as ready, unable to start, or still pending."""
     staying = [pod for pod in instance.pods() if "deletionTimestamp" not in pod["metadata"]]
     placed = {_target_node(instance, pod): pod for pod in sorted(staying, key=is_ready)}
@@ -118,21 +123,23 @@ def _read_rollout(instance: Instance, role: str, nodes: Collection[str], elapsed
     return AgentRollout(pods, ready, hopeless, awaited)
 
 
-def _target_node(instance: Instance, pod: Json) -> str:
+def _target_node(instance: SharedWorkload, pod: Json) -> str:
     """Return the node for which a DaemonSet's pod was created, or an empty string for a Deployment's pod."""
     if instance.kind != DAEMONSETS:
         return _ANYWHERE
     return str(pod["spec"].get("nodeName") or next(iter(nodes_of(pod)), ""))
 
 
-def _find_permanent_failure(instance: Instance, role: str, pod: Json, elapsed_s: float) -> NotInstalled | None:
+def _find_permanent_failure(instance: SharedWorkload, role: str, pod: Json, elapsed_s: float) -> NotInstalled | None:
     """Return an error if the pod cannot be scheduled, pull its image or start. None means that waiting may help."""
     prefix = f"holdfast's {role} is not running, because"
     for condition in pod["status"].get("conditions", []):
         if condition.get("reason") == "Unschedulable" and not _may_get_new_node(instance, pod, elapsed_s):
             remedy = "It needs a Linux node with room for its requests"
             remedy += "." if instance.kind == DAEMONSETS else ", and no taint that your pods do not tolerate by name."
-            return NoRoom(f"{prefix} it cannot be scheduled ({condition.get('message', '').rstrip('.')}). {remedy}")
+            return PodsUnschedulable(
+                f"{prefix} it cannot be scheduled ({condition.get('message', '').rstrip('.')}). {remedy}"
+            )
     for container in pod["status"].get("containerStatuses") or []:
         waiting = (container.get("state") or {}).get("waiting", {})
         reason, message = waiting.get("reason", ""), str(waiting.get("message"))
@@ -149,7 +156,7 @@ def _find_permanent_failure(instance: Instance, role: str, pod: Json, elapsed_s:
     return None
 
 
-def _may_get_new_node(instance: Instance, pod: Json, elapsed_s: float) -> bool:
+def _may_get_new_node(instance: SharedWorkload, pod: Json, elapsed_s: float) -> bool:
     """Return whether an autoscaler may still add a node for an unschedulable pod. That never helps a DaemonSet."""
     if instance.kind == DAEMONSETS:
         return False

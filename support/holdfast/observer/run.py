@@ -9,13 +9,13 @@ from hamcrest import equal_to
 
 from holdfast.base.errors import Broken, ExplainedError, Unknown, explanation_of
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
-from holdfast.base.waiting import SYSTEM_CLOCK, Clock, eventually, steadily
+from holdfast.base.waiting import SYSTEM_CLOCK, Clock, eventually, fixed_interval
 from holdfast.observer.clock import ClockReading
 from holdfast.observer.private import FetchedFacts
 from holdfast.observer.sample_progress import sample_progress
 from holdfast.verdicts.attempts import Attempt, Journal
 
-LOOK_S = 0.25  # the poll interval for a journal
+JOURNAL_POLL_S = 0.25  # the poll interval for a journal
 _FLUSH_S = 0.01  # the poll interval while a known line is being flushed
 _MAX_CHUNKS = 200  # of 1 MB each: more than any run can write
 _LAST_CHUNK_BYTES = 250_000  # a shorter chunk has reached the end of the file
@@ -26,7 +26,7 @@ class ObserverError(ExplainedError):
     """The observer was unreachable or rejected a request. This says nothing about the system under test."""
 
 
-class AgentLine(Protocol):
+class AgentConnection(Protocol):
     """The client interface through which a probe run talks to an agent."""
 
     node: str
@@ -51,7 +51,7 @@ class ProbeRun:
     def __init__(
         self,
         name: str,
-        agent: AgentLine,
+        agent: AgentConnection,
         within: float,
         clock: Clock = SYSTEM_CLOCK,
         private: FetchedFacts | None = None,
@@ -67,10 +67,10 @@ class ProbeRun:
         return self._agent.node
 
     @property
-    def agent(self) -> AgentLine:
+    def agent(self) -> AgentConnection:
         return self._agent
 
-    def sources(self) -> Sequence[tuple[AgentLine, int]]:
+    def sources(self) -> Sequence[tuple[AgentConnection, int]]:
         """Return each underlying agent with the journal bytes read so far, so that another reader can follow them."""
         joined = getattr(self._agent, "sources", None)
         return joined() if joined else [(self._agent, self._journal.bytes_read)]
@@ -124,7 +124,7 @@ class ProbeRun:
             return mark in self._journal.read_marks or self._journal.ended
 
         reason = "The observer's journal cannot be read"
-        pause = steadily(_FLUSH_S, self._local_clock)
+        pause = fixed_interval(_FLUSH_S, self._local_clock)
         try:
             eventually(read_and_check_mark, equal_to(True), self._within, reason, pause=pause, clock=self._local_clock)
         except Broken as error:
@@ -197,12 +197,12 @@ class ProbeRun:
         """Stop the probes, wait up to `within` seconds for attempts in flight, and return the whole journal."""
         self._agent.call("POST", f"runs/{self.name}/stop", {}, self._within)
         self.wait_end(within)
-        self.clock = self.clock.joined(self._agent.clock())
+        self.clock = self.clock.widened_to_cover(self._agent.clock())
         return self._journal
 
     def to_suite_time(self, moment: float) -> float:
         """Convert a time in this run's journal to holdfast's local monotonic clock."""
-        return self.clock.to_ours(moment)
+        return self.clock.to_local_time(moment)
 
     def _wait(self, observe: Callable[[], Any], matcher: Any, within: float, reason: str) -> Any:
         """Poll `observe` until its result matches, and return that. Raises `Unknown` after `within` seconds."""
@@ -214,7 +214,7 @@ class ProbeRun:
                 within,
                 reason,
                 retrying=(ObserverError,),
-                pause=steadily(LOOK_S, self._local_clock),
+                pause=fixed_interval(JOURNAL_POLL_S, self._local_clock),
                 clock=self._local_clock,
             )
         except Broken as error:

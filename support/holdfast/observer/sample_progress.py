@@ -6,7 +6,7 @@ from collections.abc import Callable, Iterator
 from contextlib import ExitStack, contextmanager
 from time import monotonic
 
-from holdfast.base.terminal import activity, words
+from holdfast.base.terminal import activity, format_elapsed
 
 _QUIET_S = 10.0  # a shorter wait needs no explanation, and gives no reliable rate
 
@@ -28,7 +28,7 @@ def sample_progress(needed: int) -> Iterator[Callable[[int], int]]:
             text = f"{count} of the {needed} requests that a verdict needs"
             rate = (count - first_count) / elapsed
             if rate > 0:
-                text += f"; about {words((needed - count) / rate)} more at {rate:.1f} a second"
+                text += f"; about {format_elapsed((needed - count) / rate)} more at {rate:.1f} a second"
             shown.enter_context(activity(text))
         return count
 

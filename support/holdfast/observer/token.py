@@ -35,7 +35,7 @@ def usable_name(cluster: Cluster, name: str) -> str:
     return name
 
 
-def provide(cluster: Cluster, workload: Json) -> None:
+def ensure_token(cluster: Cluster, workload: Json) -> None:
     """Create the observer's token unless it exists, and add it to the environment in the workload's manifest."""
     name, token = workload["metadata"]["name"], secrets.token_urlsafe(_BYTES)
     metadata = {"name": f"{name}-token", "labels": {**MANAGED, INSTANCE: name}}

@@ -19,23 +19,23 @@ import yaml
 from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.ownership import NotOwned, owns_object
 from holdfast.kube import Json
-from holdfast.kube.admission import denial
+from holdfast.kube.admission import denial_message
 from holdfast.kube.client import Cluster
 from holdfast.kube.errors import ApiError, Conflict, Forbidden, NotFound
 from holdfast.kube.owned import apply_owned, is_foreign, title
-from holdfast.observer import distributions, parts, presence
+from holdfast.observer import distributions, prerequisites, presence
 from holdfast.observer.install import (
     INSTANCE,
     MANAGED,
     NAMESPACE,
     NotInstalled,
-    denied,
+    admission_denied_error,
     ensure_namespace,
     has_namespace,
 )
-from holdfast.observer.instances import DAEMONSETS, Instance, installed, stopped, users_of
+from holdfast.observer.instances import DAEMONSETS, SharedWorkload, installed_versions, no_pods_patch, users_of
 from holdfast.observer.own_pods import LIVENESS, outside_mesh
-from holdfast.profiles.observer import OWN_IMAGE, Source
+from holdfast.profiles.observer import OWN_IMAGE, ObserverSection
 
 _NAME_PLACEHOLDER = "THE-NAME"  # stands for the workload's name in its manifest
 _RETRY_ANNOTATION = "holdfast.dev/asked-again"
@@ -43,12 +43,12 @@ _DIGEST_LENGTH = 10  # hexadecimal digits; enough to tell the versions in one cl
 
 
 @dataclass(frozen=True, slots=True)
-class Installing:
+class PendingInstall:
     """A workload that is being installed: it exists, and is protected from removal."""
 
-    instance: Instance
-    found: Json
-    alone: bool  # whether no other process uses it
+    instance: SharedWorkload
+    workload_object: Json
+    is_only_user: bool  # whether no other process uses it
 
 
 @dataclass(frozen=True, slots=True)
@@ -63,7 +63,7 @@ class OwnWorkload:
     variables: Mapping[str, str] = field(default_factory=dict)  # for its container, beside those in the manifest
     in_mesh: bool = False  # whether its pods may get a sidecar
 
-    def name_for(self, source: Source) -> str:
+    def name_for(self, source: ObserverSection) -> str:
         """Return the workload's name, which ends in a digest of its code, manifest and image.
 
         The name must sort before `observer`: of two agents on a node, an earlier release's client uses the last.
@@ -80,52 +80,60 @@ class OwnWorkload:
         self,
         cluster: Cluster,
         name: str,
-        source: Source,
+        source: ObserverSection,
         namespaces: Collection[str],
         *,
         prepare: Callable[[Json], None] = lambda _: None,
         needed: Callable[[], bool] = lambda: False,
-    ) -> Iterator[Installing]:
+    ) -> Iterator[PendingInstall]:
         """Create the workload without pods, if needed. The caller's block then starts its pods and waits for them.
 
         On success, these namespaces are unregistered from the workload's other versions. On failure, they are
         unregistered from this one, unless it has a Ready pod or `needed` returns True. `prepare` may change the
         manifest before it is created. Raises `ApiError`, and `CannotRun` if admission control denies an object.
         """
-        instance = Instance(cluster, self.kind, name)
+        instance = SharedWorkload(cluster, self.kind, name)
         with presence.installing(cluster, namespaces) as heartbeat:
             try:
-                others: list[presence.Entry] = []
+                others: list[presence.HeartbeatEntry] = []
                 with contextlib.suppress(NotFound, Forbidden):  # the namespace is missing, or being deleted
                     others = heartbeat.use(name)
                 existing = instance.read()
                 if existing and not owns_object(self.kind, existing["metadata"]):
                     raise NotOwned(f"The {title(self.kind, name, NAMESPACE)}")
-                if not existing or not _has_ready_pods(existing) or not parts.are_there(cluster, existing):
+                if (
+                    not existing
+                    or not _has_ready_pods(existing)
+                    or not prerequisites.code_and_token_exist(cluster, existing)
+                ):
                     ensure_namespace(cluster)
                     others = heartbeat.use(name)
                     existing = self._create_without_pods(instance, source, prepare)
-                yield Installing(instance, existing, not any(name in run.uses for run in others))
+                yield PendingInstall(instance, existing, not any(name in run.uses for run in others))
             except BaseException as error:
                 _roll_back_install(instance, heartbeat, namespaces, needed, error)
-                if isinstance(error, ApiError) and (message := denial(error)):
-                    raise denied(self.role, message) from error
+                if isinstance(error, ApiError) and (message := denial_message(error)):
+                    raise admission_denied_error(self.role, message) from error
                 raise
             with contextlib.suppress(ApiError):  # the next run tries again
                 self._leave_old_versions(instance, namespaces, is_new=not users_of(existing).keys() >= {*namespaces})
 
-    def rehearse(self, dry_run_cluster: Cluster, name: str, source: Source, prepare: Callable[[Json], None]) -> Json:
+    def rehearse(
+        self, dry_run_cluster: Cluster, name: str, source: ObserverSection, prepare: Callable[[Json], None]
+    ) -> Json:
         """Create the workload's objects as server-side dry runs, and return its manifest. Raises `ApiError`."""
         *prerequisites, workload = self._objects(source, name)
         for body in prerequisites:
             _apply(dry_run_cluster, body)
         prepare(workload)
-        workload = _deep_merge(workload, {"spec": stopped(self.kind)}) if self.kind == DAEMONSETS else workload
+        workload = _deep_merge(workload, {"spec": no_pods_patch(self.kind)}) if self.kind == DAEMONSETS else workload
         with contextlib.suppress(Conflict):  # it has passed admission
             dry_run_cluster.create(self.kind, workload, NAMESPACE)
         return workload
 
-    def _create_without_pods(self, instance: Instance, source: Source, prepare: Callable[[Json], None]) -> Json:
+    def _create_without_pods(
+        self, instance: SharedWorkload, source: ObserverSection, prepare: Callable[[Json], None]
+    ) -> Json:
         """Create the workload, scaled to zero, and what it needs. If it exists, prompt its controller to retry."""
         cluster = instance.cluster
         *prerequisites, workload = self._objects(source, instance.name)
@@ -133,12 +141,12 @@ class OwnWorkload:
             _apply(cluster, body)
         prepare(workload)
         with contextlib.suppress(Conflict):
-            return cluster.create(self.kind, _deep_merge(workload, {"spec": stopped(self.kind)}), NAMESPACE)
+            return cluster.create(self.kind, _deep_merge(workload, {"spec": no_pods_patch(self.kind)}), NAMESPACE)
         # The controller backs off after failed creations; a change makes it retry.
         retry_patch = {"metadata": {"annotations": {_RETRY_ANNOTATION: cluster.now().isoformat()}}}
         return cluster.patch(self.kind, instance.name, retry_patch, NAMESPACE)
 
-    def _leave_old_versions(self, current: Instance, namespaces: Collection[str], *, is_new: bool) -> None:
+    def _leave_old_versions(self, current: SharedWorkload, namespaces: Collection[str], *, is_new: bool) -> None:
         """Unregister these namespaces from the workload's other versions, and remove versions that nobody uses.
 
         Workloads that differ only in where the token is stored count as one version, since a team's accounts may need
@@ -147,20 +155,20 @@ class OwnWorkload:
         if not namespaces:
             return
         cluster = current.cluster
-        for existing in installed(cluster, self.kind, self.role):
+        for existing in installed_versions(cluster, self.kind, self.role):
             name, users = existing["metadata"]["name"], users_of(existing).keys()
             is_same_version = name.startswith(current.name) or current.name.startswith(name)
             leaving = {user for user in users - namespaces if is_new and not has_namespace(cluster, user)}
             if not is_same_version:
                 leaving |= users & namespaces
             if leaving and name == current.name:
-                current.leave(leaving, shrink=False)
+                current.remove_users(leaving, shrink=False)
             elif leaving:
                 with presence.removing(cluster) as runs:
                     if not any(name in run.uses for run in runs):  # else a later run retires it
-                        _release(Instance(cluster, self.kind, name), leaving)
+                        _release(SharedWorkload(cluster, self.kind, name), leaving)
 
-    def _render_manifest(self, source: Source, name: str) -> list[Json]:
+    def _render_manifest(self, source: ObserverSection, name: str) -> list[Json]:
         """Return the manifest's objects, with the name, image, variables and security settings filled in."""
         text = self.manifest.read_text(encoding="utf-8").replace(_NAME_PLACEHOLDER, name)
         bodies = list(yaml.safe_load_all(text))
@@ -171,7 +179,7 @@ class OwnWorkload:
             container["env"] += [{"name": key, "value": value} for key, value in self.variables.items()]
         if not self.in_mesh:
             template["metadata"] = outside_mesh(template["metadata"])
-        spec |= source.opening() | {"securityContext": source.security(volumes=True)}
+        spec |= source.image_pull_secrets() | {"securityContext": source.security_context(volumes=True)}
         return bodies
 
     def _code(self) -> dict[str, str]:
@@ -180,9 +188,9 @@ class OwnWorkload:
 
     def _package_files(self) -> dict[str, bytes]:
         """Return the files of the Python packages that the workload needs, by path."""
-        return distributions.pure_files(distributions.needed(self.packages))
+        return distributions.pure_files(distributions.require_distributions(self.packages))
 
-    def _objects(self, source: Source, name: str = _NAME_PLACEHOLDER) -> list[Json]:
+    def _objects(self, source: ObserverSection, name: str = _NAME_PLACEHOLDER) -> list[Json]:
         """Return all objects to create, in order: the prerequisites, the ConfigMap with the code, and the workload."""
         *prerequisites, workload = self._render_manifest(source, name)
         config_map = {
@@ -192,7 +200,7 @@ class OwnWorkload:
             "data": self._code(),
         }
         if files := self._package_files():
-            config_map["binaryData"] = {"packages.zip": base64.b64encode(distributions.zipped(files)).decode()}
+            config_map["binaryData"] = {"packages.zip": base64.b64encode(distributions.zip_files(files)).decode()}
         return [*prerequisites, config_map, workload]
 
 
@@ -207,7 +215,7 @@ def _apply(cluster: Cluster, body: Json) -> None:
 
 
 def _roll_back_install(
-    instance: Instance,
+    instance: SharedWorkload,
     heartbeat: presence.Presence,
     namespaces: Collection[str],
     needed: Callable[[], bool],
@@ -215,7 +223,11 @@ def _roll_back_install(
 ) -> None:
     """Remove a failed installation, unless it works or is still needed. Raises `Refusal` if the removal fails."""
     try:
-        if instance.works() or needed() or is_foreign(instance.cluster, instance.kind, instance.name, NAMESPACE):
+        if (
+            instance.has_ready_pod()
+            or needed()
+            or is_foreign(instance.cluster, instance.kind, instance.name, NAMESPACE)
+        ):
             return
         heartbeat.drop(instance.name)
         with presence.removing(instance.cluster) as runs:
@@ -227,10 +239,10 @@ def _roll_back_install(
             raise Refusal(sentence, "Remove it: holdfast uninstall", ExitCode.PLATFORM_FAILED) from error
 
 
-def _release(instance: Instance, namespaces: Collection[str]) -> None:
+def _release(instance: SharedWorkload, namespaces: Collection[str]) -> None:
     """Unregister these namespaces from a workload that no run is using, and delete it if no users remain."""
     with contextlib.suppress(NotFound):
-        instance.leave(namespaces, shrink=True)
+        instance.remove_users(namespaces, shrink=True)
     if not (existing := instance.read()) or not users_of(existing):  # read afterwards: the last two may leave at once
         instance.remove()
 

@@ -1,16 +1,24 @@
 """The API that lets `holdfast discover` recognise a plugin's store or PostgreSQL manager.
 
-The plugin's `discover` function receives the `Namespace` and its workloads, and yields one `Found` per profile entry.
+The plugin's `discover` function receives the `Namespace` and its workloads, and yields one `DiscoveredComponent` per profile entry.
 """
 
 from holdfast.discovery.addresses import Address
 from holdfast.discovery.compat import at_source, is_known, rolled_out, target_of
+from holdfast.discovery.endpoints import Mentions, follows_a_label, services_for_writes, with_endpoints
+from holdfast.discovery.external_stores import NO_LOGIN, stores_outside
 from holdfast.discovery.namespace import Namespace
-from holdfast.discovery.outside import NO_LOGIN, stores_outside
 from holdfast.discovery.sources import Sources
 from holdfast.discovery.upstreams import is_for_reads
-from holdfast.discovery.ways import Mentions, follows_a_label, services_for_writes, with_ways
-from holdfast.discovery.workload import Data, DeclaredWorkload, Found, merged, nearest, port_of, program_of
+from holdfast.discovery.workload import (
+    DeclaredWorkload,
+    DiscoveredComponent,
+    StoreData,
+    merge_workloads,
+    most_related,
+    port_of,
+    program_of,
+)
 from holdfast.findings import rules
 from holdfast.findings.change import Change
 from holdfast.findings.commands import all_of, kubectl, patch
@@ -25,10 +33,9 @@ __all__ = [
     "NO_LOGIN",
     "Address",
     "Change",
-    "Data",
     "DeclaredWorkload",
+    "DiscoveredComponent",
     "Finding",
-    "Found",
     "Json",
     "Mentions",
     "Namespace",
@@ -36,6 +43,7 @@ __all__ = [
     "Rule",
     "Sources",
     "Stops",
+    "StoreData",
     "all_of",
     "amount",
     "as_confirmed",
@@ -46,8 +54,8 @@ __all__ = [
     "is_for_reads",
     "is_known",
     "kubectl",
-    "merged",
-    "nearest",
+    "merge_workloads",
+    "most_related",
     "patch",
     "port_of",
     "program_of",
@@ -56,5 +64,5 @@ __all__ = [
     "services_for_writes",
     "stores_outside",
     "target_of",
-    "with_ways",
+    "with_endpoints",
 ]

@@ -6,7 +6,7 @@ A `Fault` injects itself, proves its effect and reverts itself. `holdfast.inject
 `workload.lost(pod, PodLoss.CRASH)` builds one of the three faults that take a pod down.
 
 A new kind of `Fault` needs a `Means("how it is done", ("its-kind",))`. Define each phrase of a `Victim` with
-`strike(function).hitting(Hit(...))`, so that `holdfast profile check` can list it.
+`incident_action(function).hitting(Hit(...))`, so that `holdfast profile check` can list it.
 """
 
 from holdfast.faults import means
@@ -17,7 +17,7 @@ from holdfast.kube.client import Cluster
 from holdfast.kube.errors import ApiError, NotFound
 from holdfast.kube.rbac import Permission
 from holdfast.scenario.injection.hits import Hit, Whom, store
-from holdfast.scenario.injection.victim import Victim, remember, run, strike
+from holdfast.scenario.injection.victim import Victim, incident_action, run, stored_action
 from holdfast.scenario.platform.workloads import PodLoss
 
 __all__ = [
@@ -33,9 +33,9 @@ __all__ = [
     "PodLoss",
     "Victim",
     "Whom",
+    "incident_action",
     "means",
-    "remember",
     "run",
     "store",
-    "strike",
+    "stored_action",
 ]

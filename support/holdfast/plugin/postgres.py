@@ -9,7 +9,7 @@ crash fault also kills the manager's `processes`.
 """
 
 from holdfast.faults.scripts import Processes
-from holdfast.scenario.platform.installation import Clients
+from holdfast.scenario.platform.installation import ClientTimeouts
 from holdfast.stores.postgres.by_sql import BySql
 from holdfast.stores.postgres.discovery import entry_of
 from holdfast.stores.postgres.manager import Manager, ManagerKind
@@ -18,7 +18,7 @@ from holdfast.stores.postgres.settings import FailoverSettings, UnknownTiming
 
 __all__ = [
     "BySql",
-    "Clients",
+    "ClientTimeouts",
     "FailoverSettings",
     "Manager",
     "ManagerKind",

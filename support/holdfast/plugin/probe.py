@@ -16,7 +16,7 @@ exception makes the scenario inconclusive.
 """
 
 from holdfast.observer.agent.blocking import BlockingProbe
-from holdfast.observer.agent.failure import words_of
+from holdfast.observer.agent.failure import describe_network_error
 from holdfast.observer.agent.ledger_ids import read_note
 from holdfast.observer.agent.names import short_name
 from holdfast.observer.agent.probes import LedgerProbe
@@ -33,9 +33,9 @@ __all__ = [
     "Tls",
     "authority_file",
     "certificate_file",
+    "describe_network_error",
     "exchange",
     "read_note",
     "short_name",
     "tls_context",
-    "words_of",
 ]

@@ -7,9 +7,9 @@ Each optional ability is a protocol, such as `SwitchesOver`. See `holdfast/scena
 A section's `failover`, `switchover` and `has_leader` decide the tags `@needs.<noun>.failover`, `.switchover`, `.leader`
 and `.no_leader`. Set `by_pod` if clients connect to individual pods, so that the NetworkPolicy checks do the same.
 
-If clients have several endpoints, derive the section from `WaysSection`, return
-`WayWriters.start(self, self.entry.ways, ...)` from `write`, and read the writes of all `traffic.writers` in `stored`.
-`services_for_writes` and `with_ways` from `holdfast.plugin.discovery` discover the endpoints.
+If clients have several endpoints, derive the section from `EndpointsSection`, return
+`EndpointWriters.start(self, self.entry.ways, ...)` from `write`, and read the writes of all `traffic.writers` in `stored`.
+`services_for_writes` and `with_endpoints` from `holdfast.plugin.discovery` discover the endpoints.
 
 For a queue, `write` starts only producers, and `read_beside` starts a consumer. Faults target the first entry of
 `leaderships`, so list the queue that `write` created first. Put writers that should not count for downtime in
@@ -28,32 +28,32 @@ from holdfast.base.explanation import Explanation
 from holdfast.base.hosts import with_port
 from holdfast.base.matchers import Final, without_complaints
 from holdfast.base.waiting import Deadline, eventually
-from holdfast.failover.access import Access, access_denied, all_obstacles
+from holdfast.failover.access import Access, access_denied, collect_all_problems
 from holdfast.failover.base_store import BaseStore, start_consumer, start_member_writer
-from holdfast.failover.credentials import name_at, password_of, tls_of
+from holdfast.failover.credentials import password_of, read_unmasked_secret, tls_of
 from holdfast.failover.external.store import Identity, NoAnswer, OutsideStore
 from holdfast.failover.failover import Failover
 from holdfast.failover.led_store import Leadership
-from holdfast.failover.setup_wait import await_none
+from holdfast.failover.setup_wait import await_no_problems
 from holdfast.failover.store import Kind, PartitionedStore, Store
 from holdfast.failover.switchover import Switchover
-from holdfast.failover.writers import WayWriters
+from holdfast.failover.writers import EndpointWriters
 from holdfast.findings import rules
 from holdfast.findings.change import Change
 from holdfast.findings.finding import Finding, Rule, Stops
 from holdfast.kube.workloads import mounts_only_ephemeral
 from holdfast.observer.leftovers import Leftover
-from holdfast.observer.plan import LONGEST_S, ProbePlan, StoreProbe
+from holdfast.observer.plan import MAX_PROBE_RUN_S, ProbePlan, StoreProbe
 from holdfast.observer.run import ObserverError
+from holdfast.profiles.endpoints import EndpointsSection, WriteEndpoint
 from holdfast.profiles.model import Account
 from holdfast.profiles.section import Section
 from holdfast.profiles.stores import Server, StoreSection
-from holdfast.profiles.tls import ClientTls, switched
+from holdfast.profiles.tls import ClientTls, section_from_boolean
 from holdfast.profiles.values import Credential, Name, NameOrEmpty, SecretKey, SecretKeyOrEmpty
-from holdfast.profiles.ways import Way, WaysSection
 from holdfast.report.caveats import attach_caveat
-from holdfast.scenario.guards.safety import LOOK_S
-from holdfast.scenario.judging.blame import blamed
+from holdfast.scenario.guards.safety import MEMBER_QUERY_TIMEOUT_S
+from holdfast.scenario.judging.blame import record_causes
 from holdfast.scenario.platform.installation import Installation
 from holdfast.scenario.platform.store_abilities import (
     AwaitsWorstMoment,
@@ -94,8 +94,8 @@ from holdfast.verdicts.verdict import Verdict
 
 __all__ = [
     "DIRECT",
-    "LONGEST_S",
-    "LOOK_S",
+    "MAX_PROBE_RUN_S",
+    "MEMBER_QUERY_TIMEOUT_S",
     "MINORITY",
     "NOT_DERIVED",
     "Access",
@@ -114,6 +114,8 @@ __all__ = [
     "Credential",
     "Deadline",
     "DiagnosesFailover",
+    "EndpointWriters",
+    "EndpointsSection",
     "EstimatesTakeover",
     "ExplainsDowntime",
     "ExplainsLostWrites",
@@ -175,32 +177,30 @@ __all__ = [
     "Unknown",
     "Verdict",
     "VerifiesGuesses",
-    "Way",
-    "WayWriters",
-    "WaysSection",
     "Workload",
     "World",
+    "WriteEndpoint",
     "Writers",
     "WritersSpec",
     "WritesToMember",
     "access_denied",
-    "all_obstacles",
     "attach_caveat",
-    "await_none",
-    "blamed",
+    "await_no_problems",
     "budget",
+    "collect_all_problems",
     "eventually",
     "explanation_of",
     "mounts_only_ephemeral",
-    "name_at",
     "new_ledger",
     "password_of",
+    "read_unmasked_secret",
+    "record_causes",
     "row_of_note",
     "row_of_table",
     "rules",
+    "section_from_boolean",
     "start_consumer",
     "start_member_writer",
-    "switched",
     "the",
     "tls_of",
     "unsafe_target",

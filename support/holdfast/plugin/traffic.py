@@ -18,7 +18,7 @@ pod in turn, and "through-<node>" passes the ingress controller on that node.
 
 from holdfast.observer.agent.ledger_ids import read_note
 from holdfast.observer.leftovers import Leftover
-from holdfast.observer.plan import LONGEST_S, HttpProbe, ProbePlan, ResponsePattern, WriteProbe
+from holdfast.observer.plan import MAX_PROBE_RUN_S, HttpProbe, ProbePlan, ResponsePattern, WriteProbe
 from holdfast.scenario.incident import Incident
 from holdfast.scenario.traffic import DIRECT, Traffic, new_ledger
 from holdfast.scenario.traffic.spec import TrafficSpec
@@ -28,7 +28,7 @@ from holdfast.verdicts.ledger import StoredRow, row_of_table, row_of_write
 
 __all__ = [
     "DIRECT",
-    "LONGEST_S",
+    "MAX_PROBE_RUN_S",
     "Attempt",
     "HttpProbe",
     "Incident",

@@ -12,19 +12,19 @@ from pydantic import ValidationError
 from holdfast.base.catalogue import promises
 from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.paths import default_example
-from holdfast.base.yaml_files import Unreadable
+from holdfast.base.yaml_files import UnreadableYaml
 from holdfast.profiles import format1
 from holdfast.profiles.files import file_of, known_profiles, profile_names, read
-from holdfast.profiles.mistakes import MOST_TOLD, tell
+from holdfast.profiles.limit_checks import limit_type_errors, unmatched_limit_errors
+from holdfast.profiles.mistakes import MAX_REPORTED_ERRORS, describe_errors
 from holdfast.profiles.model import Profile
-from holdfast.profiles.names import GENERAL, mistakes_in_names, nouns_in, unknown
+from holdfast.profiles.names import GENERAL_FOLDERS, mistakes_in_names, nouns_in, unknown_name_errors
 from holdfast.profiles.own import own_sections
-from holdfast.profiles.promised import idle_limits, misfitting_limits
-from holdfast.profiles.variables import substituted
+from holdfast.profiles.variables import substitute_variables
 
-__all__ = ["GENERAL", "USUAL", "Profile", "known_profiles", "load_profile", "profile_names"]
+__all__ = ["DEFAULT_PROFILE", "GENERAL_FOLDERS", "Profile", "known_profiles", "load_profile", "profile_names"]
 
-USUAL = default_example()
+DEFAULT_PROFILE = default_example()
 
 _MAX_MESSAGE_LENGTH = 2000  # a message may quote a key of any length
 
@@ -45,26 +45,26 @@ def load_profile(name: str) -> Profile:
     file = file_of(name)
     try:
         document = read(file)
-    except Unreadable as error:
+    except UnreadableYaml as error:
         raise _invalid_profile_error(file, [f"{error}."]) from error
-    body, variable_errors = substituted(document.body)
+    body, variable_errors = substitute_variables(document.body)
     if format1.is_format1(body):
-        body = format1.loaded(body, file)
+        body = format1.convert_and_warn(body, file)
     if variable_errors:  # whatever else seems wrong may follow from these
         raise _invalid_profile_error(file, variable_errors)
     own_flags, own_errors = _validate_own_section(body)
     other_errors = chain(
         document.mistakes("the profile"),
         _mistakes_in_promises(body),
-        idle_limits(body),
+        unmatched_limit_errors(body),
         mistakes_in_names(body),
         own_errors,
     )
     try:
         profile = Profile.model_validate(body)
     except ValidationError as error:
-        raise _invalid_profile_error(file, chain(tell(error, Profile), other_errors)) from error
-    if errors := list(islice(chain(other_errors, misfitting_limits(profile.limits)), MOST_TOLD + 1)):
+        raise _invalid_profile_error(file, chain(describe_errors(error, Profile), other_errors)) from error
+    if errors := list(islice(chain(other_errors, limit_type_errors(profile.limits)), MAX_REPORTED_ERRORS + 1)):
         raise _invalid_profile_error(file, errors)
     return profile.model_copy(update={"own": profile.own | own_flags})
 
@@ -72,9 +72,9 @@ def load_profile(name: str) -> Profile:
 def _mistakes_in_promises(body: Any) -> Iterable[str]:
     """Return a message for each feature folder or promise id in the raw profile that does not exist."""
     catalogued = sorted({promise.system for promise in promises().values()} - {"suite"})
-    folders = [*GENERAL, *nouns_in(body), *own_sections(), *catalogued]
+    folders = [*GENERAL_FOLDERS, *nouns_in(body), *own_sections(), *catalogued]
     known = {"promises": folders, "limits": list(promises()), "expected": list(promises())}
-    return chain.from_iterable(unknown(body, (key,), names) for key, names in known.items())
+    return chain.from_iterable(unknown_name_errors(body, (key,), names) for key, names in known.items())
 
 
 def _validate_own_section(body: Any) -> tuple[dict[str, bool], list[str]]:
@@ -94,14 +94,14 @@ def _validate_own_section(body: Any) -> tuple[dict[str, bool], list[str]]:
     try:
         section = schemas[0].model_validate(settings)
     except ValidationError as error:
-        return {}, tell(error, schemas[0], "own")
+        return {}, describe_errors(error, schemas[0], "own")
     return {key: value for key, value in section if isinstance(value, bool)}, []
 
 
 def _invalid_profile_error(file: Path, mistakes: Iterable[str]) -> Refusal:
     """Return the error that lists a profile's mistakes, limited in number and length."""
-    messages = [mistake[:_MAX_MESSAGE_LENGTH] for mistake in islice(mistakes, MOST_TOLD + 1)]
+    messages = [mistake[:_MAX_MESSAGE_LENGTH] for mistake in islice(mistakes, MAX_REPORTED_ERRORS + 1)]
     if len(messages) == 1:
         return InvalidProfile(file, f"a mistake: {messages[0]}")
-    number = f"more than {MOST_TOLD}" if len(messages) > MOST_TOLD else len(messages)
-    return InvalidProfile(file, "\n  ".join([f"{number} mistakes:", *messages[:MOST_TOLD]]))
+    number = f"more than {MAX_REPORTED_ERRORS}" if len(messages) > MAX_REPORTED_ERRORS else len(messages)
+    return InvalidProfile(file, "\n  ".join([f"{number} mistakes:", *messages[:MAX_REPORTED_ERRORS]]))

@@ -33,7 +33,7 @@ def _as_list(value: object) -> list[Any]:
 
 def _number_to_text(value: object) -> object:
     """Convert a number to text with exactly the digits that were written. Return any other value unchanged."""
-    return exact.digits(value) or value
+    return exact.number_text(value) or value
 
 
 def _parse_status(value: object) -> object:
@@ -128,7 +128,7 @@ def _validate_header_name(text: str) -> str:
 
 def _validate_comparison(expected: Any) -> Any:
     """Validate an expectation under `expect.json`: a plain value, or a comparison such as `{at_least: 1}`."""
-    if not isinstance(expected, dict) or exact.digits(expected):
+    if not isinstance(expected, dict) or exact.number_text(expected):
         return {"equals": expected} if isinstance(expected, dict) else expected
     if not expected or expected.keys() - set(COMPARISONS):
         raise ValueError(f"write a value, or a mapping of {', '.join(COMPARISONS)}; put an object under `equals`")
@@ -143,8 +143,8 @@ def _validate_comparison(expected: Any) -> Any:
 
 
 Text = Annotated[str, BeforeValidator(_number_to_text)]
-Words = Annotated[Text, Field(min_length=1)]
-Sentences = Annotated[list[Words], BeforeValidator(_as_list)]
+NonEmptyText = Annotated[Text, Field(min_length=1)]
+ActionPhrases = Annotated[list[NonEmptyText], BeforeValidator(_as_list)]
 Target = Annotated[Text, AfterValidator(_validate_target)]
 Fields = Annotated[dict[str, list[Text]], BeforeValidator(_normalise_form_fields)]
 Headers = dict[
@@ -160,9 +160,9 @@ class Expect(Section):
 
     status: Annotated[list[Status], BeforeValidator(_as_list)] = []
     """the accepted status code, or a list; empty: any 2xx, and also a redirect for `submit` without `follow`"""
-    contains: Annotated[list[Words], BeforeValidator(_as_list)] = []
+    contains: Annotated[list[NonEmptyText], BeforeValidator(_as_list)] = []
     """a text, or a list of texts, that the response must contain"""
-    lacks: Annotated[list[Words], BeforeValidator(_as_list)] = []
+    lacks: Annotated[list[NonEmptyText], BeforeValidator(_as_list)] = []
     """a text, or a list of texts, that the response must not contain"""
     json: dict[Path, Annotated[Any, AfterValidator(_validate_comparison)]] = {}  # type: ignore[assignment]
     """JSONPath -> the expected value, or a comparison such as {at_least: 1}"""
@@ -242,7 +242,7 @@ class Action(Section):
     """the path for DELETE, such as /orders/{order}"""
     submit: Target | None = None
     """the path of a page with a form, which is filled in from `form` and submitted with its CSRF token"""
-    steps: Sentences = []
+    steps: ActionPhrases = []
     """other actions to perform in order, each written as in a feature"""
     method: str = Field(default="", pattern=r"^[A-Z]*$")
     """an HTTP method to use instead, such as HEAD"""

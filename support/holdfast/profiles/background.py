@@ -7,7 +7,7 @@ from collections.abc import Mapping
 from pydantic import Field
 
 from holdfast.profiles import sentences
-from holdfast.profiles.actions import Action, Sentences
+from holdfast.profiles.actions import Action, ActionPhrases
 from holdfast.profiles.section import Section
 
 
@@ -16,7 +16,7 @@ class Background(Section):
 
     workers: list[str] = Field(min_length=1)
     """the names of the workloads that process the jobs"""
-    first: Sentences = []
+    first: ActionPhrases = []
     """actions to perform once at the start, such as `signs in`; empty: the journey's `first`"""
     job: str = ""
     """the action that starts a job; its `confirmed_by` must find the job's result; empty: WB-115 is skipped"""
@@ -28,11 +28,12 @@ class Background(Section):
     def mistakes(self, actions: Mapping[str, Action]) -> list[str]:
         """Return an error message for each action that this section needs but that is missing or unsuitable."""
         references = filter(None, (*self.first, self.job, self.running))
-        if unknown := [text for text in references if not sentences.said(text, actions)]:
+        if unknown := [text for text in references if not sentences.match_action(text, actions)]:
             return [
-                f"background names {text!r}, which is not an action{sentences.hint(text, actions)}" for text in unknown
+                f"background names {text!r}, which is not an action{sentences.did_you_mean(text, actions)}"
+                for text in unknown
             ]
-        job, running = (sentences.said(text, actions) if text else None for text in (self.job, self.running))
+        job, running = (sentences.match_action(text, actions) if text else None for text in (self.job, self.running))
         if job is None:
             return []
         errors = []
@@ -40,6 +41,6 @@ class Background(Section):
             errors.append(f"the job {job.name!r} needs `confirmed_by`: the action that finds its result")
         if running is None:
             errors.append("background needs `running`: an action that succeeds only while a worker is doing the job")
-        elif any(action.creates for action in sentences.within(actions, running.name)):
+        elif any(action.creates for action in sentences.walk_action(actions, running.name)):
             errors.append(f"background names {running.name!r} as `running`, but that action writes data")
         return errors

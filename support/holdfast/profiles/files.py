@@ -49,7 +49,7 @@ def file_of(name: str) -> Path:
     return file
 
 
-def read(file: Path) -> yaml_files.Document:
+def read(file: Path) -> yaml_files.YamlDocument:
     """Parse a profile's YAML file without validating it. Raises Unreadable."""
     return yaml_files.read(file, unquoted=_interpret_unquoted)
 
@@ -78,7 +78,7 @@ def _is_path(name: str) -> bool:
     return os.path.isfile(name) and name not in _shipped_profiles()
 
 
-def _interpret_unquoted(value: Any, text: str, key_path: yaml_files.Place) -> Any:
+def _interpret_unquoted(value: Any, text: str, key_path: yaml_files.YamlKeyPath) -> Any:
     """Return the value of an unquoted YAML scalar, given its parsed `value` and its source `text`.
 
     A key with nothing after it, such as `patroni:`, is an empty section, except in a request body, where it is null.
@@ -101,10 +101,10 @@ def _interpret_unquoted(value: Any, text: str, key_path: yaml_files.Place) -> An
     return _preserve_digits(value, text, key_path) if type(value) in (int, float) else value
 
 
-def _preserve_digits(number: float, text: str, key_path: yaml_files.Place) -> Any:
+def _preserve_digits(number: float, text: str, key_path: yaml_files.YamlKeyPath) -> Any:
     """Return a YAML number with its original digits if it is sent or compared, so that 1.10 does not become 1.1."""
     key = key_path[4:6] if key_path[2:3] == ("actions",) else ()
     if key_path[2:4] == ("write", "body") or key == ("expect", "json") or (key and key[0] in _JSON_KEYS):
-        return exact.written(text) if exact.NUMBER.fullmatch(text) else number
+        return exact.number_to_wire(text) if exact.NUMBER.fullmatch(text) else number
     is_text = key and key[0] in _TEXT_KEYS and key != ("expect", "status")
     return text if is_text or key_path[:1] == ("variables",) else number

@@ -9,8 +9,8 @@ from copy import deepcopy
 from pathlib import Path
 from typing import Any
 
-from holdfast.base.releases import table
-from holdfast.base.yaml_files import Place
+from holdfast.base.releases import upgrade_table
+from holdfast.base.yaml_files import YamlKeyPath
 
 _WARNED_VARIABLE = "HOLDFAST_FORMAT_NOTED"  # lists the files that this process or its parent has already warned about
 _KINDS = ("Deployment", "StatefulSet", "DaemonSet")
@@ -22,9 +22,9 @@ def is_format1(body: Any) -> bool:
     return {"system", "kube"} <= keys and keys.isdisjoint({"promises", "cluster"})
 
 
-def converted(body: dict[str, Any]) -> tuple[dict[str, Any], str]:
+def convert_profile(body: dict[str, Any]) -> tuple[dict[str, Any], str]:
     """Convert a raw profile from format 1. Return it with a note about obsolete keys and the new data-loss opt-in."""
-    new, obsolete = deepcopy(table("profile_base")), []
+    new, obsolete = deepcopy(upgrade_table("profile_base")), []
     for path, value in _flatten(body, ()):
         target, suffix = _current_key_path(path)
         if not target:
@@ -37,7 +37,7 @@ def converted(body: dict[str, Any]) -> tuple[dict[str, Any], str]:
                 continue
             value = f"{'.'.join(path)} was switched off"
         if target[:2] == ("configuration", "secrets") and isinstance(value, list):
-            value = [table("profile_parts").get(str(part), part) for part in value]
+            value = [upgrade_table("profile_parts").get(str(part), part) for part in value]
         parent = new
         for key in target[:-1]:
             parent = parent.setdefault(key, {}) if isinstance(parent, dict) else None
@@ -47,9 +47,9 @@ def converted(body: dict[str, Any]) -> tuple[dict[str, Any], str]:
     return new, f"Obsolete keys, which have no effect: {', '.join(obsolete) or 'none'}. {guard}"
 
 
-def loaded(body: dict[str, Any], file: Path) -> dict[str, Any]:
+def convert_and_warn(body: dict[str, Any], file: Path) -> dict[str, Any]:
     """Convert a raw profile from format 1, and warn once per command that its file is outdated."""
-    new, note = converted(body)
+    new, note = convert_profile(body)
     noted = os.environ.get(_WARNED_VARIABLE, "")
     if str(file.absolute()) not in noted.splitlines():
         os.environ[_WARNED_VARIABLE] = f"{noted}\n{file.absolute()}"
@@ -57,7 +57,7 @@ def loaded(body: dict[str, Any], file: Path) -> dict[str, Any]:
     return new
 
 
-def _flatten(node: Any, path: Place) -> Iterator[tuple[Place, Any]]:
+def _flatten(node: Any, path: YamlKeyPath) -> Iterator[tuple[YamlKeyPath, Any]]:
     """Yield the key path and value of every non-empty leaf. Old keys that are now a single value are combined."""
     if not isinstance(node, dict):
         if node not in ("", None):
@@ -80,9 +80,9 @@ def _flatten(node: Any, path: Place) -> Iterator[tuple[Place, Any]]:
         yield from _flatten(value, (*path, str(key)))
 
 
-def _current_key_path(path: Place) -> tuple[Place, str]:
+def _current_key_path(path: YamlKeyPath) -> tuple[YamlKeyPath, str]:
     """Return the current path for a key path of format 1, or () if it is obsolete, and a suffix for its value."""
-    for old, new in table("profile_keys").items():
+    for old, new in upgrade_table("profile_keys").items():
         keys = old.split(".")
         if len(keys) <= len(path) and all(key in ("*", actual) for key, actual in zip(keys, path, strict=False)):
             target, _, suffix = (new or "").partition("=")

@@ -7,8 +7,8 @@ from concurrent.futures import Future, ThreadPoolExecutor
 from typing import Any, TypeVar
 
 from holdfast.kube import Cluster, Json, NotFound
-from holdfast.kube.meshes import own_containers
-from holdfast.kube.selectors import as_text, of_all
+from holdfast.kube.meshes import containers_without_sidecars
+from holdfast.kube.selectors import covering_selector, format_selector
 from holdfast.kube.workloads import objects_of
 from holdfast.profiles.model import Profile
 from holdfast.profiles.stores import KINDS, StoreSection
@@ -22,7 +22,7 @@ _MATCH_NOTHING = "holdfast.dev/no-such-workload"
 _MAX_CONCURRENT_REQUESTS = 8
 
 
-def completed(profile: Profile, cluster: Cluster) -> Profile:
+def complete_from_cluster(profile: Profile, cluster: Cluster) -> Profile:
     """Return the profile with each entry's pod selector and main container filled in from the cluster.
 
     An entry whose workload does not exist gets a selector that matches no pod.
@@ -73,7 +73,7 @@ def _selector(entry: WorkloadSection, specs: Sequence[Json]) -> str:
         for index, selector in enumerate(selectors):
             labels = selector.get("matchLabels") or {}
             selectors[index] = {"matchLabels": {key: value for key, value in labels.items() if "hash" not in key}}
-    if text := as_text(of_all(selectors)):
+    if text := format_selector(covering_selector(selectors)):
         return text
     return "" if entry.owner or len(specs) > 1 else _MATCH_NOTHING
 
@@ -85,7 +85,7 @@ def _main_container(spec: Json, port: int) -> str:
     """
     template = spec.get("template", {})
     default = template.get("metadata", {}).get("annotations", {}).get(_DEFAULT_CONTAINER)
-    containers = own_containers(template.get("spec", {})) or [{"name": ""}]
+    containers = containers_without_sidecars(template.get("spec", {})) or [{"name": ""}]
     if any(container["name"] == default for container in containers):
         return str(default)
     for container in containers:

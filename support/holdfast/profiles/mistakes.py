@@ -11,9 +11,9 @@ from pydantic import BaseModel, ValidationError
 
 from holdfast.profiles.section import section_of
 
-Place = tuple[int | str, ...]  # keys and names from the top of the file
+ErrorLocation = tuple[int | str, ...]  # keys and names from the top of the file
 
-MOST_TOLD = 50  # mistakes reported for one file: more do not help, and each takes time to explain
+MAX_REPORTED_ERRORS = 50  # mistakes reported for one file: more do not help, and each takes time to explain
 
 _MISSING, _UNKNOWN, _CHECKED, _VALUE = "missing", "extra_forbidden", "value_error", "value"
 # These replace pydantic's messages, which quote regular expressions or use a parser's terms.
@@ -25,12 +25,14 @@ _PLAIN_MESSAGES = {
 }
 
 
-def tell(error: ValidationError, model: type[BaseModel], parent_key: str = "") -> list[str]:
+def describe_errors(error: ValidationError, model: type[BaseModel], parent_key: str = "") -> list[str]:
     """Return one readable message for each invalid key. `parent_key` is the key under which `model` is nested.
 
     A required key is not reported as missing if a misspelling of it is reported.
     """
-    errors = [_collapse_union_error(*_parse_error(details), model) for details in error.errors()[: 4 * MOST_TOLD]]
+    errors = [
+        _collapse_union_error(*_parse_error(details), model) for details in error.errors()[: 4 * MAX_REPORTED_ERRORS]
+    ]
     misspelt = {(location[:-1], _closest_key(location, model)) for kind, location, _ in errors if kind == _UNKNOWN}
     messages = {
         location: _format_error(kind, location, message, model, parent_key)
@@ -42,7 +44,7 @@ def tell(error: ValidationError, model: type[BaseModel], parent_key: str = "") -
     return [text for location, text in reversed(messages.items()) if location not in redundant]
 
 
-def _parse_error(error: Mapping[str, Any]) -> tuple[str, Place, str]:
+def _parse_error(error: Mapping[str, Any]) -> tuple[str, ErrorLocation, str]:
     """Return the type, key path and message of a pydantic error, with a better message for common YAML mistakes."""
     kind, value = error["type"], error["input"]
     if kind.endswith("_type") and kind != "model_type" and value in ({}, None):
@@ -52,7 +54,9 @@ def _parse_error(error: Mapping[str, Any]) -> tuple[str, Place, str]:
     return kind, error["loc"], error["msg"]
 
 
-def _collapse_union_error(kind: str, location: Place, message: str, model: type[BaseModel]) -> tuple[str, Place, str]:
+def _collapse_union_error(
+    kind: str, location: ErrorLocation, message: str, model: type[BaseModel]
+) -> tuple[str, ErrorLocation, str]:
     """Report an error inside a union at the key itself: at `replicas`, not at `replicas.int`."""
     for end in range(1, len(location)):
         section = _section_at(model, location[: end - 1])
@@ -70,13 +74,13 @@ def _is_union(annotation: Any) -> bool:
     )
 
 
-def _closest_key(location: Place, model: type[BaseModel]) -> str:
+def _closest_key(location: ErrorLocation, model: type[BaseModel]) -> str:
     """Return the valid key that most resembles the misspelt last key of `location`, or ""."""
     section = _section_at(model, location[:-1])
     return next(iter(difflib.get_close_matches(str(location[-1]), section.model_fields if section else (), n=1)), "")
 
 
-def _format_error(kind: str, location: Place, message: str, model: type[BaseModel], parent_key: str) -> str:
+def _format_error(kind: str, location: ErrorLocation, message: str, model: type[BaseModel], parent_key: str) -> str:
     """Return the message for one validation error, with the key's path and a description of what is expected."""
     if not location and kind == _CHECKED:
         return f"{message.removeprefix('Value error, ')}."

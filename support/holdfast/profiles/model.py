@@ -10,12 +10,12 @@ from typing import TYPE_CHECKING, Annotated, Any
 
 from pydantic import BeforeValidator, Field, model_validator
 
-from holdfast.profiles.differences import BY_HOST, Allow, ChangedLimit, KnownDefect, Lacks
-from holdfast.profiles.observer import Source
-from holdfast.profiles.own import why_shut
-from holdfast.profiles.section import Plugged, with_keys
+from holdfast.profiles.observer import ObserverSection
+from holdfast.profiles.overrides import PER_HOST_OPT_INS, Allow, ChangedLimit, KnownDefect, Lacks
+from holdfast.profiles.own import own_key_skip_reason
+from holdfast.profiles.section import LazySection, with_keys
 from holdfast.profiles.section import Section as Section  # systems with a section of their own build on it
-from holdfast.profiles.stop import StopCondition, each_named
+from holdfast.profiles.stop import StopCondition, require_named_conditions
 from holdfast.profiles.stores import KINDS, NO_PODS, StoreSection, is_noun, nouns_of
 from holdfast.profiles.values import Name, Namespace, SecretKey
 from holdfast.profiles.website import Web
@@ -132,7 +132,7 @@ class Configuration(Section):
 
 def _store_field(key: str) -> Any:
     """Return the pydantic field for a kind of store, such as `postgres`. Its plugin is loaded on first use."""
-    section = Plugged.of(lambda: KINDS[key].section)
+    section = LazySection.of(lambda: KINDS[key].section)
     return dict[str, section], Field({}, description=f"each {key} store by its name")  # type: ignore[valid-type]
 
 
@@ -169,13 +169,13 @@ class Profile(_Stores):
     """promise id -> overrides of its limits, with a reason"""
     expected: dict[str, KnownDefect] = {}
     """promise id -> a known defect"""
-    observer: Source = Source()
+    observer: ObserverSection = ObserverSection()
     """the image and settings of holdfast's own pods"""
     lacks: Lacks = Lacks()
     """opt-outs: what holdfast must not do here, each with a reason"""
     allow: Allow = Allow()
     """opt-ins for what holdfast does not do by default, each with a reason"""
-    stop_when: Annotated[dict[str, StopCondition], BeforeValidator(each_named)] = {}
+    stop_when: Annotated[dict[str, StopCondition], BeforeValidator(require_named_conditions)] = {}
     """named health pages and Prometheus queries; if one turns unhealthy, the run reverts its faults and stops"""
     jobs: int = Field(default=2, ge=1)
     """how many scenarios may run at the same time: harmless ones, or those of profiles that share nothing"""
@@ -191,15 +191,15 @@ class Profile(_Stores):
     @model_validator(mode="after")
     def _validate_allowed_hosts(self) -> Profile:
         """Require every host under `allow` to be the host of an external store in this profile."""
-        hosts = sorted({store.name for store in self.outside.values()})
-        for key in BY_HOST:
+        hosts = sorted({store.name for store in self.external_stores.values()})
+        for key in PER_HOST_OPT_INS:
             if unknown := [host for host in getattr(self.allow, key) if host not in hosts]:
                 known = ", ".join(hosts) or "none"
                 raise ValueError(f"allow.{key}: no store has the `external.host` {unknown[0]}; the profile has {known}")
         return self
 
     @property
-    def outside(self) -> Mapping[str, StoreSection]:
+    def external_stores(self) -> Mapping[str, StoreSection]:
         """The stores outside the cluster, by name. They are not among `entries`."""
         return {name: entry for name, entry in self.stores.items() if not entry.has_pods}
 
@@ -218,7 +218,7 @@ class Profile(_Stores):
         """
         return nouns_of(key for key in KINDS if getattr(self, key))
 
-    def promises_of_each(self, folder: str) -> bool:
+    def runs_per_entry(self, folder: str) -> bool:
         """Return whether the features in this folder run once for each matching store or website of the profile."""
         return folder in (*KINDS, "web", *self.nouns)
 
@@ -254,7 +254,7 @@ class Profile(_Stores):
         """Return the workload or store with this name. Raises ValueError, with the known names, if there is none."""
         if entry := self.workloads.get(name) or self.entries.get(name) or self.stores.get(name):
             return entry
-        raise ValueError(f'the profile has no "{name}"; it has {", ".join([*self.entries, *self.outside])}')
+        raise ValueError(f'the profile has no "{name}"; it has {", ".join([*self.entries, *self.external_stores])}')
 
     @property
     def autoscaler(self) -> Autoscaler:
@@ -279,7 +279,7 @@ class Profile(_Stores):
         """The profile's display name: its feature folders, or else its namespace."""
         return " and ".join(self.promises) or self.cluster.namespace
 
-    def lacking(self, need: str) -> str:
+    def unmet_need(self, need: str) -> str:
         """Return why this profile rules out a scenario tagged `@needs.<need>`, or "" if it does not."""
         if reason := str(getattr(self.lacks, need, "")):
             return f"not possible here: {reason}"
@@ -289,9 +289,9 @@ class Profile(_Stores):
             return ""
         entries: Any = self.section(section)
         if section == "own":
-            return "" if entries.get(part) else why_shut(self.promises, part)
+            return "" if entries.get(part) else own_key_skip_reason(self.promises, part)
         if isinstance(entries, dict):
-            if entries and all(entry in self.outside.values() for entry in entries.values()):
+            if entries and all(entry in self.external_stores.values() for entry in entries.values()):
                 return self._unmet_need_of_external(list(entries.values()), part)
             is_met = any(_has_capability(entry, part) for entry in entries.values())
         else:

@@ -15,8 +15,8 @@ from typing import Any
 from holdfast.base.paths import feature_dirs, shipped_dir
 from holdfast.profiles.stores import CACHE, DATABASE, KINDS, QUEUE
 
-# Feature folders that run once for each matching store or website. See also `Profile.promises_of_each`.
-GENERAL = (*KINDS, DATABASE, QUEUE, "web")
+# Feature folders that run once for each matching store or website. See also `Profile.runs_per_entry`.
+GENERAL_FOLDERS = (*KINDS, DATABASE, QUEUE, "web")
 
 _MAX_SUGGESTION_CANDIDATES = 1000  # each candidate costs a few microseconds per mistake
 
@@ -25,31 +25,31 @@ def mistakes_in_names(body: Any) -> Iterator[str]:
     """Yield an error message for each duplicate name and each dangling reference in a raw profile."""
     locations: list[tuple[str, tuple[str, str]]] = []
     for kind in ("workloads", *KINDS):
-        locations.extend((name, (kind, name)) for name in words_at(body, kind))
+        locations.extend((name, (kind, name)) for name in names_at(body, kind))
     entries = dict[str, tuple[str, ...]](locations)
     for name, location in locations:
         keys = KINDS[location[0]].section.companion_keys if location[0] in KINDS else {}
         entries |= {
-            f"{name} {suffix}": (*location, key) for key, suffix in keys.items() if words_at(body, *location, key)
+            f"{name} {suffix}": (*location, key) for key, suffix in keys.items() if names_at(body, *location, key)
         }
-    names = [*(name for name, _ in locations), *words_at(body, "web")]
+    names = [*(name for name, _ in locations), *names_at(body, "web")]
     yield from (f"{name} is the name of two entries." for name, times in Counter(names).items() if times > 1)
-    outside = {name for name, location in locations if words_at(body, *location, "external")}
+    outside = {name for name, location in locations if names_at(body, *location, "external")}
     entries = {name: location for name, location in entries.items() if name not in outside}
     paths_needing_pods = [*((*path, "reaches") for path in entries.values()), ("fault_proxy", "routes")]
-    for path in (*paths_needing_pods, *(("web", site, "workloads") for site in words_at(body, "web"))):
-        for name in sorted(outside.intersection(words_at(body, *path))):
+    for path in (*paths_needing_pods, *(("web", site, "workloads") for site in names_at(body, "web"))):
+        for name in sorted(outside.intersection(names_at(body, *path))):
             yield f"{'.'.join(path)}: {name} is outside the cluster, and only entries with pods belong here."
     known = [*entries, *outside]
     for path in entries.values():
-        yield from unknown(body, (*path, "reaches"), known)
+        yield from unknown_name_errors(body, (*path, "reaches"), known)
     stores = [name for name, location in locations if location[0] in KINDS]
-    for site in words_at(body, "web"):
-        yield from unknown(body, ("web", site, "workloads"), known)
-        yield from unknown(body, ("web", site, "background", "workers"), words_at(body, "workloads"))
-        yield from unknown(body, ("web", site, "uses"), stores, listed=True)
-    yield from unknown(body, ("fault_proxy", "routes"), known)
-    for kind in words_at(body, "promises"):
+    for site in names_at(body, "web"):
+        yield from unknown_name_errors(body, ("web", site, "workloads"), known)
+        yield from unknown_name_errors(body, ("web", site, "background", "workers"), names_at(body, "workloads"))
+        yield from unknown_name_errors(body, ("web", site, "uses"), stores, listed=True)
+    yield from unknown_name_errors(body, ("fault_proxy", "routes"), known)
+    for kind in names_at(body, "promises"):
         if not body.get(kind) and _is_user_feature_folder(kind):
             continue
         if kind in (DATABASE, QUEUE) and not any(body.get(key) and _noun(key) == kind for key in KINDS):
@@ -75,14 +75,14 @@ def _noun(key: str) -> str:
 
 def nouns_in(body: Any) -> list[str]:
     """Return the generic names, such as "database", of the stores in a raw profile."""
-    return [KINDS[key].section.noun for key in KINDS if words_at(body, key)]
+    return [KINDS[key].section.noun for key in KINDS if names_at(body, key)]
 
 
 def _promised_without_features(body: Any) -> Iterator[str]:
     """Yield an error for each store under `promises` that no feature tests, because a run would pass vacuously."""
-    promised = words_at(body, "promises")
+    promised = names_at(body, "promises")
     for key in KINDS:
-        if not words_at(body, key):
+        if not names_at(body, key):
             continue
         noun = KINDS[key].section.noun
         folders = [folder for folder in promised if folder in (key, noun)]
@@ -106,12 +106,14 @@ def _has_features(folders: Collection[Path]) -> bool:
     return any(any(folder.rglob("*.feature")) for folder in folders)
 
 
-def unknown(body: Any, path: tuple[str, ...], known: Collection[str], *, listed: bool = False) -> Iterator[str]:
+def unknown_name_errors(
+    body: Any, path: tuple[str, ...], known: Collection[str], *, listed: bool = False
+) -> Iterator[str]:
     """Yield an error for each name at a key path of the raw profile that is not `known`.
 
     It suggests the closest name. If there is none and `listed` is true, it lists the known names.
     """
-    for name in words_at(body, *path):
+    for name in names_at(body, *path):
         if name not in known:
             close = difflib.get_close_matches(name, known, n=1) if len(known) <= _MAX_SUGGESTION_CANDIDATES else []
             hint = ""
@@ -122,7 +124,7 @@ def unknown(body: Any, path: tuple[str, ...], known: Collection[str], *, listed:
             yield f"{'.'.join(path)}: there is no {name!r}.{hint}"
 
 
-def words_at(body: Any, *path: str) -> list[str]:
+def names_at(body: Any, *path: str) -> list[str]:
     """Return the keys of the mapping, or the items of the list, at a key path in raw YAML. Otherwise return []."""
     for key in path:
         body = body.get(key) if isinstance(body, dict) else None

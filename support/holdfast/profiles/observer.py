@@ -13,7 +13,7 @@ OWN_IMAGE = "holdfast/observer:1"  # in the clusters that holdfast makes
 PUBLIC_IMAGE = "docker.io/library/python:3.11"  # in all others; the slim one has no libpq
 
 
-class Source(Section):
+class ObserverSection(Section):
     """The image and settings of holdfast's own pods, which probe from inside the cluster and revert faults."""
 
     image: str = ""
@@ -25,11 +25,11 @@ class Source(Section):
     load_per_pod: PositiveInt = 500
     """the maximum requests per second of one load pod; more load is split over several pods"""
 
-    def opening(self) -> dict[str, list[dict[str, str]]]:
+    def image_pull_secrets(self) -> dict[str, list[dict[str, str]]]:
         """Return the `imagePullSecrets` field of a pod spec, or an empty dict if no Secret is set."""
         return {"imagePullSecrets": [{"name": self.pull_secret}]} if self.pull_secret else {}
 
-    def security(self, *, volumes: bool = False) -> dict[str, Any]:
+    def security_context(self, *, volumes: bool = False) -> dict[str, Any]:
         """Return a pod securityContext that meets the Pod Security Standard `restricted`.
 
         Pass `volumes` if the pod writes to a volume, to set `fsGroup`.

@@ -24,7 +24,7 @@ def own_sections() -> Mapping[str, type[Section]]:
     return _Sections()
 
 
-def why_shut(promises: Iterable[str], key: str) -> str:
+def own_key_skip_reason(promises: Iterable[str], key: str) -> str:
     """Return the skip reason for a scenario tagged `@needs.own.<key>` when the profile does not set that key.
 
     It is built from the key's description, which is either "whether <clause>" or a noun phrase.

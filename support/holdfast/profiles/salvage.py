@@ -10,7 +10,7 @@ from pathlib import Path
 from typing import Any
 
 from holdfast.base import yaml_files
-from holdfast.profiles.variables import substituted
+from holdfast.profiles.variables import substitute_variables
 
 _MAX_BYTES = 64 * yaml_files.MEGABYTE  # searched within a second
 _CLUSTER_KEYS = ("cluster", "kube")  # `kube` is the key in format 1
@@ -26,12 +26,12 @@ def contexts_in(file: Path) -> list[str]:
     """Return the kubeconfig contexts that a possibly invalid profile seems to name. Raises Unreadable on
     I/O errors.
     """
-    with suppress(yaml_files.Unreadable):
+    with suppress(yaml_files.UnreadableYaml):
         document = yaml_files.read(file)
-        has_duplicate_key = any(_resembles(key, "context", *_CLUSTER_KEYS) for _, _, key in document.doubled)
-        if not has_duplicate_key and (contexts := _contexts_in_yaml(substituted(document.body)[0])):
+        has_duplicate_key = any(_resembles(key, "context", *_CLUSTER_KEYS) for _, _, key in document.duplicate_keys)
+        if not has_duplicate_key and (contexts := _contexts_in_yaml(substitute_variables(document.body)[0])):
             return contexts
-    data = yaml_files.head_of(file, _MAX_BYTES)
+    data = yaml_files.read_first_bytes(file, _MAX_BYTES)
     return _contexts_in_text(data.decode(json.detect_encoding(data), errors="replace"))
 
 
@@ -62,7 +62,7 @@ def _contexts_in_text(text: str) -> list[str]:
     for key, block in blocks:
         if key == "variables":
             declared = dict.fromkeys(re.findall(r"\w+", block)) | dict(_pairs(block))
-            contexts = substituted({"variables": declared, "contexts": contexts})[0]["contexts"]
+            contexts = substitute_variables({"variables": declared, "contexts": contexts})[0]["contexts"]
     return list(dict.fromkeys(contexts))
 
 

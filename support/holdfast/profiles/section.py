@@ -64,7 +64,7 @@ def _values(value: Any) -> list[Any]:
     return value if isinstance(value, list) else [value]
 
 
-class Plugged:
+class LazySection:
     """A placeholder type for a plugin's section, so that the plugin is loaded only when a profile uses its key."""
 
     section: ClassVar[Callable[[], type[Section]]]
@@ -81,6 +81,6 @@ class Plugged:
 
 def section_of(annotation: Any) -> type[BaseModel] | None:
     """Return the pydantic model that an annotation stands for, loading a plugin's if necessary, or None."""
-    if isinstance(annotation, type) and issubclass(annotation, Plugged):
+    if isinstance(annotation, type) and issubclass(annotation, LazySection):
         return annotation.section()
     return annotation if isinstance(annotation, type) and issubclass(annotation, BaseModel) else None

@@ -24,7 +24,7 @@ _MAX_REQUESTS = 50  # of one action with all its steps
 
 
 @dataclass(frozen=True, slots=True)
-class Said:
+class ActionMatch:
     """A phrase from a step, the name of the action that it matches, and the parameter values in it."""
 
     sentence: str
@@ -69,39 +69,39 @@ def pattern(name: str, group: str = "(?:") -> str:
 def value_of(word: str) -> Any:
     """Parse a step's argument or a table cell as a number if it is one, and otherwise as text without its quotes."""
     if exact.NUMBER.fullmatch(word) and "e" not in word.lower():  # 12e4567 is more likely a commit hash
-        return exact.written(word)
+        return exact.number_to_wire(word)
     return word[1:-1] if re.fullmatch(_QUOTED, word) else word
 
 
-def said(phrase: str, names: Collection[str]) -> Said | None:
+def match_action(phrase: str, names: Collection[str]) -> ActionMatch | None:
     """Match a phrase against the action `names`, or return None. The name with the fewest parameters wins."""
     if phrase in names:  # another action refers to it by its literal name, and passes its own values on
-        return Said(phrase, phrase, {})
+        return ActionMatch(phrase, phrase, {})
     if not phrase:
         return None
     for name in sorted(names, key=lambda candidate: len(parameters(candidate))):
         if match := _compiled_pattern(name).fullmatch(phrase):
-            return Said(phrase, name, dict(zip(parameters(name), map(value_of, match.groups()), strict=True)))
+            return ActionMatch(phrase, name, dict(zip(parameters(name), map(value_of, match.groups()), strict=True)))
     return None
 
 
-def all_said(phrase: str, names: Sequence[str]) -> list[Said]:
+def match_actions(phrase: str, names: Sequence[str]) -> list[ActionMatch]:
     """Split a phrase such as "signs in, buys 1 ring and pays" into actions. Return [] unless every part matches."""
-    if single := said(phrase, names):
+    if single := match_action(phrase, names):
         return [single]
     for separator in re.finditer(AND, phrase):
-        first = said(phrase[: separator.start()], names)
-        if first and (rest := all_said(phrase[separator.end() :], names)):
+        first = match_action(phrase[: separator.start()], names)
+        if first and (rest := match_actions(phrase[separator.end() :], names)):
             return [first, *rest]
     return []
 
 
-def within(actions: Mapping[str, Action], name: str) -> Iterator[Action]:
+def walk_action(actions: Mapping[str, Action], name: str) -> Iterator[Action]:
     """Yield the action `name` and, recursively, all actions in its `steps`."""
     yield actions[name]
     for phrase in actions[name].steps:
-        if match := said(phrase, actions):
-            yield from within(actions, match.name)
+        if match := match_action(phrase, actions):
+            yield from walk_action(actions, match.name)
 
 
 def sign_in_pages(actions: Mapping[str, Action]) -> list[str]:
@@ -112,7 +112,7 @@ def sign_in_pages(actions: Mapping[str, Action]) -> list[str]:
     forms: list[Action] = []
     for name, action in actions.items():
         if action.sign_in:
-            forms.extend(step for step in within(actions, name) if step.form)
+            forms.extend(step for step in walk_action(actions, name) if step.form)
     if not forms:
         forms = [action for action in actions.values() if action.form and action.signs_in and action.sign_in is None][
             :1
@@ -144,7 +144,7 @@ def with_raw_cookies(actions: Mapping[str, Action]) -> dict[str, Action]:
     return updated
 
 
-def hint(word: str, known: Iterable[str]) -> str:
+def did_you_mean(word: str, known: Iterable[str]) -> str:
     """Return " (did you mean ...?)" with the closest known word, or "" if none is close."""
     close = difflib.get_close_matches(word, list(known), n=1)
     return f" (did you mean {close[0]!r}?)" if close else ""
@@ -159,8 +159,8 @@ def mistakes(actions: Mapping[str, Action], journey: Iterable[str]) -> list[str]
         ]
     errors: list[str] = []
     for referrer, phrase in references:
-        if not said(phrase, actions):
-            errors.append(f"{referrer} names {phrase!r}, which is not an action{hint(phrase, actions)}")
+        if not match_action(phrase, actions):
+            errors.append(f"{referrer} names {phrase!r}, which is not an action{did_you_mean(phrase, actions)}")
     for name in actions:
         errors.extend(f"{name!r} {problem}" for problem in _name_errors(name))
     if errors:
@@ -198,7 +198,7 @@ def _nesting_error(actions: Mapping[str, Action], path: list[str], count: list[i
     `count` holds the number of steps visited so far, shared between recursive calls.
     """
     count = count or [0]
-    for match in filter(None, (said(phrase, actions) for phrase in actions[path[-1]].steps)):
+    for match in filter(None, (match_action(phrase, actions) for phrase in actions[path[-1]].steps)):
         count[0] += 1
         if match.name in path:
             return f"has steps that form a cycle: {' -> '.join([*path, match.name])}"
@@ -214,13 +214,13 @@ def _placeholder_errors(action: Action, defined: set[str]) -> Iterator[str]:
     for reserved in sorted({*action.keep, *action.values} & set(BUILT_IN)):
         yield f"sets {reserved}, which is reserved by holdfast: choose another name, such as order_{reserved}"
     for kind in set(_OTHER_KIND.findall(repr(action.model_dump()))):
-        if kind not in _KINDS and hint(kind.lower(), _KINDS):
+        if kind not in _KINDS and did_you_mean(kind.lower(), _KINDS):
             yield f"has the unknown placeholder {{{kind}:...}}: write {{secret:<secret>/<key>}} or {{env:<VARIABLE>}}"
     for name in dict.fromkeys(placeholders(action.model_dump())):
         if ":" in name and not _SECRET.fullmatch(name):  # never shown: it may be the password itself
             yield "has a secret in the wrong form: write {secret:<secret>/<key>} or {env:<VARIABLE>}"
         elif ":" not in name and name not in defined and name not in BUILT_IN:
-            advice = hint(name, [*defined, *BUILT_IN])
+            advice = did_you_mean(name, [*defined, *BUILT_IN])
             if not advice and name.isupper():
                 advice = f" (for an environment variable, write {{env:{name}}})"
             if isinstance(action.json, dict) and "query" in action.json and not action.graphql:
@@ -230,9 +230,9 @@ def _placeholder_errors(action: Action, defined: set[str]) -> Iterator[str]:
 
 def _confirmation_errors(actions: Mapping[str, Action], name: str) -> Iterator[str]:
     """Yield an error if an action's `confirmed_by` writes data itself, or could not identify the write."""
-    if not (reading := said(actions[name].confirmed_by, actions)):
+    if not (reading := match_action(actions[name].confirmed_by, actions)):
         return
-    writes, reads = list(within(actions, name)), list(within(actions, reading.name))
+    writes, reads = list(walk_action(actions, name)), list(walk_action(actions, reading.name))
     kept: set[str] = set()
     for action in writes:
         kept.update(action.keep)

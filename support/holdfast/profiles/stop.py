@@ -18,7 +18,7 @@ _HEADER = re.compile(r"[\w!#$%&'*+.^`|~-]+: [ -~]*", re.ASCII)
 _MISTAKEN_KEYS = {"at_most": "above", "max": "above", "at_least": "below", "min": "below"}
 
 
-def each_named(raw: Any) -> Any:
+def require_named_conditions(raw: Any) -> Any:
     """Require `stop_when` to be a mapping of named conditions, and not a list or a single unnamed condition."""
     if not isinstance(raw, dict) or isinstance(raw.get("url"), str):
         raise ValueError("put each condition under a name of your choice, such as {the start page: {url: ...}}")

@@ -149,7 +149,7 @@ class StoreSection(Server):
     @property
     def copies(self) -> bool:
         """Whether the store has replicas."""
-        return self.least > 1
+        return self.min_pods > 1
 
     @property
     def replication(self) -> bool:
@@ -168,7 +168,7 @@ class StoreSection(Server):
         """A true value, such as the failover manager's settings, if the store survives the loss of a member
         by itself.
         """
-        return self.least > 1
+        return self.min_pods > 1
 
     @property
     def switchover(self) -> bool:
@@ -187,7 +187,7 @@ class StoreSection(Server):
         """Return the paths of the workspace files that this entry refers to."""
         return ()
 
-    def restored_in(self) -> Mapping[str, Sequence[str]]:
+    def restore_namespaces(self) -> Mapping[str, Sequence[str]]:
         """Return each namespace into which a backup is restored, with the custom resources that are created there."""
         return {}
 

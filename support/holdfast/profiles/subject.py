@@ -6,7 +6,7 @@ from holdfast.profiles.model import Profile
 from holdfast.profiles.stores import KINDS
 
 
-def about(profile: Profile, entry: str) -> Profile:
+def narrow_profile(profile: Profile, entry: str) -> Profile:
     """Return the profile narrowed to the store or website named `entry`, or unchanged for any other name.
 
     A store becomes the only entry, under its generic name, such as "database". A website becomes the only website, and

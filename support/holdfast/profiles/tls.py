@@ -30,7 +30,7 @@ class ClientTls(Section):
         return self
 
 
-def switched(given: Any) -> Any:
+def section_from_boolean(given: Any) -> Any:
     """Let a section be written as a boolean: turn `true` into {}, so that all defaults apply, and `false`
     into None.
     """

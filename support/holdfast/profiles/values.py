@@ -22,27 +22,27 @@ _PLACEHOLDER = re.compile(r"\$[{(]|\{\{|^\s*(\$\w+|%\w+%|<[^<>]*>|(?i:todo|tbd|f
 _NO_REASON = "write a reason in words, not a yes or a no; to switch it off, leave it out"
 
 
-def reason(value: object) -> object:
+def validate_reason(value: object) -> object:
     """Validate a key whose value is a reason. Any text switches the key on, so a bare yes or no is rejected."""
     if not isinstance(value, str) or (value and all(map(_YES_OR_NO.fullmatch, re.findall(r"\w+", value.lower())))):
         raise ValueError(_NO_REASON)
     return value
 
 
-def consent(value: object) -> object:
+def validate_opt_in(value: object) -> object:
     """Validate the reason for an opt-in. Reject a yes or no, a text like "not allowed", and an unfilled
     placeholder.
     """
     if _PLACEHOLDER.search(str(value)):
         raise ValueError("this is a placeholder that was not filled in; write the reason, or leave it out")
-    text = re.sub(r"data[ _-]?loss", " ", str(reason(value)).lower().replace("n/a", "none"))
+    text = re.sub(r"data[ _-]?loss", " ", str(validate_reason(value)).lower().replace("n/a", "none"))
     words = [word for word in re.findall(r"\w+", text) if not _FILLER.fullmatch(word)]
     if _BEGINS_WITH_NO.match(text) or (words and all(map(_DENIAL.fullmatch, words))):
         raise ValueError(_NO_REASON)
     return value
 
 
-def name(text: str) -> str:
+def validate_name(text: str) -> str:
     """Validate the name of a Kubernetes object. An empty string is accepted."""
     if text and not _NAME.fullmatch(text):
         rule = "use up to 253 lower-case letters, digits, - and ., with a letter or digit at each end"
@@ -82,7 +82,7 @@ def _validate_quantity(text: str) -> str:
 
 
 Namespace = Annotated[str, AfterValidator(_validate_namespace)]
-NameOrEmpty = Annotated[str, AfterValidator(name)]
+NameOrEmpty = Annotated[str, AfterValidator(validate_name)]
 Name = Annotated[NameOrEmpty, AfterValidator(_require_non_empty)]
 SecretKeyOrEmpty = Annotated[str, AfterValidator(_validate_secret_key)]
 SecretKey = Annotated[SecretKeyOrEmpty, AfterValidator(_require_non_empty)]

@@ -7,12 +7,12 @@ import re
 from functools import partial
 from typing import Any
 
-from holdfast.base.yaml_files import MEGABYTE, Place
+from holdfast.base.yaml_files import MEGABYTE, YamlKeyPath
 
 _REFERENCE = re.compile(r"\$(\$?)\{([^{}]*)\}")  # a second $ escapes it
 
 
-def substituted(body: Any) -> tuple[Any, list[str]]:
+def substitute_variables(body: Any) -> tuple[Any, list[str]]:
     """Return a raw profile with its `${NAME}` references replaced, and a list of error messages.
 
     In the result, the key `variables` holds the values that were used.
@@ -36,7 +36,7 @@ def substituted(body: Any) -> tuple[Any, list[str]]:
 
     characters_left = MEGABYTE
 
-    def expand_reference(path: Place, reference: re.Match[str]) -> str:
+    def expand_reference(path: YamlKeyPath, reference: re.Match[str]) -> str:
         """Return the replacement of one `${NAME}` at a key path, and record an error if it is not declared."""
         nonlocal characters_left
         text, is_escaped, name = reference[0], reference[1], reference[2]
@@ -48,7 +48,7 @@ def substituted(body: Any) -> tuple[Any, list[str]]:
             return text[1:]
         return text if value is None or characters_left < 0 else value
 
-    def expand(node: Any, path: Place) -> Any:
+    def expand(node: Any, path: YamlKeyPath) -> Any:
         """Return a copy of a YAML node with the variables in all its strings replaced."""
         if isinstance(node, dict):
             errors.extend(f"the key {key!r} has a variable; only values may." for key in node if _REFERENCE.search(key))

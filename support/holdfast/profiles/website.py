@@ -14,7 +14,7 @@ from pydantic import Field, TypeAdapter, ValidationError, field_validator, model
 from holdfast.base import hosts
 from holdfast.observer.agent.journeys import exact
 from holdfast.profiles import sentences
-from holdfast.profiles.actions import Action, Sentences
+from holdfast.profiles.actions import Action, ActionPhrases
 from holdfast.profiles.background import Background
 from holdfast.profiles.section import Section
 from holdfast.profiles.values import NameOrEmpty
@@ -85,9 +85,9 @@ class Write(Section):
 class Journey(Section):
     """The actions of a typical customer, which the shipped scenarios use as traffic. Each key takes one or a list."""
 
-    first: Sentences = []
+    first: ActionPhrases = []
     """actions to perform once at the start, such as `signs in`"""
-    again: Sentences = Field(min_length=1)
+    again: ActionPhrases = Field(min_length=1)
     """actions to repeat throughout a fault, such as `buys 1 ring`"""
 
 
@@ -149,7 +149,7 @@ class Web(Section):
             raise ValueError("write true, or a URL without a path and a password, such as https://www.example.org")
         url = cls._validate_host_and_port(value.removesuffix("/"))
         name = urlsplit(url).hostname or ""
-        if not ("." in name or name == "localhost" or hosts.is_address(name)):
+        if not ("." in name or name == "localhost" or hosts.is_ip_address(name)):
             raise ValueError(f"{name} has no dot, so it is a Service, which only pods reach: write the public URL")
         return url
 
@@ -188,7 +188,7 @@ class Web(Section):
         return self
 
     @property
-    def usual(self) -> tuple[Mapping[str, Action], Journey] | None:
+    def default_journey(self) -> tuple[Mapping[str, Action], Journey] | None:
         """The actions and the journey that the shipped scenarios use, from `journey` or `write`. None if neither is
         set.
         """
@@ -199,7 +199,7 @@ class Web(Section):
     @property
     def has_write(self) -> bool:
         """Whether the journey repeats a write that can be read back."""
-        if not (default := self.usual):
+        if not (default := self.default_journey):
             return False
         actions, journey = default
         return any(action.confirmed_by for action in _actions_in(journey.again, actions))
@@ -243,12 +243,12 @@ class Web(Section):
     @property
     def is_address(self) -> bool:
         """Whether its host is an IP address."""
-        return hosts.is_address(self.hostname)
+        return hosts.is_ip_address(self.hostname)
 
     def seen_from_outside(self) -> tuple[str, Web]:
         """Return the base URL to connect to from outside the cluster, and the website whose host name to request."""
         if isinstance(self.from_outside, bool):
-            return f"{self.scheme}://{hosts.bracketed(self.address) or self.host}", self
+            return f"{self.scheme}://{hosts.bracket_ipv6(self.address) or self.host}", self
         public = self.model_copy(update={"url": self.from_outside})
         if (public.is_address or public.hostname == "localhost") and not self.service:
             # An IP address or a forwarded port: the ingress still routes by the website's own host name.
@@ -259,5 +259,5 @@ class Web(Section):
 def _actions_in(phrases: Iterable[str], actions: Mapping[str, Action]) -> Iterator[Action]:
     """Yield the actions that a journey's phrases refer to, including their nested steps."""
     for phrase in phrases:
-        if match := sentences.said(phrase, actions):
-            yield from sentences.within(actions, match.name)
+        if match := sentences.match_action(phrase, actions):
+            yield from sentences.walk_action(actions, match.name)

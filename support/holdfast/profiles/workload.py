@@ -57,7 +57,7 @@ class AtLeast(Section):
 
 
 @dataclass(frozen=True, slots=True)
-class Operated:
+class OperatorResource:
     """A custom resource that owns pods. Its kind must be registered in `holdfast.kube.kinds`."""
 
     kind: str
@@ -108,14 +108,14 @@ class WorkloadSection(Section):
         """Require `stateless` to be a real reason, and allow it only for applications."""
         if value and cls is not WorkloadSection:
             raise ValueError("only an entry of `workloads` can be stateless; for a store, use `allow.data_loss`")
-        return values.consent(value)
+        return values.validate_opt_in(value)
 
     @field_validator("deployment", "statefulset")
     @classmethod
     def _validate_workload_names(cls, value: str | list[str]) -> str | list[str]:
         """Validate and deduplicate the Kubernetes names. Return a single name as a string."""
         items = [value] if isinstance(value, str) else value
-        names = list(dict.fromkeys(values.name(item) for item in items if item))
+        names = list(dict.fromkeys(values.validate_name(item) for item in items if item))
         return names if len(names) > 1 else "".join(names)
 
     @field_validator("health")
@@ -132,7 +132,7 @@ class WorkloadSection(Section):
             numbers = re.fullmatch(r"\d{1,5}(, ?\d{1,5})*", ports) and max(map(int, ports.split(","))) <= 65535
             if colon and not numbers:
                 raise ValueError("ports must be numbers up to 65535")
-            values.name(service)
+            values.validate_name(service)
         return value
 
     @model_validator(mode="after")
@@ -152,7 +152,7 @@ class WorkloadSection(Section):
         return True
 
     @property
-    def operated(self) -> Operated | None:
+    def operated(self) -> OperatorResource | None:
         """The custom resource whose operator creates the pods directly, or None for an ordinary workload."""
         return None
 
@@ -181,7 +181,7 @@ class WorkloadSection(Section):
         return "StatefulSet" if self.statefulset else "DaemonSet"
 
     @property
-    def least(self) -> int:
+    def min_pods(self) -> int:
         """The minimum number of pods that the workload must have to be healthy."""
         if self.autoscaler:
             return self.autoscaler.min

@@ -8,7 +8,7 @@ import shutil
 from collections.abc import Callable, Iterable
 from pathlib import Path
 
-from holdfast.base.locks import alone
+from holdfast.base.locks import exclusive_lock
 
 # The number of hexadecimal SHA-256 digits in file names. 48 bits avoid collisions among a few hundred results.
 DIGITS = 12
@@ -64,7 +64,7 @@ def build_once(target: Path, build: Callable[[Path], None]) -> Path:
     if target.exists():
         return target
     target.parent.mkdir(parents=True, exist_ok=True)
-    with alone(target.parent / f".{target.name}.lock"):
+    with exclusive_lock(target.parent / f".{target.name}.lock"):
         if target.exists():
             return target
         unfinished = target.parent / f".{target.name}.unfinished"

@@ -8,7 +8,7 @@ from collections.abc import Mapping, Sequence
 from pathlib import Path
 
 # Lines of a failed program's output that are shown: enough for a cause, short enough to read.
-LAST_WORDS = 6
+OUTPUT_TAIL_LINES = 6
 _DEFAULT_TIMEOUT_S = 3600.0  # seconds for a build or a download: ten times what the slowest takes on two cores
 
 
@@ -19,7 +19,7 @@ class CommandFailed(Exception):
         self.command = list(command)
         self.code = code
         self.output = output
-        tail = " | ".join(dict.fromkeys(line.strip() for line in output.strip().splitlines()[-LAST_WORDS:]))
+        tail = " | ".join(dict.fromkeys(line.strip() for line in output.strip().splitlines()[-OUTPUT_TAIL_LINES:]))
         super().__init__(f"`{' '.join(self.command[:4])}` failed with exit code {code}: {tail or 'no output'}")
 
 

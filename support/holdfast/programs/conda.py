@@ -9,8 +9,8 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from holdfast.base.errors import ExitCode, Refusal
-from holdfast.base.locks import alone
-from holdfast.base.progress import Steps
+from holdfast.base.locks import exclusive_lock
+from holdfast.base.progress import ProgressReporter
 from holdfast.programs.cache import digest, remove
 from holdfast.programs.commands import CommandFailed, run
 
@@ -50,7 +50,7 @@ class Environment:
         """
         return self.prefix / ".complete"
 
-    def is_there(self) -> bool:
+    def is_installed(self) -> bool:
         """Return whether the environment is completely installed."""
         return self._completion_marker.exists()
 
@@ -63,9 +63,9 @@ class Environment:
         (record,) = (self.prefix / "conda-meta").glob(f"{package}-[0-9]*.json")
         return str(json.loads(record.read_text(encoding="utf-8"))["version"])
 
-    def install(self, steps: Steps) -> None:
+    def install(self, steps: ProgressReporter) -> None:
         """Install the environment if it is missing. Raises Refusal with the end of the conda client's output."""
-        if self.is_there():
+        if self.is_installed():
             return
         program = client()
         if not program:
@@ -73,8 +73,8 @@ class Environment:
             if self.name == "kubernetes":
                 remedy += " Or run `holdfast down`, so that Kubernetes is compiled from source for the next cluster."
             raise Refusal(f"{self.name} cannot be fetched from conda-forge: {MISSING}.", remedy, ExitCode.BUILD_FAILED)
-        with alone(self.prefix.with_suffix(".lock")):
-            if not self.is_there():
+        with exclusive_lock(self.prefix.with_suffix(".lock")):
+            if not self.is_installed():
                 with steps.step(f"fetching {', '.join(self.specs)} from conda-forge", usually_s=20):
                     self._create(program)
 

@@ -10,7 +10,7 @@ from http import HTTPStatus
 from pathlib import Path
 from urllib.parse import unquote
 
-from holdfast.base.progress import Steps
+from holdfast.base.progress import ProgressReporter
 from holdfast.programs import toolchain
 from holdfast.programs.cache import remove
 from holdfast.programs.commands import CommandFailed, run
@@ -36,7 +36,7 @@ class Go:
     cache: Path
 
     @classmethod
-    def for_module(cls, source: Path, cache: Path, steps: Steps) -> Go:
+    def for_module(cls, source: Path, cache: Path, steps: ProgressReporter) -> Go:
         """Find or download a Go version that is new enough for the module in `source`. Raises Refusal on failure."""
         (minimum,) = re.findall(r"^go (\S+)$", (source / "go.mod").read_text(), re.MULTILINE)
         return cls(toolchain.find(toolchain.go(minimum), steps), source, cache)
@@ -66,10 +66,10 @@ class Go:
 
     def folder_of(self, module: str) -> Path:
         """Return the source folder of a required Go module, downloading it if necessary. Raises CommandFailed."""
-        self.ask("mod", "download", module)
-        return Path(self.ask("list", "-m", "-f", "{{.Dir}}", module).strip())
+        self.run_query("mod", "download", module)
+        return Path(self.run_query("list", "-m", "-f", "{{.Dir}}", module).strip())
 
-    def ask(self, *arguments: str) -> str:
+    def run_query(self, *arguments: str) -> str:
         """Run a Go command that does not compile, such as `go list`, and return its stdout. Raises CommandFailed."""
         return run(
             [self.program, *arguments], cwd=self.source, env=self._env() | {"GOMAXPROCS": str(_DOWNLOADS)}
@@ -83,11 +83,13 @@ class Go:
         command = [str(self.program), "mod", "download", "-x"]
         error_lines: list[str] = []
         env = os.environ | self._env() | {"GOMAXPROCS": str(_DOWNLOADS)}
-        proxies = self.ask("env", "GOPROXY").strip()
+        proxies = self.run_query("env", "GOPROXY").strip()
         with subprocess.Popen(command, cwd=self.source, env=env, stderr=subprocess.PIPE, text=True) as process:
             try:
                 for line in process.stderr or ():
-                    if (refused := _REFUSED.match(line)) and is_final(refused["url"], int(refused["why"][:3]), proxies):
+                    if (refused := _REFUSED.match(line)) and is_final_rejection(
+                        refused["url"], int(refused["why"][:3]), proxies
+                    ):
                         module = self._module_from_url(refused["url"])
                         raise ModuleUnavailable(f"{module}@{unquote(refused['version'])} ({refused['why'].strip()})")
                     if not line.startswith("#"):
@@ -110,7 +112,7 @@ def memory_gib() -> float:
     return os.sysconf("SC_PAGE_SIZE") * os.sysconf("SC_PHYS_PAGES") / 2**30
 
 
-def is_final(url: str, status: int, proxies: str) -> bool:
+def is_final_rejection(url: str, status: int, proxies: str) -> bool:
     """Return whether Go gives up after this HTTP status, instead of trying the next entry in the GOPROXY list.
 
     After a `,` Go continues only on 404 and 410. After a `|` it always continues.
@@ -126,7 +128,7 @@ def _without_credentials(text: str) -> str:
     return re.sub(r"://[^/@\s]+@", "://", text)
 
 
-def forget(cache: Path) -> None:
+def remove_caches(cache: Path) -> None:
     """Remove Go's build and module caches, which are larger than all the built programs together."""
     for name in _CACHES:
         remove(cache / name)

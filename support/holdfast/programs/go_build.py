@@ -8,8 +8,8 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from holdfast.base.errors import ExitCode, Refusal
-from holdfast.base.locks import alone
-from holdfast.base.progress import Steps
+from holdfast.base.locks import exclusive_lock
+from holdfast.base.progress import ProgressReporter
 from holdfast.programs import go
 from holdfast.programs.cache import DIGITS, build_once, digest, keep_newest
 from holdfast.programs.commands import CommandFailed
@@ -39,17 +39,17 @@ class Program:
     seldom_run: Sequence[str] = ()  # packages that are compiled without inlining
 
 
-def key_of(program: Program) -> str:
+def cache_key(program: Program) -> str:
     """Return a program's cache key: a digest of its source, package and linker flags."""
     return digest([program.source, program.package, program.link_flags])
 
 
 def path_of(program: Program, cache: Path) -> Path:
     """Return the path of a program's binary in the cache, which may not be built yet."""
-    return cache / "programs" / f"{program.name}-{key_of(program)}"
+    return cache / "programs" / f"{program.name}-{cache_key(program)}"
 
 
-def build(program: Program, cache: Path, steps: Steps, architecture: str = "") -> Path:
+def build(program: Program, cache: Path, steps: ProgressReporter, architecture: str = "") -> Path:
     """Build a Go program unless it is cached, and return its path. Raises Refusal if the download or build fails.
 
     `architecture` is a GOARCH value, and defaults to that of this host.
@@ -63,19 +63,19 @@ def build(program: Program, cache: Path, steps: Steps, architecture: str = "") -
             download(tool, steps)
             with steps.step(f"compiling {program.name}", usually_s=program.usually_s):
                 build_once(target, lambda unfinished: compile_into(tool, [program], unfinished, architecture))
-            keep(program, target)
-            go.forget(cache)
+            prune_old_builds(program, target)
+            go.remove_caches(cache)
     return target
 
 
 @contextmanager
-def compiler(program: Program, cache: Path, steps: Steps) -> Iterator[go.Go]:
+def compiler(program: Program, cache: Path, steps: ProgressReporter) -> Iterator[go.Go]:
     """Yield the Go toolchain under a host-wide lock, and turn build errors into a Refusal.
 
     Only one build may run at a time, because it uses all CPUs and half of the memory, and clears Go's caches.
     """
     name = program.source.name
-    with alone(cache / "programs" / ".go.lock"):
+    with exclusive_lock(cache / "programs" / ".go.lock"):
         try:
             yield go.Go.for_module(program.source, cache, steps)
         except go.ModuleUnavailable as refused:
@@ -93,7 +93,7 @@ def compiler(program: Program, cache: Path, steps: Steps) -> Iterator[go.Go]:
             ) from failed
 
 
-def download(tool: go.Go, steps: Steps) -> None:
+def download(tool: go.Go, steps: ProgressReporter) -> None:
     """Download the pinned Go modules, showing progress."""
     with steps.step(f"downloading the Go modules of {tool.source.name}", usually_s=20):
         tool.download()
@@ -115,6 +115,6 @@ def compile_into(tool: go.Go, programs: Sequence[Program], target: Path, archite
     tool.build(*flags, "-o", target, *(program.package for program in programs), architecture=architecture)
 
 
-def keep(program: Program, built: Path) -> None:
+def prune_old_builds(program: Program, built: Path) -> None:
     """Delete old cached builds of a program, keeping `built` and the newest others."""
     keep_newest(built, f"{program.name}-{'[0-9a-f]' * DIGITS}*")

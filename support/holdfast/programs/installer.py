@@ -25,7 +25,7 @@ _UV_CACHE_FOLDER = re.compile(
 )  # folders in uv's cache, which other commands share
 
 
-def how_to_add(requirements: Sequence[Requirement]) -> str:
+def install_instructions(requirements: Sequence[Requirement]) -> str:
     """Return instructions for installing missing packages: the holdfast extras that have them, and the command."""
     extras = list(dict.fromkeys(_find_extra(requirement.name) for requirement in requirements))
     prefix = Path(sys.prefix)

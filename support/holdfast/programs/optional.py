@@ -9,7 +9,7 @@ import os
 from collections.abc import Callable, Collection, Mapping
 
 from holdfast.base.errors import ExitCode, Refusal
-from holdfast.base.progress import Steps
+from holdfast.base.progress import ProgressReporter
 
 # Set for child processes: program -> why it is unavailable. A run tries each program once.
 VARIABLE = "HOLDFAST_UNAVAILABLE"
@@ -28,9 +28,9 @@ def needed_by(
     return [name for name, tag in tag_of.items() if any(tag in tags for tags in scenarios)]
 
 
-def attempt(name: str, build: Callable[[], object], steps: Steps) -> None:
+def try_build(name: str, build: Callable[[], object], steps: ProgressReporter) -> None:
     """Build an optional program, unless that has already failed in this run. Report and remember a build failure."""
-    if unavailable(name):
+    if build_error(name):
         return
     try:
         build()
@@ -41,14 +41,14 @@ def attempt(name: str, build: Callable[[], object], steps: Steps) -> None:
         os.environ[VARIABLE] = json.dumps(_failures() | {name: refusal.sentence})
 
 
-def unavailable(name: str) -> str:
+def build_error(name: str) -> str:
     """Return the error from this run's attempt to build a program, or "" if it succeeded or was not attempted."""
     return _failures().get(name, "")
 
 
 def why_unavailable(name: str) -> str:
     """Return the reason to skip a scenario that needs this program, or "" if its build has not failed."""
-    failure = unavailable(name)
+    failure = build_error(name)
     return f"needs {name}, which is unavailable: {failure.rstrip('.')}" if failure else ""
 
 

@@ -82,12 +82,12 @@ def attach_svg(name: str, svg: str) -> None:
     )
 
 
-def attach_figures(rows: Iterable[Sequence[Any]]) -> None:
+def attach_measurements(rows: Iterable[Sequence[Any]]) -> None:
     """Attach a table of measurements, and also show it inline on the scenario's page.
 
     Each row has a name, a value, and what the value depends on.
     """
-    figures = table("figures", ("Figure", "Value", "Depends on"), rows)
+    figures = table_attachment("figures", ("Figure", "Value", "Depends on"), rows)
     attach(figures)
     start = figures.body.index("</caption>") + len("</caption>")
     end = figures.body.index("</table>")
@@ -106,10 +106,10 @@ def _append_to_description(fragment: str) -> None:
 
 def attach_table(name: str, headings: Sequence[str], rows: Iterable[Sequence[Any]]) -> None:
     """Attach a table to the running step or scenario in the report. Secrets in it are masked."""
-    attach(table(name, headings, rows))
+    attach(table_attachment(name, headings, rows))
 
 
-def table(name: str, headings: Sequence[str], rows: Iterable[Sequence[Any]]) -> Attachment:
+def table_attachment(name: str, headings: Sequence[str], rows: Iterable[Sequence[Any]]) -> Attachment:
     """Build an HTML table as an `Attachment`, without attaching it. Secrets in its cells are masked."""
     head = "".join(f"<th>{html.escape(heading)}</th>" for heading in headings)
     body = ""

@@ -14,34 +14,34 @@ from holdfast.base.explanation import BEFORE, Detail, Explanation
 from holdfast.report.folders import results_dir
 from holdfast.report.labels import history_id_of
 from holdfast.report.stored_explanation import explanation_in
-from holdfast.report.verdict import RED, last_told
+from holdfast.report.verdict import RED, read_raw_results
 
-CIRCUMSTANCES = "circumstances"  # the result label that holds the digest from `circumstances_of`
-SETTINGS = "settings"  # the result label that records the settings that a suggested fix would change
+CONFIG_DIGEST_LABEL = "circumstances"  # the result label that holds the digest from `config_digest_of`
+SETTINGS_LABEL = "settings"  # the result label that records the settings that a suggested fix would change
 _UNSTABLE = "Unstable: the scenario passed now but not in an earlier attempt, although nothing was changed."
 
 
-def red_results(results: Path) -> dict[str, Mapping[str, Any]]:
+def read_failed_results(results: Path) -> dict[str, Mapping[str, Any]]:
     """Return the Allure results of the scenarios whose last attempt failed or was inconclusive, by history id."""
-    return {str(result["historyId"]): result for result in last_told(results) if result["status"] in RED}
+    return {str(result["historyId"]): result for result in read_raw_results(results) if result["status"] in RED}
 
 
-def circumstances_of(scenario: Any, platform_config: str) -> str:
+def config_digest_of(scenario: Any, platform_config: str) -> str:
     """Return a digest of the scenario's steps and the platform's configuration, to detect changes between attempts."""
     tables = [[row.cells for row in step.table] for step in scenario.all_steps if step.table]
     return str(md5(platform_config, *((step.name, step.text) for step in scenario.all_steps), tables))
 
 
-def settings_before(scenario: Any) -> str | None:
+def settings_at_last_failure(scenario: Any) -> str | None:
     """Return the settings that were recorded when this scenario last failed in this run's results folder.
 
-    Return None if its last attempt did not fail, or has no `SETTINGS` label.
+    Return None if its last attempt did not fail, or has no `SETTINGS_LABEL` label.
     """
-    labels = red_results(results_dir()).get(history_id_of(scenario), {}).get("labels", ())
-    return next((str(label.get("value", "")) for label in labels if label["name"] == SETTINGS), None)
+    labels = read_failed_results(results_dir()).get(history_id_of(scenario), {}).get("labels", ())
+    return next((str(label.get("value", "")) for label in labels if label["name"] == SETTINGS_LABEL), None)
 
 
-def contradiction(earlier: Mapping[str, Any] | None, config_digest: str) -> Explanation | str:
+def explain_flaky_pass(earlier: Mapping[str, Any] | None, config_digest: str) -> Explanation | str:
     """Return the message for a flaky scenario, which passes now although its `earlier` attempt failed.
 
     Return "" if there is no such attempt, or if `config_digest` shows that the steps or the platform have changed
@@ -50,7 +50,7 @@ def contradiction(earlier: Mapping[str, Any] | None, config_digest: str) -> Expl
     if earlier is None:
         return ""
     for label in earlier["labels"]:
-        if label["name"] == CIRCUMSTANCES and label.get("value") == config_digest:
+        if label["name"] == CONFIG_DIGEST_LABEL and label.get("value") == config_digest:
             return unstable_message(earlier)
     return ""
 

@@ -8,13 +8,13 @@ from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 from itertools import groupby
 
-from holdfast.base.catalogue import Part
-from holdfast.report.folders import when_run
+from holdfast.base.catalogue import DocumentItem
+from holdfast.report.folders import format_run_date
 from holdfast.report.model import promise_verdict
 from holdfast.report.proofs import Proof
 from holdfast.report.redaction import redact
 from holdfast.report.scripts import ScriptResult, script_results
-from holdfast.report.verdict import Judged, verdict_label
+from holdfast.report.verdict import PromiseResults, verdict_label
 
 _STYLE = """
 :root{color-scheme:light dark;--kept:#2e8b57;--red:#c0392b;--dim:#8889}
@@ -35,7 +35,7 @@ _MAX_MESSAGE_CHARS = 160  # the report has the full message
 
 
 @dataclass(frozen=True, slots=True)
-class Breakage:
+class SabotageSummary:
     """The id of a sabotage, and a description of what it deliberately breaks."""
 
     id: str
@@ -43,7 +43,7 @@ class Breakage:
 
 
 @dataclass(frozen=True, slots=True)
-class Entry:
+class CatalogueRow:
     """One promise on the catalogue page. `judged` is its latest result, and `run` names the run that produced it."""
 
     id: str
@@ -52,19 +52,19 @@ class Entry:
     limit: str = ""
     source: str = ""
     scenarios: Sequence[str] = field(default_factory=tuple)
-    judged: Judged | None = None
+    judged: PromiseResults | None = None
     run: str = ""
-    breakages: Sequence[Breakage] = field(default_factory=tuple)
+    sabotages: Sequence[SabotageSummary] = field(default_factory=tuple)
     tests: str = ""  # holdfast's own tests that cover the promise
     untested: str = ""  # what those tests do not cover
 
 
 def render(
-    entries: Sequence[Entry],
+    entries: Sequence[CatalogueRow],
     proofs: Mapping[str, Proof],
     head: Sequence[str],
     run_name: str,
-    document: Iterable[Part] = (),
+    document: Iterable[DocumentItem] = (),
 ) -> str:
     """Render the catalogue as a self-contained HTML page.
 
@@ -72,7 +72,7 @@ def render(
     are listed at the end with their verdicts.
     """
     title = "Catalogue of promises"
-    header_lines = [f"Run of {when_run(run_name)}", *head] if head else []
+    header_lines = [f"Run of {format_run_date(run_name)}", *head] if head else []
     blocks = [f"<h1>{title}</h1>", *(f'<p class="head">{_escape(line)}</p>' for line in header_lines)]
     document = list(document)
     blocks += _render_script_tables(entries, document)
@@ -94,7 +94,7 @@ def own_tests_status(untested: str) -> str:
     return "partly covered by holdfast's own tests" if untested else "covered by holdfast's own tests"
 
 
-def _render_script_tables(entries: Sequence[Entry], document: Sequence[Part]) -> list[str]:
+def _render_script_tables(entries: Sequence[CatalogueRow], document: Sequence[DocumentItem]) -> list[str]:
     """Render a table of test scripts for each system that has results."""
     verdicts = {entry.id: promise_verdict(entry.judged) for entry in entries if entry.judged}
     tables = []
@@ -128,21 +128,21 @@ def _render_untested(description: str) -> str:
     return f"<div><b>Not tested:</b> {_escape(description)}</div>" if description else ""
 
 
-def _render_promise_row(entry: Entry, proofs: Mapping[str, Proof]) -> str:
+def _render_promise_row(entry: CatalogueRow, proofs: Mapping[str, Proof]) -> str:
     """Render a promise's table row: its id, title and scenarios, its last result, and its sabotages."""
     details = f"source: {entry.source}"
     if entry.limit:
         details = f"limit: {entry.limit}; {details}"
     scenarios = "".join(f"<li>{_escape(name)}</li>" for name in dict.fromkeys(entry.scenarios))
     promise = f"{_escape(entry.title)}<small>{_escape(details)}</small><ul>{scenarios}</ul>"
-    sabotages = "" if entry.breakages else "no sabotage yet"
-    for sabotage in entry.breakages:
+    sabotages = "" if entry.sabotages else "no sabotage yet"
+    for sabotage in entry.sabotages:
         sabotages += _render_sabotage(sabotage, proofs.get(sabotage.id) or Proof(sabotage.id))
     status = _render_last_result(entry) + _render_untested(entry.untested)
     return f'<tr id="{entry.id}"><td>{entry.id}</td><td>{promise}</td><td>{status}</td><td>{sabotages}</td></tr>'
 
 
-def _render_requirement_row(part: Part, entries_by_id: Mapping[str, Entry]) -> str:
+def _render_requirement_row(part: DocumentItem, entries_by_id: Mapping[str, CatalogueRow]) -> str:
     """Render one section of a requirements document, with the last result of each promise that covers it."""
     entries = [entries_by_id[promise_id] for promise_id in part.promises]
     if part.untested:  # holdfast's own tests cover other aspects of the promise, not this one
@@ -150,11 +150,11 @@ def _render_requirement_row(part: Part, entries_by_id: Mapping[str, Entry]) -> s
     results = ""
     for entry in entries:
         results += f'<div><a href="#{entry.id}">{_escape(entry.title)}</a> {_render_last_result(entry)}</div>'
-    details = f"{_render_untested(part.untested)}{results}<small>{_escape(part.how)}</small>"
+    details = f"{_render_untested(part.untested)}{results}<small>{_escape(part.deviation)}</small>"
     return f"<tr><td>{_escape(part.name)}</td><td>{details}</td></tr>"
 
 
-def _render_last_result(entry: Entry) -> str:
+def _render_last_result(entry: CatalogueRow) -> str:
     """Render a promise's latest verdict as HTML, with the reason and the date of the run."""
     if entry.tests:
         return f"{own_tests_status(entry.untested)}<small>{_escape(entry.tests)}</small>"
@@ -164,11 +164,11 @@ def _render_last_result(entry: Entry) -> str:
     state = entry.judged.state
     css_class = state if state in ("kept", "broken") else ""
     reason = _escape(entry.judged.why[:_MAX_MESSAGE_CHARS])
-    date = _escape(when_run(entry.run))
+    date = _escape(format_run_date(entry.run))
     return f'<span class="{css_class}">{verdict_label(state)}</span><small>{reason}</small><small>{date}</small>'
 
 
-def _render_sabotage(sabotage: Breakage, proof: Proof) -> str:
+def _render_sabotage(sabotage: SabotageSummary, proof: Proof) -> str:
     """Render a sabotage as HTML, and whether the scenarios caught it when it was last applied."""
     css_class = ""
     if proof.caught:

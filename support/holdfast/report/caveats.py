@@ -9,7 +9,7 @@ from pathlib import Path
 
 from holdfast.report.attach import attach_json, read_attached
 from holdfast.report.left_records import read_left_notices
-from holdfast.report.verdict import last_told
+from holdfast.report.verdict import read_raw_results
 
 _ATTACHMENT_NAME = "Caveat"
 
@@ -22,6 +22,6 @@ def attach_caveat(sentence: str) -> None:
 def read_caveats(results: Path) -> list[str]:
     """Return the caveats of a run, without duplicates. Notices about leftover test data come first."""
     caveats = read_left_notices(results)
-    for result in last_told(results):
+    for result in read_raw_results(results):
         caveats += read_attached(result, results, _ATTACHMENT_NAME)
     return list(dict.fromkeys(caveats))

@@ -14,11 +14,17 @@ from datetime import UTC, datetime
 from pathlib import Path
 from typing import Any
 
-from holdfast.base.files import write_whole
-from holdfast.base.locks import alone
+from holdfast.base.files import write_atomically
+from holdfast.base.locks import exclusive_lock
 from holdfast.report.folders import reports_dir
-from holdfast.report.outages import Failure, PublishedOutage, length_of, read_failures, when
-from holdfast.report.verdict import Result, read_results
+from holdfast.report.outages import (
+    FaultOutage,
+    PublishedOutage,
+    format_outage_duration,
+    format_utc_date,
+    read_fault_outages,
+)
+from holdfast.report.verdict import ScenarioResult, read_results
 
 FILE = "outcomes.json"
 _FORMAT = 1  # earlier releases read the file too, so keys may only be added
@@ -32,55 +38,57 @@ _STATUS_CHANGE_LABELS = {"failed": "Newly broken", "broken": "Newly inconclusive
 
 
 @dataclass(frozen=True, slots=True)
-class Outcome:
+class StoredOutcome:
     """How one scenario ended in one run."""
 
-    run: int  # when the run began, in milliseconds since 1970
+    run_start_ms: int  # when the run began, in milliseconds since 1970
     promises: dict[str, str]  # Allure status by promise id; the id is "" for a scenario without promises
     outage: PublishedOutage | None  # on the worst endpoint: the outage that a step has checked, or else the longest
-    ways: Mapping[str, PublishedOutage] = field(default_factory=dict)  # that outage by endpoint, if there are several
+    outages_by_endpoint: Mapping[str, PublishedOutage] = field(
+        default_factory=dict
+    )  # that outage by endpoint, if there are several
     # Every outage with its limit, keyed by `_outage_keys`. None if an earlier release stored this outcome.
     outages: Mapping[str, PublishedOutage] | None = None
 
 
 @dataclass(frozen=True, slots=True)
-class Point:
+class TrendPoint:
     """A point of a trend: the outage that one run measured."""
 
-    run: int
+    run_start_ms: int
     outage: PublishedOutage
 
     @property
-    def when(self) -> str:
+    def run_date(self) -> str:
         """The start of the run, as a readable date and time."""
-        return when(datetime.fromtimestamp(self.run / 1000, UTC))
+        return format_utc_date(datetime.fromtimestamp(self.run_start_ms / 1000, UTC))
 
 
 @dataclass(frozen=True, slots=True)
-class Change:
+class ResultChange:
     """One difference between a scenario's result and its previous run."""
 
-    words: str
+    message: str
     worse: bool
-    result: Result
-    since: int  # when the previous run began, in milliseconds since 1970
+    result: ScenarioResult
+    previous_run_ms: int  # when the previous run began, in milliseconds since 1970
 
     @property
-    def when(self) -> str:
+    def previous_run_date(self) -> str:
         """The start of the previous run, as a readable date and time."""
-        return when(datetime.fromtimestamp(self.since / 1000, UTC))
+        return format_utc_date(datetime.fromtimestamp(self.previous_run_ms / 1000, UTC))
 
 
 @dataclass(frozen=True, slots=True)
-class Changes:
+class RunComparison:
     """The differences between a run and earlier runs, with regressions first."""
 
-    found: Sequence[Change] = ()
+    differences: Sequence[ResultChange] = ()
     compared: int = 0  # the number of scenarios that had been run before
-    trouble: str = ""  # why nothing could be compared
-    history: Mapping[str, Sequence[Outcome]] = field(default_factory=dict)  # by result uuid, ending with this run
+    error: str = ""  # why nothing could be compared
+    history: Mapping[str, Sequence[StoredOutcome]] = field(default_factory=dict)  # by result uuid, ending with this run
 
-    def trends(self, failures: Sequence[Failure]) -> list[list[Point]]:
+    def trends(self, failures: Sequence[FaultOutage]) -> list[list[TrendPoint]]:
         """Return a trend for each outage of one scenario: its valid measurements over time, ending with this run."""
         trends = []
         for key, failure in zip(_outage_keys(failures), failures, strict=True):
@@ -91,120 +99,130 @@ class Changes:
                 else:
                     outage = outcome.outages.get(key)
                 if outage:
-                    points.append(Point(outcome.run, outage))
+                    points.append(TrendPoint(outcome.run_start_ms, outage))
             trends.append(points)
         return trends
 
     @property
-    def otherwise(self) -> str:
+    def no_changes_message(self) -> str:
         """The message to show if there are no changes to list."""
         if self.compared:
             return "Nothing: the same verdicts as last time, and outages of about the same length."
-        return self.trouble or "There is nothing to compare with: these checks have not been run here before."
+        return self.error or "There is nothing to compare with: these checks have not been run here before."
 
 
-def compare_and_keep(results: Path) -> Changes:
+def compare_and_store(results: Path) -> RunComparison:
     """Return what has changed since each scenario's previous run, and store this run's outcomes for the next one."""
     file = reports_dir() / "latest" / FILE
     file.parent.mkdir(parents=True, exist_ok=True)
-    with alone(file.with_name(f".{FILE}.lock")):
+    with exclusive_lock(file.with_name(f".{FILE}.lock")):
         try:
             stored = _read_outcomes(file)
         except (OSError, ValueError, KeyError, TypeError, AttributeError):
-            return Changes(trouble=f"No comparison: this release cannot read {FILE}. Delete it to start a new history.")
-        changes: list[Change] = []
-        history: dict[str, Sequence[Outcome]] = {}
+            return RunComparison(
+                error=f"No comparison: this release cannot read {FILE}. Delete it to start a new history."
+            )
+        changes: list[ResultChange] = []
+        history: dict[str, Sequence[StoredOutcome]] = {}
         compared = 0
         for result, current, fault in _outcomes_of_run(results):
-            key = f"{result.subject} {result.history}"
-            other_runs = [outcome for outcome in stored.get(key, ()) if outcome.run != current.run]
-            earlier = [outcome for outcome in other_runs if outcome.run < current.run]
+            key = f"{result.subject} {result.history_id}"
+            other_runs = [outcome for outcome in stored.get(key, ()) if outcome.run_start_ms != current.run_start_ms]
+            earlier = [outcome for outcome in other_runs if outcome.run_start_ms < current.run_start_ms]
             if earlier:
                 compared += 1
                 changes += _find_changes(earlier[-1], current, result, fault)
             history[result.uuid] = [*earlier, current][-_TREND_LENGTH:]
-            outcomes = sorted([*other_runs, current], key=lambda outcome: outcome.run)
+            outcomes = sorted([*other_runs, current], key=lambda outcome: outcome.run_start_ms)
             length = _TREND_LENGTH if any(outcome.outage for outcome in outcomes) else _HISTORY_LENGTH
             stored[key] = outcomes[-length:]
-        newest_first = sorted(stored, key=lambda key: -max((outcome.run for outcome in stored[key]), default=0))
+        newest_first = sorted(
+            stored, key=lambda key: -max((outcome.run_start_ms for outcome in stored[key]), default=0)
+        )
         _write_outcomes(file, {key: stored[key] for key in newest_first[: _MAX_SCENARIOS + len(history)]})
-    return Changes(sorted(changes, key=lambda change: not change.worse), compared, history=history)
+    return RunComparison(sorted(changes, key=lambda change: not change.worse), compared, history=history)
 
 
-def _outage_keys(failures: Sequence[Failure]) -> list[str]:
+def _outage_keys(failures: Sequence[FaultOutage]) -> list[str]:
     """Return a key for each outage of a scenario that identifies the same outage in other runs."""
     keys = []
     occurrences: Counter[str] = Counter()
     for failure in failures:
-        name = failure.named if failure.verdict else f"{failure.named} (no limit)"
+        name = (
+            failure.description_with_endpoint if failure.verdict else f"{failure.description_with_endpoint} (no limit)"
+        )
         occurrences[name] += 1
         keys.append(f"{name} {occurrences[name]}")
     return keys
 
 
-def _find_legacy_outage(outcome: Outcome, failure: Failure, first: Failure) -> PublishedOutage | None:
+def _find_legacy_outage(outcome: StoredOutcome, failure: FaultOutage, first: FaultOutage) -> PublishedOutage | None:
     """Return the outage that corresponds to `failure` in an outcome stored by an earlier release, or None.
 
     Those releases stored only the scenario's `first` outage on each endpoint, without its limit.
     """
     if failure.outage.one_of_several:
-        matches_first = (failure.what, failure.outage.promised) == (first.what, first.outage.promised)
-        return outcome.ways.get(failure.outage.who) if matches_first else None
-    return outcome.outage if failure is first and not outcome.ways else None
+        matches_first = (failure.description, failure.outage.promised) == (first.description, first.outage.promised)
+        return outcome.outages_by_endpoint.get(failure.outage.who) if matches_first else None
+    return outcome.outage if failure is first and not outcome.outages_by_endpoint else None
 
 
-def _outcomes_of_run(results: Path) -> Iterator[tuple[Result, Outcome, str]]:
+def _outcomes_of_run(results: Path) -> Iterator[tuple[ScenarioResult, StoredOutcome, str]]:
     """Yield the result, the outcome to store and the description of the fault for each scenario that was run."""
     # Attempts that `--failed` has since repeated count too, because they belong to the same run.
     starts = (json.loads(file.read_text(encoding="utf-8")).get("start", 0) for file in results.glob("*-result.json"))
     run_start = min(starts, default=0)
-    all_failures = read_failures(results)
+    all_failures = read_fault_outages(results)
     for result in read_results(results):
-        if result.status == "skipped" or not result.history:
+        if result.status == "skipped" or not result.history_id:
             continue
         statuses = {}
-        for part in result.findings():
+        for part in result.split_by_promise():
             for promise in part.promises or [""]:
                 statuses[promise] = part.status
         failures = [failure for failure in all_failures if failure.result.uuid == result.uuid]
-        fault = failures[0].what if failures else ""
+        fault = failures[0].description if failures else ""
         first_outage = failures[0].outage if failures else None
         by_endpoint = {}
         for failure in reversed(failures):  # so that the first outage on each endpoint wins
-            if failure.what == fault and failure.outage.one_of_several:
+            if failure.description == fault and failure.outage.one_of_several:
                 by_endpoint[failure.outage.who] = failure.outage
         by_key = {key: failure.outage for key, failure in zip(_outage_keys(failures), failures, strict=True)}
-        yield result, Outcome(run_start, statuses, first_outage, by_endpoint, by_key), fault
+        yield result, StoredOutcome(run_start, statuses, first_outage, by_endpoint, by_key), fault
 
 
-def _find_changes(previous: Outcome, current: Outcome, result: Result, fault: str) -> Iterator[Change]:
+def _find_changes(
+    previous: StoredOutcome, current: StoredOutcome, result: ScenarioResult, fault: str
+) -> Iterator[ResultChange]:
     """Yield the verdicts that have changed between two runs of a scenario, and the outages that clearly differ."""
-    for part in result.findings():
+    for part in result.split_by_promise():
         promises = part.promises or [""]
         changed = [promise for promise in promises if previous.promises.get(promise, part.status) != part.status]
         if changed and part.status in _STATUS_CHANGE_LABELS:
             ids = f" ({', '.join(changed)})" if any(changed) else ""
             headline = part.first_line.removeprefix("Inconclusive: ") or result.name
             message = f"{_STATUS_CHANGE_LABELS[part.status]}{ids}: {headline}"
-            yield Change(message, part.status != "passed", result, previous.run)
+            yield ResultChange(message, part.status != "passed", result, previous.run_start_ms)
     for prefix, outage, previous_outage in _pair_outages(previous, current):
-        lengths = f"when {fault}: {prefix}{length_of(outage)}, last time {length_of(previous_outage)}"
+        lengths = f"when {fault}: {prefix}{format_outage_duration(outage)}, last time {format_outage_duration(previous_outage)}"
         if _is_clearly_longer(outage, previous_outage):
-            yield Change(f"Longer outage {lengths}", True, result, previous.run)
+            yield ResultChange(f"Longer outage {lengths}", True, result, previous.run_start_ms)
         elif _is_clearly_longer(previous_outage, outage):
-            yield Change(f"Shorter outage {lengths}", False, result, previous.run)
+            yield ResultChange(f"Shorter outage {lengths}", False, result, previous.run_start_ms)
 
 
-def _pair_outages(previous: Outcome, current: Outcome) -> list[tuple[str, PublishedOutage, PublishedOutage]]:
+def _pair_outages(
+    previous: StoredOutcome, current: StoredOutcome
+) -> list[tuple[str, PublishedOutage, PublishedOutage]]:
     """Return (message prefix, current outage, previous outage) for each endpoint that both runs measured.
 
     An endpoint is compared only with itself: a slow one that is measured for the first time is no regression.
     """
     pairs = []
-    if previous.ways or current.ways:
-        for endpoint, outage in current.ways.items():
-            if endpoint in previous.ways:
-                pairs.append((f"{endpoint}: ", outage, previous.ways[endpoint]))
+    if previous.outages_by_endpoint or current.outages_by_endpoint:
+        for endpoint, outage in current.outages_by_endpoint.items():
+            if endpoint in previous.outages_by_endpoint:
+                pairs.append((f"{endpoint}: ", outage, previous.outages_by_endpoint[endpoint]))
     elif previous.outage and current.outage:
         pairs.append(("", current.outage, previous.outage))
     return pairs
@@ -215,7 +233,7 @@ def _is_clearly_longer(outage: PublishedOutage, other: PublishedOutage) -> bool:
     return other.most is not None and outage.least > max(_MIN_RATIO * other.most, other.most + _MIN_DIFFERENCE_S)
 
 
-def _read_outcomes(file: Path) -> dict[str, list[Outcome]]:
+def _read_outcomes(file: Path) -> dict[str, list[StoredOutcome]]:
     """Return the stored outcomes of each scenario, oldest first. Raise ValueError if the format is unsupported."""
     if not file.exists():
         return {}
@@ -225,16 +243,16 @@ def _read_outcomes(file: Path) -> dict[str, list[Outcome]]:
     return {key: list(map(_outcome_from_json, entries)) for key, entries in document["scenarios"].items()}
 
 
-def _outcome_from_json(entry: Mapping[str, Any]) -> Outcome:
+def _outcome_from_json(entry: Mapping[str, Any]) -> StoredOutcome:
     promises = dict(entry["promises"])
     by_endpoint = {endpoint: _outage_from_json(bounds) for endpoint, bounds in entry.get("ways", {}).items()}
-    # An entry without `ways` comes from a release that also stored invalid measurements.
+    # An entry without `outages_by_endpoint` comes from a release that also stored invalid measurements.
     is_valid = entry["outage"] is not None and ("ways" in entry or "broken" not in promises.values())
     outage = _outage_from_json(entry["outage"]) if is_valid else None
     by_key = None
     if "outages" in entry:
         by_key = {key: _outage_from_json(bounds) for key, bounds in entry["outages"].items()}
-    return Outcome(int(entry["run"]), promises, outage, by_endpoint, by_key)
+    return StoredOutcome(int(entry["run"]), promises, outage, by_endpoint, by_key)
 
 
 def _outage_from_json(bounds: Mapping[str, Any]) -> PublishedOutage:
@@ -243,17 +261,17 @@ def _outage_from_json(bounds: Mapping[str, Any]) -> PublishedOutage:
     return PublishedOutage("", float(bounds["least"]), upper, limit, 0)
 
 
-def _write_outcomes(file: Path, by_scenario: dict[str, list[Outcome]]) -> None:
+def _write_outcomes(file: Path, by_scenario: dict[str, list[StoredOutcome]]) -> None:
     scenarios = {key: list(map(_outcome_to_json, outcomes)) for key, outcomes in by_scenario.items()}
-    write_whole(file, json.dumps({"format": _FORMAT, "scenarios": scenarios}))
+    write_atomically(file, json.dumps({"format": _FORMAT, "scenarios": scenarios}))
 
 
-def _outcome_to_json(outcome: Outcome) -> dict[str, object]:
+def _outcome_to_json(outcome: StoredOutcome) -> dict[str, object]:
     entry: dict[str, object] = {
-        "run": outcome.run,
+        "run": outcome.run_start_ms,
         "promises": outcome.promises,
         "outage": _bounds_to_json(outcome.outage) if outcome.outage else None,
-        "ways": {endpoint: _bounds_to_json(outage) for endpoint, outage in outcome.ways.items()},
+        "ways": {endpoint: _bounds_to_json(outage) for endpoint, outage in outcome.outages_by_endpoint.items()},
     }
     if outcome.outages is not None:
         entry["outages"] = {

@@ -77,7 +77,7 @@ class ChartSeries:
 
 
 @dataclass(frozen=True)
-class Span:
+class ChartInterval:
     """A time interval on the chart, in seconds."""
 
     start: float
@@ -89,20 +89,20 @@ class Span:
 
 
 @dataclass(frozen=True)
-class Bounds:
+class ChartOutage:
     """The lower and upper bound of one outage, and its label. `upper.end` is infinite if no recovery was observed."""
 
     name: str
-    lower: Span
-    upper: Span
-    words: str
+    lower: ChartInterval
+    upper: ChartInterval
+    label: str
 
 
 @dataclass(frozen=True)
 class FailoverChart:
     """The data of a failover chart. Fields that are None are not drawn.
 
-    `limit` is the promised maximum downtime, and `bar` is the downtime that the live settings allow, both in seconds.
+    `limit` is the promised maximum downtime, and `allowed_by_settings` is the downtime that the live settings allow, both in seconds.
     They are drawn from the start of the first outage's upper bound.
     """
 
@@ -111,12 +111,12 @@ class FailoverChart:
     fault: str
     fault_until: float | None = None
     limit: float | None = None
-    bar: float | None = None
+    allowed_by_settings: float | None = None
     leader_before: str = ""
     leader_after: str = ""
     marks: Sequence[tuple[float, str]] = field(default_factory=tuple)
-    bounds: Sequence[Bounds] = ()
-    answer_limit: float | None = None  # the promised maximum latency, in seconds
+    bounds: Sequence[ChartOutage] = ()
+    latency_limit: float | None = None  # the promised maximum latency, in seconds
 
 
 @contextmanager
@@ -134,7 +134,7 @@ def _new_figure(height: float) -> Iterator[Figure]:
 
 def failover_chart(chart: FailoverChart) -> str:
     """Render the chart as an SVG that is small enough to attach to every scenario. Labels remain text."""
-    brackets = _brackets(chart)
+    brackets = _duration_brackets(chart)
     heights = [0.42 * len(chart.series) + 0.25, 1.15, 0.36 * len(brackets) + 0.2]  # of the three panels, in inches
     with _new_figure(sum(heights) + 1.85) as figure:
         top = 1 - 1.15 / figure.get_figheight()  # below title, subtitle and two lines of labels
@@ -176,8 +176,8 @@ def _time_range(chart: FailoverChart) -> tuple[float, float]:
         points.extend(series.points)
     times = [point.t for point in points] or [0.0]
     ends = [0.0, *(point.t for point in points if point.outcome != OK), *(at for at, _ in chart.marks)]
-    ends += [span.end for _, _, span, _ in _brackets(chart)]
-    starts = [0.0, *(span.start for _, _, span, _ in _brackets(chart))]
+    ends += [span.end for _, _, span, _ in _duration_brackets(chart)]
+    starts = [0.0, *(span.start for _, _, span, _ in _duration_brackets(chart))]
     starts += [point.t for point in points if point.outcome == LOST]
     begin = max(min(times), min(starts) - _MARGIN_BEFORE_S)
     return begin, max(min(max(times), max(ends) + _MARGIN_AFTER_S), max(ends) + 1, begin + 1)
@@ -239,7 +239,7 @@ def _merge_equal_outcomes(points: Sequence[ChartPoint]) -> list[tuple[float, flo
 
 def _draw_latency(axes: Axes, chart: FailoverChart) -> None:
     """Plot the highest latency in each half second. Failed requests count only if the chart has a latency limit."""
-    limit = chart.answer_limit
+    limit = chart.latency_limit
     slowest = max(0.1, limit or 0.0)
     for row, series in enumerate(chart.series):
         bins: dict[int, float] = {}
@@ -276,24 +276,31 @@ def _draw_latency(axes: Axes, chart: FailoverChart) -> None:
     )  # fmt: skip
 
 
-Bracket = tuple[str, str, Span, str]  # the row's name, its colour, its interval, and the label after it
+Bracket = tuple[str, str, ChartInterval, str]  # the row's name, its colour, its interval, and the label after it
 
 
-def _brackets(chart: FailoverChart) -> list[Bracket]:
+def _duration_brackets(chart: FailoverChart) -> list[Bracket]:
     """Return the durations to draw below each other for comparison: the measured outages, then their limits."""
     brackets: list[Bracket] = []
     for outage in chart.bounds:
         span = outage.upper if math.isfinite(outage.upper.end) else outage.lower
-        brackets.append((outage.name, INFO, span, outage.words))
+        brackets.append((outage.name, INFO, span, outage.label))
     start = chart.bounds[0].upper.start if chart.bounds else 0.0
-    if chart.bar is not None:
-        brackets.append(("its settings allow", "bar", Span(start, start + chart.bar), f"{chart.bar:g} s"))
+    if chart.allowed_by_settings is not None:
+        brackets.append(
+            (
+                "its settings allow",
+                "bar",
+                ChartInterval(start, start + chart.allowed_by_settings),
+                f"{chart.allowed_by_settings:g} s",
+            )
+        )
     if chart.limit is not None:
-        brackets.append(("promised at most", "limit", Span(start, start + chart.limit), f"{chart.limit:g} s"))
+        brackets.append(("promised at most", "limit", ChartInterval(start, start + chart.limit), f"{chart.limit:g} s"))
     return brackets
 
 
-def _draw_durations(axes: Axes, brackets: Sequence[Bracket], outages: Sequence[Bounds]) -> None:
+def _draw_durations(axes: Axes, brackets: Sequence[Bracket], outages: Sequence[ChartOutage]) -> None:
     """Draw each duration as a bracket on the time axis.
 
     The first brackets are the upper bounds of the outages. Their lower bounds are drawn as filled bars inside them.
@@ -387,7 +394,7 @@ def _add_dark_mode(svg: str) -> str:
     return f"{head}{style}{mark}{rest}"
 
 
-def load_meanwhile() -> None:
+def preload_matplotlib() -> None:
     """Import matplotlib in a background thread, so that the first chart does not delay a verdict by a second."""
     if "matplotlib" not in sys.modules:
         threading.Thread(target=import_module, args=["matplotlib.figure"], name="charts").start()

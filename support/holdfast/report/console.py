@@ -10,11 +10,11 @@ from typing import Any, TextIO
 from holdfast.base.errors import Broken, ExplainedError, full_explanation_of
 from holdfast.base.explanation import Explanation
 from holdfast.base.plain_text import parse_message
-from holdfast.report.redaction import readable, redact
+from holdfast.report.redaction import redact, replace_control_characters
 from holdfast.report.stored_explanation import redact_explanation
 
 
-def print_anything() -> None:
+def escape_unencodable_output() -> None:
     """Make stdout escape characters that it cannot encode, as stderr does."""
     if isinstance(sys.stdout, io.TextIOWrapper):
         sys.stdout.reconfigure(errors="backslashreplace")
@@ -35,7 +35,7 @@ class RedactingStream:
         return getattr(self.stream, name)
 
 
-class WithoutRunnerName:
+class RunnerNameFilter:
     """A wrapper for sys.stdout that drops the "USING RUNNER" line, which behave prints before it starts a runner."""
 
     def __init__(self, stream: TextIO) -> None:
@@ -55,7 +55,7 @@ class WithoutRunnerName:
 def redact_statement(statement: Any) -> None:
     """Mask secrets, in place, in the error message, exception and captured output of a behave step or scenario."""
     if statement.error_message:
-        statement.error_message = readable(redact(statement.error_message))
+        statement.error_message = replace_control_characters(redact(statement.error_message))
     if statement.exception is not None:
         redact_error(statement.exception)
     for captured in getattr(statement.captured, "captures", ()):
@@ -93,4 +93,4 @@ def _redact_argument(argument: object) -> object:
 
 def _sanitise(text: str) -> str:
     """Mask secrets and replace control characters."""
-    return readable(redact(text))
+    return replace_control_characters(redact(text))

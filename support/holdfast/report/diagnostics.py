@@ -12,7 +12,7 @@ from dataclasses import dataclass
 from datetime import UTC, datetime
 
 from holdfast.kube import ApiError, Cluster, Json, NotFound
-from holdfast.report.attach import Attachment, table
+from holdfast.report.attach import Attachment, table_attachment
 from holdfast.report.redaction import redact
 
 _MAX_LOG_LINES = 300  # per container; a Patroni failover writes about 100
@@ -33,7 +33,7 @@ class _Container:
         return f"{self.pod} / {self.name}"
 
 
-def collect(
+def collect_diagnostics(
     cluster: Cluster,
     namespace: str,
     selectors: Sequence[str] = ("",),
@@ -126,7 +126,7 @@ def _collect_nodes(cluster: Cluster) -> Attachment:
         ]
         taints = [taint["key"] for taint in node.get("spec", {}).get("taints", [])]
         rows.append((node["metadata"]["name"], "; ".join(unhealthy_conditions) or "ready", ", ".join(taints)))
-    return table("nodes", ("Node", "State", "Taints"), rows)
+    return table_attachment("nodes", ("Node", "State", "Taints"), rows)
 
 
 def _list_pods(cluster: Cluster, namespace: str, selectors: Sequence[str]) -> tuple[list[Json], Attachment | None]:
@@ -150,7 +150,7 @@ def _pod_table(pods: Iterable[Json]) -> Attachment:
         ready = sum(bool(status.get("ready")) for status in statuses)
         node = pod.get("spec", {}).get("nodeName", "none")
         rows.append((pod["metadata"]["name"], node, f"{ready} of {len(statuses)}", restarts, _describe_pod_state(pod)))
-    return table("pods", ("Pod", "Node", "Ready", "Restarts", "State"), rows)
+    return table_attachment("pods", ("Pod", "Node", "Ready", "Restarts", "State"), rows)
 
 
 def _container_statuses(pod: Json) -> list[Json]:

@@ -13,7 +13,7 @@ import allure_commons
 
 from holdfast.base.explanation import ALSO, Explanation
 from holdfast.base.plain_text import as_explanation
-from holdfast.base.shortening import clauses, shorten
+from holdfast.base.shortening import shorten, split_clauses
 from holdfast.report.stored_explanation import explanation_in_details, map_texts, status_details
 
 
@@ -61,7 +61,7 @@ class EarlierStep:
             if old_entry.label == new_entry.label:
                 self.reword(old_entry.text, new_entry.text)
 
-    def take_back(self, message: Explanation | str, *, broken: bool) -> None:
+    def revoke_pass(self, message: Explanation | str, *, broken: bool) -> None:
         """Change a passed step to a broken promise (if `broken`) or to inconclusive, provided that its scenario has
         failed.
         """
@@ -85,5 +85,5 @@ def _replace_text(explanation: Explanation, old: str, new: str) -> Explanation:
     reworded = map_texts(explanation, lambda text: text.replace(old, new))
     observed = "; ".join(explanation.observations)  # shortening may have split the old words into several clauses
     if old in observed:
-        return replace(reworded, observations=clauses(observed.replace(old, new)))
+        return replace(reworded, observations=split_clauses(observed.replace(old, new)))
     return reworded

@@ -8,13 +8,13 @@ from collections.abc import Mapping
 from importlib.metadata import version
 from pathlib import Path
 
-from holdfast.base.files import write_whole
+from holdfast.base.files import write_atomically
 from holdfast.report.redaction import redact_tree
 
 # Property names. Stored results are read by them.
-IMAGES = "Images of "  # followed by the id of a target
-COMMAND = "Command of a whole run"  # runs all scenarios with this run's cluster and profiles
-LEFT = "Test data of earlier runs"  # the notice that the console printed at the start
+IMAGES_PROPERTY_PREFIX = "Images of "  # followed by the id of a target
+FULL_RUN_COMMAND_PROPERTY = "Command of a whole run"  # runs all scenarios with this run's cluster and profiles
+LEFTOVER_DATA_PROPERTY = "Test data of earlier runs"  # the notice that the console printed at the start
 _FILE = "environment.properties"
 _PACKAGES = ("behave", "allure-behave", "kubernetes", "httpx", "psycopg")  # what every run depends on
 
@@ -45,7 +45,7 @@ def write_environment(results_dir: Path, values: Mapping[str, object]) -> None:
         name = _remove_backslash_escapes(line.partition(" = ")[0])
         lines.append(_format_property(name, pending.pop(name)) if name in pending else f"{line}\n")
     lines += [_format_property(name, value) for name, value in pending.items()]
-    write_whole(results_dir / _FILE, "".join(lines))
+    write_atomically(results_dir / _FILE, "".join(lines))
 
 
 def _read_lines(results_dir: Path) -> list[str]:

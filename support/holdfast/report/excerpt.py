@@ -11,12 +11,12 @@ from typing import Any
 
 from holdfast.report.verdict import RED
 
-EVIDENCE = 50 * 2**20  # bytes per report; rendering adds half as much again, and Node's limit is 512 MiB
+MAX_REPORT_BYTES = 50 * 2**20  # bytes per report; rendering adds half as much again, and Node's limit is 512 MiB
 _MAX_TEXT_CHARS = 1000  # for the texts of a result whose attachments are left out
 
 
-def copy(results: Path, into: Path, room: int = EVIDENCE) -> int:
-    """Copy all results to a new folder, with as many attachments as fit into `room` bytes.
+def copy_within_limit(results: Path, into: Path, max_bytes: int = MAX_REPORT_BYTES) -> int:
+    """Copy all results to a new folder, with as many attachments as fit into `max_bytes` bytes.
 
     Failed and inconclusive results have priority. Return the number of results whose attachments were left out.
     """
@@ -28,12 +28,12 @@ def copy(results: Path, into: Path, room: int = EVIDENCE) -> int:
         attached = [results / name for name in _attachment_files(result) if (results / name).is_file()]
         handled |= {file, *attached}
         size = sum(path.stat().st_size for path in (file, *attached))
-        if size > room:
+        if size > max_bytes:
             result = _replace_attachments_with_note(result, file)
             attached = []
             size = 0
             stripped_count += 1
-        room -= size
+        max_bytes -= size
         # The renderer reads a description as Markdown, where an image would be fetched from its address.
         result["description"] = re.sub(r"!(?=\[)", "!\u200b", result.get("description", ""))
         (into / file.name).write_text(json.dumps(result), encoding="utf-8")

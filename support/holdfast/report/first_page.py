@@ -9,29 +9,36 @@ import re
 from collections.abc import Callable, Iterator, Sequence
 from datetime import UTC, datetime
 
-from holdfast.report.changes import Changes
+from holdfast.report.changes import RunComparison
 from holdfast.report.issues import shortened, shown_issues
-from holdfast.report.metrics import Answers, Used
-from holdfast.report.model import SIGNS, Promised, Run, Verdict, headline, is_whole
-from holdfast.report.outages import length_of, when
-from holdfast.report.page import costs, figures
+from holdfast.report.metrics import LatencyStats, RunUsage
+from holdfast.report.model import (
+    VERDICT_SYMBOLS,
+    PromiseReport,
+    PromiseVerdict,
+    RunReport,
+    are_all_promises_kept,
+    headline,
+)
+from holdfast.report.outages import format_outage_duration, format_utc_date
+from holdfast.report.page import fault_impact, measurements
+from holdfast.report.page.issue_cards import render_cards
 from holdfast.report.page.markup import (
     bullets,
-    code,
-    ids,
+    code_block,
+    css_class_of,
+    escape_target_name,
+    escape_text,
     link,
-    mark,
-    name,
-    prose,
+    render_message,
+    render_promise_ids,
     section,
     small,
-    style_of,
     table,
-    text,
+    verdict_badge,
 )
-from holdfast.report.page.matrix import matrices
-from holdfast.report.page.reds import cards
-from holdfast.report.page.scripts import scripts
+from holdfast.report.page.matrix import render_matrices
+from holdfast.report.page.scripts import render_scripts
 from holdfast.report.page.style import STYLE
 
 # Allure changes the URL without a `hashchange` event, so only this page's links and going back show or hide the page.
@@ -56,19 +63,26 @@ _DISCLAIMER = """This report records what was observed in one run, in this clust
 certificate, and it does not state that any law, standard or contract is complied with."""
 
 
-def render(run: Run, changes: Changes | None = None, answers: Sequence[Answers] = (), used: Used | None = None) -> str:
+def render(
+    run: RunReport,
+    changes: RunComparison | None = None,
+    answers: Sequence[LatencyStats] = (),
+    used: RunUsage | None = None,
+) -> str:
     """Return the first page as an HTML fragment to insert into the body of the Allure report."""
-    changes = changes or Changes()
+    changes = changes or RunComparison()
     issues = shown_issues(run.verdict)
     parts = [
         _render_header(run),
-        section("What is broken, and what to change", cards(run, issues, "failed")),
-        section("What is inconclusive, and why", cards(run, issues, "broken")),
-        section("Keep in mind", [bullets(map(prose, run.caveats))]),
-        section("Test scripts", _render_per_target(run, lambda subject: scripts(run, subject))),
-        section("Promises against failures", _render_per_target(run, lambda subject: "".join(matrices(run, subject)))),
+        section("What is broken, and what to change", render_cards(run, issues, "failed")),
+        section("What is inconclusive, and why", render_cards(run, issues, "broken")),
+        section("Keep in mind", [bullets(map(render_message, run.caveats))]),
+        section("Test scripts", _render_per_target(run, lambda subject: render_scripts(run, subject))),
+        section(
+            "Promises against failures", _render_per_target(run, lambda subject: "".join(render_matrices(run, subject)))
+        ),
         section("How long each failure kept customers waiting", _render_downtime(run, changes)),
-        section("What a restore of the backup costs", [figures.restores(run)]),
+        section("What a restore of the backup costs", [measurements.render_restores(run)]),
         section("What has changed since the last run", [_render_changes(run, changes)]),
         section("Recommendations", _render_recommendations(run)),
         section("What was skipped, and why", _render_per_target(run, lambda subject: _render_skipped(run, subject))),
@@ -76,8 +90,8 @@ def render(run: Run, changes: Changes | None = None, answers: Sequence[Answers] 
             "What was promised, and what is kept",
             _render_per_target(run, lambda subject: _render_promises(run, subject)),
         ),
-        section("How quickly customers were served", [figures.served(answers)]),
-        section("What the system used", [figures.used(used or Used())]),
+        section("How quickly customers were served", [measurements.render_latencies(answers)]),
+        section("What the system used", [measurements.render_usage(used or RunUsage())]),
         section(
             "About this run",
             [_render_run_details(run), f'<p class="soft">{_VERDICT_LEGEND}</p>', f'<p class="soft">{_DISCLAIMER}</p>'],
@@ -90,48 +104,48 @@ def render(run: Run, changes: Changes | None = None, answers: Sequence[Answers] 
     )
 
 
-def without_results(reason: str) -> str:
+def render_without_results(reason: str) -> str:
     """Return a complete HTML page that explains why a run has checked nothing."""
     return (
         '<!doctype html><html lang="en" class="first"><meta charset="utf-8"><title>Nothing was checked</title>'
         f'<meta name="viewport" content="width=device-width"><style>{STYLE}</style>'
-        f'<main id="first"><div><h1>No promise was checked</h1><p>{text(reason)}</p></div></main></html>'
+        f'<main id="first"><div><h1>No promise was checked</h1><p>{escape_text(reason)}</p></div></main></html>'
     )
 
 
-def _render_header(run: Run) -> str:
+def _render_header(run: RunReport) -> str:
     """Render the top of the page: the date, the overall verdict, the counts for each target, and the links."""
     verdict = _overall_verdict(run)
     byline = ["holdfast report"]
     if run.started and run.ended:
         minutes = round((run.ended - run.started).total_seconds() / 60)
-        byline += [when(run.started), f"took {minutes} minutes" if minutes > 1 else "took a minute"]
+        byline += [format_utc_date(run.started), f"took {minutes} minutes" if minutes > 1 else "took a minute"]
     counts = ""
     for subject in run.subjects.values():
-        badges = "".join(mark(counted, count) for counted, count in run.counts(subject.id).items() if count)
-        counts += f"<dt>{name(subject.name)}</dt><dd>{badges}{small(run.uncounted(subject.id))}</dd>"
-    notices = "".join(f"<p>{prose(stop)}.</p>" for stop in run.verdict.stops)
-    if run.repeated:
-        notices += f"<p><b>{run.repeated}</b></p>"
+        badges = "".join(verdict_badge(counted, count) for counted, count in run.counts(subject.id).items() if count)
+        counts += f"<dt>{escape_target_name(subject.name)}</dt><dd>{badges}{small(run.inconclusive_checks_note(subject.id))}</dd>"
+    notices = "".join(f"<p>{render_message(stop)}.</p>" for stop in run.verdict.stop_messages)
+    if run.rerun_notice:
+        notices += f"<p><b>{run.rerun_notice}</b></p>"
     return (
-        f'<p class="soft">{" · ".join(byline)}</p><h1 class="{style_of(verdict)}">'
-        f'<i aria-hidden="true">{SIGNS[verdict]}</i>{headline(run.verdict)}</h1><dl class="counts">{counts}</dl>'
+        f'<p class="soft">{" · ".join(byline)}</p><h1 class="{css_class_of(verdict)}">'
+        f'<i aria-hidden="true">{VERDICT_SYMBOLS[verdict]}</i>{headline(run.verdict)}</h1><dl class="counts">{counts}</dl>'
         f"{notices}<nav>{''.join(_LINKS)}</nav>"
     )
 
 
-def _overall_verdict(run: Run) -> Verdict:
+def _overall_verdict(run: RunReport) -> PromiseVerdict:
     """Return the verdict of the whole run. It is "kept" only if every promise is."""
     if run.verdict.green:
-        return "kept" if is_whole(run.verdict) else "kept in part"
+        return "kept" if are_all_promises_kept(run.verdict) else "kept in part"
     if run.verdict.count("broken"):
         return "broken"
-    if run.verdict.count("not known") or run.verdict.around:
+    if run.verdict.count("not known") or run.verdict.other_errors:
         return "not known"
     return "not run"
 
 
-def _render_per_target(run: Run, render_target: Callable[[str], str]) -> list[str]:
+def _render_per_target(run: RunReport, render_target: Callable[[str], str]) -> list[str]:
     """Call `render_target` with each target's id, and return the HTML blocks that are not empty.
 
     If the run has several targets, each block gets the target's name as a heading.
@@ -139,42 +153,44 @@ def _render_per_target(run: Run, render_target: Callable[[str], str]) -> list[st
     blocks = []
     for subject in run.subjects.values():
         if content := render_target(subject.id):
-            heading = f"<h3>{name(subject.name)}</h3>" if len(run.subjects) > 1 else ""
+            heading = f"<h3>{escape_target_name(subject.name)}</h3>" if len(run.subjects) > 1 else ""
             blocks.append(heading + content)
     return blocks
 
 
-def _render_downtime(run: Run, changes: Changes) -> list[str]:
+def _render_downtime(run: RunReport, changes: RunComparison) -> list[str]:
     """Render the downtime table of each target, or the reason why no downtime was measured."""
-    if tables := _render_per_target(run, lambda subject: costs.costs(run, subject, changes)):
-        return [f'<p class="soft">{costs.HOW}</p>', *tables]
-    if any(result.harmful for result in run.verdict.checks):
+    if tables := _render_per_target(run, lambda subject: fault_impact.render_impact_table(run, subject, changes)):
+        return [f'<p class="soft">{fault_impact.MEASUREMENT_NOTE}</p>', *tables]
+    if any(result.is_disruptive for result in run.verdict.checks):
         return ["<p>Not measured: no customers were observed through a failure in this run.</p>"]
     return ["<p>Not measured: nothing was broken on purpose in this run.</p>"]
 
 
-def _render_changes(run: Run, changes: Changes) -> str:
+def _render_changes(run: RunReport, changes: RunComparison) -> str:
     """Render the changes since the previous run, and the scenarios that failed in an earlier attempt of this run."""
     items = []
-    for change in changes.found:
-        target = f", of {run.name_of(change.result)}" if len(run.subjects) > 1 else ""
-        baseline = small(text(f"Compared with {change.when}{target}"))
-        items.append(link(change.result, text(shortened(change.words))) + baseline)
+    for change in changes.differences:
+        target = f", of {run.target_name_of(change.result)}" if len(run.subjects) > 1 else ""
+        baseline = small(escape_text(f"Compared with {change.previous_run_date}{target}"))
+        items.append(link(change.result, escape_text(shortened(change.message))) + baseline)
     for check in run.checks:
-        if not check.red_before:
+        if not check.failed_attempts:
             continue
         result = check.result
-        target = f" ({run.name_of(result)})" if len(run.subjects) > 1 else ""
+        target = f" ({run.target_name_of(result)})" if len(run.subjects) > 1 else ""
         status = "Green now, but red" if check.verdict == "kept" else "Also red"
-        item = link(result, text(f"{status} in an earlier attempt: {result.name}{target}")) + ids(result.promises)
-        for attempt in check.red_before:
-            ended = when(datetime.fromtimestamp(attempt.stop / 1000, UTC))
-            item += small(prose(shortened(f"{ended}: {attempt.first_line}")))
+        item = link(result, escape_text(f"{status} in an earlier attempt: {result.name}{target}")) + render_promise_ids(
+            result.promises
+        )
+        for attempt in check.failed_attempts:
+            ended = format_utc_date(datetime.fromtimestamp(attempt.stop / 1000, UTC))
+            item += small(render_message(shortened(f"{ended}: {attempt.first_line}")))
         items.append(item)
-    return bullets(items) or f"<p>{text(changes.otherwise)}</p>"
+    return bullets(items) or f"<p>{escape_text(changes.no_changes_message)}</p>"
 
 
-def _render_recommendations(run: Run) -> Iterator[str]:
+def _render_recommendations(run: RunReport) -> Iterator[str]:
     """Yield HTML advice about risky settings, outages close to their limit, and scenarios that were not selected."""
     faults_by_advice: dict[str, list[str]] = {}
     for failure in run.outages:
@@ -185,63 +201,73 @@ def _render_recommendations(run: Run) -> Iterator[str]:
             advice = f"{_FORMULA.sub('', outage.risk)}. Lower these settings{warning}."
         elif outage.most is not None and limit and _NEAR_LIMIT_RATIO * limit < outage.most <= limit:
             endpoint = f" ({outage.who})" if outage.one_of_several else ""
-            advice = f"customers wait {length_of(outage)}{endpoint}. That is close to the {limit:g} s promised."
+            advice = (
+                f"customers wait {format_outage_duration(outage)}{endpoint}. That is close to the {limit:g} s promised."
+            )
         else:
             continue
-        target = f" ({run.name_of(failure.result)})" if len(run.subjects) > 1 else ""
-        faults_by_advice.setdefault(advice, []).append(failure.what + target)
+        target = f" ({run.target_name_of(failure.result)})" if len(run.subjects) > 1 else ""
+        faults_by_advice.setdefault(advice, []).append(failure.description + target)
     items = []
     for advice, faults in faults_by_advice.items():
         conditions = ", or when ".join(dict.fromkeys(faults))
-        items.append(text(f"When {conditions}, {advice}"))
+        items.append(escape_text(f"When {conditions}, {advice}"))
     yield bullets(items)
-    if any(len(judged.results) < judged.written for judged in run.verdict.judged):
-        yield f"<p>{_PARTIAL_RUN_NOTE}</p>{code(run.command)}"
+    if any(len(judged.results) < judged.scenario_count for judged in run.verdict.judged):
+        yield f"<p>{_PARTIAL_RUN_NOTE}</p>{code_block(run.command)}"
 
 
-def _render_skipped(run: Run, subject: str) -> str:
+def _render_skipped(run: RunReport, subject: str) -> str:
     """Render a table of one target's skipped scenarios, grouped by the reason."""
     by_reason: dict[str, list[str]] = {}
     for result in run.skipped:
         if result.subject == subject:
-            by_reason.setdefault(result.first_line, []).append(f"<p>{text(result.name)}{ids(result.promises)}</p>")
-    rows = [("".join(scenarios), prose(reason)) for reason, scenarios in by_reason.items()]
+            by_reason.setdefault(result.first_line, []).append(
+                f"<p>{escape_text(result.name)}{render_promise_ids(result.promises)}</p>"
+            )
+    rows = [("".join(scenarios), render_message(reason)) for reason, scenarios in by_reason.items()]
     return table("skips", ("Check", "Why"), rows)
 
 
-def _render_promises(run: Run, subject: str) -> str:
+def _render_promises(run: RunReport, subject: str) -> str:
     """Render a table of one target's promises, with their limits and verdicts."""
     rows = [_promise_cells(promised) for promised in run.promises if promised.subject.id == subject]
     return table("promises", ("Promise", "Limit", "Verdict"), rows)
 
 
-def _promise_cells(promised: Promised) -> Sequence[str]:
+def _promise_cells(promised: PromiseReport) -> Sequence[str]:
     """Return the HTML cells of a promise's table row: its title, its limit and its verdict."""
     promise = promised.promise
-    limit = "" if promise.limit == "none" else text(promise.limit)
-    if promised.agreed:
+    limit = "" if promise.limit == "none" else escape_text(promise.limit)
+    if promised.overridden_limits:
         default_limit = small(f"Usually: {limit}") if limit else ""
-        agreed_limit = text(f"Agreed here: {promised.agreed}.")
+        agreed_limit = escape_text(f"Agreed here: {promised.overridden_limits}.")
         limit = f"<b>{agreed_limit}</b>{default_limit}"
 
     statuses = [result.status for result in promised.judged.results]
-    total = max(promised.judged.written, len(statuses))
+    total = max(promised.judged.scenario_count, len(statuses))
     note = ""
     if not total:
         note = "it has no test yet"
     elif total > 1 and any(status != "skipped" for status in statuses):
         verb = "ran" if promised.verdict == "kept in part" else "passed"
         note = f"{statuses.count('passed')} of {total} checks {verb}"
-    return text(promise.title) + ids([promise.id]), limit, mark(promised.verdict) + small(note)
+    return (
+        escape_text(promise.title) + render_promise_ids([promise.id]),
+        limit,
+        verdict_badge(promised.verdict) + small(note),
+    )
 
 
-def _render_run_details(run: Run) -> str:
+def _render_run_details(run: RunReport) -> str:
     """Render a table with the run's times, id, cluster, versions and container images."""
     times = {"Began": run.started, "Ended": run.ended}
-    rows = [(title, when(moment)) for title, moment in times.items() if moment]
+    rows = [(title, format_utc_date(moment)) for title, moment in times.items() if moment]
     rows += [("Run", run.id), ("Cluster (context)", run.context)]
     for product in ("holdfast", "Kubernetes"):
         rows.append((f"Version of {product}", run.versions.get(product, "")))
     for subject in run.subjects.values():
         rows.append((f"Images of {subject.name}", ", ".join(subject.images)))
-    return table("facts", ("", ""), ((text(title), text(value or _NOT_RECORDED)) for title, value in rows))
+    return table(
+        "facts", ("", ""), ((escape_text(title), escape_text(value or _NOT_RECORDED)) for title, value in rows)
+    )

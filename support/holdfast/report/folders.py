@@ -16,7 +16,7 @@ _TIMESTAMP_FORMAT = "%Y%m%dT%H%M%SZ"  # a run folder's name starts with this
 def reports_dir() -> Path:
     """Return the root folder for reports: `reports` in the workspace, or $HOLDFAST_RUN_DIR if that is read-only."""
     default = workspace_dir() / "reports"
-    override = named_run_dir()
+    override = run_dir_from_environment()
     return override if override and not _is_writable(default) else default
 
 
@@ -30,13 +30,13 @@ def history_files() -> list[Path]:
     return [reports_dir() / "history.jsonl", latest_dir() / "outcomes.json"]
 
 
-def named_run_dir() -> Path | None:
+def run_dir_from_environment() -> Path | None:
     """Return $HOLDFAST_RUN_DIR as an absolute path, or None if it is not set."""
     value = os.environ.get(RUN_DIR_VARIABLE)
     return Path(value).expanduser().absolute() if value else None
 
 
-def refuse_unwritable() -> None:
+def require_writable_results_dir() -> None:
     """Raise `Refusal` if the results folder is not writable, so that the run does not start."""
     if not _is_writable(folder := results_dir()):
         remedy = f"Set {RUN_DIR_VARIABLE} to a writable folder."
@@ -56,14 +56,14 @@ def new_run_dir(run_id: str, parent: Path | None = None) -> Path:
     return run_dir
 
 
-def unfinished_mark(run_dir: Path) -> Path:
+def unfinished_marker_file(run_dir: Path) -> Path:
     """Return the path of the marker file that exists from the start of `holdfast test` until all results
     are written.
     """
     return run_dir / ".unfinished"
 
 
-def when_run(name: str) -> str:
+def format_run_date(name: str) -> str:
     """Return the start time in a run folder's name as a readable date, or the name itself if it has none."""
     try:
         return f"{datetime.strptime(name.partition('-')[0], _TIMESTAMP_FORMAT):%-d %B %Y, %H:%M} UTC"
@@ -75,4 +75,4 @@ def results_dir() -> Path:
     """Return this run's results folder: `$HOLDFAST_RUN_DIR/results` if that is set, and otherwise
     `reports/results`.
     """
-    return (named_run_dir() or reports_dir()) / "results"
+    return (run_dir_from_environment() or reports_dir()) / "results"

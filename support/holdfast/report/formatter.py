@@ -21,19 +21,19 @@ from allure_behave.formatter import AllureFormatter
 from behave.formatter.base import Formatter
 
 from holdfast.base.explanation import Explanation
-from holdfast.base.terminal import inert
+from holdfast.base.terminal import escape_for_terminal
 from holdfast.report import result_files, scenario_runs
 from holdfast.report.console import RedactingStream, redact_statement
 from holdfast.report.folders import RUN_DIR_VARIABLE, results_dir
-from holdfast.report.labels import WHOLE
+from holdfast.report.labels import RUN_ERROR_NAME
 from holdfast.report.listener import HoldfastListener, RedactingLogger, report_globally
 from holdfast.report.outcome import (
     BROKEN,
-    Outcome,
+    AllureOutcome,
     container_outcome,
     diagnosis_entries,
     explain_error,
-    tell_error,
+    simplify_behave_error,
     trace_of,
 )
 from holdfast.report.redaction import redact
@@ -43,7 +43,7 @@ _prints_details = True  # whether to print causes and outages, which behave's ow
 
 
 @contextmanager
-def told_by_console() -> Iterator[None]:
+def suppress_console_details() -> Iterator[None]:
     """Stop this formatter from printing causes and outages inside the block, because holdfast's console shows them."""
     global _prints_details
     _prints_details = False
@@ -53,14 +53,14 @@ def told_by_console() -> Iterator[None]:
         _prints_details = True
 
 
-def is_written() -> bool:
+def is_writing_results() -> bool:
     """Return whether this process writes Allure results."""
     return _active is not None
 
 
-def hears_of_clean_ups() -> bool:
+def records_clean_up_errors() -> bool:
     """Return whether a failed clean-up would appear in the results. That is so from the first rule or scenario on."""
-    return _active is not None and _active.hears_of_clean_ups
+    return _active is not None and _active.records_clean_up_errors
 
 
 def outage_lines() -> Sequence[str]:
@@ -76,10 +76,10 @@ def _print_details(lines: Iterable[str]) -> None:
     if not _prints_details:
         return
     for line in lines:
-        print(inert(redact(line)), file=sys.__stdout__, flush=True)
+        print(escape_for_terminal(redact(line)), file=sys.__stdout__, flush=True)
 
 
-def explain(causes: Sequence[str], meanwhile: Sequence[str] = ()) -> None:
+def add_diagnosed_causes(causes: Sequence[str], meanwhile: Sequence[str] = ()) -> None:
     """Add diagnosed causes to the running scenario's failure message, and print them.
 
     `meanwhile` lists events that happened at the same time but may be unrelated.
@@ -90,25 +90,25 @@ def explain(causes: Sequence[str], meanwhile: Sequence[str] = ()) -> None:
     _print_details(str(entry) for entry in diagnosis_entries(causes, meanwhile))
 
 
-def expect_red(defects: Iterable[str]) -> None:
+def add_known_defects(defects: Iterable[str]) -> None:
     """Add known defects to the running scenario's failure message."""
     if _active is not None:
-        _active.listener.known.extend(defects)
+        _active.listener.known_defects.extend(defects)
 
 
-def contradiction(describe_platform: Callable[[], str]) -> Explanation | str:
+def flaky_pass_message(describe_platform: Callable[[], str]) -> Explanation | str:
     """Return a message if the running scenario failed before and nothing has changed, so that a pass is flaky.
 
     Otherwise return "". `describe_platform` returns the platform's configuration, and is called only if a report is
     written.
     """
-    return _active.listener.contradiction(describe_platform()) if _active is not None else ""
+    return _active.listener.flaky_pass_message(describe_platform()) if _active is not None else ""
 
 
-def also_checked(promises: Iterable[str]) -> None:
+def add_checked_promises(promises: Iterable[str]) -> None:
     """Count the running scenario's result for these promise ids, in addition to those in its tags."""
     if _active is not None:
-        _active.listener.file_under(promises)
+        _active.listener.add_promise_labels(promises)
 
 
 class HoldfastFormatter(AllureFormatter):  # type: ignore[misc]
@@ -122,7 +122,7 @@ class HoldfastFormatter(AllureFormatter):  # type: ignore[misc]
         self._feature: Any = None
         self._rule: Any = None
         self._runner: Any = None
-        self._has_started = self.hears_of_clean_ups = False
+        self._has_started = self.records_clean_up_errors = False
         self._reported_errors = 0
         self._wrapping = ExitStack()
         if not self.writes:
@@ -167,7 +167,7 @@ class HoldfastFormatter(AllureFormatter):  # type: ignore[misc]
 
     def result(self, step: Any) -> None:
         """Record a finished step, and mask secrets in its error and output for the formatters that follow."""
-        tell_error(step)
+        simplify_behave_error(step)
         redact_statement(step)
         if self.writes:
             super().result(step)
@@ -200,13 +200,15 @@ class HoldfastFormatter(AllureFormatter):  # type: ignore[misc]
 
     def report_run_error(self, where: str, error: BaseException) -> None:
         """Report an error that belongs to no scenario. `where` names the hook or clean-up that raised it."""
-        self._report_run(f"{WHOLE}: {where}", Outcome(BROKEN, explain_error(error), trace_of(error), error))
+        self._report_run(
+            f"{RUN_ERROR_NAME}: {where}", AllureOutcome(BROKEN, explain_error(error), trace_of(error), error)
+        )
 
-    def _report_run(self, name: str, outcome: Outcome) -> None:
+    def _report_run(self, name: str, outcome: AllureOutcome) -> None:
         """Report a run-level error both as a global Allure error and as a separate result."""
         self._reported_errors += 1
         report_globally(outcome.message, outcome.trace)
-        self.listener.report_around(name, outcome)
+        self.listener.report_outside_scenario(name, outcome)
 
     def _run_rule(self, run: Any, runner: Any) -> bool:
         """Run a rule, recording errors in its clean-ups, and return whether it failed.
@@ -224,7 +226,7 @@ class HoldfastFormatter(AllureFormatter):  # type: ignore[misc]
         self._record_clean_up_errors(runner.context)
         failed = self.listener.run_scenario(scenario, run, runner)
         _print_details(self.listener.outages)
-        tell_error(scenario)
+        simplify_behave_error(scenario)
         redact_statement(scenario)
         return failed
 
@@ -240,7 +242,7 @@ class HoldfastFormatter(AllureFormatter):  # type: ignore[misc]
 
         record_error.holdfast = True  # type: ignore[attr-defined]
         context._set_root_attribute("on_cleanup_error", record_error)
-        self.hears_of_clean_ups = True
+        self.records_clean_up_errors = True
 
     def _report_hook_errors(self, entity: Any, kind: str) -> None:
         """Write a separate result if a hook or clean-up of this feature or rule has failed."""
@@ -250,7 +252,7 @@ class HoldfastFormatter(AllureFormatter):  # type: ignore[misc]
         if outcome is not None:
             self._reported_errors += 1
             rule = entity if kind == "rule" else None
-            self.listener.report_around(f"Around the {kind}: {entity.name}", outcome, self._feature, rule)
+            self.listener.report_outside_scenario(f"Around the {kind}: {entity.name}", outcome, self._feature, rule)
 
     def _report_remaining_errors(self) -> None:
         """Report failures that behave counts but no result shows yet, so that the report agrees with the exit code."""
@@ -265,13 +267,13 @@ class HoldfastFormatter(AllureFormatter):  # type: ignore[misc]
             explanation = Explanation("The run was stopped before its end.").with_note(
                 "", "See the console output for the reason."
             )
-        elif runner is not None and runner.hook_failures and not self.listener.red:
+        elif runner is not None and runner.hook_failures and not self.listener.failure_count:
             explanation = Explanation("A hook of the run failed.").with_note(
                 "", "See the console output for its name and error."
             )
         else:
             return
-        self._report_run(WHOLE, Outcome(BROKEN, explanation))
+        self._report_run(RUN_ERROR_NAME, AllureOutcome(BROKEN, explanation))
 
 
 def _clean_up_name(function: Any) -> str:

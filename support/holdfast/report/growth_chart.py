@@ -34,7 +34,7 @@ _PERCENTILE = 0.95
 
 
 @dataclass(frozen=True)
-class SizePoint:
+class ReplicaPoint:
     """The replica counts at one moment. `need` is the count that the usage requires, or None without metrics."""
 
     t: float
@@ -49,10 +49,10 @@ class GrowthChart:
 
     title: str
     demand: Sequence[ChartSeries]
-    sizes: Sequence[SizePoint]
-    smallest: int
-    largest: int
-    rush_until: float
+    sizes: Sequence[ReplicaPoint]
+    min_replicas: int
+    max_replicas: int
+    spike_end: float
     limit: float  # the promised maximum latency, in seconds
     marks: Mapping[float, str] = field(default_factory=dict)
 
@@ -67,7 +67,7 @@ def growth_chart(chart: GrowthChart) -> str:
         time_range = _time_range(chart)
         for axes in (rate_axes, replica_axes, latency_axes):
             _style_axes(axes, time_range)
-            axes.axvspan(0, chart.rush_until, color=_colour("shade"), linewidth=0, zorder=0)
+            axes.axvspan(0, chart.spike_end, color=_colour("shade"), linewidth=0, zorder=0)
             for at in chart.marks:
                 axes.axvline(at, color=_colour("soft"), linewidth=1, linestyle=(0, (3, 2)))
         _draw_request_rate(rate_axes, chart)
@@ -84,7 +84,7 @@ def _time_range(chart: GrowthChart) -> tuple[float, float]:
     times = [point.t for point in chart.sizes]
     for series in chart.demand:
         times.extend(point.t for point in series.points)
-    return min([0.0, *times]), max([1.0, chart.rush_until, *times])
+    return min([0.0, *times]), max([1.0, chart.spike_end, *times])
 
 
 def _set_y_label(axes: Axes, text: str) -> None:
@@ -134,7 +134,7 @@ def _draw_request_rate(axes: Axes, chart: GrowthChart) -> None:
 def _draw_replicas(axes: Axes, chart: GrowthChart) -> None:
     """Plot the needed, desired and ready replicas, with the agreed minimum and maximum."""
     times = [point.t for point in chart.sizes]
-    for bound, label in ((chart.smallest, ""), (chart.largest, "agreed at least and at most")):
+    for bound, label in ((chart.min_replicas, ""), (chart.max_replicas, "agreed at least and at most")):
         axes.axhline(bound, color=_colour("limit"), linewidth=1.2, linestyle=(0, (5, 3)), label=label)
     needs = [math.nan if point.need is None else point.need for point in chart.sizes]
     axes.step(times, needs, where="post", color=_colour("soft"), linewidth=1.2, linestyle=(0, (2, 2)), label="needed")
@@ -142,8 +142,8 @@ def _draw_replicas(axes: Axes, chart: GrowthChart) -> None:
     axes.step(times, desired, where="post", color=_colour("bar"), linewidth=1.6, label="desired")
     ready = [point.ready for point in chart.sizes]
     axes.step(times, ready, where="post", color=_colour(OK), linewidth=2.4, label="serving")
-    axes.set_ylim(0, chart.largest + 1)
-    axes.set_yticks(range(chart.largest + 2))
+    axes.set_ylim(0, chart.max_replicas + 1)
+    axes.set_yticks(range(chart.max_replicas + 2))
     axes.tick_params(labelbottom=False)
     _set_y_label(axes, "replicas")
     _draw_legend(axes)

@@ -21,7 +21,7 @@ from holdfast.base.explanation import (
 )
 from holdfast.findings.rules import SLOW_FAILOVER
 from holdfast.report.advice import refer_back
-from holdfast.report.verdict import Result, RunVerdict
+from holdfast.report.verdict import RunVerdict, ScenarioResult
 
 _LINE_LENGTH = 400  # the result has the whole message
 _MAX_OBSERVATIONS = 3
@@ -32,9 +32,9 @@ _MAX_MEANWHILE = 2
 class Issue:
     """The failed or inconclusive results of one target that have the same explanation."""
 
-    words: str  # the headline
+    headline: str  # the headline
     reasons: Sequence[Detail]  # the most useful causes or observations, each shortened to a line
-    results: Sequence[Result]
+    results: Sequence[ScenarioResult]
     advice: Advice
 
     @property
@@ -43,10 +43,10 @@ class Issue:
         return [reason.inline() for reason in self.reasons]
 
 
-def issues(verdict: RunVerdict, status: str) -> list[Issue]:
+def issues_with_status(verdict: RunVerdict, status: str) -> list[Issue]:
     """Group the results that have this Allure status by target and explanation. Issues with a known fix come first."""
-    groups: dict[tuple[str, str], list[Result]] = {}
-    for result in (*verdict.findings, *verdict.around):
+    groups: dict[tuple[str, str], list[ScenarioResult]] = {}
+    for result in (*verdict.split_results, *verdict.other_errors):
         if result.status == status:
             explanation = result.explanation
             without_proof = replace(explanation, advice=replace(explanation.advice, prove=""))  # it names the scenario
@@ -60,7 +60,7 @@ def shown_issues(verdict: RunVerdict) -> list[Issue]:
     """
     ordered = []
     shown_changes: set[Suggestion] = set()
-    for issue in (*issues(verdict, "failed"), *issues(verdict, "broken")):
+    for issue in (*issues_with_status(verdict, "failed"), *issues_with_status(verdict, "broken")):
         changes = []
         for change in issue.advice.changes:
             changes.append(refer_back(change, "above") if change in shown_changes else change)
@@ -78,7 +78,7 @@ def shortened(line: str, length: int = _LINE_LENGTH) -> str:
     return line[: length - len(ellipsis)].rsplit(" ", 1)[0] + ellipsis
 
 
-def _build_issue(results: Sequence[Result]) -> Issue:
+def _build_issue(results: Sequence[ScenarioResult]) -> Issue:
     """Combine results that have the same explanation into one issue, with the commands that rerun them."""
     first = results[0]
     explanation = first.explanation
@@ -89,7 +89,7 @@ def _build_issue(results: Sequence[Result]) -> Issue:
         remedies = [plain_text.bare_remedy(remedy) for remedy in remedies]
 
     reasons = dict.fromkeys(_fit_on_one_line(reason) for reason in _reasons(explanation, observations))
-    commands = dict.fromkeys(result.explanation.advice.prove or result.again for result in results)
+    commands = dict.fromkeys(result.explanation.advice.prove or result.rerun_command for result in results)
     advice = Advice(
         changes=(*explanation.advice.changes, *map(Suggestion, remedies)),
         prove=" &&\n".join(command for command in commands if command),

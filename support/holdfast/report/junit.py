@@ -18,10 +18,10 @@ from xml.etree.ElementTree import Element, ElementTree, SubElement, indent
 from behave.reporter.base import Reporter
 
 from holdfast.report.folders import results_dir
-from holdfast.report.labels import AROUND, WHOLE
-from holdfast.report.redaction import readable, redact
+from holdfast.report.labels import RUN_ERROR_NAME, RUN_ERRORS_GROUP
+from holdfast.report.redaction import redact, replace_control_characters
 from holdfast.report.stored_explanation import explanation_in
-from holdfast.report.verdict import last_told
+from holdfast.report.verdict import read_raw_results
 
 FILE = "TESTS-holdfast.xml"  # CI looks for TESTS-*.xml where behave is used
 # Allure status -> JUnit element, and the attribute that counts it.
@@ -37,7 +37,7 @@ class JUnit(Reporter):  # type: ignore[misc]
 
     def end(self) -> None:
         """Write the JUnit file at the end of the run, when all Allure results exist."""
-        write(last_told(results_dir()), Path(self.config.junit_directory) / FILE)
+        write(read_raw_results(results_dir()), Path(self.config.junit_directory) / FILE)
 
 
 def write(results: Sequence[Mapping[str, Any]], file: Path) -> None:
@@ -49,7 +49,7 @@ def write(results: Sequence[Mapping[str, Any]], file: Path) -> None:
     for name, suite_results in suites.items():
         began = datetime.fromtimestamp(min(result["start"] for result in suite_results) / 1000, UTC)
         attributes = {
-            "name": readable(name),
+            "name": replace_control_characters(name),
             "timestamp": f"{began:%Y-%m-%dT%H:%M:%S}",
             **_total_attributes(suite_results),
         }
@@ -61,10 +61,17 @@ def write(results: Sequence[Mapping[str, Any]], file: Path) -> None:
     ElementTree(root).write(file, encoding="utf-8", xml_declaration=True)
 
 
-def write_trouble(message: str, file: Path) -> None:
+def write_run_error(message: str, file: Path) -> None:
     """Write a JUnit file with a single error, for a run that has no results."""
     now = time.time() * 1000
-    result = {"name": WHOLE, "fullName": WHOLE, "titlePath": [AROUND], "start": now, "stop": now, "status": "broken"}
+    result = {
+        "name": RUN_ERROR_NAME,
+        "fullName": RUN_ERROR_NAME,
+        "titlePath": [RUN_ERRORS_GROUP],
+        "start": now,
+        "stop": now,
+        "status": "broken",
+    }
     write([result | {"statusDetails": {"message": redact(message)}}], file)
 
 
@@ -80,17 +87,17 @@ def _add_case(suite: Element, result: Mapping[str, Any]) -> None:
     location = _LOCATION.fullmatch(result["fullName"])
     attributes = {
         "classname": suite.attrib["name"],
-        "name": readable(result["name"]),
+        "name": replace_control_characters(result["name"]),
         "time": f"{_duration_s(result):.3f}",
     }
     case = SubElement(suite, "testcase", attributes | (location.groupdict() if location else {}))
     if result["status"] in _ELEMENTS:
         details = result.get("statusDetails", {})
-        message = readable(details.get("message", ""))
+        message = replace_control_characters(details.get("message", ""))
         status_element = SubElement(
-            case, _ELEMENTS[result["status"]][0], message=readable(explanation_in(result).headline)
+            case, _ELEMENTS[result["status"]][0], message=replace_control_characters(explanation_in(result).headline)
         )
-        status_element.text = "\n".join(filter(None, [message, readable(details.get("trace", ""))]))
+        status_element.text = "\n".join(filter(None, [message, replace_control_characters(details.get("trace", ""))]))
 
 
 def _duration_s(result: Mapping[str, Any]) -> float:

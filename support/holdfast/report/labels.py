@@ -16,17 +16,17 @@ from allure_commons.utils import md5, platform_label
 from behave.model import ScenarioOutlineBuilder, Tag
 
 from holdfast.base.catalogue import promises
-from holdfast.base.paths import is_own, path_in_workspace
+from holdfast.base.paths import is_user_feature, path_in_workspace
 
 # The id of a promise as tags carry it: AB-205, AB-1152, AB-H-09, AB-S-28.
 REQUIREMENT = re.compile(r"[A-Z]{2,3}(?:-[A-Z])?-\d{2,4}")
 REQUIREMENT_LABEL = "requirement"  # the result label that holds a promise id
-OUTSIDE = "suite"  # the system of a feature that is not in any system's folder
+NO_SYSTEM = "suite"  # the system of a feature that is not in any system's folder
 # The group and the name of the result for an error outside any scenario. Both are part of its history id.
-AROUND = "around the scenarios"
-WHOLE = "The run as a whole"
+RUN_ERRORS_GROUP = "around the scenarios"
+RUN_ERROR_NAME = "The run as a whole"
 SUBJECT_LABEL = "subject"  # the result label that holds the id of the target under test
-OWN_LABEL = "own"  # the result label that holds the file and line of a user-written scenario
+USER_SCENARIO_LABEL = "own"  # the result label that holds the file and line of a user-written scenario
 # Tags for behave itself, not for readers.
 _HIDDEN_TAG_PREFIXES = ("fixture.", "use.with_", "not.with_", "active.with_")
 _BOLD = re.compile(r"\*\*(.+?)\*\*")
@@ -40,8 +40,8 @@ def system_of(filename: str) -> str:
         parts = path_in_workspace(filename).parts[:-1]
     if "features" in parts:
         below = parts[len(parts) - parts[::-1].index("features") :]
-        return below[0] if below else OUTSIDE
-    return parts[-1] if parts else OUTSIDE
+        return below[0] if below else NO_SYSTEM
+    return parts[-1] if parts else NO_SYSTEM
 
 
 def rule_of(scenario: Any) -> Any:
@@ -102,12 +102,12 @@ def labels_of(scenario: Any) -> list[Label]:
     labels += [Label(name=REQUIREMENT_LABEL, value=tag) for tag in tags_of(scenario) if REQUIREMENT.fullmatch(tag)]
     if subject := str(getattr(scenario.feature, "subject", "")):
         labels.append(Label(name=SUBJECT_LABEL, value=subject))
-    if is_own(scenario.filename):
-        labels.append(Label(name=OWN_LABEL, value=str(scenario.location)))
-    return filed_under(scenario.feature, rule_of(scenario), labels)
+    if is_user_feature(scenario.filename):
+        labels.append(Label(name=USER_SCENARIO_LABEL, value=str(scenario.location)))
+    return with_grouping_labels(scenario.feature, rule_of(scenario), labels)
 
 
-def filed_under(feature: Any, rule: Any | None, labels: list[Label]) -> list[Label]:
+def with_grouping_labels(feature: Any, rule: Any | None, labels: list[Label]) -> list[Label]:
     """Return `labels` plus the Allure labels that group a result by system (epic), feature and rule (story)."""
     has_epic = any(label.name == "epic" for label in labels)
     grouping = [] if has_epic else [Label(name="epic", value=system_of(str(feature.filename)))]

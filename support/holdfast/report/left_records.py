@@ -12,18 +12,18 @@ from holdfast.report.attach import attach_json, read_attached
 _ATTACHMENT_NAME = "Test data that was left"
 
 
-def attach_left_record(namespace: str, record: leftovers.Record) -> None:
+def attach_left_record(namespace: str, record: leftovers.LeftoverRecord) -> None:
     """Attach a record of test data that the running scenario has not removed."""
     attach_json(_ATTACHMENT_NAME, {"namespace": namespace, "record": asdict(record)})
 
 
 def read_left_notices(results: Path) -> list[str]:
     """Return a notice for each kind of test data that a run has left, also in attempts that were repeated."""
-    by_namespace: dict[str, set[leftovers.Record]] = {}
+    by_namespace: dict[str, set[leftovers.LeftoverRecord]] = {}
     for file in results.glob("*-result.json"):
         result = json.loads(file.read_text(encoding="utf-8"))
         for attached in read_attached(result, results, _ATTACHMENT_NAME):
-            by_namespace.setdefault(attached["namespace"], set()).add(leftovers.Record(**attached["record"]))
+            by_namespace.setdefault(attached["namespace"], set()).add(leftovers.LeftoverRecord(**attached["record"]))
     notices = []
     for namespace, records in sorted(by_namespace.items()):
         oldest_first = sorted(records, key=lambda record: (record.at, record.what, record.prefix))

@@ -20,26 +20,25 @@ from allure_commons.types import AttachmentType
 from allure_commons.utils import md5, now, uuid4
 from attr import asdict
 
-from holdfast.base.errors import Refusal, whole_of
+from holdfast.base.errors import Refusal, full_messages_of
 from holdfast.base.explanation import Advice, Explanation
-from holdfast.base.files import write_whole
-from holdfast.base.shortening import WHOLE
+from holdfast.base.files import write_atomically
+from holdfast.base.shortening import FULL_MESSAGE_ATTACHMENT
 from holdfast.report.attempts import (
-    CIRCUMSTANCES,
-    SETTINGS,
-    circumstances_of,
-    contradiction,
-    red_results,
+    CONFIG_DIGEST_LABEL,
+    SETTINGS_LABEL,
+    config_digest_of,
+    explain_flaky_pass,
+    read_failed_results,
     unstable_message,
 )
 from holdfast.report.caveats import attach_caveat
 from holdfast.report.folders import results_dir
 from holdfast.report.labels import (
-    AROUND,
     REQUIREMENT_LABEL,
+    RUN_ERRORS_GROUP,
     description_html,
     description_of,
-    filed_under,
     full_name_of,
     history_id_of,
     labels_of,
@@ -47,24 +46,25 @@ from holdfast.report.labels import (
     name_of,
     promise_of,
     title_path_of,
+    with_grouping_labels,
 )
-from holdfast.report.outages import failures_of, line_of
+from holdfast.report.outages import fault_outages_of, outage_console_line
 from holdfast.report.outcome import (
     BROKEN,
     FAILED,
     PASSED,
+    AllureOutcome,
     CleanUpErrors,
-    Outcome,
     describe_error,
-    explained,
     scenario_outcome,
     step_outcome,
     with_advice,
+    with_diagnosis,
 )
 from holdfast.report.redaction import redact, redact_bytes, redact_tree
 from holdfast.report.restores import restores_of
 from holdfast.report.stored_explanation import explanation_in, explanation_in_details, status_details
-from holdfast.report.verdict import AGAIN, PROMISE_PARAMETER, RED
+from holdfast.report.verdict import PROMISE_PARAMETER, RED, RERUN_COMMAND_LABEL
 
 # Images and archives are not redacted: they hold no plain text, and an accidental match would corrupt them.
 _BINARY_SUFFIXES = frozenset({".png", ".jpg", ".jpeg", ".gif", ".webp", ".webm", ".mp4", ".gz", ".zip", ".pdf"})
@@ -80,7 +80,7 @@ class RedactingLogger(AllureFileLogger):
         """Write an Allure result or container to its JSON file atomically, with secrets masked."""
         indent = 4 if os.environ.get("ALLURE_INDENT_OUTPUT") else None
         text = json.dumps(redact_tree(_to_dict(item)), ensure_ascii=False, indent=indent)
-        write_whole(Path(self._report_dir) / item.file_pattern.format(prefix=uuid.uuid4()), text)
+        write_atomically(Path(self._report_dir) / item.file_pattern.format(prefix=uuid.uuid4()), text)
 
     @allure_commons.hookimpl
     def report_attached_data(self, body: str | bytes, file_name: str) -> None:
@@ -114,11 +114,11 @@ class HoldfastListener(AllureListener):  # type: ignore[misc]
     def __init__(self, config: Any) -> None:
         super().__init__(config)
         self.clean_ups = CleanUpErrors()
-        self.red = 0  # results written so far that are neither passed nor skipped
+        self.failure_count = 0  # results written so far that are neither passed nor skipped
         self._was_selected = True
         self.causes: list[str] = []  # from the diagnosis of the platform after the running scenario has failed
         self.meanwhile: list[str] = []  # other events from that diagnosis, which may be unrelated
-        self.known: list[str] = []  # known defects of the running scenario's promises
+        self.known_defects: list[str] = []  # known defects of the running scenario's promises
         self.corrections: list[Callable[[TestResult], None]] = []  # applied to its result; see `EarlierStep`
         self.outages: list[str] = []  # console lines for the most recently finished scenario
         self._description_fragments: list[str] = []  # HTML to append to the running scenario's description
@@ -130,7 +130,7 @@ class HoldfastListener(AllureListener):  # type: ignore[misc]
     @cached_property
     def _earlier_failures(self) -> Mapping[str, Mapping[str, Any]]:
         """The failed and inconclusive results that earlier runs left in this results folder, by history id."""
-        results = red_results(results_dir())
+        results = read_failed_results(results_dir())
         return {history_id: result for history_id, result in results.items() if history_id not in self._failed_attempts}
 
     def run_scenario(self, scenario: Any, run: Callable[[Any], bool], runner: Any) -> bool:
@@ -149,8 +149,8 @@ class HoldfastListener(AllureListener):  # type: ignore[misc]
         try:
             failed = run(runner)
         except BaseException as error:
-            explanation = describe_error(error).under("Inconclusive: the run was stopped during this scenario.")
-            self.close_scenario(scenario, Outcome(BROKEN, explanation, "", error))
+            explanation = describe_error(error).with_headline("Inconclusive: the run was stopped during this scenario.")
+            self.close_scenario(scenario, AllureOutcome(BROKEN, explanation, "", error))
             raise
         self.stop_scenario(scenario)
         return failed or (is_retry and scenario.status.name == "skipped")
@@ -162,7 +162,7 @@ class HoldfastListener(AllureListener):  # type: ignore[misc]
         self._description_fragments.clear()
         self.causes.clear()
         self.meanwhile.clear()
-        self.known.clear()
+        self.known_defects.clear()
         self.corrections.clear()
         self.outages.clear()
         self._scenario, self._config_digest = scenario, ""
@@ -182,32 +182,32 @@ class HoldfastListener(AllureListener):  # type: ignore[misc]
         result.labels.extend(labels_of(scenario))
         self.logger.schedule_test(self.current_scenario_uuid, result)
 
-    def file_under(self, promises: Iterable[str]) -> None:
+    def add_promise_labels(self, promises: Iterable[str]) -> None:
         """Label the running scenario's result with these promise ids, unless it already has them."""
         result = self.logger.get_test(self.current_scenario_uuid)
         existing = {label.value for label in result.labels if label.name == REQUIREMENT_LABEL}
         added = [promise for promise in dict.fromkeys(promises) if promise not in existing]
         result.labels.extend(Label(name=REQUIREMENT_LABEL, value=promise) for promise in added)
 
-    def contradiction(self, platform: str) -> Explanation | str:
+    def flaky_pass_message(self, platform: str) -> Explanation | str:
         """Return a message if a pass of the running scenario would be flaky, and otherwise "".
 
         A pass is flaky if the scenario failed before with the same steps and the same `platform` configuration.
         """
-        self._config_digest = circumstances_of(self._scenario, platform)
+        self._config_digest = config_digest_of(self._scenario, platform)
         history_id = history_id_of(self._scenario)
         if history_id in self._failed_attempts and {"disruptive", "destructive"} & self._scenario.effective_tags:
             # A retry must not hide that a failover loses data every other time.
             return unstable_message(self._failed_attempts[history_id])
-        return contradiction(self._earlier_failures.get(history_id), self._config_digest)
+        return explain_flaky_pass(self._earlier_failures.get(history_id), self._config_digest)
 
     def stop_scenario(self, scenario: Any) -> None:
         """Write a finished scenario's result, or drop it if the scenario was not selected."""
         self.close_scenario(scenario, scenario_outcome(scenario, self.clean_ups.take()))
 
-    def close_scenario(self, scenario: Any, outcome: Outcome) -> None:
+    def close_scenario(self, scenario: Any, outcome: AllureOutcome) -> None:
         """Write a scenario's result with the given outcome, or drop it if the scenario was not selected."""
-        outcome = explained(outcome, self.causes, self.known, self.meanwhile)
+        outcome = with_diagnosis(outcome, self.causes, self.known_defects, self.meanwhile)
         if self._was_selected:
             self.flush_steps()
             result = self.logger.get_test(self.current_scenario_uuid)
@@ -217,18 +217,20 @@ class HoldfastListener(AllureListener):  # type: ignore[misc]
             self._apply_outcome(result, _apply_advice(result, outcome, advice))
             for correct in self.corrections:
                 correct(result)
-            self.outages = [line_of(failure) for failure in failures_of(_to_dict(result), results_dir())]
+            self.outages = [
+                outage_console_line(failure) for failure in fault_outages_of(_to_dict(result), results_dir())
+            ]
             self.outages += [restore.line for restore in restores_of(_to_dict(result), results_dir())]
             if outcome.status in RED:
                 self._attach_full_message(scenario.exception if scenario.hook_failed else None)
                 self._attach_output(scenario)
                 if advice:
-                    result.labels.append(Label(name=AGAIN, value=advice[""].prove))
+                    result.labels.append(Label(name=RERUN_COMMAND_LABEL, value=advice[""].prove))
                 # An interrupted or rejected attempt tested nothing, so it cannot make a later pass flaky.
                 if self._config_digest and not isinstance(outcome.error, KeyboardInterrupt | Refusal):
-                    result.labels.append(Label(name=CIRCUMSTANCES, value=self._config_digest))
+                    result.labels.append(Label(name=CONFIG_DIGEST_LABEL, value=self._config_digest))
                     if hasattr(scenario, "settings"):
-                        result.labels.append(Label(name=SETTINGS, value=scenario.settings))
+                        result.labels.append(Label(name=SETTINGS_LABEL, value=scenario.settings))
                 self._failed_attempts[result.historyId] = _to_dict(result)
             elif outcome.status == PASSED and result.historyId in self._failed_attempts:
                 self._mark_flaky(result)
@@ -256,13 +258,13 @@ class HoldfastListener(AllureListener):  # type: ignore[misc]
         details = status_details(outcome.explanation, outcome.trace) if outcome.message else None
         self.logger.stop_step(self.current_step_uuid, stop=now(), status=outcome.status, statusDetails=details)
 
-    def report_around(self, name: str, outcome: Outcome, feature: Any = None, rule: Any = None) -> None:
+    def report_outside_scenario(self, name: str, outcome: AllureOutcome, feature: Any = None, rule: Any = None) -> None:
         """Write a separate result for an error outside any scenario, such as in a hook of a feature."""
-        path = [AROUND, *(entity.name for entity in (feature, rule) if entity is not None), name]
+        path = [RUN_ERRORS_GROUP, *(entity.name for entity in (feature, rule) if entity is not None), name]
         result = TestResult(uuid=uuid4(), start=now(), name=name, fullName=" / ".join(path))
         result.historyId = result.testCaseId = md5(result.fullName)
         default_labels = [Label(name="epic", value="suite"), Label(name="feature", value="Set-up and clean-up")]
-        result.labels = default_labels if feature is None else filed_under(feature, rule, [])
+        result.labels = default_labels if feature is None else with_grouping_labels(feature, rule, [])
         result.titlePath = path[:-1]
         self._apply_outcome(result, outcome)
         allure_commons.plugin_manager.hook.report_result(result=result)
@@ -285,14 +287,14 @@ class HoldfastListener(AllureListener):  # type: ignore[misc]
         if self._is_scenario_running():
             self._description_fragments.append(test_description_html)
 
-    def _apply_outcome(self, result: TestResult, outcome: Outcome) -> None:
+    def _apply_outcome(self, result: TestResult, outcome: AllureOutcome) -> None:
         """Set a result's end time, status, category and message from the outcome."""
         if outcome.status in RED:
-            self.red += 1
+            self.failure_count += 1
         result.stop = now()
         result.status = outcome.status
-        if outcome.concerns:
-            result.labels.append(Label(name="concerns", value=outcome.concerns))
+        if outcome.category:
+            result.labels.append(Label(name="concerns", value=outcome.category))
         if outcome.message:
             result.statusDetails = status_details(outcome.explanation, outcome.trace)
         red_steps = [step for step in result.steps if step.status in RED]
@@ -318,8 +320,8 @@ class HoldfastListener(AllureListener):  # type: ignore[misc]
 
     def _attach_full_message(self, error: BaseException | None) -> None:
         """Attach the full text of an error whose message was shortened."""
-        if full_message := whole_of(error):
-            self.attach_data(full_message, WHOLE, AttachmentType.TEXT, None)
+        if full_message := full_messages_of(error):
+            self.attach_data(full_message, FULL_MESSAGE_ATTACHMENT, AttachmentType.TEXT, None)
 
     def _attach_output(self, scenario: Any) -> None:
         """Attach the end of the scenario's captured stdout, stderr and log, if there is any."""
@@ -335,7 +337,7 @@ def _clear_errors(scenario: Any) -> None:
         step.reset()
 
 
-def _apply_advice(result: TestResult, outcome: Outcome, advice: Mapping[str, Advice]) -> Outcome:
+def _apply_advice(result: TestResult, outcome: AllureOutcome, advice: Mapping[str, Advice]) -> AllureOutcome:
     """Return the outcome with the scenario's advice added. `advice` is keyed by promise id, or "" for the scenario.
 
     A failed step that checks one of several promises is shown on its own, so it is updated with that promise's advice.
@@ -346,7 +348,7 @@ def _apply_advice(result: TestResult, outcome: Outcome, advice: Mapping[str, Adv
         for parameter in step.parameters:
             if parameter.name == PROMISE_PARAMETER and step.statusDetails:
                 for_promise = advice.get(parameter.value) or Advice((), for_scenario.prove, for_scenario.look_at)
-                step_failure = Outcome(step.status, explanation_in_details(step.statusDetails))
+                step_failure = AllureOutcome(step.status, explanation_in_details(step.statusDetails))
                 advised = with_advice(step_failure, for_promise, _useful_attachments(result, [step]))
                 step.statusDetails = status_details(advised.explanation, step.statusDetails.trace)
     return with_advice(outcome, for_scenario, _useful_attachments(result, red_steps))

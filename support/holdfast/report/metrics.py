@@ -9,14 +9,14 @@ from dataclasses import asdict, dataclass
 from pathlib import Path
 
 from holdfast.report.attach import attach_json, read_attached
-from holdfast.report.verdict import last_told, result_of
+from holdfast.report.verdict import parse_result, read_raw_results
 
 _ATTACHMENT_NAME = "How long answers took"
 _USAGE_FILE = "use.json"  # beside the results of a run
 
 
 @dataclass(frozen=True, slots=True)
-class Answers:
+class LatencyStats:
     """The latencies and failures of one kind of traffic.
 
     Latencies are kept as a histogram, because percentiles cannot be averaged.
@@ -29,7 +29,9 @@ class Answers:
     took: Mapping[int, int]  # the number of successful requests, by latency in milliseconds
 
     @classmethod
-    def of(cls, traffic: str, phase: str, seconds: float, latencies: Iterable[float | None]) -> Answers:
+    def from_latencies(
+        cls, traffic: str, phase: str, seconds: float, latencies: Iterable[float | None]
+    ) -> LatencyStats:
         """Build the histogram from each request's latency in seconds. None stands for a failed request."""
         histogram: Counter[int] = Counter()
         failed = 0
@@ -54,7 +56,7 @@ class Answers:
         """Mean latency in milliseconds; 0 when no request succeeded."""
         return sum(latency * count for latency, count in self.took.items()) / max(1, self.served)
 
-    def within(self, percent: int) -> int:
+    def percentile_ms(self, percent: int) -> int:
         """Return this latency percentile in milliseconds, or 0 if no request succeeded."""
         remaining = self.served * percent / 100
         for latency in sorted(self.took):
@@ -65,7 +67,7 @@ class Answers:
 
 
 @dataclass(frozen=True, slots=True)
-class Use:
+class WorkloadUsage:
     """The average and peak CPU and memory usage of one workload, or of the whole system."""
 
     part: str
@@ -76,10 +78,10 @@ class Use:
 
 
 @dataclass(frozen=True, slots=True)
-class Used:
+class RunUsage:
     """The CPU and memory usage during a run. If it was not measured, `missing` has the reason."""
 
-    parts: Sequence[Use] = ()
+    parts: Sequence[WorkloadUsage] = ()
     samples: int = 0
     missing: str = ""
 
@@ -88,13 +90,13 @@ class Used:
         (run_dir / _USAGE_FILE).write_text(json.dumps(asdict(self)), encoding="utf-8")
 
 
-def read_answers(results: Path) -> list[Answers]:
+def read_latencies(results: Path) -> list[LatencyStats]:
     """Return the latencies of a run in run order, merged by target, kind of traffic and phase."""
-    groups: dict[tuple[str, str, str], list[Answers]] = {}
-    for raw_result in last_told(results):
+    groups: dict[tuple[str, str, str], list[LatencyStats]] = {}
+    for raw_result in read_raw_results(results):
         for fields in read_attached(raw_result, results, _ATTACHMENT_NAME):
-            key = (result_of(raw_result).subject, fields["who"], fields["when"])
-            groups.setdefault(key, []).append(Answers(**fields))
+            key = (parse_result(raw_result).subject, fields["who"], fields["when"])
+            groups.setdefault(key, []).append(LatencyStats(**fields))
     has_several_targets = len({subject for subject, _, _ in groups}) > 1
     merged = []
     for (subject, traffic, phase), measurements in groups.items():
@@ -103,19 +105,19 @@ def read_answers(results: Path) -> list[Answers]:
     return merged
 
 
-def _merge_latencies(traffic: str, phase: str, measurements: Sequence[Answers]) -> Answers:
+def _merge_latencies(traffic: str, phase: str, measurements: Sequence[LatencyStats]) -> LatencyStats:
     """Add up the histograms, durations and failures of several measurements."""
     histogram: Counter[int] = Counter()
     for measurement in measurements:
         histogram.update({int(latency): count for latency, count in measurement.took.items()})  # JSON keys are strings
     seconds = sum(measurement.seconds for measurement in measurements)
     failed = sum(measurement.failed for measurement in measurements)
-    return Answers(traffic, phase, seconds, failed, histogram)
+    return LatencyStats(traffic, phase, seconds, failed, histogram)
 
 
-def read_use(run_dir: Path) -> Used:
+def read_resource_usage(run_dir: Path) -> RunUsage:
     """Return the CPU and memory usage that is stored in a run's folder."""
     if not (run_dir / _USAGE_FILE).exists():
-        return Used(missing="only `holdfast test` measures it")
+        return RunUsage(missing="only `holdfast test` measures it")
     document = json.loads((run_dir / _USAGE_FILE).read_text(encoding="utf-8"))
-    return Used([Use(**fields) for fields in document.pop("parts")], **document)
+    return RunUsage([WorkloadUsage(**fields) for fields in document.pop("parts")], **document)

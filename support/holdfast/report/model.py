@@ -11,63 +11,68 @@ from typing import Literal, get_args
 
 from holdfast.base.catalogue import Promise, promises
 from holdfast.report.caveats import read_caveats
-from holdfast.report.environment import COMMAND, IMAGES, read_environment
+from holdfast.report.environment import FULL_RUN_COMMAND_PROPERTY, IMAGES_PROPERTY_PREFIX, read_environment
 from holdfast.report.inferences import Inference, read_inferences
-from holdfast.report.outages import Failure, failures_of, faults_of, when
-from holdfast.report.restores import RestoreFigure, restores_of
-from holdfast.report.subjects import Subject
+from holdfast.report.outages import FaultOutage, describe_faults, fault_outages_of, format_utc_date
+from holdfast.report.restores import RestoreMeasurement, restores_of
+from holdfast.report.subjects import ReportTarget
 from holdfast.report.verdict import (
-    Judged,
-    Result,
+    PromiseResults,
     RunVerdict,
-    last_told,
+    ScenarioResult,
+    parse_result,
+    read_failed_attempts,
+    read_raw_results,
     read_results,
-    red_attempts,
-    result_of,
     tally,
     verdict_label,
 )
-from holdfast.report.writes import Writes, writes_of
-from holdfast.verdicts.restore import span
+from holdfast.report.writes import WriteCounts, writes_of
+from holdfast.verdicts.restore import format_time_span
 
 # "skipped": selected, but skipped for a reason. "not run": not selected, or no scenario exists.
 # These values appear in the exports. Use `verdict_label` to show one to a person.
-Verdict = Literal["broken", "not known", "kept", "kept in part", "skipped", "not run"]
-VERDICTS: Sequence[Verdict] = get_args(Verdict)
-OF_STATUS: Mapping[str, Verdict] = {"passed": "kept", "failed": "broken", "broken": "not known", "skipped": "skipped"}
-SIGNS: Mapping[Verdict, str] = dict(zip(VERDICTS, "✕?✓◐\u2013○", strict=True))
+PromiseVerdict = Literal["broken", "not known", "kept", "kept in part", "skipped", "not run"]
+VERDICTS: Sequence[PromiseVerdict] = get_args(PromiseVerdict)
+VERDICT_BY_STATUS: Mapping[str, PromiseVerdict] = {
+    "passed": "kept",
+    "failed": "broken",
+    "broken": "not known",
+    "skipped": "skipped",
+}
+VERDICT_SYMBOLS: Mapping[PromiseVerdict, str] = dict(zip(VERDICTS, "✕?✓◐\u2013○", strict=True))
 _STOPPED = "A stop condition has stopped the run"
 _VERSION_PROPERTIES = ("holdfast", "Kubernetes")
 
 
 @dataclass(frozen=True, slots=True)
-class Check:
+class ScenarioReport:
     """The last attempt of one scenario against one target, with its measurements."""
 
-    result: Result
+    result: ScenarioResult
     fault: str = ""  # the injected fault as the steps describe it; empty if there is none or the scenario was skipped
-    outages: Sequence[Failure] = ()  # valid measurements only; for each fault, the worst endpoint comes first
-    writes: Writes | None = None  # None if the writes were not read back, or not recorded
-    red_before: Sequence[Result] = ()  # earlier attempts in this run that did not pass, as with `--failed`
-    restores: Sequence[RestoreFigure] = ()
+    outages: Sequence[FaultOutage] = ()  # valid measurements only; for each fault, the worst endpoint comes first
+    writes: WriteCounts | None = None  # None if the writes were not read back, or not recorded
+    failed_attempts: Sequence[ScenarioResult] = ()  # earlier attempts in this run that did not pass, as with `--failed`
+    restores: Sequence[RestoreMeasurement] = ()
     inferences: Sequence[Inference] = ()
 
     @property
-    def verdict(self) -> Verdict:
+    def verdict(self) -> PromiseVerdict:
         """The verdict of the whole scenario. Its individual promises may have different verdicts."""
-        return OF_STATUS.get(self.result.status, "not known")
+        return VERDICT_BY_STATUS.get(self.result.status, "not known")
 
 
 @dataclass(frozen=True, slots=True)
-class Promised:
+class PromiseReport:
     """One promise from the catalogue, with its results for one target."""
 
     promise: Promise  # id, title, capability, limit; a user's own scenario has its file:line as the id
-    subject: Subject
-    judged: Judged  # its `results` say how each scenario ended for this promise alone
+    subject: ReportTarget
+    judged: PromiseResults  # its `results` say how each scenario ended for this promise alone
 
     @property
-    def verdict(self) -> Verdict:
+    def verdict(self) -> PromiseVerdict:
         return promise_verdict(self.judged)
 
     @property
@@ -76,22 +81,22 @@ class Promised:
         return self.judged.why
 
     @property
-    def agreed(self) -> str:
+    def overridden_limits(self) -> str:
         """A description of the limits that the profile overrides for this promise, or "" if there are none."""
         for result in self.judged.results:
-            if limits := result.agreed.get(self.promise.id):
+            if limits := result.overridden_limits.get(self.promise.id):
                 return limits
         return ""
 
 
 @dataclass(frozen=True, slots=True)
-class Run:
+class RunReport:
     """A run as read from its results. Its texts have secrets masked, but are not escaped for HTML or Markdown."""
 
     verdict: RunVerdict
-    subjects: Mapping[str, Subject]  # by id, which is `Result.subject`
-    promises: Sequence[Promised]
-    checks: Sequence[Check]  # in the order of the run, skipped ones too
+    subjects: Mapping[str, ReportTarget]  # by id, which is `ScenarioResult.subject`
+    promises: Sequence[PromiseReport]
+    checks: Sequence[ScenarioReport]  # in the order of the run, skipped ones too
     caveats: Sequence[str] = ()
     versions: Mapping[str, str] = field(default_factory=dict)  # of "holdfast" and "Kubernetes", where recorded
     id: str = ""
@@ -109,29 +114,29 @@ class Run:
         return _to_datetime(max((result.stop for result in self._all_results), default=0))
 
     @property
-    def _all_results(self) -> list[Result]:
+    def _all_results(self) -> list[ScenarioResult]:
         """The results of all scenarios, and of the errors outside them."""
-        return [*(check.result for check in self.checks), *self.verdict.around]
+        return [*(check.result for check in self.checks), *self.verdict.other_errors]
 
     @property
-    def outages(self) -> list[Failure]:
+    def outages(self) -> list[FaultOutage]:
         """The measured outages of all scenarios, each with its fault, bounds, limit and verdict."""
-        outages: list[Failure] = []
+        outages: list[FaultOutage] = []
         for check in self.checks:
             outages.extend(check.outages)
         return outages
 
     @property
-    def skipped(self) -> list[Result]:
+    def skipped(self) -> list[ScenarioResult]:
         """The results of the scenarios that were selected but skipped. Their `first_line` has the reason."""
         return [check.result for check in self.checks if check.verdict == "skipped"]
 
-    def counts(self, subject: str | None = None) -> dict[Verdict, int]:
+    def counts(self, subject: str | None = None) -> dict[PromiseVerdict, int]:
         """Return the number of promises with each verdict, for the target with this id or for all targets."""
         counts = Counter(promised.verdict for promised in self.promises if subject in (None, promised.subject.id))
         return {verdict: counts[verdict] for verdict in VERDICTS}
 
-    def uncounted(self, subject: str) -> str:
+    def inconclusive_checks_note(self, subject: str) -> str:
         """Return a note that counts a target's inconclusive checks of broken promises, or "" if there are none.
 
         The counts by verdict hide these checks, because their promises count as broken.
@@ -147,16 +152,16 @@ class Run:
         return f"{len(inconclusive)} checks of broken promises are inconclusive"
 
     @property
-    def repeated(self) -> str:
+    def rerun_notice(self) -> str:
         """A notice that failed checks were rerun, so that the results date from different times. Empty if none was."""
-        rerun = [check for check in self.checks if check.red_before]
+        rerun = [check for check in self.checks if check.failed_attempts]
         if not rerun or not self.ended:
             return ""
         checks = "1 check was" if len(rerun) == 1 else f"{len(rerun)} checks were"
         rest = " The others were not run again." if len(rerun) < len(self.verdict.checks) else ""
-        return f"{checks} red in an earlier attempt and run again, last on {when(self.ended)}.{rest}"
+        return f"{checks} red in an earlier attempt and run again, last on {format_utc_date(self.ended)}.{rest}"
 
-    def faults_behind(self, results: Sequence[Result]) -> list[str]:
+    def faults_behind(self, results: Sequence[ScenarioResult]) -> list[str]:
         """Return the descriptions of the faults that broke a promise in these results.
 
         Inconclusive results are ignored, because they may have ended before their fault was injected.
@@ -164,12 +169,12 @@ class Run:
         uuids = {result.uuid for result in results if result.status == "failed"}
         return list(dict.fromkeys(check.fault for check in self.checks if check.fault and check.result.uuid in uuids))
 
-    def name_of(self, result: Result) -> str:
+    def target_name_of(self, result: ScenarioResult) -> str:
         """Return the display name of a result's target, or "" for an error of the whole run."""
         return self.subjects[result.subject].name if result.subject in self.subjects else ""
 
 
-def promise_verdict(judged: Judged) -> Verdict:
+def promise_verdict(judged: PromiseResults) -> PromiseVerdict:
     """Return the verdict on a promise. An unchecked promise is "skipped" if it was selected, and else "not run"."""
     state = judged.state
     if state == "not checked":
@@ -180,19 +185,19 @@ def promise_verdict(judged: Judged) -> Verdict:
 def headline(verdict: RunVerdict) -> str:
     """Return one sentence that sums up the run, such as "2 promises are broken"."""
     for state in ("broken", "not known"):
-        if standings := [judged.standing for judged in verdict.judged if judged.state == state]:
-            return f"{_STOPPED}; {tally(standings)}" if verdict.stops else tally(standings)
-    if verdict.around:
-        return _STOPPED if verdict.stops else "No promise is broken, but something else went wrong"
+        if standings := [judged.verdict_phrase for judged in verdict.judged if judged.state == state]:
+            return f"{_STOPPED}; {tally(standings)}" if verdict.stop_messages else tally(standings)
+    if verdict.other_errors:
+        return _STOPPED if verdict.stop_messages else "No promise is broken, but something else went wrong"
     if not verdict.checked:
         return "No promise was checked"
     if unchecked := len(verdict.judged) - verdict.count("kept"):
         promises_are = "promise is" if unchecked == 1 else "promises are"
         return f"Every check is green, but {unchecked} {promises_are} not fully checked"
-    return "Every promise is kept" if is_whole(verdict) else "Every check is green"
+    return "Every promise is kept" if are_all_promises_kept(verdict) else "Every check is green"
 
 
-def is_whole(verdict: RunVerdict) -> bool:
+def are_all_promises_kept(verdict: RunVerdict) -> bool:
     """Return whether every promise is known to be kept.
 
     That is never so if user-written scenarios ran, because others may have been deselected without leaving a result.
@@ -200,49 +205,49 @@ def is_whole(verdict: RunVerdict) -> bool:
     return (
         verdict.green
         and verdict.count("kept") == len(verdict.judged)
-        and not any(result.own for result in verdict.checks)
+        and not any(result.user_location for result in verdict.checks)
     )
 
 
-def lost_of(writes: Writes) -> str:
+def describe_lost_writes(writes: WriteCounts) -> str:
     """Describe how many confirmed writes were lost, such as "3 of 1,200 lost"."""
     lost = f"{writes.lost:,}" if writes.lost else "none"
     return f"{lost} of {writes.confirmed:,} lost"
 
 
-def verdict_with_symbol(verdict: Verdict) -> str:
+def verdict_with_symbol(verdict: PromiseVerdict) -> str:
     """Return a verdict for a table cell, such as "✓ kept" or "? inconclusive"."""
-    return f"{SIGNS[verdict]} {verdict_label(verdict)}"
+    return f"{VERDICT_SYMBOLS[verdict]} {verdict_label(verdict)}"
 
 
-def restore_rows(run: Run) -> list[Sequence[str]]:
+def restore_rows(run: RunReport) -> list[Sequence[str]]:
     """Return a table row for each measurement of a backup restore: its title, value, limit and verdict."""
     rows: list[Sequence[str]] = []
     for check in run.checks:
         for restore in check.restores:
-            title = f"{run.name_of(check.result)}: {restore.title}"
+            title = f"{run.target_name_of(check.result)}: {restore.title}"
             value = "; ".join(filter(None, (restore.value, restore.remark)))
-            rows.append((title, value, span(restore.promised), verdict_with_symbol(restore.verdict)))
+            rows.append((title, value, format_time_span(restore.promised), verdict_with_symbol(restore.verdict)))
     return rows
 
 
-def read_run(results: Path, verdict: RunVerdict) -> Run:
-    """Build the `Run` from a results folder. `verdict` is what `judge` has returned for the same results."""
-    failed_attempts = red_attempts(results)
+def read_run(results: Path, verdict: RunVerdict) -> RunReport:
+    """Build the `RunReport` from a results folder. `verdict` is what `judge` has returned for the same results."""
+    failed_attempts = read_failed_attempts(results)
     checks = []
-    for raw_result in last_told(results):
-        result = result_of(raw_result)
-        check = Check(
+    for raw_result in read_raw_results(results):
+        result = parse_result(raw_result)
+        check = ScenarioReport(
             result,
-            fault=faults_of(raw_result),
-            outages=failures_of(raw_result, results),
+            fault=describe_faults(raw_result),
+            outages=fault_outages_of(raw_result, results),
             writes=writes_of(raw_result, results),
-            red_before=failed_attempts.get(result.history, ()),
+            failed_attempts=failed_attempts.get(result.history_id, ()),
             restores=restores_of(raw_result, results),
             inferences=read_inferences(raw_result, results),
         )
         checks.append(check)
-    run = run_of(verdict, checks, read_environment(results), promises_in(results))
+    run = build_run_report(verdict, checks, read_environment(results), promises_in(results))
     return replace(run, caveats=read_caveats(results))
 
 
@@ -250,34 +255,34 @@ def promises_in(results: Path) -> dict[str, Promise]:
     """Return the catalogue's promises by id, plus one for each user-written scenario in this results folder."""
     user_promises = {}
     for result in read_results(results):
-        if result.own:
-            user_promises[result.own] = Promise(result.own, result.name, result.feature)
+        if result.user_location:
+            user_promises[result.user_location] = Promise(result.user_location, result.name, result.feature)
     return user_promises | dict(promises())
 
 
-def run_of(
+def build_run_report(
     verdict: RunVerdict,
-    checks: Iterable[Check],
+    checks: Iterable[ScenarioReport],
     environment: Mapping[str, str],
     catalogue: Mapping[str, Promise] | None = None,
-) -> Run:
-    """Assemble a `Run` from its verdict, its scenarios and its environment properties.
+) -> RunReport:
+    """Assemble a `RunReport` from its verdict, its scenarios and its environment properties.
 
     A scenario is included only if it counts for a promise or has measured an outage.
     """
     if catalogue is None:
         catalogue = promises()
     subjects = {}
-    for subject_id, subject in verdict.named.items():
-        images = environment.get(IMAGES + subject_id, "").replace(",", " ").split()
+    for subject_id, subject in verdict.targets_by_id.items():
+        images = environment.get(IMAGES_PROPERTY_PREFIX + subject_id, "").replace(",", " ").split()
         subjects[subject_id] = replace(subject, images=images)
     promised = []
     counted: set[tuple[str, str, str]] = set()
     for judged in verdict.judged:
         promise = catalogue.get(judged.id) or Promise(judged.id, judged.id)
-        promised.append(Promised(promise, subjects[judged.subject], judged))
+        promised.append(PromiseReport(promise, subjects[judged.subject], judged))
         counted.update(_result_key(result) for result in judged.results)
-    return Run(
+    return RunReport(
         verdict,
         subjects,
         promised,
@@ -285,11 +290,11 @@ def run_of(
         versions={name: environment[name] for name in _VERSION_PROPERTIES if name in environment},
         id=environment.get("run", ""),
         context=environment.get("context", "").partition(", because ")[0],  # runner/lifecycle.py appends the reason
-        command=environment.get(COMMAND, ""),
+        command=environment.get(FULL_RUN_COMMAND_PROPERTY, ""),
     )
 
 
-def _result_key(result: Result) -> tuple[str, str, str]:
+def _result_key(result: ScenarioResult) -> tuple[str, str, str]:
     """Return a key that identifies a scenario's result, even after it has been split by promise."""
     return result.uuid, result.name, result.subject
 

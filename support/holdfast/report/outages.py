@@ -12,8 +12,8 @@ from typing import Any, Literal
 
 from holdfast.base.explanation import labelled
 from holdfast.report.attach import attach_json, read_attached
-from holdfast.report.verdict import Result, last_told, promises_of_step, result_of
-from holdfast.verdicts.downtime import in_words
+from holdfast.report.verdict import ScenarioResult, parse_result, promises_of_step, read_raw_results
+from holdfast.verdicts.downtime import format_downtime
 
 OUTAGE = "Outage"  # the label of an outage's line on the console
 # Attachment names. Stored results are read by them.
@@ -55,18 +55,18 @@ class PublishedOutage:
 
 
 @dataclass(frozen=True, slots=True)
-class Failure:
+class FaultOutage:
     """An injected fault, as the scenario's steps describe it, and one outage that it caused."""
 
-    what: str
-    result: Result
+    description: str
+    result: ScenarioResult
     outage: PublishedOutage
     promise: str = ""  # the promise of the step that checked the outage, if the scenario tests several
 
     @property
-    def named(self) -> str:
+    def description_with_endpoint(self) -> str:
         """The description of the fault, followed by the endpoint if several were measured."""
-        return f"{self.what}: {self.outage.who}" if self.outage.one_of_several else self.what
+        return f"{self.description}: {self.outage.who}" if self.outage.one_of_several else self.description
 
     @property
     def verdict(self) -> Literal["kept", "broken", "not known"] | None:
@@ -76,7 +76,7 @@ class Failure:
     @property
     def fault(self) -> str:
         """The description of the fault, without a suffix such as "(another outage)"."""
-        return self.what.removesuffix(_outage_suffix(self.outage))
+        return self.description.removesuffix(_outage_suffix(self.outage))
 
     @property
     def remarks(self) -> list[str]:
@@ -98,20 +98,20 @@ def attach_observed(outages: Sequence[PublishedOutage]) -> None:
         attach_json(_OBSERVED_ATTACHMENT, [asdict(outage) for outage in outages])
 
 
-def read_failures(results: Path) -> list[Failure]:
+def read_fault_outages(results: Path) -> list[FaultOutage]:
     """Return every measured outage in a results folder with its fault, in run order."""
     failures = []
-    for raw_result in last_told(results):
-        failures += failures_of(raw_result, results)
+    for raw_result in read_raw_results(results):
+        failures += fault_outages_of(raw_result, results)
     return failures
 
 
-def failures_of(raw_result: Mapping[str, Any], results: Path) -> list[Failure]:
+def fault_outages_of(raw_result: Mapping[str, Any], results: Path) -> list[FaultOutage]:
     """Return the validly measured outages of one Allure result with their faults, the worst endpoint first.
 
     A scenario that a stop condition has cut short has none.
     """
-    result = result_of(raw_result)
+    result = parse_result(raw_result)
     if result.explanation.stop:
         return []
     judged: list[tuple[str, PublishedOutage]] = []
@@ -134,15 +134,15 @@ def failures_of(raw_result: Mapping[str, Any], results: Path) -> list[Failure]:
         judged_outages = [outage for _, outage in judged]
         reported += [(fault, outage) for outage in _read_observed_outages(raw_result, results, judged_outages)]
     return [
-        Failure(description + _outage_suffix(outage), result, outage, promise_by_outage.get(outage, ""))
+        FaultOutage(description + _outage_suffix(outage), result, outage, promise_by_outage.get(outage, ""))
         for description, outage in reported
     ]
 
 
-def faults_of(raw_result: Mapping[str, Any]) -> str:
+def describe_faults(raw_result: Mapping[str, Any]) -> str:
     """Describe a scenario's faults with the text of its When steps. Return "" if it is skipped or not disruptive."""
-    result = result_of(raw_result)
-    if not result.harmful or result.status == "skipped":
+    result = parse_result(raw_result)
+    if not result.is_disruptive or result.status == "skipped":
         return ""
     steps = [(step, fault) for step, fault in _steps_with_faults(raw_result) if fault]
     if checked_faults := [fault for step, fault in steps if _is_then_step(step)]:
@@ -237,18 +237,18 @@ def _read_observed_outages(
         yield replace(outage, another=True)
 
 
-def length_of(outage: PublishedOutage) -> str:
+def format_outage_duration(outage: PublishedOutage) -> str:
     """Format an outage's duration, such as "3.10 to 3.25 s"."""
-    return in_words(outage.least, outage.most)
+    return format_downtime(outage.least, outage.most)
 
 
-def figure_of(outage: PublishedOutage, duration_prefix: str = "") -> str:
+def describe_outage(outage: PublishedOutage, duration_prefix: str = "") -> str:
     """Describe an outage: its duration, and whether requests failed intermittently or not at all.
 
     For an outage without a limit, this also counts the failed requests. `duration_prefix` is used only if there is
     nothing to report but the duration.
     """
-    duration = length_of(outage)
+    duration = format_outage_duration(outage)
     if outage.is_pause:
         return f"no request failed, with {duration} between two responses"
     if outage.failed == 0 and outage.promised is None and outage.most is not None and not outage.lost:
@@ -262,20 +262,20 @@ def figure_of(outage: PublishedOutage, duration_prefix: str = "") -> str:
     return duration_prefix + duration
 
 
-def promise_of(outage: PublishedOutage) -> str:
+def format_outage_limit(outage: PublishedOutage) -> str:
     """Format an outage's limit, such as "promised 30 s"."""
     return "no time limit" if outage.promised is None else f"promised {outage.promised:g} s"
 
 
-def when(moment: datetime) -> str:
+def format_utc_date(moment: datetime) -> str:
     """Format a UTC time for display, such as "3 May 2026, 14:05 UTC"."""
     return f"{moment:%-d %B %Y, %H:%M} UTC"
 
 
-def line_of(failure: Failure) -> str:
+def outage_console_line(failure: FaultOutage) -> str:
     """Return the line that the console prints for an outage, below its scenario."""
     outage = failure.outage
-    downtime = f"{outage.who}{_outage_suffix(outage)}: {figure_of(outage, 'down for ')}"
+    downtime = f"{outage.who}{_outage_suffix(outage)}: {describe_outage(outage, 'down for ')}"
     if outage.promised is not None:
         downtime += f", promised {outage.promised:g} s"
     return labelled(OUTAGE, "; ".join([downtime, *failure.remarks]))

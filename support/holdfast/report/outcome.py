@@ -33,13 +33,13 @@ from holdfast.base.explanation import (
     complaint_text,
 )
 from holdfast.base.plain_text import as_explanation, parse_message
-from holdfast.base.shortening import merged
+from holdfast.base.shortening import merge_complaints
 from holdfast.report.advice import add_advice
 from holdfast.report.redaction import redact
 
 PASSED, FAILED, BROKEN, SKIPPED = "passed", "failed", "broken", "skipped"
 
-NOT_JUDGED = "Inconclusive: an error occurred before the promise could be checked."
+INCONCLUSIVE_HEADLINE = "Inconclusive: an error occurred before the promise could be checked."
 STOPPED = "Inconclusive: the run was stopped before this check had finished."
 NO_REASON = "Skipped without a reason."
 _MAX_CAUSES = 5  # so that the causes stay within the first ten lines of a message
@@ -55,7 +55,7 @@ _BEHAVE_DIR = str(Path(behave.__file__).parent)
 
 
 @dataclass(frozen=True, init=False)
-class Outcome:
+class AllureOutcome:
     """How a step or scenario ended: a status of Allure, its explanation, and the stack trace for the engineer."""
 
     status: str
@@ -86,11 +86,11 @@ class Outcome:
         return self.status in (FAILED, BROKEN)
 
     @property
-    def concerns(self) -> str:
+    def category(self) -> str:
         """The report's category: product, verdict, platform or suite. Empty unless the outcome is red."""
         if not self.is_red:
             return ""
-        return "product" if self.status == FAILED else concern_of(self.error)
+        return "product" if self.status == FAILED else error_category(self.error)
 
 
 @dataclass
@@ -142,10 +142,10 @@ def explain_error(error: BaseException) -> Explanation:
         return Explanation(STOPPED)
     if is_self_explanatory(error):
         return describe_error(error).prefixed("Inconclusive: ")
-    return describe_error(error).under(NOT_JUDGED)
+    return describe_error(error).with_headline(INCONCLUSIVE_HEADLINE)
 
 
-def tell_error(statement: Any) -> None:
+def simplify_behave_error(statement: Any) -> None:
     """Make behave print a readable message for a step's or scenario's error, and a stack trace only if it helps."""
     error = statement.exception
     status = statement.status.name
@@ -179,7 +179,7 @@ def trace_of(error: BaseException | None, error_traceback: TracebackType | None 
     return "".join(lines)
 
 
-def concern_of(error: BaseException | None) -> str:
+def error_category(error: BaseException | None) -> str:
     """Return the report category of an error, based on its chain of causes.
 
     It is "platform" if the cluster or the host failed, "verdict" if a measurement was inconclusive, and otherwise
@@ -196,21 +196,21 @@ def concern_of(error: BaseException | None) -> str:
     return category
 
 
-def step_outcome(step: Any) -> Outcome:
+def step_outcome(step: Any) -> AllureOutcome:
     """Return the Allure status and the explanation of a behave step that ran or was skipped."""
     name = step.status.name
     error = step.exception
     if error is not None:
         status = FAILED if isinstance(error, AssertionError) else BROKEN
-        return Outcome(status, describe_error(error), trace_of(error, _stored_traceback(step)), error)
+        return AllureOutcome(status, describe_error(error), trace_of(error, _stored_traceback(step)), error)
     if name in ("undefined", "untested_undefined"):
-        return Outcome(BROKEN, f'No step definition matches "{step.name}".')
+        return AllureOutcome(BROKEN, f'No step definition matches "{step.name}".')
     if name in ("pending", "untested_pending", "error", "hook_error", "failed"):
-        return Outcome(BROKEN, step.error_message or f"The step ended with the status {name}.")
-    return Outcome(PASSED if name in ("passed", "pending_warn") else SKIPPED)
+        return AllureOutcome(BROKEN, step.error_message or f"The step ended with the status {name}.")
+    return AllureOutcome(PASSED if name in ("passed", "pending_warn") else SKIPPED)
 
 
-def scenario_outcome(scenario: Any, clean_ups: Iterable[tuple[str, BaseException]]) -> Outcome:
+def scenario_outcome(scenario: Any, clean_ups: Iterable[tuple[str, BaseException]]) -> AllureOutcome:
     """Return the Allure status and the explanation of a behave scenario, including its hooks and clean-ups."""
     name = scenario.status.name
     errors = list(clean_ups)
@@ -221,18 +221,20 @@ def scenario_outcome(scenario: Any, clean_ups: Iterable[tuple[str, BaseException
     if name == "cleanup_error" or errors:
         return _clean_up_outcome(errors)
     if any(step.status.name == "pending_warn" for step in scenario.all_steps):  # behave lets these pass under @wip
-        return Outcome(SKIPPED, "A step of this scenario is not implemented yet.")
+        return AllureOutcome(SKIPPED, "A step of this scenario is not implemented yet.")
     if name in ("passed", "pending_warn"):
-        return Outcome(PASSED)
+        return AllureOutcome(PASSED)
     if name in ("skipped", "untested"):
         default_reason = NO_REASON if name == "skipped" else "Not run."
-        return Outcome(SKIPPED, scenario.skip_reason or default_reason)
-    return Outcome(BROKEN, Explanation(f"behave ended the scenario with the status {name}.").under(NOT_JUDGED))
+        return AllureOutcome(SKIPPED, scenario.skip_reason or default_reason)
+    return AllureOutcome(
+        BROKEN, Explanation(f"behave ended the scenario with the status {name}.").with_headline(INCONCLUSIVE_HEADLINE)
+    )
 
 
-def explained(
-    outcome: Outcome, causes: Iterable[str], known: Sequence[str] = (), meanwhile: Iterable[str] = ()
-) -> Outcome:
+def with_diagnosis(
+    outcome: AllureOutcome, causes: Iterable[str], known: Sequence[str] = (), meanwhile: Iterable[str] = ()
+) -> AllureOutcome:
     """Add diagnosed causes to a failed or inconclusive outcome, unless its first lines already mention them.
 
     `known` are defects that were declared beforehand. `meanwhile` is what may be unrelated to the failure.
@@ -244,7 +246,7 @@ def explained(
 
     def select_new(complaints: Iterable[str]) -> list[str]:
         """Return the first few of these problems that the message's first lines do not mention yet."""
-        texts = merged([complaint_text(complaint) for complaint in complaints])
+        texts = merge_complaints([complaint_text(complaint) for complaint in complaints])
         return [text for text in texts if text not in first_lines][:_MAX_CAUSES]
 
     new_causes = select_new(causes)
@@ -266,7 +268,7 @@ def explained(
     return replace(outcome, explanation=explanation)
 
 
-def with_advice(outcome: Outcome, advice: Advice, attached: Sequence[str]) -> Outcome:
+def with_advice(outcome: AllureOutcome, advice: Advice, attached: Sequence[str]) -> AllureOutcome:
     """Add advice to a failed or inconclusive outcome: the suggested fixes, and the command that verifies them.
 
     If there is neither a fix nor a remedy, say where to investigate. `attached` has the names of the most useful
@@ -284,7 +286,7 @@ def with_advice(outcome: Outcome, advice: Advice, attached: Sequence[str]) -> Ou
     return replace(outcome, explanation=add_advice(explanation, advice))
 
 
-def _suggest_evidence(outcome: Outcome, attached: Sequence[str]) -> list[Suggestion]:
+def _suggest_evidence(outcome: AllureOutcome, attached: Sequence[str]) -> list[Suggestion]:
     """Suggest where to look in the report: the first attachments, or else the stack trace if there is one."""
     names = list(dict.fromkeys(attached))[:_MAX_ATTACHMENTS]
     if names:
@@ -301,7 +303,7 @@ def diagnosis_entries(causes: Iterable[str], meanwhile: Iterable[str]) -> list[D
     return list(dict.fromkeys(entries))[:_MAX_CAUSES]
 
 
-def container_outcome(entity: Any, clean_ups: Iterable[tuple[str, BaseException]]) -> Outcome | None:
+def container_outcome(entity: Any, clean_ups: Iterable[tuple[str, BaseException]]) -> AllureOutcome | None:
     """Return the outcome of a feature's or rule's failed hooks and clean-ups, or None if none has failed."""
     errors = list(clean_ups)
     if entity.hook_failed:
@@ -309,7 +311,7 @@ def container_outcome(entity: Any, clean_ups: Iterable[tuple[str, BaseException]
     return _clean_up_outcome(errors) if errors or entity.status.name == "cleanup_error" else None
 
 
-def _outcome_of_failed_steps(scenario: Any) -> Outcome | None:
+def _outcome_of_failed_steps(scenario: Any) -> AllureOutcome | None:
     """Return the outcome of the first step that broke a promise, or else of the first inconclusive step.
 
     Other such steps are added as notes. Return None if there is none.
@@ -320,7 +322,7 @@ def _outcome_of_failed_steps(scenario: Any) -> Outcome | None:
         if outcome.error is not None:
             red.append(replace(outcome, explanation=explain_error(outcome.error)))
         elif outcome.is_red:
-            red.append(replace(outcome, explanation=outcome.explanation.under(NOT_JUDGED)))
+            red.append(replace(outcome, explanation=outcome.explanation.with_headline(INCONCLUSIVE_HEADLINE)))
     if not red:
         return None
     decisive, *others = sorted(red, key=lambda outcome: outcome.status != FAILED)
@@ -331,7 +333,7 @@ def _outcome_of_failed_steps(scenario: Any) -> Outcome | None:
     return replace(decisive, explanation=explanation)
 
 
-def _with_hook_error(outcome: Outcome, scenario: Any) -> Outcome:
+def _with_hook_error(outcome: AllureOutcome, scenario: Any) -> AllureOutcome:
     """Add the error that a scenario's hook raised after a step had failed, unless it is the same error."""
     if not scenario.hook_failed or not scenario.error_message or outcome.message in scenario.error_message:
         return outcome
@@ -344,15 +346,15 @@ def _with_hook_error(outcome: Outcome, scenario: Any) -> Outcome:
     return replace(outcome, explanation=outcome.explanation.followed_by(later, AFTERWARDS))
 
 
-def _hook_outcome(entity: Any) -> Outcome:
+def _hook_outcome(entity: Any) -> AllureOutcome:
     """Return the outcome after a hook has raised. behave stores the first error and, as text, which hook it was."""
     error = entity.exception
     text = redact(str(entity.error_message or "")).strip()
     if error is None:
-        return Outcome(BROKEN, parse_message(text).under(NOT_JUDGED))
+        return AllureOutcome(BROKEN, parse_message(text).with_headline(INCONCLUSIVE_HEADLINE))
     trace = trace_of(error, _stored_traceback(entity))
     if isinstance(error, AssertionError) and text.startswith("HOOK-ERROR in after_"):
-        return Outcome(FAILED, describe_error(error), trace, error)
+        return AllureOutcome(FAILED, describe_error(error), trace, error)
 
     hook = text.removeprefix("HOOK-ERROR in ").split(":", 1)[0] or "a hook"
     if is_self_explanatory(error) and not isinstance(error, CleanUpFailed):
@@ -363,19 +365,19 @@ def _hook_outcome(entity: Any) -> Outcome:
     if "\nHOOK-ERROR" in text:
         further_errors = _HOOK_ERROR.sub("", text.split("\n", 1)[1])
         explanation = explanation.followed_by(parse_message(further_errors))
-    return Outcome(BROKEN, explanation, trace, error)
+    return AllureOutcome(BROKEN, explanation, trace, error)
 
 
-def _clean_up_outcome(errors: list[tuple[str, BaseException]]) -> Outcome:
+def _clean_up_outcome(errors: list[tuple[str, BaseException]]) -> AllureOutcome:
     """Return the outcome for failed clean-ups, given as (function name, error), when nothing else has failed."""
     explanation = Explanation("Cleaning up failed: something may have been left behind.")
     for function, error in errors:
         explanation = explanation.followed_by(describe_error(error).prefixed(f'In "{function}": '))
     traces = "\n".join(trace_of(error) for _, error in errors)
-    return Outcome(BROKEN, explanation, traces, errors[0][1] if errors else None)
+    return AllureOutcome(BROKEN, explanation, traces, errors[0][1] if errors else None)
 
 
-def _with_clean_up_errors(outcome: Outcome, errors: list[tuple[str, BaseException]]) -> Outcome:
+def _with_clean_up_errors(outcome: AllureOutcome, errors: list[tuple[str, BaseException]]) -> AllureOutcome:
     """Append the errors of clean-up functions to the explanation of an outcome that has already failed."""
     explanation = outcome.explanation
     for function, error in errors:

@@ -28,7 +28,7 @@ class Proof:
         return f"{status} on {self.at}"
 
 
-def keep_proof(sabotage: str, caught: bool, messages: Sequence[str], folder: Path | None = None) -> None:
+def store_proof(sabotage: str, caught: bool, messages: Sequence[str], folder: Path | None = None) -> None:
     """Store whether the scenarios caught a sabotage, replacing its previous result."""
     proofs_dir = folder or reports_dir() / "proofs"
     proofs_dir.mkdir(parents=True, exist_ok=True)

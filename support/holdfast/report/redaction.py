@@ -18,7 +18,7 @@ from urllib.parse import quote, quote_plus
 
 from holdfast.observer.agent.masking import MASK as MASK
 from holdfast.observer.agent.masking import SHORTEST_BASE64 as SHORTEST_BASE64
-from holdfast.observer.agent.masking import base64_forms, masked, places, plain
+from holdfast.observer.agent.masking import base64_forms, find_occurrences, mask_spans, unescape_fully
 
 UNREADABLE = "\N{REPLACEMENT CHARACTER}"
 _SURROGATES = re.compile("[\ud800-\udfff]")  # they cannot be encoded for a file or a console
@@ -122,7 +122,7 @@ _RULES = (
 )
 
 
-def spellings(secret: str) -> set[str]:
+def encoded_forms(secret: str) -> set[str]:
     """Return the forms in which a secret may appear: verbatim, escaped, in Base64, and its long lines on their own."""
     forms = {secret, secret.strip()}
     forms |= {quote(secret, safe=""), quote(secret), quote_plus(secret)}
@@ -141,7 +141,7 @@ class Redactor:
     def __init__(self) -> None:
         self._lock = threading.Lock()
         self._forms: frozenset[str] = frozenset()  # every encoding of every registered secret
-        self._normalised_forms: frozenset[str] = frozenset()  # the same after `plain`
+        self._normalised_forms: frozenset[str] = frozenset()  # the same after `unescape_fully`
 
     def register(self, *secrets: str | bytes | None) -> None:
         """Mask these values wherever they appear from now on. Values under five characters are ignored."""
@@ -150,25 +150,25 @@ class Redactor:
             for secret in secrets:
                 text = secret.decode("utf-8", "surrogateescape") if isinstance(secret, bytes) else secret
                 if text and len(text.strip()) >= SHORTEST_SECRET:
-                    forms |= spellings(text)
+                    forms |= encoded_forms(text)
             forms.discard(MASK)
             self._forms |= forms
-            self._normalised_forms |= {form for form in map(plain, forms) if len(form) >= SHORTEST_SECRET}
+            self._normalised_forms |= {form for form in map(unescape_fully, forms) if len(form) >= SHORTEST_SECRET}
 
     def redact(self, text: str) -> str:
         """Return the text with secrets masked, and with a placeholder for each character that cannot be encoded."""
         return _SURROGATES.sub(UNREADABLE, self._mask(text))
 
     def _find_secret_spans(self, normalised_text: str) -> Iterator[tuple[int, int]]:
-        """Yield the start and end of each registered secret in a text that `plain` has normalised."""
+        """Yield the start and end of each registered secret in a text that `unescape_fully` has normalised."""
         for form in self._normalised_forms:
             if form in normalised_text:
-                yield from places(form, normalised_text)
+                yield from find_occurrences(form, normalised_text)
 
     def _mask(self, text: str) -> str:
         """Mask the registered secrets, and then everything that matches a pattern for secrets."""
         if self._normalised_forms:
-            text = masked(text, self._find_secret_spans)
+            text = mask_spans(text, self._find_secret_spans)
         # One regex for all forms would take seconds to compile after each new secret, so use only those that occur.
         if present := [form for form in self._forms if form in text]:
             present.sort(key=lambda form: (-len(form), form))  # a secret that contains another one is masked as a whole
@@ -206,7 +206,7 @@ class Redactor:
 _SECRET_KEY = re.compile(rf"{_NAME}$|^(?:proxy-)?authorization$|^(?:set-)?cookie$", re.IGNORECASE)
 
 
-def readable(text: str) -> str:
+def replace_control_characters(text: str) -> str:
     """Replace control characters that would make an XML file invalid, such as those in terminal colour codes."""
     return _CONTROL_CHARS.sub(UNREADABLE, text)
 

@@ -21,14 +21,14 @@ from pathlib import Path
 from typing import IO, cast
 
 from holdfast.base.errors import ExitCode, Refusal
-from holdfast.base.files import write_whole
-from holdfast.base.locks import alone
+from holdfast.base.files import write_atomically
+from holdfast.base.locks import exclusive_lock
 from holdfast.base.paths import cache_dir, shipped_dir
-from holdfast.base.progress import Steps
+from holdfast.base.progress import ProgressReporter
 from holdfast.programs import toolchain
 from holdfast.report import excerpt
 from holdfast.report.environment import write_environment as write_environment
-from holdfast.report.folders import named_run_dir, reports_dir
+from holdfast.report.folders import reports_dir, run_dir_from_environment
 
 # Installing 159 small packages took 10 s, and rendering 4,500 scenarios 14 s. A process that needs this long hangs.
 _INSTALL_TIMEOUT_S = 300.0
@@ -54,7 +54,7 @@ FirstPage = str | Callable[[], str]  # a function is called while the renderer w
 _IDLE_RENDERERS: dict[Path, subprocess.Popen[str]] = {}  # by installation folder
 
 
-def prepare() -> None:
+def preload_renderer() -> None:
     """Start the Allure renderer in advance, if it is installed, because loading it takes longer than rendering."""
     with suppress(Refusal, OSError):  # `build` reports these errors
         install_dir = _renderer_dir()
@@ -87,12 +87,12 @@ def build(
     with tempfile.TemporaryDirectory(prefix="holdfast-report-") as folder:
         input_dir = Path(folder) / "results"
         output_dir = Path(folder) / "page"
-        if stripped_count := excerpt.copy(results_dir, input_dir):
+        if stripped_count := excerpt.copy_within_limit(results_dir, input_dir):
             notice = (
                 f"The report is too large for the attachments of {stripped_count} scenarios. Find them in {results_dir}"
             )
             write_environment(input_dir, {"Evidence": notice})
-            Steps().say(notice)
+            ProgressReporter().say(notice)
         variables = {
             "HOLDFAST_REPORT_NAME": run_name,
             "HOLDFAST_REPORT_OUTPUT": str(output_dir),
@@ -114,7 +114,7 @@ def build(
         page = without_tracker((output_dir / "index.html").read_text(encoding="utf-8"))
         page = page.replace(_ALLURE_ROOT, f"{_ALLURE_ROOT}{first_page}", 1)
     history_marker.touch()
-    return write_whole(output, page)
+    return write_atomically(output, page)
 
 
 def build_run(run_dir: Path, *, run_name: str, first_page: FirstPage = "") -> Path:
@@ -127,14 +127,14 @@ def build_run(run_dir: Path, *, run_name: str, first_page: FirstPage = "") -> Pa
     if run_dir == reports_dir():
         return build(run_dir / "results", latest, run_name=run_name, first_page=first_page)
     page = build(run_dir / "results", run_dir / "index.html", run_name=run_name, first_page=first_page)
-    return write_whole(latest, page.read_text(encoding="utf-8"))
+    return write_atomically(latest, page.read_text(encoding="utf-8"))
 
 
 def newest_results() -> Path:
     """Return the results folder in $HOLDFAST_RUN_DIR if that is set, or else the newest, including plain
     `behave`'s.
     """
-    if run_dir := named_run_dir():
+    if run_dir := run_dir_from_environment():
         return run_dir / "results"
     candidates = [*(reports_dir() / "runs").glob("*/results"), reports_dir() / "results"]
     return max(
@@ -170,7 +170,7 @@ def install() -> Path:
     if complete_marker.exists():
         return install_dir
     install_dir.mkdir(parents=True, exist_ok=True)
-    with alone(install_dir.with_suffix(".lock")):  # two runs may finish at the same time
+    with exclusive_lock(install_dir.with_suffix(".lock")):  # two runs may finish at the same time
         if not complete_marker.exists():
             install_into(install_dir)
             complete_marker.touch()
@@ -197,7 +197,7 @@ def install_into(install_dir: Path, *flags: str) -> None:
 @cache
 def _find_node() -> Path:
     """Return the path of the Node.js executable."""
-    return toolchain.find(toolchain.NODE, Steps())
+    return toolchain.find(toolchain.NODE, ProgressReporter())
 
 
 def _find_npm() -> Path:

@@ -13,8 +13,8 @@ from typing import Any
 
 from behave.model import Scenario
 
-Run = Callable[[Any], bool]  # takes the runner, and returns whether the scenario failed
-Wrapper = Callable[[Any, Run, Any], bool]  # takes the scenario, the function that runs it, and the runner
+RunScenario = Callable[[Any], bool]  # takes the runner, and returns whether the scenario failed
+Wrapper = Callable[[Any, RunScenario, Any], bool]  # takes the scenario, the function that runs it, and the runner
 
 _behave_run = Scenario.run
 _wrappers: list[Wrapper] = []
@@ -37,7 +37,7 @@ def wrapped_by(wrapper: Wrapper) -> Iterator[None]:
 
 def _run_wrapped(scenario: Any, runner: Any) -> bool:
     """Run a scenario through all registered wrappers, and return whether it failed. This replaces `Scenario.run`."""
-    run: Run = partial(_behave_run, scenario)
+    run: RunScenario = partial(_behave_run, scenario)
     for wrapper in _wrappers:
         run = partial(wrapper, scenario, run)
     return run(runner)

@@ -6,8 +6,8 @@ from collections import Counter
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 
-from holdfast.base.catalogue import Part, document
-from holdfast.report.model import VERDICTS, Run, Verdict
+from holdfast.base.catalogue import DocumentItem, document_items
+from holdfast.report.model import VERDICTS, PromiseVerdict, RunReport
 from holdfast.report.verdict import verdict_label
 
 
@@ -15,12 +15,12 @@ from holdfast.report.verdict import verdict_label
 class ScriptResult:
     """The result of a script, or of one named test in a script."""
 
-    part: Part
-    promise_verdicts: Mapping[str, Verdict]
+    part: DocumentItem
+    promise_verdicts: Mapping[str, PromiseVerdict]
     tests: Sequence[ScriptResult] = ()
 
     @property
-    def verdict(self) -> Verdict:
+    def verdict(self) -> PromiseVerdict:
         """The verdict over all its promises. It is "kept" only if each of them is."""
         verdicts = set(self.promise_verdicts.values())
         if "broken" in verdicts:
@@ -48,13 +48,13 @@ class ScriptResult:
         return ", ".join([f"{counts['kept']} of {len(verdicts)} {noun}{plural} kept", *others])
 
 
-def script_results(parts: Sequence[Part], verdicts: Mapping[str, Verdict]) -> list[ScriptResult]:
+def script_results(parts: Sequence[DocumentItem], verdicts: Mapping[str, PromiseVerdict]) -> list[ScriptResult]:
     """Return the result of each test script that has at least one promise among `verdicts`.
 
     `parts` are the sections of the teams' requirements documents. A section with a tag is a test script.
     """
 
-    def verdicts_of(part: Part) -> dict[str, Verdict]:
+    def verdicts_of(part: DocumentItem) -> dict[str, PromiseVerdict]:
         """Return the verdict of each promise that covers a script or test, by promise id."""
         return {promise: verdicts.get(promise, "not run") for promise in part.promises}
 
@@ -69,7 +69,7 @@ def script_results(parts: Sequence[Part], verdicts: Mapping[str, Verdict]) -> li
     return results
 
 
-def scripts_of_run(run: Run, subject: str) -> list[ScriptResult]:
+def scripts_of_run(run: RunReport, subject: str) -> list[ScriptResult]:
     """Return the results of the scripts of one system in a run."""
     verdicts = {promised.promise.id: promised.verdict for promised in run.promises if promised.subject.id == subject}
-    return script_results(document(), verdicts)
+    return script_results(document_items(), verdicts)

@@ -14,7 +14,7 @@ from allure_commons.model2 import StatusDetails
 
 from holdfast.base.explanation import Advice, Detail, Explanation, RunStop, Suggestion
 from holdfast.base.plain_text import parse_message
-from holdfast.base.timeline import Sight
+from holdfast.base.timeline import TimelineEntry
 from holdfast.report.redaction import redact
 
 
@@ -105,7 +105,8 @@ def from_json(document: Mapping[str, Any]) -> Explanation:
         observations=document.get("observations", ()),
         details=read_details("details"),
         timeline=[
-            Sight(float(item["at"]), _as_text(item["text"]), item["after_gap"]) for item in document.get("timeline", ())
+            TimelineEntry(float(item["at"]), _as_text(item["text"]), item["after_gap"])
+            for item in document.get("timeline", ())
         ],
         remedies=document.get("remedies", ()),
         notes=read_details("notes"),

@@ -10,7 +10,7 @@ from holdfast.profiles.stores import KINDS
 
 
 @dataclass(frozen=True, slots=True)
-class Subject:
+class ReportTarget:
     """A target under test: a whole system, or one of its stores or websites."""
 
     id: str  # as stored in results and history, such as "orders of staging"; empty if the run named no target
@@ -21,7 +21,7 @@ class Subject:
     images: Sequence[str] = ()  # its container images when the run began; empty if they were not recorded
 
 
-def named(folders: Mapping[str, str]) -> dict[str, Subject]:
+def name_targets(folders: Mapping[str, str]) -> dict[str, ReportTarget]:
     """Return the targets by id, each with an unambiguous display name.
 
     `folders` maps each target's id to a feature folder that was run against it, which determines its kind.
@@ -40,11 +40,11 @@ def named(folders: Mapping[str, str]) -> dict[str, Subject]:
     return by_id
 
 
-def _parse_target(target_id: str, folder: str) -> Subject:
+def _parse_target(target_id: str, folder: str) -> ReportTarget:
     """Build a target from an id such as "orders of staging". The feature folder determines its kind."""
-    entry, separator, profile = target_id.partition(" of ")  # as runner/subjects.py joins them
+    entry, separator, profile = target_id.partition(" of ")  # as runner/feature_targets.py joins them
     if not separator:
-        return Subject(target_id, target_id or "the system", "system", "", target_id)
+        return ReportTarget(target_id, target_id or "the system", "system", "", target_id)
     if folder == "web":
         kind = "website"
     elif folder in KINDS:
@@ -52,4 +52,4 @@ def _parse_target(target_id: str, folder: str) -> Subject:
     else:
         kind = folder
     name = f"the {kind}" if entry == kind else f"the {kind} {entry}"
-    return Subject(target_id, name, kind, entry, profile)
+    return ReportTarget(target_id, name, kind, entry, profile)

@@ -9,13 +9,21 @@ from collections.abc import Iterator, Sequence
 import httpx
 
 from holdfast.base.explanation import CHANGE, LOOK_AT
-from holdfast.report.changes import Change
+from holdfast.report.changes import ResultChange
 from holdfast.report.issues import Issue, shown_issues
-from holdfast.report.model import OF_STATUS, SIGNS, Run, headline, lost_of, restore_rows, verdict_with_symbol
-from holdfast.report.outages import figure_of
-from holdfast.report.redaction import readable, redact
+from holdfast.report.model import (
+    VERDICT_BY_STATUS,
+    VERDICT_SYMBOLS,
+    RunReport,
+    describe_lost_writes,
+    headline,
+    restore_rows,
+    verdict_with_symbol,
+)
+from holdfast.report.outages import describe_outage
+from holdfast.report.redaction import redact, replace_control_characters
 from holdfast.report.scripts import scripts_of_run
-from holdfast.report.verdict import Result, verdict_label
+from holdfast.report.verdict import ScenarioResult, verdict_label
 
 _WEBHOOK_TIMEOUT_S = 10.0  # a slow chat service must not hold up the run
 _MAX_ISSUES = 20  # GitHub rejects a comment of more than 65,536 characters
@@ -23,7 +31,7 @@ _MAX_ISSUES = 20  # GitHub rejects a comment of more than 65,536 characters
 _MARKUP = re.compile(r"[\\`*\[\]~$]|(?<![^\W_])_|_(?![^\W_])|^[-+#](?=#* )|(?<=^\d)[.)](?= )")
 
 
-def post(text: str, url: str) -> str:
+def post_to_webhook(text: str, url: str) -> str:
     """POST a text to a Slack-compatible webhook. Return a description of the error, or "" on success.
 
     The URL is a secret, so no message contains it.
@@ -35,17 +43,17 @@ def post(text: str, url: str) -> str:
     return "" if response.is_success else f"the webhook returned HTTP {response.status_code}"
 
 
-def summary(run: Run, changes: Sequence[Change] = ()) -> str:
+def summary(run: RunReport, changes: Sequence[ResultChange] = ()) -> str:
     """Return a run's summary in Markdown: the verdict, issues and fixes, measurements, skips and changes."""
     blocks = [
         [f"**{headline(run.verdict)}**"],
-        [f"- {markdown(subject.name)}: {_format_counts(run, subject.id)}" for subject in run.subjects.values()],
+        [f"- {escape_markdown(subject.name)}: {_format_counts(run, subject.id)}" for subject in run.subjects.values()],
     ]
-    for stop in run.verdict.stops:
-        blocks.append([f"{markdown(stop)}."])
-    if run.repeated:
-        blocks.append([run.repeated])
-    blocks.append([f"- Note: {markdown(caveat)}" for caveat in run.caveats])
+    for stop in run.verdict.stop_messages:
+        blocks.append([f"{escape_markdown(stop)}."])
+    if run.rerun_notice:
+        blocks.append([run.rerun_notice])
+    blocks.append([f"- Note: {escape_markdown(caveat)}" for caveat in run.caveats])
 
     issues = shown_issues(run.verdict)
     for issue in issues[:_MAX_ISSUES]:
@@ -62,30 +70,30 @@ def summary(run: Run, changes: Sequence[Change] = ()) -> str:
         _skipped_lines(run),
     ]
     if changes:
-        items = [f"- {markdown(_target_prefix(run, change.result) + change.words)}" for change in changes]
+        items = [f"- {escape_markdown(_target_prefix(run, change.result) + change.message)}" for change in changes]
         blocks.append(["What has changed since the last run:", "", *items])
     return "\n\n".join("\n".join(block) for block in blocks if block) + "\n"
 
 
-def inert(text: str) -> str:
+def disable_mentions(text: str) -> str:
     """Mask secrets, put the text on one line, and disable mentions (@name), references (#12) and Markdown links."""
-    line = readable(" ".join(redact(text).split()))
+    line = replace_control_characters(" ".join(redact(text).split()))
     return re.sub(r"[@#](?=\w)|\](?=\()", "\\g<0>\u200b", line)  # a zero-width space
 
 
-def _format_counts(run: Run, subject: str) -> str:
+def _format_counts(run: RunReport, subject: str) -> str:
     """Return how many of a target's promises have each verdict, such as "1 broken, 12 kept"."""
     counts = ", ".join(f"{count} {verdict_label(verdict)}" for verdict, count in run.counts(subject).items() if count)
-    return "; ".join(filter(None, [counts, run.uncounted(subject)]))
+    return "; ".join(filter(None, [counts, run.inconclusive_checks_note(subject)]))
 
 
-def _target_prefix(run: Run, result: Result) -> str:
+def _target_prefix(run: RunReport, result: ScenarioResult) -> str:
     """Return "<name of the result's target>: " if the run has several targets, and otherwise ""."""
-    name = run.name_of(result)
+    name = run.target_name_of(result)
     return f"{name}: " if name and len(run.subjects) > 1 else ""
 
 
-def _skipped_lines(run: Run) -> list[str]:
+def _skipped_lines(run: RunReport) -> list[str]:
     """Return a list item for each skip reason, so that a passing run does not hide its skipped scenarios."""
     ids_by_reason: dict[str, list[str]] = {}
     for promised in run.promises:
@@ -94,25 +102,28 @@ def _skipped_lines(run: Run) -> list[str]:
                 ids = ids_by_reason.setdefault(_target_prefix(run, result) + result.first_line, [])
                 if promised.promise.id not in ids:
                     ids.append(promised.promise.id)
-    return [f"- Skipped {markdown(', '.join(ids))}: {markdown(reason)}" for reason, ids in ids_by_reason.items()]
+    return [
+        f"- Skipped {escape_markdown(', '.join(ids))}: {escape_markdown(reason)}"
+        for reason, ids in ids_by_reason.items()
+    ]
 
 
-def _issue_blocks(issue: Issue, run: Run) -> Iterator[list[str]]:
+def _issue_blocks(issue: Issue, run: RunReport) -> Iterator[list[str]]:
     """Yield the Markdown paragraphs for an issue, each as a list of lines.
 
     Commands are not indented, so that they can also be copied from the raw file.
     """
     first = issue.results[0]
     advice = issue.advice
-    verdict = OF_STATUS[first.status]
-    title = markdown(_target_prefix(run, first) + issue.words.removeprefix("Inconclusive: "))
-    yield [f"**{SIGNS[verdict]} {verdict_label(verdict).capitalize()}:** {title}"]
+    verdict = VERDICT_BY_STATUS[first.status]
+    title = escape_markdown(_target_prefix(run, first) + issue.headline.removeprefix("Inconclusive: "))
+    yield [f"**{VERDICT_SYMBOLS[verdict]} {verdict_label(verdict).capitalize()}:** {title}"]
     faults = [f"When: {fault}" for fault in run.faults_behind(issue.results)]
-    user_scenarios = [f"{result.name} ({result.own})" for result in issue.results if result.own]
-    yield [f"- {markdown(line)}" for line in (*faults, *issue.causes, *user_scenarios)]
+    user_scenarios = [f"{result.name} ({result.user_location})" for result in issue.results if result.user_location]
+    yield [f"- {escape_markdown(line)}" for line in (*faults, *issue.causes, *user_scenarios)]
     for label, suggestions in ((CHANGE, advice.changes), (LOOK_AT, advice.look_at)):
         for suggestion in suggestions:
-            yield [f"{label}: {markdown(suggestion.text)}", *_code_block(suggestion.copy)]
+            yield [f"{label}: {escape_markdown(suggestion.text)}", *_code_block(suggestion.copy)]
     if advice.prove:
         yield ["Prove it:" if advice.changes else "Run it again:", *_code_block(advice.prove)]
 
@@ -120,24 +131,30 @@ def _issue_blocks(issue: Issue, run: Run) -> Iterator[list[str]]:
 def _code_block(code: str) -> list[str]:
     """Return the lines of a fenced code block, or none for empty code. The fence is longer than any backticks in it."""
     fence = "`" * max(3, *(len(backticks) + 1 for backticks in re.findall("`*", code)))
-    return [fence, readable(redact(code)), fence] if code else []
+    return [fence, replace_control_characters(redact(code)), fence] if code else []
 
 
-def _outage_rows(run: Run) -> Iterator[Sequence[str]]:
+def _outage_rows(run: RunReport) -> Iterator[Sequence[str]]:
     """Yield a table row for each outage: the fault, the downtime, the limit, the verdict and the lost writes."""
     for check in run.checks:
         prefix = _target_prefix(run, check.result)
-        writes = lost_of(check.writes) if check.writes else ""
+        writes = describe_lost_writes(check.writes) if check.writes else ""
         for failure in check.outages:
             limit = "no limit" if failure.outage.promised is None else f"{failure.outage.promised:g} s"
             verdict = verdict_with_symbol(failure.verdict) if failure.verdict else ""
             writes_cell = writes if failure is check.outages[0] else ""
-            yield prefix + failure.named, figure_of(failure.outage), limit, verdict, writes_cell
+            yield (
+                prefix + failure.description_with_endpoint,
+                describe_outage(failure.outage),
+                limit,
+                verdict,
+                writes_cell,
+            )
         if writes and not check.outages:
             yield prefix + (check.fault or check.result.name), "not measured", "", "", writes
 
 
-def _script_rows(run: Run) -> Iterator[Sequence[str]]:
+def _script_rows(run: RunReport) -> Iterator[Sequence[str]]:
     """Yield a table row for each test script of which the run selected something."""
     for subject in run.subjects.values():
         prefix = f"{subject.name}: " if len(run.subjects) > 1 else ""
@@ -152,11 +169,11 @@ def _table_lines(headings: Sequence[str], rows: Sequence[Sequence[str]]) -> list
         return []
     lines = []
     for row in (headings, ["---"] * len(headings), *rows):
-        cells = " | ".join(map(markdown, row))
+        cells = " | ".join(map(escape_markdown, row))
         lines.append(f"| {cells} |")
     return lines
 
 
-def markdown(text: str) -> str:
+def escape_markdown(text: str) -> str:
     """Escape text so that GitHub's Markdown shows it literally. Secrets are masked."""
-    return html.escape(_MARKUP.sub(r"\\\g<0>", inert(text)), quote=False).replace("|", "&#124;")
+    return html.escape(_MARKUP.sub(r"\\\g<0>", disable_mentions(text)), quote=False).replace("|", "&#124;")

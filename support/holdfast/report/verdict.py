@@ -19,13 +19,13 @@ from allure_commons.utils import md5
 from holdfast.base.explanation import Explanation
 from holdfast.base.plain_text import parse_message
 from holdfast.report.stored_explanation import explanation_in, explanations_by_message
-from holdfast.report.subjects import Subject, named
+from holdfast.report.subjects import ReportTarget, name_targets
 
 State = Literal["kept", "kept in part", "broken", "not known", "not checked"]
 NOT_RUN = "was not run"
 RED = ("failed", "broken")  # Allure's statuses for a broken promise and for an inconclusive result
 # The phrases that complete "1 promise ...", in the order in which a summary lists them.
-STANDINGS = (
+VERDICT_PHRASES = (
     "is kept",
     "is broken",
     "is inconclusive",
@@ -35,8 +35,10 @@ STANDINGS = (
     "has no test yet",
 )
 PROMISE_PARAMETER = "promise"  # the Allure parameter of a step that checks only one of its scenario's promises
-AGAIN = "again"  # the result label that holds the command to rerun a failure, with its cluster and profile
-LINE = 1000  # summaries cut a line after this many characters; the result has the full text
+RERUN_COMMAND_LABEL = (
+    "again"  # the result label that holds the command to rerun a failure, with its cluster and profile
+)
+MAX_LINE_CHARS = 1000  # summaries cut a line after this many characters; the result has the full text
 _AGREED = re.compile(r"\*\*Agreed for this platform \((\S+)\): (.*?)\.\*\*")  # as runner/agreed_limits.py writes it
 _TOPOLOGY_TAG = re.compile(r"needs\.\w+\.(no_)?(leader|failover)")  # a store matches one tag of each pair
 _RECOVERY_STEP = "is complete again"  # the wait for all members, before their data is read
@@ -49,7 +51,7 @@ def verdict_label(verdict: str) -> str:
 
 
 @dataclass(frozen=True, slots=True)
-class Result:
+class ScenarioResult:
     """A parsed Allure result: how a scenario ended, or an error outside any scenario."""
 
     name: str
@@ -59,20 +61,24 @@ class Result:
     stop: int = 0  # milliseconds since 1970
     folder: str = ""  # the folder of its feature
     subject: str = ""  # the id of the target under test
-    quick: bool = False  # tagged @smoke
+    is_smoke_test: bool = False  # tagged @smoke
     start: int = 0  # milliseconds since 1970
     uuid: str = ""
-    harmful: bool = False  # tagged @disruptive or @destructive
-    own: str = ""  # the file and line of a user-written scenario; empty for a shipped one
+    is_disruptive: bool = False  # tagged @disruptive or @destructive
+    user_location: str = ""  # the file and line of a user-written scenario; empty for a shipped one
     feature: str = ""
-    agreed: Mapping[str, str] = field(default_factory=dict)  # the limits that the profile overrides, by promise id
-    history: str = ""  # identifies the scenario across runs
+    overridden_limits: Mapping[str, str] = field(
+        default_factory=dict
+    )  # the limits that the profile overrides, by promise id
+    history_id: str = ""  # identifies the scenario across runs
     # Status and message by promise id, if separate steps have checked the promises and one of the steps has failed.
-    apart: Mapping[str, tuple[str, str]] = field(default_factory=dict)
-    whole: Result | None = field(default=None, compare=False, repr=False)  # the result that this was split from
-    again: str = ""  # the command that reruns the scenario
-    shapes: frozenset[str] = frozenset()  # the store topologies that the scenario requires, such as "no_leader"
-    # The fields of `message` and of the messages in `apart`. Earlier releases have not stored them.
+    outcomes_by_promise: Mapping[str, tuple[str, str]] = field(default_factory=dict)
+    split_from: ScenarioResult | None = field(
+        default=None, compare=False, repr=False
+    )  # the result that this was split from
+    rerun_command: str = ""  # the command that reruns the scenario
+    topologies: frozenset[str] = frozenset()  # the store topologies that the scenario requires, such as "no_leader"
+    # The fields of `message` and of the messages in `outcomes_by_promise`. Earlier releases have not stored them.
     explanations: Mapping[str, Explanation] = field(default_factory=dict, compare=False, repr=False)
 
     @property
@@ -85,40 +91,40 @@ class Result:
         """Why the scenario failed, was inconclusive or was skipped."""
         return self.explanations.get(self.message) or parse_message(self.message)
 
-    def findings(self) -> list[Result]:
+    def split_by_promise(self) -> list[ScenarioResult]:
         """Split this result into one for each group of promises with the same status and message.
 
         Return just this result if its promises were not checked separately.
         """
-        if not self.apart or not self.promises:
+        if not self.outcomes_by_promise or not self.promises:
             return [self]
         groups: dict[tuple[str, str], list[str]] = {}
         for promise in self.promises:
-            outcome = self.apart.get(promise, (self.status, self.message))
+            outcome = self.outcomes_by_promise.get(promise, (self.status, self.message))
             groups.setdefault(outcome, []).append(promise)
         return [
-            replace(self, status=status, message=message, promises=ids, apart={}, whole=self)
+            replace(self, status=status, message=message, promises=ids, outcomes_by_promise={}, split_from=self)
             for (status, message), ids in groups.items()
         ]
 
     @property
-    def page(self) -> str:
+    def page_id(self) -> str:
         """The id of this result's page in the Allure report, for use in links."""
         return str(md5(self.uuid))  # type: ignore[no-untyped-call]
 
     @property
     def first_line(self) -> str:
-        """The first line of the failure message or skip reason, cut to `LINE` characters."""
-        return next(iter(self.explanation.headline.splitlines()), "")[:LINE]
+        """The first line of the failure message or skip reason, cut to `MAX_LINE_CHARS` characters."""
+        return next(iter(self.explanation.headline.splitlines()), "")[:MAX_LINE_CHARS]
 
 
 @dataclass(frozen=True, slots=True)
-class Judged:
-    """The results of one promise's scenarios. `written` is the number of scenarios that exist for it."""
+class PromiseResults:
+    """The results of one promise's scenarios. `scenario_count` is the number of scenarios that exist for it."""
 
     id: str
-    written: int
-    results: Sequence[Result] = ()
+    scenario_count: int
+    results: Sequence[ScenarioResult] = ()
     subject: str = ""
 
     @property
@@ -133,15 +139,15 @@ class Judged:
             return "not known"
         if not statuses["passed"]:
             return "not checked"
-        return "kept" if statuses["passed"] >= self.written and not statuses["skipped"] else "kept in part"
+        return "kept" if statuses["passed"] >= self.scenario_count and not statuses["skipped"] else "kept in part"
 
     @property
-    def standing(self) -> str:
-        """The verdict as a phrase that completes "1 promise ...", such as "is kept". It is one of `STANDINGS`."""
+    def verdict_phrase(self) -> str:
+        """The verdict as a phrase that completes "1 promise ...", such as "is kept". It is one of `VERDICT_PHRASES`."""
         state = self.state
         if state in ("kept", "broken", "not known"):
             return f"is {verdict_label(state)}"
-        if not self.written:
+        if not self.scenario_count:
             return "has no test yet"
         if state == "kept in part":
             return "is kept in part"
@@ -150,12 +156,12 @@ class Judged:
     @property
     def why(self) -> str:
         """The reason why the promise is not fully kept, or "" if it is."""
-        if self.state == "not checked" and not self.written:
+        if self.state == "not checked" and not self.scenario_count:
             return "no scenario is written for it"
         reasons = [result.first_line for result in self.results if result.status != "passed" and result.message]
         if self.state == "kept in part":
             passed = sum(result.status == "passed" for result in self.results)
-            reasons.append(f"{passed} of {self.written} scenarios were run")
+            reasons.append(f"{passed} of {self.scenario_count} scenarios were run")
         default = "" if self.state == "kept" else "not run"
         return "; ".join(dict.fromkeys(reasons)) or default
 
@@ -164,22 +170,24 @@ class Judged:
 class RunVerdict:
     """The verdicts of a run, one for each promise and target, and the errors that belong to no promise."""
 
-    judged: Sequence[Judged]
-    around: Sequence[Result] = field(default_factory=tuple)  # failures and errors that belong to no promise
+    judged: Sequence[PromiseResults]
+    other_errors: Sequence[ScenarioResult] = field(
+        default_factory=tuple
+    )  # failures and errors that belong to no promise
 
     def count(self, *states: State) -> int:
         """Return the number of promises that are in one of these states."""
         return sum(judged.state in states for judged in self.judged)
 
-    def of(self, promise: str) -> Judged:
+    def for_promise(self, promise: str) -> PromiseResults:
         """Return a promise's results for all targets combined. It is kept only if it is kept for each of them."""
         scenario_count = 0
-        results: list[Result] = []
+        results: list[ScenarioResult] = []
         for judged in self.judged:
             if judged.id == promise:
-                scenario_count += judged.written
+                scenario_count += judged.scenario_count
                 results.extend(judged.results)
-        return Judged(promise, scenario_count, results)
+        return PromiseResults(promise, scenario_count, results)
 
     @property
     def checked(self) -> int:
@@ -187,13 +195,13 @@ class RunVerdict:
         return self.count("kept", "kept in part", "broken")
 
     @property
-    def checks(self) -> list[Result]:
+    def checks(self) -> list[ScenarioResult]:
         """One result for each scenario that was run for these promises."""
-        originals = [result.whole or result for result in self.findings]
+        originals = [result.split_from or result for result in self.split_results]
         return list({id(result): result for result in originals}.values())
 
     @property
-    def findings(self) -> list[Result]:
+    def split_results(self) -> list[ScenarioResult]:
         """The results that were not skipped. A scenario appears once for each different outcome of its promises."""
         unique = {}
         for judged in self.judged:
@@ -205,17 +213,17 @@ class RunVerdict:
     @property
     def green(self) -> bool:
         """Whether the run has passed: something was checked, and nothing has failed or is inconclusive."""
-        return bool(self.checked) and not self.count("broken", "not known") and not self.around
+        return bool(self.checked) and not self.count("broken", "not known") and not self.other_errors
 
     @property
-    def complaint(self) -> str:
+    def failure_reasons(self) -> str:
         """The reasons why the run has not passed, one per line, or "" if it has."""
         lines = []
         for judged in self.judged:
             if judged.state in ("broken", "not known"):
                 target = f" for {judged.subject}" if len(self.subjects) > 1 else ""
                 lines.append(f"{judged.id}{target} {verdict_label(judged.state)}: {judged.why}")
-        lines += [f"{result.name}: {result.first_line}" for result in self.around]
+        lines += [f"{result.name}: {result.first_line}" for result in self.other_errors]
         if not lines and not self.checked:
             return "no promise was checked"
         return "\n".join(lines)
@@ -226,38 +234,38 @@ class RunVerdict:
         return list(dict.fromkeys(judged.subject for judged in self.judged))
 
     @property
-    def named(self) -> dict[str, Subject]:
+    def targets_by_id(self) -> dict[str, ReportTarget]:
         """The targets under test with their display names, by id."""
         folders = {}
         for judged in reversed(self.judged):
             for result in judged.results:
                 folders[judged.subject] = result.folder
-        return named({subject: folders.get(subject, "") for subject in self.subjects})
+        return name_targets({subject: folders.get(subject, "") for subject in self.subjects})
 
     @property
-    def stops(self) -> list[str]:
+    def stop_messages(self) -> list[str]:
         """Messages that say which stop condition aborted the run, and whether the active faults were reverted."""
         summaries = []
-        for result in (*self.checks, *self.around):
+        for result in (*self.checks, *self.other_errors):
             if stop := result.explanation.stop:
-                summaries.append(stop.summary[:LINE].removesuffix("."))
+                summaries.append(stop.summary[:MAX_LINE_CHARS].removesuffix("."))
         return list(dict.fromkeys(summaries))
 
     def lines(self) -> list[str]:
         """Return the summary for the console and the report: a line for each target, then any reasons for a stop."""
         if len(self.subjects) > 1:
             lines = []
-            for subject_id, subject in self.named.items():
+            for subject_id, subject in self.targets_by_id.items():
                 target_verdict = RunVerdict([judged for judged in self.judged if judged.subject == subject_id])
                 lines.append(f"{subject.name}: {target_verdict.lines()[0]}")
-            return [*lines, *self.stops]
+            return [*lines, *self.stop_messages]
 
         checks = self.checks
-        standings = [judged.standing for judged in self.judged]
+        standings = [judged.verdict_phrase for judged in self.judged]
         line = "no check was run"
         if checks:
             checks_are = "check is" if len(checks) == 1 else "checks are"
-            if all(result.quick for result in checks):
+            if all(result.is_smoke_test for result in checks):
                 checks_are = f"quick {checks_are}"
                 # Smoke tests cover few promises in full, so the number of kept ones says nothing about the platform.
                 standings = [standing for standing in standings if standing != "is kept"]
@@ -265,14 +273,14 @@ class RunVerdict:
             line = f"{passed} of {len(checks)} {checks_are} green"
         if standings:
             line += f"; {tally(standings)}"
-        return [line, *self.stops]
+        return [line, *self.stop_messages]
 
 
 def tally(standings: Sequence[str]) -> str:
     """Count verdict phrases such as "is kept", and return a text like "60 promises are kept, 2 are broken"."""
     counts = Counter(standings)
     clauses: list[str] = []
-    for standing in STANDINGS:
+    for standing in VERDICT_PHRASES:
         count = counts[standing]
         if not count:
             continue
@@ -284,12 +292,12 @@ def tally(standings: Sequence[str]) -> str:
     return ", ".join(clauses)
 
 
-def read_results(folder: Path) -> list[Result]:
+def read_results(folder: Path) -> list[ScenarioResult]:
     """Return the last attempt of each scenario in a results folder, ordered by end time."""
-    return [result_of(raw_result) for raw_result in last_told(folder)]
+    return [parse_result(raw_result) for raw_result in read_raw_results(folder)]
 
 
-def last_told(folder: Path) -> list[dict[str, Any]]:
+def read_raw_results(folder: Path) -> list[dict[str, Any]]:
     """Return the Allure JSON of each scenario's last attempt, ordered by end time.
 
     A skipped attempt does not replace an earlier result.
@@ -302,12 +310,12 @@ def last_told(folder: Path) -> list[dict[str, Any]]:
     return sorted(latest.values(), key=_end_time_key)
 
 
-def red_attempts(folder: Path) -> dict[str, list[Result]]:
+def read_failed_attempts(folder: Path) -> dict[str, list[ScenarioResult]]:
     """Return the failed or inconclusive attempts that a later attempt has replaced, by history id, oldest first."""
-    attempts_by_id: dict[str, list[Result]] = {}
-    for result in map(result_of, _read_all_attempts(folder)):
-        if result.history and result.status != "skipped":
-            attempts_by_id.setdefault(result.history, []).append(result)
+    attempts_by_id: dict[str, list[ScenarioResult]] = {}
+    for result in map(parse_result, _read_all_attempts(folder)):
+        if result.history_id and result.status != "skipped":
+            attempts_by_id.setdefault(result.history_id, []).append(result)
     replaced = {}
     for history_id, attempts in attempts_by_id.items():
         replaced[history_id] = [attempt for attempt in attempts[:-1] if attempt.status in RED]
@@ -321,7 +329,7 @@ def _read_all_attempts(folder: Path) -> list[dict[str, Any]]:
 
 
 def judge(
-    promise_folders: Mapping[str, str], scenario_counts: Mapping[str, int], results: Iterable[Result]
+    promise_folders: Mapping[str, str], scenario_counts: Mapping[str, int], results: Iterable[ScenarioResult]
 ) -> RunVerdict:
     """Return the verdict of each promise for every target that the results mention.
 
@@ -331,13 +339,13 @@ def judge(
     standalone = []
     catalogued = []
     for result in results:
-        if result.own and result.folder not in map(promise_folders.get, result.promises):
+        if result.user_location and result.folder not in map(promise_folders.get, result.promises):
             standalone.append(result)
         else:
             catalogued.append(result)
 
     tested = {(result.folder, result.subject) for result in catalogued if result.promises and _is_applicable(result)}
-    grouped: dict[tuple[str, str], list[Result]] = {}  # by promise id and target id
+    grouped: dict[tuple[str, str], list[ScenarioResult]] = {}  # by promise id and target id
     for folder, subject in sorted(tested):
         for promise, promise_folder in promise_folders.items():
             if promise_folder == folder:
@@ -345,7 +353,7 @@ def judge(
 
     other_errors = []
     for result in catalogued:
-        for part in result.findings():
+        for part in result.split_by_promise():
             promise_ids = [promise for promise in part.promises if (promise, part.subject) in grouped]
             for promise in promise_ids:
                 grouped[promise, part.subject].append(part)
@@ -354,24 +362,28 @@ def judge(
 
     verdicts = []
     for (promise, subject), promise_results in grouped.items():
-        judged = Judged(promise, scenario_counts.get(promise, 0), promise_results, subject)
+        judged = PromiseResults(promise, scenario_counts.get(promise, 0), promise_results, subject)
         verdicts.append(_without_other_topologies(judged))
     standalone.sort(key=lambda result: (result.subject, result.feature, result.start))
-    verdicts += [Judged(result.own, 1, [result], result.subject) for result in standalone if _is_applicable(result)]
+    verdicts += [
+        PromiseResults(result.user_location, 1, [result], result.subject)
+        for result in standalone
+        if _is_applicable(result)
+    ]
     return RunVerdict(verdicts, other_errors)
 
 
-def shapes_in(tags: Iterable[str]) -> frozenset[str]:
+def required_topologies(tags: Iterable[str]) -> frozenset[str]:
     """Return the store topologies that these @needs tags require, such as "leader" or "no_failover"."""
     return frozenset(tag.rpartition(".")[2] for tag in map(str, tags) if _TOPOLOGY_TAG.fullmatch(tag))
 
 
-def opposites(topologies: Iterable[str]) -> set[str]:
+def opposite_topologies(topologies: Iterable[str]) -> set[str]:
     """Return the opposite of each store topology: "no_leader" for "leader", and the reverse."""
     return {name.removeprefix("no_") if name.startswith("no_") else f"no_{name}" for name in topologies}
 
 
-def _without_other_topologies(judged: Judged) -> Judged:
+def _without_other_topologies(judged: PromiseResults) -> PromiseResults:
     """Drop a promise's skipped scenarios that require the opposite store topology to those that ran.
 
     They cannot apply to this store, so they must not make the promise "kept in part".
@@ -379,13 +391,15 @@ def _without_other_topologies(judged: Judged) -> Judged:
     excluded: set[str] = set()
     for result in judged.results:
         if result.status != "skipped":
-            excluded |= opposites(result.shapes)
-    relevant = [result for result in judged.results if result.status != "skipped" or excluded.isdisjoint(result.shapes)]
+            excluded |= opposite_topologies(result.topologies)
+    relevant = [
+        result for result in judged.results if result.status != "skipped" or excluded.isdisjoint(result.topologies)
+    ]
     dropped_count = len(judged.results) - len(relevant)
-    return replace(judged, written=judged.written - dropped_count, results=relevant)
+    return replace(judged, scenario_count=judged.scenario_count - dropped_count, results=relevant)
 
 
-def _is_applicable(result: Result) -> bool:
+def _is_applicable(result: ScenarioResult) -> bool:
     """Return whether a scenario ran or had a target. Those of a system that is not deployed are skipped without one."""
     return bool(result.subject) or result.status != "skipped"
 
@@ -395,13 +409,13 @@ def _end_time_key(raw_result: Mapping[str, Any]) -> tuple[int, str]:
     return int(raw_result.get("stop", 0)), str(raw_result["name"])
 
 
-def result_of(raw_result: Mapping[str, Any]) -> Result:
+def parse_result(raw_result: Mapping[str, Any]) -> ScenarioResult:
     """Parse the JSON of an Allure result."""
     labels = [(label["name"], label.get("value", "")) for label in raw_result.get("labels", [])]  # Allure omits ""
     promises = sorted({value for name, value in labels if name == "requirement"})
     message = str(raw_result.get("statusDetails", {}).get("message", ""))
     label_values = dict(labels)
-    return Result(
+    return ScenarioResult(
         str(raw_result["name"]),
         str(raw_result["status"]),
         promises,
@@ -409,17 +423,19 @@ def result_of(raw_result: Mapping[str, Any]) -> Result:
         int(raw_result.get("stop", 0)),
         folder=str(label_values.get("epic", "")),
         subject=str(label_values.get("subject", "")),
-        quick=("tag", "smoke") in labels,
+        is_smoke_test=("tag", "smoke") in labels,
         start=int(raw_result.get("start", 0)),
         uuid=str(raw_result.get("uuid", "")),
-        harmful=("tag", "disruptive") in labels or ("tag", "destructive") in labels,
-        own=str(label_values.get("own", "")),
+        is_disruptive=("tag", "disruptive") in labels or ("tag", "destructive") in labels,
+        user_location=str(label_values.get("own", "")),
         feature=str(label_values.get("feature", "")),
-        agreed=dict(_AGREED.findall(str(raw_result.get("description", "")))),
-        history=str(raw_result.get("historyId", "")),
-        apart={} if explanation_in(raw_result).stop else _outcomes_by_promise(raw_result.get("steps", ())),
-        again=str(label_values.get(AGAIN, "")),
-        shapes=shapes_in(tag for name, tag in labels if name == "tag"),
+        overridden_limits=dict(_AGREED.findall(str(raw_result.get("description", "")))),
+        history_id=str(raw_result.get("historyId", "")),
+        outcomes_by_promise={}
+        if explanation_in(raw_result).stop
+        else _outcomes_by_promise(raw_result.get("steps", ())),
+        rerun_command=str(label_values.get(RERUN_COMMAND_LABEL, "")),
+        topologies=required_topologies(tag for name, tag in labels if name == "tag"),
         explanations=explanations_by_message(raw_result),
     )
 

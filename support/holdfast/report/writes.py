@@ -14,7 +14,7 @@ _ATTACHMENT_NAME = "Writes confirmed and lost"
 
 
 @dataclass(frozen=True, slots=True)
-class Writes:
+class WriteCounts:
     """The number of confirmed writes in one scenario, and how many of them were lost."""
 
     confirmed: int
@@ -24,23 +24,23 @@ class Writes:
 def attach_writes(ledgers: Sequence[LedgerVerdict]) -> None:
     """Attach the counts of confirmed and lost writes to the running step, for each place that they were read from."""
     attach_json(
-        _ATTACHMENT_NAME, {ledger.place: asdict(Writes(ledger.confirmed, len(ledger.lost))) for ledger in ledgers}
+        _ATTACHMENT_NAME, {ledger.place: asdict(WriteCounts(ledger.confirmed, len(ledger.lost))) for ledger in ledgers}
     )
 
 
-def writes_of(raw_result: Mapping[str, Any], results: Path) -> Writes | None:
+def writes_of(raw_result: Mapping[str, Any], results: Path) -> WriteCounts | None:
     """Return the highest counts of confirmed and lost writes in an Allure result.
 
     Return None if no step read the writes back, or if that step was inconclusive.
     """
-    counts: list[Writes] = []
+    counts: list[WriteCounts] = []
     for step in raw_result.get("steps", ()):
         if step.get("status") not in ("passed", "failed"):
             continue
         latest_by_place: dict[str, Any] = {}  # a polling step reads each place several times
         for reading in read_attached(step, results, _ATTACHMENT_NAME):
             latest_by_place.update(reading)
-        counts += [Writes(**fields) for fields in latest_by_place.values()]
+        counts += [WriteCounts(**fields) for fields in latest_by_place.values()]
     if not counts:
         return None
-    return Writes(max(count.confirmed for count in counts), max(count.lost for count in counts))
+    return WriteCounts(max(count.confirmed for count in counts), max(count.lost for count in counts))

@@ -11,39 +11,39 @@ from typing import Any
 from holdfast.base.errors import explanation_of
 from holdfast.base.explanation import Advice
 from holdfast.base.interrupts import is_stopping
-from holdfast.base.paths import is_own
+from holdfast.base.paths import is_user_feature
 from holdfast.checks.advice import Assessment, logs_to_read
 from holdfast.findings.commands import holdfast_test
 from holdfast.findings.finding import Finding
 from holdfast.report.attach import attach_text
-from holdfast.report.attempts import settings_before
+from holdfast.report.attempts import settings_at_last_failure
 from holdfast.report.labels import bare_name_of, promise_of
-from holdfast.runner.subjects import subject_of
+from holdfast.runner.feature_targets import target_of_feature
 from holdfast.runner.tags import promise_ids
-from holdfast.scenario.judging.blame import changes_of, is_cited
+from holdfast.scenario.judging.blame import is_cited, suggested_fixes
 from holdfast.scenario.world import World
 
 
-def note_blame(world: World, step: Any) -> None:
+def attach_blamed_findings(world: World, step: Any) -> None:
     """Move the findings that a check has blamed to the step that has just ended."""
     step.blamed = world.blamed_findings
     world.blamed_findings = []
 
 
-def heed_fix(world: World, scenario: Any) -> None:
+def accept_pass_if_fixed(world: World, scenario: Any) -> None:
     """Let a rerun pass if the settings that its failed attempt advised on have changed since.
 
     Otherwise a pass contradicts that attempt and is inconclusive. A change that exists only in a running server counts
     too.
     """
-    if world.contradiction and (earlier_settings := settings_before(scenario)) is not None:
+    if world.contradiction and (earlier_settings := settings_at_last_failure(scenario)) is not None:
         with _errors_as_attachment():
-            if Assessment(world).settings() != earlier_settings:
+            if Assessment(world).settings_fingerprint() != earlier_settings:
                 world.contradiction = ""
 
 
 @contextlib.contextmanager
-def advising_after(world: World, scenario: Any) -> Iterator[None]:
+def advise_after_cleanup(world: World, scenario: Any) -> Iterator[None]:
     """Wrap a scenario's clean-up, and afterwards add advice to the scenario if it or the clean-up has failed.
 
     Before the clean-up, the findings would describe the injected fault instead of the platform.
@@ -76,9 +76,9 @@ def _set_advice(world: World, scenario: Any, since: datetime) -> None:
                 continue
             for promise in dict.fromkeys((promise_of(step), "")):
                 findings_by_promise.setdefault(promise, []).extend(findings)
-                scenario.advice[promise] = Advice(changes_of(findings_by_promise[promise]), rerun_command, logs)
+                scenario.advice[promise] = Advice(suggested_fixes(findings_by_promise[promise]), rerun_command, logs)
         if scenario.advice[""].changes:
-            scenario.settings = assessment.settings()
+            scenario.settings = assessment.settings_fingerprint()
 
 
 def _findings_for(step: Any, assessment: Assessment) -> list[Finding] | None:
@@ -89,10 +89,10 @@ def _findings_for(step: Any, assessment: Assessment) -> list[Finding] | None:
     blamed = getattr(step, "blamed", ())
     if isinstance(step.exception, AssertionError):
         promises = [promise_of(step)] if promise_of(step) else promise_ids(assessment.world.tags or ())
-        return assessment.bearing_on(promises, explanation, blamed)
+        return assessment.relevant_findings(promises, explanation, blamed)
     # An inconclusive step has broken no promise, so only the findings count that its error names as obstacles.
     obstacles = [finding for finding in blamed if is_cited(finding, explanation)]
-    return assessment.bearing_on((), explanation, obstacles) if obstacles else None
+    return assessment.relevant_findings((), explanation, obstacles) if obstacles else None
 
 
 def _rerun_command(scenario: Any, failed_steps: list[Any]) -> str:
@@ -103,11 +103,11 @@ def _rerun_command(scenario: Any, failed_steps: list[Any]) -> str:
     if "nightly" in tags:
         expression = f"@nightly and ({expression})" if expression else "@nightly"
     arguments = ["--tags", expression] if expression else []
-    if is_own(scenario.filename):
+    if is_user_feature(scenario.filename):
         arguments.append(str(scenario.location))
     else:  # The file is in the installed package, so select by name, which behave reads as a regular expression.
         arguments += ["--name", re.sub(r"[^\w ,'%-]", lambda match: re.escape(match[0]), bare_name_of(scenario))]
-    return holdfast_test(*arguments, profile=subject_of(scenario.feature).profile)
+    return holdfast_test(*arguments, profile=target_of_feature(scenario.feature).profile)
 
 
 @contextlib.contextmanager

@@ -7,9 +7,9 @@ from datetime import date
 from typing import Any
 
 from holdfast.profiles import Profile
-from holdfast.profiles.differences import ChangedLimit
-from holdfast.profiles.promised import promising, whole_words
-from holdfast.runner.reading.spelling import amounts
+from holdfast.profiles.limit_checks import then_steps, whole_words
+from holdfast.profiles.overrides import ChangedLimit
+from holdfast.runner.reading.spelling import normalize_units
 
 
 def apply_limits(feature: Any, limits: Mapping[str, ChangedLimit]) -> None:
@@ -28,10 +28,10 @@ def _replace_limits(scenario: Any, new_by_old: Mapping[str, str]) -> list[str]:
     """Replace limits in a scenario's step texts. Return the changes, such as "60 seconds instead of 30 seconds"."""
     replacements: dict[str, str] = {}
     for old, new in new_by_old.items():
-        replacements[old] = amounts(new)
-        replacements[amounts(old)] = amounts(new)  # the units in steps are normalised in the same way
+        replacements[old] = normalize_units(new)
+        replacements[normalize_units(old)] = normalize_units(new)  # the units in steps are normalised in the same way
     replaced: list[str] = []
-    for step in promising(scenario):
+    for step in then_steps(scenario):
         replaced += whole_words(replacements).findall(step.name)
         step.name = whole_words(replacements).sub(lambda match: replacements[match[0]], step.name)
     return [f"{replacements[old]} instead of {old}" for old in dict.fromkeys(replaced)]

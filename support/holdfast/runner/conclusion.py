@@ -8,25 +8,25 @@ from dataclasses import replace
 from functools import cache
 from pathlib import Path
 
-from holdfast.base.catalogue import document, promises
+from holdfast.base.catalogue import document_items, promises
 from holdfast.base.errors import Refusal
 from holdfast.base.feature_files import features_of
-from holdfast.base.files import write_whole
-from holdfast.base.paths import is_own
+from holdfast.base.files import write_atomically
+from holdfast.base.paths import is_user_feature
 from holdfast.clusters import lab
 from holdfast.report import first_page, folders, report
-from holdfast.report.catalogue_page import Breakage, Entry, own_tests_status, render
-from holdfast.report.changes import compare_and_keep
+from holdfast.report.catalogue_page import CatalogueRow, SabotageSummary, own_tests_status, render
+from holdfast.report.changes import compare_and_store
 from holdfast.report.chat import messages
 from holdfast.report.exports.document import document_of, document_without_results
 from holdfast.report.exports.files import write_exports
-from holdfast.report.labels import WHOLE, bare_name_of, system_of
-from holdfast.report.metrics import read_answers, read_use
+from holdfast.report.labels import RUN_ERROR_NAME, bare_name_of, system_of
+from holdfast.report.metrics import read_latencies, read_resource_usage
 from holdfast.report.model import read_run
-from holdfast.report.outages import read_failures
+from holdfast.report.outages import read_fault_outages
 from holdfast.report.proofs import read_proofs
-from holdfast.report.summary import markdown, summary
-from holdfast.report.verdict import Judged, Result, RunVerdict, judge, read_results
+from holdfast.report.summary import escape_markdown, summary
+from holdfast.report.verdict import PromiseResults, RunVerdict, ScenarioResult, judge, read_results
 from holdfast.runner.tags import promise_ids
 
 UNFINISHED = "The run has not finished: it is still in progress, has crashed, or was killed."
@@ -44,12 +44,12 @@ def scenarios_by_promise(features: Path | None = None) -> dict[str, list[str]]:
                 continue
             for promise in promise_ids(tags):
                 # `judge` applies the same rule.
-                if features or not is_own(file) or promises()[promise].system == system_of(str(file)):
+                if features or not is_user_feature(file) or promises()[promise].system == system_of(str(file)):
                     names.setdefault(promise, []).append(bare_name_of(scenario))
     return names
 
 
-def verdict_of(results: Path, scenarios: Mapping[str, list[str]] | None = None) -> RunVerdict:
+def read_run_verdict(results: Path, scenarios: Mapping[str, list[str]] | None = None) -> RunVerdict:
     """Read a results folder, and return the verdict on every promise of the systems that were tested.
 
     Pass the result of `scenarios_by_promise` as `scenarios` if you have it: reading all features takes half a second.
@@ -71,9 +71,11 @@ def coverage_lines(verdict: RunVerdict) -> list[str]:
     """
     tested_systems = {promises()[judged.id].system for judged in verdict.judged if judged.id in promises()}
     groups: dict[str, dict[str, bool]] = {}
-    for part in document():
+    for part in document_items():
         if part.system in tested_systems:
-            checked = any(promises()[promise].tests or _is_conclusive(verdict.of(promise)) for promise in part.promises)
+            checked = any(
+                promises()[promise].tests or _is_conclusive(verdict.for_promise(promise)) for promise in part.promises
+            )
             groups.setdefault(part.group, {})[part.name] = checked and not part.untested
     lines = []
     for group, parts in groups.items():
@@ -85,17 +87,19 @@ def coverage_lines(verdict: RunVerdict) -> list[str]:
     return lines
 
 
-def conclude(run_dir: Path) -> RunVerdict:
+def finalize_run(run_dir: Path) -> RunVerdict:
     """Compute and return a run's verdict, record it for the report, and write the summary and the exports."""
-    verdict = verdict_of(run_dir / "results")
-    if unfinished := folders.unfinished_mark(run_dir).exists():
-        verdict = replace(verdict, around=[*verdict.around, Result(WHOLE, "broken", (), UNFINISHED)])
-    tell(run_dir, verdict)
+    verdict = read_run_verdict(run_dir / "results")
+    if unfinished := folders.unfinished_marker_file(run_dir).exists():
+        verdict = replace(
+            verdict, other_errors=[*verdict.other_errors, ScenarioResult(RUN_ERROR_NAME, "broken", (), UNFINISHED)]
+        )
+    record_verdict_in_report(run_dir, verdict)
     results = run_dir / "results"
-    run, changes = read_run(results, verdict), compare_and_keep(results)
-    summary_text, exported = summary(run, changes.found), document_of(run, changes, finished=not unfinished)
+    run, changes = read_run(results, verdict), compare_and_store(results)
+    summary_text, exported = summary(run, changes.differences), document_of(run, changes, finished=not unfinished)
     for folder in _output_folders(run_dir):
-        write_whole(folder / _SUMMARY, summary_text)
+        write_atomically(folder / _SUMMARY, summary_text)
         write_exports(folder, exported)
     return verdict
 
@@ -105,21 +109,25 @@ def _output_folders(run_dir: Path) -> set[Path]:
     return {run_dir, folders.reports_dir() / "latest"} - {folders.reports_dir()}
 
 
-def message_of(run_dir: Path) -> str:
+def chat_message_for_run(run_dir: Path) -> str:
     """Return the chat message with a run's outcome, or "" if the run has no results."""
     results = run_dir / "results"
-    return messages.outcome(verdict_of(results), read_failures(results)) if any(results.glob("*-result.json")) else ""
+    return (
+        messages.run_result_message(read_run_verdict(results), read_fault_outages(results))
+        if any(results.glob("*-result.json"))
+        else ""
+    )
 
 
-def without_results(message: str) -> None:
+def write_placeholder_report(message: str) -> None:
     """Replace the latest summary, report and exports with a message that says why this run has no results.
 
     Otherwise the files of an earlier run would be mistaken for this run's.
     """
     with contextlib.suppress(OSError):  # the console has already shown the message
         write_exports(folders.latest_dir(), document_without_results(message, finished=message != UNFINISHED))
-        write_whole(folders.reports_dir() / "latest" / _SUMMARY, f"{markdown(message)}\n")
-        write_whole(folders.reports_dir() / "latest" / "index.html", first_page.without_results(message))
+        write_atomically(folders.reports_dir() / "latest" / _SUMMARY, f"{escape_markdown(message)}\n")
+        write_atomically(folders.reports_dir() / "latest" / "index.html", first_page.render_without_results(message))
 
 
 def build_report(run_dir: Path, verdict: RunVerdict) -> Path:
@@ -133,8 +141,8 @@ def build_report(run_dir: Path, verdict: RunVerdict) -> Path:
         """Write the catalogue page, and return the HTML of the report's first page."""
         catalogue = catalogue_page(verdict, run_dir.name)
         for folder in _output_folders(run_dir):
-            write_whole(folder / "catalogue.html", catalogue)
-        return first_page.render(run, compare_and_keep(results), read_answers(results), read_use(run_dir))
+            write_atomically(folder / "catalogue.html", catalogue)
+        return first_page.render(run, compare_and_store(results), read_latencies(results), read_resource_usage(run_dir))
 
     try:
         return report.build_run(run_dir, run_name=f"holdfast: {name}", first_page=build_pages)
@@ -143,7 +151,7 @@ def build_report(run_dir: Path, verdict: RunVerdict) -> Path:
         raise
 
 
-def tell(run_dir: Path, verdict: RunVerdict) -> str:
+def record_verdict_in_report(run_dir: Path, verdict: RunVerdict) -> str:
     """Add the verdict to the report's environment page, and return the new text of environment.properties."""
     properties = {
         "Run": run_dir.name,
@@ -163,11 +171,11 @@ def catalogue_page(verdict: RunVerdict | None, run_name: str) -> str:
     entries = []
     # The promises of this run come first.
     for promise in sorted(promises().values(), key=lambda promise: promise.id not in ids_in_run):
-        current = verdict.of(promise.id) if verdict and promise.id in ids_in_run else None
+        current = verdict.for_promise(promise.id) if verdict and promise.id in ids_in_run else None
         checked_in_run = current is not None and current.state != "not checked"
         judged, run = (current, run_name) if checked_in_run else latest.get(promise.id, (current, ""))
         entries.append(
-            Entry(
+            CatalogueRow(
                 promise.id,
                 promise.title,
                 f"{promise.system}: {promise.capability}",
@@ -176,16 +184,16 @@ def catalogue_page(verdict: RunVerdict | None, run_name: str) -> str:
                 names.get(promise.id, []),
                 judged,
                 run,
-                [Breakage(*sabotage) for sabotage in sabotages.get(promise.id, ())],
+                [SabotageSummary(*sabotage) for sabotage in sabotages.get(promise.id, ())],
                 promise.tests,
                 promise.untested,
             )
         )
     head = [*verdict.lines(), *coverage_lines(verdict)] if verdict else []
-    return render(entries, read_proofs(), head, run_name, document())
+    return render(entries, read_proofs(), head, run_name, document_items())
 
 
-def text_of_catalogue() -> str:
+def render_catalogue_text() -> str:
     """Return the catalogue for the console: one line for each promise, with its latest verdict."""
     names = scenarios_by_promise()
     latest = _latest_verdicts(names)
@@ -194,7 +202,7 @@ def text_of_catalogue() -> str:
         judged, run = latest.get(promise.id, (None, ""))
         if judged:
             state = "inconclusive" if judged.state == "not known" else judged.state
-            status = f"{state} ({folders.when_run(run)})"
+            status = f"{state} ({folders.format_run_date(run)})"
         elif promise.tests:
             status = own_tests_status(promise.untested)
         else:
@@ -204,19 +212,19 @@ def text_of_catalogue() -> str:
     return "\n".join(lines)
 
 
-def _latest_verdicts(scenarios: Mapping[str, list[str]]) -> dict[str, tuple[Judged, str]]:
+def _latest_verdicts(scenarios: Mapping[str, list[str]]) -> dict[str, tuple[PromiseResults, str]]:
     """Return each promise's latest verdict and the name of its run. Runs on sabotaged systems do not count."""
-    latest: dict[str, tuple[Judged, str]] = {}
+    latest: dict[str, tuple[PromiseResults, str]] = {}
     runs = sorted((folders.reports_dir() / "runs").glob("*/results"), reverse=True)
     regular_runs = [results for results in runs if not any(mark in results.parent.name for mark in ("-s-", "-h-"))]
     for results in regular_runs[:_MAX_RUNS_SEARCHED]:
-        verdict = verdict_of(results, scenarios)
+        verdict = read_run_verdict(results, scenarios)
         for promise in dict.fromkeys(entry.id for entry in verdict.judged):
-            if (judged := verdict.of(promise)).state != "not checked":
+            if (judged := verdict.for_promise(promise)).state != "not checked":
                 latest.setdefault(promise, (judged, results.parent.name))
     return latest
 
 
-def _is_conclusive(judged: Judged) -> bool:
+def _is_conclusive(judged: PromiseResults) -> bool:
     """Return whether a promise was kept or broken, as opposed to inconclusive or not checked."""
     return judged.state in ("kept", "kept in part", "broken")

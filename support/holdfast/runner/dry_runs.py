@@ -9,22 +9,22 @@ from functools import partial
 
 from holdfast.base.errors import Skipped
 from holdfast.faults import drain, janitor
-from holdfast.faults.changes import Change
+from holdfast.faults.changes import SpecChange
 from holdfast.faults.crashes import ephemeral
 from holdfast.faults.node_agent import fault as agent
-from holdfast.faults.node_agent.job import ArmedJob, placed_on
-from holdfast.faults.processes import Place
-from holdfast.faults.sizes import resized
+from holdfast.faults.node_agent.job import ArmedJob, agent_pod_settings
+from holdfast.faults.processes import ContainerRef
+from holdfast.faults.sizes import replica_count_change
 from holdfast.kube import ApiError, Cluster, Json
-from holdfast.kube.admission import admitting, denial, not_admitted, pod_of
-from holdfast.kube.rbac import may_do_anything
+from holdfast.kube.admission import denial_message, not_admitted, pod_of, skip_if_denied
+from holdfast.kube.rbac import is_cluster_admin
 from holdfast.observer import agents, load, probe_pods, token
 from holdfast.observer.install import MANAGED, NAMESPACE, OTHER_IMAGE, has_namespace
-from holdfast.observer.instances import Instance
+from holdfast.observer.instances import SharedWorkload
 from holdfast.observer.placement import Placement
 from holdfast.observer.workload import OwnWorkload
 from holdfast.profiles import Profile
-from holdfast.profiles.observer import Source
+from holdfast.profiles.observer import ObserverSection
 from holdfast.runner.in_cluster import job as in_cluster
 
 _RUN_ID = "check"
@@ -39,22 +39,24 @@ class DryRuns:
     Requests that the account has no RBAC permission for are not sent.
     """
 
-    def __init__(self, live: Cluster, source: Source, namespace: str, profiles: Collection[Profile] = ()) -> None:
+    def __init__(
+        self, live: Cluster, source: ObserverSection, namespace: str, profiles: Collection[Profile] = ()
+    ) -> None:
         self._profiles = profiles
         self._live, self._dry, self.source, self._namespace = live, live.dry(), source, namespace
         self._denials: dict[tuple[str, ...], Skipped | None] = {}
         self._permissions: dict[tuple[str | None, ...], bool] = {}
-        self._is_admin, self._has_namespace = may_do_anything(live), has_namespace(live)
-        self.untried: dict[str, None] = {}  # an ordered set of what could not be dry-run
+        self._is_admin, self._has_namespace = is_cluster_admin(live), has_namespace(live)
+        self.unchecked: dict[str, None] = {}  # an ordered set of what could not be dry-run
 
     def observer(self) -> None:
         """Dry-run the installation of the observer. Raise Skipped if it is denied."""
 
         def dry_run() -> None:
-            agents.demand_node(Placement.of(self._live, ()))
+            agents.require_eligible_node(Placement.from_cluster(self._live, ()))
             workload = agents.workload_for(self._profiles)
             name = token.usable_name(self._live, workload.name_for(self.source))
-            self._dry_run_workload(workload, name, partial(token.provide, self._dry))
+            self._dry_run_workload(workload, name, partial(token.ensure_token, self._dry))
 
         self._run_once(dry_run, "observer")
 
@@ -71,7 +73,7 @@ class DryRuns:
         """Dry-run the node agent's privileged Job on a node. Raise Skipped if it is denied."""
 
         def dry_run() -> None:
-            job = ArmedJob("agent", _RUN_ID, self.source).body({"seconds": 1}, *placed_on(node))
+            job = ArmedJob("agent", _RUN_ID, self.source).body({"seconds": 1}, *agent_pod_settings(node))
             if self._dry_run_job("the node agent", job) or not self._has_namespace:
                 return
             level = (self._live.get("namespaces", NAMESPACE)["metadata"].get("labels") or {}).get(
@@ -83,17 +85,20 @@ class DryRuns:
 
         self._run_once(dry_run, "agent")
 
-    def load(self) -> None:
+    def load_generator(self) -> None:
         """Dry-run the load generator's Job. Raise Skipped if it is denied."""
         plan, generator = load.LoadPlan("", 1, 1, {}), load.Generator(self.source, {}, [_RUN_ID])
         self._run_once(
-            lambda: self._dry_run_job(load.WHAT, load.LoadRun(self._dry, plan, generator, _RUN_ID).job()), "load"
+            lambda: self._dry_run_job(
+                load.LOAD_GENERATOR_TITLE, load.LoadRun(self._dry, plan, generator, _RUN_ID).job()
+            ),
+            "load",
         )
 
     def in_cluster(self) -> None:
         """Dry-run the Job of `holdfast test --in-cluster`. Raise Skipped if it is denied."""
-        job = in_cluster.Job(self._dry, f"suite-{_RUN_ID}").body(self.source)
-        self._run_once(lambda: self._dry_run_job(in_cluster.WHAT, job), "suite")
+        job = in_cluster.RunnerJob(self._dry, f"suite-{_RUN_ID}").body(self.source)
+        self._run_once(lambda: self._dry_run_job(in_cluster.JOB_DESCRIPTION, job), "suite")
 
     def probe_pods(self) -> None:
         """Dry-run a pod that tests NetworkPolicies. Raise Skipped if it is denied.
@@ -104,7 +109,9 @@ class DryRuns:
         def dry_run() -> None:
             if self._may("create", "pods", self._namespace):  # the pull Secret is of no interest to a policy
                 source = self.source.model_copy(update={"pull_secret": ""})
-                probe_pods.ProbePods(self._dry, _RUN_ID, lambda *_: None, source).add_free("", self._namespace, _RUN_ID)
+                probe_pods.ProbePods(self._dry, _RUN_ID, lambda *_: None, source).add_with_open_egress(
+                    "", self._namespace, _RUN_ID
+                )
 
         self._run_once(dry_run, "probe pods")
 
@@ -113,13 +120,13 @@ class DryRuns:
 
         def dry_run() -> None:
             fault = drain.NodeDrained(agent.JobSettings(_RUN_ID, self.source), node, self._namespace, [pod], 1.0)
-            with admitting("a drain"):
+            with skip_if_denied("a drain"):
                 fault.rehearse(self._dry)
             self._dry_run_job("the Job that uncordons the node", fault.job())
 
         self._run_once(dry_run, "drain", pod)
 
-    def ephemeral(self, place: Place) -> None:
+    def ephemeral_container(self, place: ContainerRef) -> None:
         """Dry-run adding an ephemeral container that targets this container. Raise Skipped if it is denied."""
 
         def dry_run() -> None:
@@ -138,17 +145,17 @@ class DryRuns:
         if self._may("create", "pods", self._namespace, "eviction"):
             self._dry_run_change(f"the eviction of {pod}", lambda: self._dry.evict(pod, self._namespace))
 
-    def release(self, kind: str, name: str, template: Json) -> None:
+    def rollout(self, kind: str, name: str, template: Json) -> None:
         """Dry-run a patch of a workload's pod template. Raise Skipped if it is denied."""
 
         def dry_run() -> None:
             body = self._live.get(kind, name, self._namespace)
-            Change(self._namespace, kind, body, "template", template).rehearse(self._dry, "strategic")
+            SpecChange(self._namespace, kind, body, "template", template).rehearse(self._dry, "strategic")
 
         if self._may("patch", kind, self._namespace):
             self._dry_run_change(f"this rollout of {name}", dry_run, str(template))
 
-    def size(self, kind: str, name: str, size: Callable[[int], int], subresource: str = "") -> None:
+    def scaling(self, kind: str, name: str, size: Callable[[int], int], subresource: str = "") -> None:
         """Dry-run scaling a workload, and raise Skipped if denied.
 
         `size` maps the current replica count to the new one.
@@ -156,13 +163,13 @@ class DryRuns:
 
         def dry_run() -> None:
             body = self._live.get(kind, name, self._namespace)
-            change = resized(self._namespace, kind, body, size(body["spec"].get("replicas", 1)))
+            change = replica_count_change(self._namespace, kind, body, size(body["spec"].get("replicas", 1)))
             change.rehearse(self._dry, subresource=subresource)
 
         if self._may("patch", kind, self._namespace):
             self._dry_run_change(f"scaling {name}", dry_run, subresource, str(size(2)))
 
-    def policies(self) -> None:
+    def network_policies(self) -> None:
         """Dry-run a patch of each NetworkPolicy that has ingress rules. Raise Skipped if it is denied.
 
         The patch changes nothing, because only the fault knows which rule it would remove.
@@ -178,38 +185,38 @@ class DryRuns:
         if self._may("patch", "networkpolicies", self._namespace):
             self._dry_run_change("a change of the NetworkPolicies", dry_run)
 
-    def note(self, error: ApiError) -> None:
-        """Add an error to `untried` if the API server or a webhook did not respond, or does not support dry runs."""
+    def record_unchecked(self, error: ApiError) -> None:
+        """Add an error to `unchecked` if the API server or a webhook did not respond, or does not support dry runs."""
         if error.status not in _DEFINITE_STATUSES:
-            self.untried[f"some changes ({error})"] = None
+            self.unchecked[f"some changes ({error})"] = None
 
     def _dry_run_workload(self, workload: OwnWorkload, name: str, prepare: Callable[[Json], None]) -> None:
         """Dry-run the observer or janitor and its pod, unless it already runs or the account may not create it."""
         description = f"holdfast's {workload.role}"
         permitted = self._check_holdfast_namespace() and self._may("create", workload.kind, NAMESPACE)
-        if permitted and not Instance(self._live, workload.kind, name).works():
-            with admitting(description, NAMESPACE, OTHER_IMAGE):
+        if permitted and not SharedWorkload(self._live, workload.kind, name).has_ready_pod():
+            with skip_if_denied(description, NAMESPACE, OTHER_IMAGE):
                 self._dry_run_pod(workload.rehearse(self._dry, name, self.source, prepare))
 
     def _dry_run_job(self, description: str, job: Json) -> bool:
         """Dry-run a Job in holdfast's namespace, and return whether its pod could be dry-run too."""
         if not (self._check_holdfast_namespace() and self._may("create", "jobs", NAMESPACE)):
             return False
-        with admitting(description, NAMESPACE):
+        with skip_if_denied(description, NAMESPACE):
             self._dry.create("jobs", job, NAMESPACE)
             return self._dry_run_pod(job)
 
     def _dry_run_pod(self, owner: Json) -> bool:
         """Dry-run a pod from a controller's template. Return False if the account may not create pods directly."""
         if not self._may("create", "pods", NAMESPACE):
-            self.untried[f"pods in the namespace {NAMESPACE}, which this account may not create directly"] = None
+            self.unchecked[f"pods in the namespace {NAMESPACE}, which this account may not create directly"] = None
             return False
         pod = pod_of(owner)
         pod["metadata"]["name"] += f"-{secrets.token_hex(2)}"
         try:
             self._dry.create("pods", pod, NAMESPACE)
         except ApiError as error:
-            if denial(error) or not pod["spec"].pop("serviceAccountName", None):
+            if denial_message(error) or not pod["spec"].pop("serviceAccountName", None):
                 raise
             self._dry.create("pods", pod, NAMESPACE)  # its ServiceAccount may come only with the run
         return True
@@ -220,10 +227,10 @@ class DryRuns:
         If not, dry-run its creation and record its pods as unchecked.
         """
         if not self._has_namespace:
-            self.untried[f"holdfast's own pods, since there is no namespace {NAMESPACE} yet"] = None
+            self.unchecked[f"holdfast's own pods, since there is no namespace {NAMESPACE} yet"] = None
             if self._may("create", "namespaces", None):
                 body = {"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": NAMESPACE, "labels": MANAGED}}
-                with admitting(f"the namespace {NAMESPACE}", instead="create it first, as that policy requires"):
+                with skip_if_denied(f"the namespace {NAMESPACE}", instead="create it first, as that policy requires"):
                     self._dry.create("namespaces", body)
         return self._has_namespace
 
@@ -236,7 +243,7 @@ class DryRuns:
 
     def _dry_run_change(self, description: str, dry_run: Callable[[], object], *key_parts: str) -> None:
         """Dry-run a change once, and raise Skipped if it is denied. `key_parts` distinguish it in the cache."""
-        self._run_once(admitting(description)(dry_run), description, *key_parts)
+        self._run_once(skip_if_denied(description)(dry_run), description, *key_parts)
 
     def _run_once(self, dry_run: Callable[[], object], *key: str) -> None:
         """Call `dry_run` only once for each key. If it raised Skipped, raise that again on every call."""
@@ -255,6 +262,6 @@ class DryRuns:
             self._denials[key] = skipped
         except ApiError as error:  # no denial, such as a disruption budget's 429
             self._denials[key] = None
-            self.note(error)
+            self.record_unchecked(error)
         else:
             self._denials[key] = None

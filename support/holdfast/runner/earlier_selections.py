@@ -11,15 +11,15 @@ from typing import Any
 import yaml
 
 from holdfast.base.catalogue import promises
-from holdfast.runner.order import harm_of
+from holdfast.runner.order import disruption_level_of
 
 
-def narrow(scenario: Any, tags: set[str], config: Any) -> str:
+def drop_newer_faults(scenario: Any, tags: set[str], config: Any) -> str:
     """Remove the faults from a shipped scenario that the same --name or --tags did not select in release 15a9604.
 
     `tags` are the scenario's tags, including inherited ones. Return a message that says what was removed, or "".
     """
-    if not harm_of(tags):
+    if not disruption_level_of(tags):
         return ""
     if excluded := _excluding_tags(tags, config.tag_expression):
         scenario.mark_skipped()
@@ -33,7 +33,7 @@ def narrow(scenario: Any, tags: set[str], config: Any) -> str:
     return _truncate_steps(scenario, step_index, reason)
 
 
-def narrow_again(scenario: Any, description: str) -> str:
+def drop_previously_omitted_steps(scenario: Any, description: str) -> str:
     """For `--failed`, remove the steps that the first attempt left out, according to its result's description.
 
     Return a message that says what was removed, or "".
@@ -60,15 +60,15 @@ def _left_out_note(step: Any) -> str:
     return f'Left out: "{step.name}"'
 
 
-def fits(name: str, titles: Iterable[str]) -> bool:
+def name_matches(name: str, titles: Iterable[str]) -> bool:
     """Return whether a --name matches any of these titles, as a substring or as a regular expression."""
     return any(name in title or re.search(name, title) for title in titles)
 
 
 def _excluding_tags(tags: set[str], selection: Any) -> str:
     """Return the tags by which --tags excluded every scenario with this fault in release 15a9604, or ""."""
-    ids, together = tags & promises().keys(), set(_earlier()["together"])
-    old_tags = {old for new, old in _earlier()["tags"].items() if new in tags}
+    ids, together = tags & promises().keys(), set(_load_old_release()["together"])
+    old_tags = {old for new, old in _load_old_release()["tags"].items() if new in tags}
     inseparable = together if together <= ids else set()
     if not (old_tags or inseparable):
         return ""
@@ -91,7 +91,7 @@ def _first_unselected_fault(scenario: Any, config: Any) -> int | None:
     # A scenario that is new since then can also be requested by its promise id.
     selected_by_id = not old_names and any(tag in promises() and tag in str(config.tags) for tag in scenario.tags)
     for index, step in enumerate(scenario.steps):
-        old_scenarios = _earlier()["outages"].get(step.name)
+        old_scenarios = _load_old_release()["outages"].get(step.name)
         if (
             old_scenarios is not None
             and not selected_by_id
@@ -104,12 +104,14 @@ def _first_unselected_fault(scenario: Any, config: Any) -> int | None:
 def _is_selected_by_name(title: str, old_titles: Sequence[str], names: Iterable[str]) -> bool:
     """Return whether a --name matches an old title, or matches the current one and nothing in release 15a9604."""
     return any(
-        fits(name, old_titles) or (fits(name, [title]) and not fits(name, _earlier()["names"])) for name in names
+        name_matches(name, old_titles)
+        or (name_matches(name, [title]) and not name_matches(name, _load_old_release()["names"]))
+        for name in names
     )
 
 
 @cache
-def _earlier() -> Mapping[str, Any]:
+def _load_old_release() -> Mapping[str, Any]:
     """Load the scenario names, tags and outage steps of release 15a9604 from the YAML file next to this module."""
     table: Mapping[str, Any] = yaml.safe_load(Path(__file__).with_suffix(".yaml").read_text(encoding="utf-8"))
     return table

@@ -9,7 +9,7 @@ import behave
 from behave.matchers import ParseMatcher
 
 if TYPE_CHECKING:  # slow to import
-    from holdfast.scenario.injection.hits import Description
+    from holdfast.scenario.injection.hits import HitDeclaration
 
 Step = TypeVar("Step", bound=Callable[..., None])
 
@@ -22,14 +22,14 @@ class Decorator(Protocol):
 
 
 def given(
-    sentence: str, *, disruptive: bool = False, formerly: str | Sequence[str] = (), hits: Description | None = None
+    sentence: str, *, disruptive: bool = False, formerly: str | Sequence[str] = (), hits: HitDeclaration | None = None
 ) -> Decorator:
     """Define a Given step, which describes a state in the present tense. The arguments are the same as for `when`."""
     return _make_step_decorator(behave.given, sentence, formerly, hits, disruptive=disruptive or hits is not None)
 
 
 def when(
-    sentence: str, *, disruptive: bool = False, formerly: str | Sequence[str] = (), hits: Description | None = None
+    sentence: str, *, disruptive: bool = False, formerly: str | Sequence[str] = (), hits: HitDeclaration | None = None
 ) -> Decorator:
     """Define a When step, in which one actor does one thing. It records the outcome and asserts nothing.
 
@@ -55,7 +55,7 @@ def is_disruptive(step: Callable[..., object]) -> bool:
     return getattr(step, "disruptive", False)
 
 
-def successor(definition: Any) -> str:
+def current_pattern_of(definition: Any) -> str:
     """Return the current pattern of a step definition that has a former wording, or "" if it is current already."""
     return str(getattr(definition.func, "formerly", {}).get(definition.pattern, ""))
 
@@ -64,7 +64,7 @@ def _make_step_decorator(
     behave_decorator: Callable[[str], Decorator],
     current_pattern: str,
     formerly: str | Sequence[str],
-    hits: Description | None,
+    hits: HitDeclaration | None,
     *,
     disruptive: bool,
 ) -> Decorator:
@@ -74,7 +74,7 @@ def _make_step_decorator(
     if ":" in current_pattern and "Duration" not in ParseMatcher.TYPE_REGISTRY:
         from holdfast.runner import vocabulary  # slow to import
 
-        vocabulary.register_meanwhile()
+        vocabulary.register_provisionally()
 
     def declare(step: Step) -> Step:
         vars(step)["holdfast_step"] = True

@@ -18,12 +18,12 @@ from holdfast.runner import (
     step_faults,
     stopping,
 )
+from holdfast.runner.feature_targets import target_of_feature
 from holdfast.runner.handover import hand_over_from_default_runner
-from holdfast.runner.subjects import subject_of
 from holdfast.runner.tags import is_requested_wip
 from holdfast.runner.team_hooks import not_repeated_by_team_hook
-from holdfast.runner.workspace import refuse_foreign_start
-from holdfast.scenario.injection.hits import Announced, announce_hits
+from holdfast.runner.workspace import require_holdfast_runner
+from holdfast.scenario.injection.hits import DeclaredHits, set_declared_hits
 
 __all__ = [
     "after_all",
@@ -40,50 +40,50 @@ hand_over_from_default_runner()
 
 def before_features(features: Any, config: Any) -> Any:
     """Return the features to run, with one copy for each target. This hook is holdfast's own, not behave's."""
-    return lifecycle.for_whom(features, config)
+    return lifecycle.features_for_targets(features, config)
 
 
 @not_repeated_by_team_hook
 def before_all(context: Any) -> None:
     """Create a `Suite` for each profile. If the run cannot start, print the reason and exit with its code."""
     try:
-        refuse_foreign_start(context._runner, Path(context.config.base_dir))
-        context_state.store(context, "suites", lifecycle.start(context._runner.features, context.config))
+        require_holdfast_runner(context._runner, Path(context.config.base_dir))
+        context_state.store(context, "suites", lifecycle.start_run(context._runner.features, context.config))
     except Refusal as refusal:
-        lifecycle.refuse(refusal)
+        lifecycle.exit_with_refusal(refusal)
 
 
 @not_repeated_by_team_hook
 def after_all(context: Any) -> None:
     """Release the run's Lease."""
     if "holdfast_suites" in context:
-        lifecycle.stop(context.holdfast_suites)
+        lifecycle.end_run(context.holdfast_suites)
 
 
 @not_repeated_by_team_hook
 def before_scenario(context: Any, scenario: Any) -> None:
     """Skip a scenario that cannot run here, with the reason. Otherwise create its `World`."""
-    tags, subject = {str(tag) for tag in scenario.effective_tags}, subject_of(scenario.feature)
+    tags, subject = {str(tag) for tag in scenario.effective_tags}, target_of_feature(scenario.feature)
     if is_requested_wip(scenario, context.config):
         tags.remove("wip")
     suite = lifecycle.suite_of(context.holdfast_suites, subject)
     context_state.store(context, "suite", suite)
-    reason = subject.missing or outline_rows.reason_to_skip(scenario)
+    reason = subject.skip_reason or outline_rows.reason_to_skip(scenario)
     reason = reason or lifecycle.reason_to_skip(suite, tags, subject.entry)
     if reason:
         scenario.skip(reason)
         return
-    world = lifecycle.begin(suite, tags, subject.entry)
+    world = lifecycle.begin_scenario(suite, tags, subject.entry)
     context_state.store(context, "world", world)
-    advising.heed_fix(world, scenario)
-    maintenance.observe_from_elsewhere(world, step_faults.named_in(scenario.all_steps, world))
+    advising.accept_pass_if_fixed(world, scenario)
+    maintenance.avoid_drained_observers(world, step_faults.faults_named_in(scenario.all_steps, world))
 
 
 @not_repeated_by_team_hook
 def before_step(context: Any, step: Any) -> None:
     """Restrict the step to the faults that `holdfast profile check` lists for it."""
     if world := context_state.world_of(context):
-        announce_hits(world, step_faults.announced(step, world))
+        set_declared_hits(world, step_faults.declared_faults_of(step, world))
 
 
 @not_repeated_by_team_hook
@@ -96,19 +96,19 @@ def after_step(context: Any, step: Any) -> None:
         return
     world = context_state.world_of(context)
     if world:
-        announce_hits(world, Announced())  # a team's hook, or its step that has called this one, goes on
-        advising.note_blame(world, step)
-    needs.skip_if_told(context.scenario, step)
-    rerun.note_red_step(context.config, context.scenario, step)
+        set_declared_hits(world, DeclaredHits())  # a team's hook, or its step that has called this one, goes on
+        advising.attach_blamed_findings(world, step)
+    needs.skip_if_requested(context.scenario, step)
+    rerun.record_failed_step(context.config, context.scenario, step)
     if world is None:
         return
     try:
-        lifecycle.judge(world.suite, step, world)
-        lifecycle.judge_traffic(world, step)
+        lifecycle.validate_step_result(world.suite, step, world)
+        lifecycle.validate_traffic(world, step)
     except Refusal:
         context.scenario.continue_after_failed_step = False
         raise
-    shared_faults.decide_after(context.scenario, step)
+    shared_faults.decide_whether_to_continue(context.scenario, step)
     world.ending = any(step is other for other in list(context.scenario.all_steps)[-2:-1])
 
 
@@ -116,5 +116,8 @@ def after_step(context: Any, step: Any) -> None:
 def after_scenario(context: Any, scenario: Any) -> None:
     """Collect diagnostics, clean up, and check the invariants. A failed clean-up or invariant fails the scenario."""
     if world := context_state.world_of(context):
-        with stopping.watch_ended_after(scenario, world.suite.stop), advising.advising_after(world, scenario):
-            lifecycle.finish(world, failed=scenario.status.has_failed(), abort=context.abort)
+        with (
+            stopping.apply_stop_after_cleanup(scenario, world.suite.stop),
+            advising.advise_after_cleanup(world, scenario),
+        ):
+            lifecycle.finish_scenario(world, failed=scenario.status.has_failed(), abort=context.abort)

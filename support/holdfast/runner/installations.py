@@ -22,6 +22,6 @@ def installation_for(world: World) -> Installation:
     for variable in secret_variables([world.suite.profile]):
         REDACTOR.register(os.environ.get(variable))
     systems = [] if world.subject else systems_in(world.suite.profile.promises)
-    vocabulary.prefer(systems)
+    vocabulary.prefer_systems(systems)
     installation_class = next((system.installation for system in systems if system.installation), None)
     return resolved(installation_class)(world) if installation_class else GenericSystem(world)

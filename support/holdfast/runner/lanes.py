@@ -6,13 +6,13 @@ import os
 from collections import Counter, deque
 from collections.abc import Callable, Collection, Mapping, Sequence
 
-from holdfast.clusters.choice import Choice
+from holdfast.clusters.choice import ClusterChoice
 from holdfast.clusters.existing import EXISTING
 from holdfast.kube import ApiError
 from holdfast.kube.quantities import amount
 from holdfast.kube.workloads import is_schedulable
 from holdfast.profiles import Profile
-from holdfast.runner.order import Unit
+from holdfast.runner.order import WorkUnit
 
 _FREE_SHARE = 0.5  # of an existing cluster's cores: it has other work, too
 
@@ -20,8 +20,8 @@ _FREE_SHARE = 0.5  # of an existing cluster's cores: it has other work, too
 class Lanes:
     """One queue of scenarios (a "lane") for each profile. Lanes run in parallel, each one scenario at a time."""
 
-    def __init__(self, units: Mapping[str, Sequence[Unit]] | None = None, width: int = 1) -> None:
-        self.width = width  # profiles at a time
+    def __init__(self, units: Mapping[str, Sequence[WorkUnit]] | None = None, width: int = 1) -> None:
+        self.concurrency = width  # profiles at a time
         self._waiting = {name: deque(queue) for name, queue in (units or {}).items()}
         self._profile_by_unit = {unit: name for name, queue in self._waiting.items() for unit in queue}
 
@@ -37,11 +37,11 @@ class Lanes:
     def __contains__(self, unit: object) -> bool:
         return unit in self._profile_by_unit
 
-    def take(self, running: Collection[Unit]) -> Unit | None:
+    def pop_next(self, running: Collection[WorkUnit]) -> WorkUnit | None:
         """Pop the next scenario from the longest queue that has none running. Return None if none may start now."""
         busy = {self._profile_by_unit[unit] for unit in running if unit in self}
         free = [queue for name, queue in self._waiting.items() if queue and name not in busy]
-        return max(free, key=len).popleft() if free and len(busy) < self.width else None
+        return max(free, key=len).popleft() if free and len(busy) < self.concurrency else None
 
     def clear(self) -> None:
         """Drop all scenarios that have not started."""
@@ -49,19 +49,19 @@ class Lanes:
             queue.clear()
 
 
-def lanes_of(units: Mapping[Unit, str], profiles: Mapping[str, Profile], width: Callable[[], int]) -> Lanes:
+def plan_lanes(units: Mapping[WorkUnit, str], profiles: Mapping[str, Profile], width: Callable[[], int]) -> Lanes:
     """Queue by profile the scenarios that may run in parallel. The result is empty unless two can run at once.
 
     `units` maps each scenario to its profile's name. `width` returns how many may run at once.
     """
     namespace_counts = Counter(profile.cluster.namespace for profile in profiles.values())
-    hosts = {name: {store.name for store in profile.outside.values()} for name, profile in profiles.items()}
+    hosts = {name: {store.name for store in profile.external_stores.values()} for name, profile in profiles.items()}
     independent: set[str] = set()
     for name, profile in profiles.items():
         shares_host = any(hosts[name] & hosts[other] for other in hosts if other != name)
         if namespace_counts[profile.cluster.namespace] == 1 and _shares_nothing(profile) and not shares_host:
             independent.add(name)
-    queues: dict[str, list[Unit]] = {}
+    queues: dict[str, list[WorkUnit]] = {}
     for unit, name in units.items():
         if name in independent and unit.local:
             queues.setdefault(name, []).append(unit)
@@ -79,7 +79,7 @@ def _shares_nothing(profile: Profile) -> bool:
     return not (profile.workloads or profile.web)
 
 
-def room_in(cluster_choice: Choice) -> int:
+def parallel_capacity(cluster_choice: ClusterChoice) -> int:
     """Return how many targets can be tested at once, at one CPU core each. A lab cluster has this machine's cores."""
     if cluster_choice.platform.name != EXISTING:
         return os.cpu_count() or 1

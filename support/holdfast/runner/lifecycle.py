@@ -13,52 +13,52 @@ from dataclasses import replace
 from datetime import UTC, datetime
 from typing import Any, NoReturn
 
-from holdfast.base.cleaning import raise_first
+from holdfast.base.cleaning import raise_cleanup_errors
 from holdfast.base.errors import ExitCode, Refusal, Unknown
 from holdfast.base.explanation import complaint_text
-from holdfast.base.interrupts import is_stopping, put_off, raised
+from holdfast.base.interrupts import defer_signals, is_stopping, raise_keyboard_interrupt
 from holdfast.base.limits import Limits
-from holdfast.base.progress import Steps
-from holdfast.base.settings import Settings, settings_from
-from holdfast.base.waiting import not_counted
-from holdfast.checks.diagnosis import faults_of_others, known_causes, logged_errors
-from holdfast.checks.maintenance import demand_node
+from holdfast.base.progress import ProgressReporter
+from holdfast.base.settings import RunSettings, settings_from
+from holdfast.base.waiting import excluded_from_timeouts
+from holdfast.checks.diagnosis import describe_faults_of_other_runs, known_causes, logged_errors
+from holdfast.checks.maintenance import require_drained_node_exists
 from holdfast.clusters import choice, lab, load_generator
 from holdfast.clusters.base import ClusterProvider
-from holdfast.clusters.choice import Choice
+from holdfast.clusters.choice import ClusterChoice
 from holdfast.clusters.existing import EXISTING
-from holdfast.faults.stop import StopWatch
+from holdfast.faults.stop import StopMonitor
 from holdfast.findings.commands import holdfast_test
 from holdfast.kube import ApiError, Cluster, NotFound
 from holdfast.observer import leftovers, presence
 from holdfast.observer.observer import Observer
 from holdfast.profiles import Profile
-from holdfast.profiles.live import completed
-from holdfast.profiles.subject import about
+from holdfast.profiles.live import complete_from_cluster
+from holdfast.profiles.subject import narrow_profile
 from holdfast.report.attach import attach_all, attach_text
 from holdfast.report.caveats import attach_caveat
-from holdfast.report.chat import warning
-from holdfast.report.diagnostics import collect
-from holdfast.report.environment import COMMAND, LEFT
+from holdfast.report.chat import announcements
+from holdfast.report.diagnostics import collect_diagnostics
+from holdfast.report.environment import FULL_RUN_COMMAND_PROPERTY, LEFTOVER_DATA_PROPERTY
 from holdfast.report.folders import results_dir
-from holdfast.report.formatter import also_checked, contradiction, expect_red, explain
+from holdfast.report.formatter import add_checked_promises, add_diagnosed_causes, add_known_defects, flaky_pass_message
 from holdfast.report.report import write_environment
 from holdfast.runner import order, rbac
 from holdfast.runner.agreed_limits import known_defects
-from holdfast.runner.equipment import install_observer, open_fault_session, source_of_pods, stop_watch
-from holdfast.runner.guard import NothingRunGuard
+from holdfast.runner.cluster_setup import create_stop_watch, install_observer, open_fault_session, resolve_pod_source
+from holdfast.runner.cpu_steal import CpuTicks
+from holdfast.runner.empty_run_guard import NothingRunGuard
+from holdfast.runner.feature_targets import FeatureTarget, expand_for_targets, target_of_feature
 from holdfast.runner.installations import installation_for
-from holdfast.runner.needs import Needs
+from holdfast.runner.needs import NeedsChecker
 from holdfast.runner.run_hooks import hooks_for
-from holdfast.runner.steal import CpuTicks
-from holdfast.runner.subjects import Subject, for_every_subject, subject_of
-from holdfast.runner.tags import needs, promise_ids, waived
+from holdfast.runner.tags import needs, promise_ids, why_disabled
 from holdfast.runner.versions import versions_of
 from holdfast.scenario.cleanup import interrupted
-from holdfast.scenario.cleanup.drift import arrangement, surroundings
-from holdfast.scenario.durations import keep_durations
+from holdfast.scenario.cleanup.drift import snapshot_config, snapshot_related_objects
+from holdfast.scenario.durations import await_stated_durations
 from holdfast.scenario.incident import Incident
-from holdfast.scenario.injection.injector import fault_lasts, find_injector, unexplained_restarts
+from holdfast.scenario.injection.injector import find_injector, is_fault_ongoing, unexplained_restarts
 from holdfast.scenario.judging.outages import publish
 from holdfast.scenario.suite import FaultSession, Lazy, Suite
 from holdfast.scenario.traffic.traffic_guard import TrafficFails, guard_of
@@ -67,31 +67,31 @@ from holdfast.scenario.world import World
 _SCENARIO_NUMBERS = itertools.count(1)  # of the scenarios of this process
 
 
-def for_whom(features: Sequence[Any], config: Any) -> list[Any]:
+def features_for_targets(features: Sequence[Any], config: Any) -> list[Any]:
     """Return a copy of each feature for each of its targets, and print which selected features have no target.
 
     Raises Refusal if a profile or limit is invalid, or if the cluster must be queried for its systems and does not
     respond.
     """
-    cluster_choice = choice.settle(lambda line: sys.stdout.write(f"{line}\n"))
+    cluster_choice = choice.choose_and_export(lambda line: sys.stdout.write(f"{line}\n"))
     expanded, hooks = (
-        for_every_subject(features, choice.settle_profiles(cluster_choice)),
+        expand_for_targets(features, choice.choose_profiles(cluster_choice)),
         hooks_for(cluster_choice.platform),
     )
     deploy_problems = {
-        name: hooks.why_undelivered(name) for name in {subject_of(feature).profile for feature in expanded}
+        name: hooks.why_not_deployed(name) for name in {target_of_feature(feature).profile for feature in expanded}
     }
     for feature in expanded:
-        if reason := deploy_problems[subject_of(feature).profile]:
-            feature.subject = replace(subject_of(feature), missing=reason, unpromised_folder="")
-    selected = [subject_of(feature) for feature in expanded if order.chosen_tags([feature], config)]
+        if reason := deploy_problems[target_of_feature(feature).profile]:
+            feature.subject = replace(target_of_feature(feature), skip_reason=reason, unpromised_folder="")
+    selected = [target_of_feature(feature) for feature in expanded if order.selected_scenario_tags([feature], config)]
     sys.stdout.write("".join(f"Skipped: {reason}.\n" for reason in _reasons_for_skipping(selected)))
     return expanded
 
 
-def _reasons_for_skipping(subjects: Sequence[Subject]) -> list[str]:
+def _reasons_for_skipping(subjects: Sequence[FeatureTarget]) -> list[str]:
     """Return each distinct reason why features have no target. Folders that no profile covers share one line."""
-    folder_by_reason = {subject.missing: subject.unpromised_folder for subject in subjects if subject.missing}
+    folder_by_reason = {subject.skip_reason: subject.unpromised_folder for subject in subjects if subject.skip_reason}
     folders = [folder for folder in folder_by_reason.values() if folder]
     if len(folders) <= 1:
         return list(folder_by_reason)
@@ -99,18 +99,18 @@ def _reasons_for_skipping(subjects: Sequence[Subject]) -> list[str]:
     return [f"the features that no profile of this run covers ({', '.join(folders)})", *other_reasons]
 
 
-def start(features: Sequence[Any], config: Any) -> Mapping[str, Suite]:
+def start_run(features: Sequence[Any], config: Any) -> Mapping[str, Suite]:
     """Start the run, and return a `Suite` for each profile that has selected scenarios, by the profile's name.
 
     Raises Refusal within five seconds if the run cannot start.
     """
-    signal.signal(signal.SIGTERM, raised)
+    signal.signal(signal.SIGTERM, raise_keyboard_interrupt)
     settings = settings_from()
-    cluster_choice = choice.settle(lambda line: sys.stdout.write(f"{line}\n"))
-    profiles = choice.settle_profiles(cluster_choice)
+    cluster_choice = choice.choose_and_export(lambda line: sys.stdout.write(f"{line}\n"))
+    profiles = choice.choose_profiles(cluster_choice)
     limits = Limits().scaled(settings.patience)
     cluster = cluster_choice.connect(limits.connect)
-    source = source_of_pods(profiles.values(), cluster_choice.platform, cluster)
+    source = resolve_pod_source(profiles.values(), cluster_choice.platform, cluster)
     suites: dict[str, Suite] = {}
     tags = _tags_by_profile(features, profiles, config)
 
@@ -119,7 +119,7 @@ def start(features: Sequence[Any], config: Any) -> Mapping[str, Suite]:
 
         After a fault the clock keeps running, because the wait may be measuring a promise.
         """
-        with nullcontext() if any(suite.faults.made for suite in suites.values()) else not_counted():
+        with nullcontext() if any(suite.faults.cached_value for suite in suites.values()) else excluded_from_timeouts():
             return install_observer(cluster, source, limits, settings.run, [suite.profile for suite in suites.values()])
 
     observer = Lazy(create_observer)
@@ -127,23 +127,33 @@ def start(features: Sequence[Any], config: Any) -> Mapping[str, Suite]:
         profile = _check_and_complete_profile(
             profiles[name], cluster, cluster_choice.platform, scenario_tags
         ).model_copy(update={"observer": source})
-        watch = stop_watch(cluster, profile, [profiles[other] for other in tags], observer)
-        faults = _faults(cluster, profile, limits, settings, cluster_choice.platform, watch)
+        watch = create_stop_watch(cluster, profile, [profiles[other] for other in tags], observer)
+        faults = _lazy_fault_session(cluster, profile, limits, settings, cluster_choice.platform, watch)
         notices = _leftover_notices(cluster, profile, settings.run)
         suites[name] = Suite(
-            settings, profile, cluster, cluster_choice.platform, limits, observer, faults, stop=watch, left=notices
+            settings,
+            profile,
+            cluster,
+            cluster_choice.platform,
+            limits,
+            observer,
+            faults,
+            stop=watch,
+            leftover_notices=notices,
         )
     scenarios = list(itertools.chain.from_iterable(tags.values()))
-    load_generator.build_if_needed(scenarios, cluster, Steps())
-    hooks_for(cluster_choice.platform).catch_up(scenarios, list(tags))
+    load_generator.build_if_needed(scenarios, cluster, ProgressReporter())
+    hooks_for(cluster_choice.platform).install_missing(scenarios, list(tags))
     config.reporters.append(NothingRunGuard(config))
-    write_environment(results_dir(), describe(suites, cluster_choice) | versions_of(features, suites))
+    write_environment(results_dir(), environment_properties(suites, cluster_choice) | versions_of(features, suites))
     titles = ", ".join(dict.fromkeys(suite.profile.title for suite in suites.values()))
     patience = "" if settings.patience == 1 else f", with timeouts multiplied by {settings.patience:g}"
     sys.stdout.write(f"Run {settings.run}: {titles} in {cluster.context}{patience}.\n")
-    if notices := list(dict.fromkeys(itertools.chain.from_iterable(suite.left for suite in suites.values()))):
+    if notices := list(
+        dict.fromkeys(itertools.chain.from_iterable(suite.leftover_notices for suite in suites.values()))
+    ):
         sys.stdout.write("".join(f"Note: {line}\n" for line in notices))
-        write_environment(results_dir(), {LEFT: " ".join(notices)})
+        write_environment(results_dir(), {LEFTOVER_DATA_PROPERTY: " ".join(notices)})
     presence.begin(cluster, settings.run, {suite.profile.cluster.namespace for suite in suites.values()})
     return suites
 
@@ -156,12 +166,12 @@ def _leftover_notices(cluster: Cluster, profile: Profile, run: str) -> list[str]
         return [f"Could not check whether earlier runs have left test data: {error}"]
 
 
-def suite_of(suites: Mapping[str, Suite], subject: Subject) -> Suite:
+def suite_of(suites: Mapping[str, Suite], subject: FeatureTarget) -> Suite:
     """Return the `Suite` of a target's profile, or the first one if the target has no profile."""
     return suites.get(subject.profile) or next(iter(suites.values()))
 
 
-def refuse(refusal: Refusal) -> NoReturn:
+def exit_with_refusal(refusal: Refusal) -> NoReturn:
     """Print why the run cannot start, and exit at once with that error's code, without a traceback or summary.
 
     sys.exit would not work: behave would catch it, print its summary and exit with 1.
@@ -177,15 +187,15 @@ def reason_to_skip(suite: Suite, tags: set[str], subject: str = "") -> str:
 
     `subject` names the store or website that it tests. It is empty for the whole platform.
     """
-    reason, profile = waived(tags, datetime.now(UTC).date()), about(suite.profile, subject)
-    return reason or Needs(suite.cluster, suite.platform, profile, suite.run).lacking(needs(tags))
+    reason, profile = why_disabled(tags, datetime.now(UTC).date()), narrow_profile(suite.profile, subject)
+    return reason or NeedsChecker(suite.cluster, suite.platform, profile, suite.run).why_unmet(needs(tags))
 
 
-def begin(suite: Suite, tags: set[str], subject: str = "") -> World:
+def begin_scenario(suite: Suite, tags: set[str], subject: str = "") -> World:
     """Create the `World` for a scenario. `subject` names the store or website to test, or is "" for the platform."""
     suite.stop.close()  # an environment.py of release 0.1 does not close it after the previous scenario
     if tags & {"disruptive", "destructive"}:
-        suite.stop.refuse_after_stop()
+        suite.stop.require_run_not_stopped()
     first_promise = next(iter(promise_ids(tags)), "none").replace("-", "").lower()
     # The worker and the counter keep the name unique, even if two scenarios of one promise run at once.
     name = f"{first_promise}w{suite.settings.worker}n{next(_SCENARIO_NUMBERS)}"
@@ -193,8 +203,8 @@ def begin(suite: Suite, tags: set[str], subject: str = "") -> World:
     world.installation = installation_for(world)
     if suite.platform.name == "embedded":  # its nodes run on this host
         world.things.put(CpuTicks.now())
-    expect_red(known_defects(suite.profile, tags, datetime.now(UTC).date()))
-    world.contradiction = contradiction(lambda: _configuration_snapshot(world))
+    add_known_defects(known_defects(suite.profile, tags, datetime.now(UTC).date()))
+    world.contradiction = flaky_pass_message(lambda: _configuration_snapshot(world))
     return world
 
 
@@ -203,46 +213,46 @@ def _configuration_snapshot(world: World) -> str:
 
     It is read once for each target, before any fault.
     """
-    cached, suite = world.suite.set_up, world.suite
+    cached, suite = world.suite.initial_configs, world.suite
     if world.subject not in cached:
         cached[world.subject] = (
-            f"{suite.profile!r} {arrangement(world.installation)} {surroundings(world.installation)}"
+            f"{suite.profile!r} {snapshot_config(world.installation)} {snapshot_related_objects(world.installation)}"
         )
     return cached[world.subject]
 
 
-def judge(suite: Suite, step: Any, world: World | None = None) -> None:
+def validate_step_result(suite: Suite, step: Any, world: World | None = None) -> None:
     """Discard a step's result and raise Refusal if the run has lost its Lease, or its drained node was deleted."""
     try:
         suite.check_lease()
         if world:
-            demand_node(world, red=step.exception is not None)
+            require_drained_node_exists(world, scenario_failed=step.exception is not None)
     except Refusal:
         step.exception = step.error_message = None  # behave keeps the first error: it would count as a broken promise
         raise
 
 
-def judge_traffic(world: World, step: Any) -> None:
+def validate_traffic(world: World, step: Any) -> None:
     """Raise Refusal if the test traffic was stopped for failing, unless the step has a valid error of its own.
 
     The step's error is discarded if holdfast's own traffic overloaded the target.
     """
     try:
-        guard_of(world).demand_going()
+        guard_of(world).require_running()
     except TrafficFails as refusal:
-        if step.exception is None or (refusal.our_doing and not isinstance(step.exception, TrafficFails)):
+        if step.exception is None or (refusal.caused_by_own_load and not isinstance(step.exception, TrafficFails)):
             step.exception = step.error_message = None
             raise
 
 
-def finish(world: World, *, failed: bool, abort: Callable[[str], object]) -> None:
+def finish_scenario(world: World, *, failed: bool, abort: Callable[[str], object]) -> None:
     """End a scenario: collect diagnostics, then clean up. Raise the first error of the clean-up or its checks.
 
     Ctrl-C does not interrupt the clean-up. `abort` is called afterwards instead, so that no other scenario runs.
     """
     if not failed:
         _wait_out_durations(world, abort)
-    with put_off(abort):
+    with defer_signals(abort):
         try:
             _diagnose_and_clean_up(world, failed=failed)
         except Refusal as refusal:
@@ -258,14 +268,14 @@ def _wait_out_durations(world: World, abort: Callable[[str], object]) -> None:
     """
     try:
         with contextlib.suppress(Refusal):  # `_diagnose_and_clean_up` raises it again
-            keep_durations(world)
+            await_stated_durations(world)
     except KeyboardInterrupt:
         abort("KeyboardInterrupt")
 
 
 def _diagnose_and_clean_up(world: World, *, failed: bool) -> None:
     """Collect diagnostics after a failure, run the clean-ups, attach their logs, and raise the first error."""
-    world.suite.stop.let_clean_up()
+    world.suite.stop.begin_clean_up()
     if is_stopping():  # evidence would only delay the revert
         interrupted.end_traffic(world)
     elif failed:
@@ -273,7 +283,7 @@ def _diagnose_and_clean_up(world: World, *, failed: bool) -> None:
     keep = world.suite.settings.keep
     clean_up_results = world.clean_ups.run(keep=keep == "all" or (keep == "failed" and failed))
     _publish_outages(world)
-    for notice in world.suite.left:
+    for notice in world.suite.leftover_notices:
         attach_caveat(notice)
     changes = world.suite.cluster.mutations[world.changes_before :]
     if changes:
@@ -283,12 +293,12 @@ def _diagnose_and_clean_up(world: World, *, failed: bool) -> None:
     if clean_up_results:
         attach_text("Clean-up", "\n".join(map(str, clean_up_results)))
     any_failure = failed or bool(world.contradiction) or any(entry.error for entry in clean_up_results)
-    demand_node(world, red=any_failure)
+    require_drained_node_exists(world, scenario_failed=any_failure)
     # A scenario that failed for another reason is no evidence that an invariant holds.
-    also_checked(promise for promise, kept in world.invariants.items() if not (kept and any_failure))
+    add_checked_promises(promise for promise, kept in world.invariants.items() if not (kept and any_failure))
     world.suite.check_lease()
-    raise_first(clean_up_results)
-    world.suite.stop.demand(although_cleaning=True)
+    raise_cleanup_errors(clean_up_results)
+    world.suite.stop.raise_if_stopped(even_during_clean_up=True)
     if world.contradiction and not failed:
         raise Unknown(world.contradiction)
 
@@ -298,26 +308,31 @@ def _publish_outages(world: World) -> None:
     incident, injector = world.find_incident(Incident), find_injector(world)
     traffic = world.find_traffic()
     if incident and incident.traffic is not traffic:
-        publish(incident.traffic, struck=True)
+        publish(incident.traffic, fault_injected=True)
     if traffic:
-        publish(traffic, struck=bool(injector and injector.struck))
+        publish(traffic, fault_injected=bool(injector and injector.has_injected))
 
 
-def stop(suites: Mapping[str, Suite]) -> None:
+def end_run(suites: Mapping[str, Suite]) -> None:
     """End the run, and release any Lease that it holds."""
     for suite in suites.values():
-        if suite.faults.made:
-            suite.faults.made.release()
+        if suite.faults.cached_value:
+            suite.faults.cached_value.release()
     presence.end()
 
 
-def describe(suites: Mapping[str, Suite], cluster_choice: Choice) -> dict[str, str]:
+def environment_properties(suites: Mapping[str, Suite], cluster_choice: ClusterChoice) -> dict[str, str]:
     """Return the properties for the report's environment page: profiles, cluster, settings and command."""
     suite = next(iter(suites.values()))
     cluster, settings = suite.cluster, dict(line.split(" ", 1) for line in suite.settings.lines())
-    properties = {"profile": ", ".join(suites), "context": f"{cluster.context}, because {cluster_choice.why}"}
+    properties = {"profile": ", ".join(suites), "context": f"{cluster.context}, because {cluster_choice.reason}"}
     properties |= {"platform": suite.platform.name, "Kubernetes": cluster.version(), "server": cluster.server}
-    return {**properties, **settings, "limits": "; ".join(suite.limits.lines()), COMMAND: holdfast_test()}
+    return {
+        **properties,
+        **settings,
+        "limits": "; ".join(suite.limits.lines()),
+        FULL_RUN_COMMAND_PROPERTY: holdfast_test(),
+    }
 
 
 def _tags_by_profile(
@@ -327,8 +342,8 @@ def _tags_by_profile(
     default_profile = next(iter(profiles))
     tags_by_profile: dict[str, list[set[str]]] = {}
     for feature in features:
-        subject = subject_of(feature)
-        if not subject.missing and (tags := order.chosen_tags([feature], config)):
+        subject = target_of_feature(feature)
+        if not subject.skip_reason and (tags := order.selected_scenario_tags([feature], config)):
             tags_by_profile.setdefault(subject.profile or default_profile, []).extend(tags)
     return tags_by_profile or {default_profile: []}
 
@@ -340,19 +355,19 @@ def _check_and_complete_profile(
 
     Raises Refusal if its namespace is missing, or the account lacks permissions for scenarios with these tags.
     """
-    refuse_absent_system(cluster, profile, platform)
-    inapplicable = rbac.without_means(profile, machines=platform.node_faults is not None)
-    rbac.demand(cluster, profile, rbac.uses_of(scenario_tags, inapplicable))
-    return completed(profile, cluster)
+    require_testable_namespace(cluster, profile, platform)
+    inapplicable = rbac.inapplicable_groups(profile, machines=platform.node_faults is not None)
+    rbac.require_permissions(cluster, profile, rbac.groups_for_tags(scenario_tags, inapplicable))
+    return complete_from_cluster(profile, cluster)
 
 
-def _faults(
+def _lazy_fault_session(
     cluster: Cluster,
     profile: Profile,
     limits: Limits,
-    settings: Settings,
+    settings: RunSettings,
     platform: ClusterProvider,
-    watch: StopWatch | None = None,
+    watch: StopMonitor | None = None,
 ) -> Lazy[FaultSession]:
     """Return a fault session that is opened on first use, and then warns the chat that faults are starting."""
 
@@ -368,13 +383,15 @@ def _faults(
         )
         target = f'in the namespace "{profile.cluster.namespace}" of "{cluster.context}"'
         with contextlib.suppress(OSError):  # the caller must get the session, or nobody would release it
-            warning.note(f"Faults begin: run {settings.run} breaks things on purpose {target}. holdfast halt stops it.")
+            announcements.queue_message(
+                f"Faults begin: run {settings.run} breaks things on purpose {target}. holdfast halt stops it."
+            )
         return session
 
     return Lazy(open_session)
 
 
-def refuse_absent_system(cluster: Cluster, profile: Profile, platform: ClusterProvider) -> None:
+def require_testable_namespace(cluster: Cluster, profile: Profile, platform: ClusterProvider) -> None:
     """Raise Refusal if the profile's namespace is missing, cannot be read, or is `default` or `kube-*`."""
     namespace = profile.cluster.namespace
     if namespace == "default" or namespace.startswith("kube-"):
@@ -402,7 +419,7 @@ def _collect_diagnostics(world: World) -> None:
     _diagnose_platform(world)
     try:
         selectors = [part.selector for part in profile.entries.values()]
-        attach_all(collect(world.suite.cluster, profile.cluster.namespace, selectors))
+        attach_all(collect_diagnostics(world.suite.cluster, profile.cluster.namespace, selectors))
     except Exception as error:  # evidence must never hide what went wrong before it
         attach_text("Diagnostics could not be collected", f"{type(error).__name__}: {error}")
 
@@ -410,9 +427,9 @@ def _collect_diagnostics(world: World) -> None:
 def _diagnose_platform(world: World) -> None:
     """Inspect the platform for likely causes of a failure, and add them to the scenario's result."""
     try:
-        causes = [*faults_of_others(world.installation), *unexplained_restarts(world)]
+        causes = [*describe_faults_of_other_runs(world.installation), *unexplained_restarts(world)]
         problems = known_causes(world.installation)
-        if fault_lasts(world):  # what was found may be the run's own doing
+        if is_fault_ongoing(world):  # what was found may be the run's own doing
             meanwhile = problems
         else:
             causes += problems
@@ -422,7 +439,7 @@ def _diagnose_platform(world: World) -> None:
         return
     if ticks_at_start := world.things.find(CpuTicks):
         meanwhile = [*ticks_at_start.steal_since(), *meanwhile]
-    explain(causes, meanwhile)
+    add_diagnosed_causes(causes, meanwhile)
     attach_text(
         "Diagnosis of the platform",
         "\n".join(map(complaint_text, [*causes, *meanwhile]))

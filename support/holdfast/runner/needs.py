@@ -9,8 +9,8 @@ from typing import Any, TypeVar, cast
 from behave.model_type import Status
 
 from holdfast.base.errors import Skipped
-from holdfast.base.waiting import is_own_trouble
-from holdfast.checks.places import why_no_zones
+from holdfast.base.waiting import is_cluster_connection_error
+from holdfast.checks.failure_domains import why_no_zones
 from holdfast.clusters import lab
 from holdfast.clusters.base import ClusterProvider
 from holdfast.failover.external import opt_in
@@ -18,10 +18,10 @@ from holdfast.failover.store import KINDS
 from holdfast.faults import volumes
 from holdfast.faults.drain import why_no_drain
 from holdfast.faults.node_agent.fault import why_no_agent
-from holdfast.faults.processes import Place, unstoppable
+from holdfast.faults.processes import ContainerRef, why_cannot_freeze
 from holdfast.kube import ApiError, Cluster, Json
-from holdfast.kube.rollouts import why_not_released
-from holdfast.kube.workloads import instances, is_ready, is_reserved, is_schedulable
+from holdfast.kube.rollouts import why_cannot_roll_out
+from holdfast.kube.workloads import has_blocking_taint, is_ready, is_schedulable, list_owned_pods
 from holdfast.profiles import Profile
 from holdfast.profiles.stores import DATABASE, QUEUE
 from holdfast.profiles.workload import WorkloadSection
@@ -29,12 +29,12 @@ from holdfast.programs import optional
 from holdfast.runner import netpol_preflight, rbac
 from holdfast.runner.run_hooks import hooks_for
 from holdfast.runner.tags import Tag
-from holdfast.scenario.platform.store_workload import component_of
+from holdfast.scenario.platform.store_workload import workload_class_for
 
 T = TypeVar("T")
 
 
-def skip_if_told(scenario: Any, step: Any) -> None:
+def skip_if_requested(scenario: Any, step: Any) -> None:
     """If a step has raised Skipped, clear its error and skip the rest of the scenario with that reason."""
     if isinstance(step.exception, Skipped):
         reason, step.exception, step.error_message = str(step.exception), None, None
@@ -42,7 +42,7 @@ def skip_if_told(scenario: Any, step: Any) -> None:
         scenario.skip(reason)
 
 
-def decisive(needs: Iterable[Tag]) -> list[Tag]:
+def effective_needs(needs: Iterable[Tag]) -> list[Tag]:
     """Return the @needs tags that must be met.
 
     @needs.node_loss replaces the tags for node power and network, because the node agent can simulate the loss.
@@ -53,22 +53,22 @@ def decisive(needs: Iterable[Tag]) -> list[Tag]:
     return tags
 
 
-class Needs:
+class NeedsChecker:
     """Checks @needs tags against the cluster, its provider and the profile. It caches facts about the cluster."""
 
     def __init__(self, cluster: Cluster, platform: ClusterProvider, profile: Profile, run: str = "run") -> None:
         self._cluster, self._platform, self._profile, self._run = cluster, platform, profile, run
         self._cache: dict[str, Any] = {}
 
-    def about(self, profile: Profile) -> Needs:
+    def for_profile(self, profile: Profile) -> NeedsChecker:
         """Return a checker for another profile, which shares this one's cache."""
-        narrowed = Needs(self._cluster, self._platform, profile, self._run)
+        narrowed = NeedsChecker(self._cluster, self._platform, profile, self._run)
         narrowed._cache = self._cache
         return narrowed
 
-    def lacking(self, needs: Iterable[Tag]) -> str:
+    def why_unmet(self, needs: Iterable[Tag]) -> str:
         """Return why a scenario with these @needs tags cannot run here, or "" if it can."""
-        return "; ".join(dict.fromkeys(filter(None, map(self._why_unmet, decisive(needs)))))
+        return "; ".join(dict.fromkeys(filter(None, map(self._why_unmet, effective_needs(needs)))))
 
     def _why_unmet(self, need: Tag) -> str:
         """Return why one @needs tag is not met, or "" if it is."""
@@ -85,7 +85,7 @@ class Needs:
             "metrics": lambda: self._cached("metrics", self._why_no_metrics),
             "ingress": self._why_no_ingress,
             "network_policies": self._why_no_network_policies,
-            "own.clusters": lambda: self._profile.lacking(name) or self._why_not_permitted("clusters"),
+            "own.clusters": lambda: self._profile.unmet_need(name) or self._why_not_permitted("clusters"),
             "sized_volumes": self._why_no_sized_volumes,
             "freezing": self._why_no_freezing,
             "growth": self._why_no_autoscaler,
@@ -96,20 +96,20 @@ class Needs:
             return checks[name]()
         key, _, ability = name.partition(".")
         if ability == "fail_over" and (
-            reason := self._profile.lacking(name) or opt_in.why_run_cannot_fail_over(self._profile)
+            reason := self._profile.unmet_need(name) or opt_in.why_run_cannot_fail_over(self._profile)
         ):
             return reason
         if key in KINDS and ability in KINDS[key].asks:
             return KINDS[key].asks[ability](self._cluster, self._profile)
         namespace = self._profile.cluster.namespace
-        return self._profile.lacking(name) or lab.installed().lacking(self._cluster, namespace, need.name)
+        return self._profile.unmet_need(name) or lab.installed().why_tag_unmet(self._cluster, namespace, need.name)
 
     def _why_too_few_nodes(self, required: int) -> str:
         """Return a skip reason if fewer nodes than required can run the system's pods, or ""."""
         usable = [
             node
             for node in self._nodes
-            if is_schedulable(node) and (not is_reserved(node) or self._hosts_tested_pod(node))
+            if is_schedulable(node) and (not has_blocking_taint(node) or self._hosts_tested_pod(node))
         ]
         if len(usable) >= required:
             return ""
@@ -124,7 +124,7 @@ class Needs:
             self._profile.cluster.namespace,
             self._website_workloads or self._profile.entries.values(),
         )
-        pods = chain.from_iterable(instances(self._cluster, namespace, workload) for workload in workloads)
+        pods = chain.from_iterable(list_owned_pods(self._cluster, namespace, workload) for workload in workloads)
         return any(pod["spec"].get("nodeName") == node["metadata"]["name"] for pod in pods)
 
     @property
@@ -147,7 +147,7 @@ class Needs:
         """Return a skip reason if neither the provider nor the node agent can simulate the loss of a node, or ""."""
         if not (reason := self._why_no_node_faults()):
             return ""
-        fallback_problem = self._profile.lacking("destructive") or self._why_no_node_agent()
+        fallback_problem = self._profile.unmet_need("destructive") or self._why_no_node_agent()
         return f"{reason}, nor can the node's pods be cut off instead ({fallback_problem})" if fallback_problem else ""
 
     def _why_no_node_agent(self) -> str:
@@ -162,20 +162,20 @@ class Needs:
         try:
             self._cluster.get("apiservices", "v1beta1.metrics.k8s.io")
         except ApiError as error:
-            if is_own_trouble(error):
+            if is_cluster_connection_error(error):
                 raise
             return hooks_for(self._platform).why_no_metrics()
         return ""
 
     def _why_no_network_policies(self) -> str:
         """Return why NetworkPolicies cannot be tested on this cluster, or "" if they can."""
-        if reason := self._profile.lacking("network_policies") or self._why_not_permitted("fences"):
+        if reason := self._profile.unmet_need("network_policies") or self._why_not_permitted("fences"):
             return reason
-        return netpol_preflight.lacking(self._cluster, self._run, self._profile.observer)
+        return netpol_preflight.why_policies_untestable(self._cluster, self._run, self._profile.observer)
 
     def _why_not_permitted(self, group: str) -> str:
         """Return a skip reason if the account lacks a permission of this group in rbac.yaml, or ""."""
-        return self._cached(group, lambda: rbac.why_not(self._cluster, self._profile, group))
+        return self._cached(group, lambda: rbac.why_not_permitted(self._cluster, self._profile, group))
 
     def _why_no_sized_volumes(self) -> str:
         """Return a skip reason if the database's volume is not limited to the size of its claim, or "".
@@ -185,7 +185,7 @@ class Needs:
         workload = next((database for database in self._profile.section(DATABASE).values() if database.volume), None)
         container = self._find_ready_container(workload)
         return (
-            volumes.lacking(self._cluster, container, workload.volume.path)
+            volumes.why_cannot_fill(self._cluster, container, workload.volume.path)
             if workload and workload.volume and container
             else ""
         )
@@ -201,17 +201,19 @@ class Needs:
         serving = list(chain.from_iterable(site.workloads for site in profile.web.values()))
         name = next(iter([*serving[-1:], *profile.section(DATABASE), *profile.section(QUEUE)]), "")
         container = self._find_ready_container(profile.entries.get(name))
-        if (exec_problem := profile.lacking("exec")) or container is None:
+        if (exec_problem := profile.unmet_need("exec")) or container is None:
             return exec_problem
-        reason = unstoppable(self._cluster, container, component_of(profile, name).processes_of(profile.entry(name)))
+        reason = why_cannot_freeze(
+            self._cluster, container, workload_class_for(profile, name).processes_of(profile.entry(name))
+        )
         return f"{reason}; otherwise {self._why_no_node_agent()}" if reason else ""
 
-    def _find_ready_container(self, workload: WorkloadSection | None) -> Place | None:
+    def _find_ready_container(self, workload: WorkloadSection | None) -> ContainerRef | None:
         """Return the container in a ready pod of the workload, or None if no pod is ready."""
         namespace = self._profile.cluster.namespace
-        pods = instances(self._cluster, namespace, workload) if workload else []
+        pods = list_owned_pods(self._cluster, namespace, workload) if workload else []
         ready = [pod["metadata"]["name"] for pod in pods if is_ready(pod)]
-        return Place(namespace, ready[0], workload.container, workload.port) if workload and ready else None
+        return ContainerRef(namespace, ready[0], workload.container, workload.port) if workload and ready else None
 
     @property
     def _website_workloads(self) -> list[WorkloadSection]:
@@ -229,7 +231,7 @@ class Needs:
         namespace = self._profile.cluster.namespace
         return next(
             filter(
-                None, (why_not_released(self._cluster, namespace, workload) for workload in self._website_workloads)
+                None, (why_cannot_roll_out(self._cluster, namespace, workload) for workload in self._website_workloads)
             ),
             "",
         )

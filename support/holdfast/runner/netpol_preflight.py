@@ -13,11 +13,11 @@ from hamcrest import equal_to
 from holdfast.base.cleaning import CleanUps
 from holdfast.base.errors import Broken, Unknown
 from holdfast.base.waiting import Deadline, eventually
-from holdfast.clients.reachability import ConnectionTarget, Outcome, knock
+from holdfast.clients.reachability import ConnectionOutcome, ConnectionTarget, try_tcp_connects
 from holdfast.kube import Cluster
 from holdfast.kube.admission import NotAdmitted
-from holdfast.observer.probe_pods import CONTAINER, ECHO_PORT, ProbePods, remove_left
-from holdfast.profiles.observer import Source
+from holdfast.observer.probe_pods import CONTAINER, ECHO_PORT, ProbePods, remove_abandoned_namespaces
+from holdfast.profiles.observer import ObserverSection
 
 _ENFORCEMENT_TIMEOUT_S = 15.0  # for a new policy to take effect; the embedded cluster needs less than a second
 _CONNECT_TIMEOUT_S = 2.0
@@ -25,26 +25,26 @@ _NOT_ENFORCED = "NetworkPolicies are not enforced here: a connection that a poli
 
 
 @cache
-def lacking(cluster: Cluster, run: str, source: Source) -> str:
+def why_policies_untestable(cluster: Cluster, run: str, source: ObserverSection) -> str:
     """Return why NetworkPolicies cannot be tested here, or "" if the cluster enforces them.
 
     The check runs once in a run, in pods with the image of `source`. Raises Unknown if even a permitted connection
     fails.
     """
-    remove_left(cluster)
+    remove_abandoned_namespaces(cluster)
     clean_ups = CleanUps()
     try:
-        return judge(_start_test_pods(ProbePods(cluster, run, clean_ups.add, source)))
+        return await_enforcement(_start_test_pods(ProbePods(cluster, run, clean_ups.add, source)))
     except NotAdmitted as error:
         return str(error)
     finally:
         clean_ups.run()
 
 
-Attempts = Callable[[], dict[str, Outcome]]
+ConnectionTest = Callable[[], dict[str, ConnectionOutcome]]
 
 
-def _start_test_pods(probe_pods: ProbePods) -> Attempts:
+def _start_test_pods(probe_pods: ProbePods) -> ConnectionTest:
     """Start a client pod, an open pod and an isolated pod. Return a function that tries to connect to the last two."""
     namespace = probe_pods.namespace()
     caller = probe_pods.add("caller", namespace, "caller")
@@ -55,24 +55,24 @@ def _start_test_pods(probe_pods: ProbePods) -> Attempts:
     addresses = probe_pods.wait([caller, *servers.values()])
     targets = [ConnectionTarget(name, addresses[pod.name], ECHO_PORT) for name, pod in servers.items()]
 
-    def try_connections() -> dict[str, Outcome]:
-        results = knock(probe_pods.cluster, namespace, caller.name, CONTAINER, targets, _CONNECT_TIMEOUT_S)
-        return {result.way.name: result.outcome for result in results}
+    def try_connections() -> dict[str, ConnectionOutcome]:
+        results = try_tcp_connects(probe_pods.cluster, namespace, caller.name, CONTAINER, targets, _CONNECT_TIMEOUT_S)
+        return {result.target.name: result.outcome for result in results}
 
     return try_connections
 
 
-def judge(try_connections: Attempts) -> str:
+def await_enforcement(try_connections: ConnectionTest) -> str:
     """Wait until only the isolated pod is unreachable, and return "". Return a skip reason if both stay reachable.
 
     Raises Unknown for any other outcome.
     """
 
-    def observe(_: Deadline) -> tuple[Outcome, Outcome]:
+    def observe(_: Deadline) -> tuple[ConnectionOutcome, ConnectionOutcome]:
         outcomes = try_connections()
         return outcomes["free"], outcomes["fenced"]
 
-    enforced = (Outcome.ANSWERED, Outcome.BLOCKED)
+    enforced = (ConnectionOutcome.ANSWERED, ConnectionOutcome.BLOCKED)
     try:
         eventually(
             observe,
@@ -82,7 +82,7 @@ def judge(try_connections: Attempts) -> str:
         )
     except Broken as error:
         last = try_connections()
-        if last["free"] is Outcome.ANSWERED and last["fenced"] is Outcome.ANSWERED:
+        if last["free"] is ConnectionOutcome.ANSWERED and last["fenced"] is ConnectionOutcome.ANSWERED:
             return _NOT_ENFORCED
         raise Unknown(f"it is unknown whether NetworkPolicies are enforced here.\n{error}") from error
     return ""

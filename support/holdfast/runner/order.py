@@ -11,7 +11,7 @@ from dataclasses import dataclass
 from typing import Any
 
 from holdfast.base.errors import ExitCode, Refusal
-from holdfast.runner.subjects import subject_of
+from holdfast.runner.feature_targets import target_of_feature
 
 SEED_VARIABLE = "HOLDFAST_SEED"
 DEFAULT_JOBS = "holdfast_default_jobs"  # for behave's -D: the user has asked neither for workers nor for a random order
@@ -22,12 +22,12 @@ _CLUSTER_WIDE_TAGS = frozenset(("needs.load_generator", "needs.node_power", "nee
 
 
 @dataclass(frozen=True, slots=True)
-class Unit:
+class WorkUnit:
     """A worker's unit of work: one scenario, identified by its feature's index and its index in that feature."""
 
     feature: int
     scenario: int
-    harm: int = 0  # see `harm_of`; at 0 it may run in parallel with others
+    disruption: int = 0  # see `disruption_level_of`; at 0 it may run in parallel with others
     slow: bool = False
     local: bool = False  # whether it disturbs nothing beyond its own namespace
 
@@ -38,22 +38,24 @@ class Unit:
 
 
 @dataclass(frozen=True, slots=True)
-class Order:
+class RunOrder:
     """The scenarios of a run in their order."""
 
     seed: int
-    beside: Sequence[Unit]
-    alone: Sequence[Unit]
-    apart: int = 0  # how many scenarios run between the two groups, in parallel with those of other profiles
+    parallel: Sequence[WorkUnit]
+    serial: Sequence[WorkUnit]
+    cross_profile_count: int = (
+        0  # how many scenarios run between the two groups, in parallel with those of other profiles
+    )
 
     def __str__(self) -> str:
         groups: list[tuple[int, str]] = []
-        if self.beside:
-            groups.append((len(self.beside), " in parallel" if len(self.beside) > 1 else ""))
-        if self.apart:
-            groups.append((self.apart, " in parallel across profiles"))
-        if self.alone:
-            groups.append((len(self.alone), " in sequence" if len(self.alone) > 1 else " alone"))
+        if self.parallel:
+            groups.append((len(self.parallel), " in parallel" if len(self.parallel) > 1 else ""))
+        if self.cross_profile_count:
+            groups.append((self.cross_profile_count, " in parallel across profiles"))
+        if self.serial:
+            groups.append((len(self.serial), " in sequence" if len(self.serial) > 1 else " alone"))
         (count, mode), *later_groups = groups or [(0, "")]
         noun = "scenario" if count == 1 else "scenarios"
         text = f"{count} {noun}{mode}"
@@ -62,44 +64,47 @@ class Order:
         return f"{text}; shuffled with seed {self.seed} (to repeat this order: --seed {self.seed})"
 
 
-def harm_of(tags: Collection[str]) -> int:
+def disruption_level_of(tags: Collection[str]) -> int:
     """Return how much a scenario with these tags disturbs others: 0 not at all, 1 disruptive, 2 destructive."""
     return max((rank for tag, rank in _DISRUPTION_LEVELS.items() if tag in tags), default=0)
 
 
-def order_of(features: Sequence[Any], config: Any, seed: int) -> Order:
+def plan_run_order(features: Sequence[Any], config: Any, seed: int) -> RunOrder:
     """Shuffle the selected scenarios with the seed, and split them into parallel and serial ones."""
-    units: list[Unit] = []
+    units: list[WorkUnit] = []
     for feature_index, feature in enumerate(features):
         for scenario_index, scenario in enumerate(feature.walk_scenarios()):
-            if is_chosen(scenario, config):
+            if is_scenario_selected(scenario, config):
                 units.append(_make_unit(feature_index, scenario_index, {str(tag) for tag in scenario.effective_tags}))
     random.Random(seed).shuffle(units)  # noqa: S311 (an order, not a secret)
     # Within a level, test system by system in the order of the features, so that a slow recovery affects only that one.
-    profiles = [subject_of(feature).profile for feature in features]
+    profiles = [target_of_feature(feature).profile for feature in features]
     serial = sorted(
-        (unit for unit in units if unit.harm), key=lambda unit: (unit.harm, profiles.index(profiles[unit.feature]))
+        (unit for unit in units if unit.disruption),
+        key=lambda unit: (unit.disruption, profiles.index(profiles[unit.feature])),
     )
-    skipped = [bool(subject_of(feature).missing) for feature in features]  # last: they fill a worker's idle time
+    skipped = [
+        bool(target_of_feature(feature).skip_reason) for feature in features
+    ]  # last: they fill a worker's idle time
     parallel = sorted(
-        (unit for unit in units if not unit.harm), key=lambda unit: (skipped[unit.feature], not unit.slow)
+        (unit for unit in units if not unit.disruption), key=lambda unit: (skipped[unit.feature], not unit.slow)
     )
-    return Order(seed, parallel, serial)
+    return RunOrder(seed, parallel, serial)
 
 
-def _make_unit(feature: int, scenario: int, tags: Collection[str]) -> Unit:
+def _make_unit(feature: int, scenario: int, tags: Collection[str]) -> WorkUnit:
     """Create a worker's unit of work from a scenario's indexes and tags."""
-    harm = harm_of(tags)
-    return Unit(feature, scenario, harm, "slow" in tags, local=harm == 1 and _CLUSTER_WIDE_TAGS.isdisjoint(tags))
+    harm = disruption_level_of(tags)
+    return WorkUnit(feature, scenario, harm, "slow" in tags, local=harm == 1 and _CLUSTER_WIDE_TAGS.isdisjoint(tags))
 
 
-def is_chosen(scenario: Any, config: Any) -> bool:
+def is_scenario_selected(scenario: Any, config: Any) -> bool:
     """Return whether the tags, names and line numbers on the command line select a scenario."""
     by_tags = scenario.should_run_with_tags(config.tag_expression)
     return bool(by_tags and scenario.should_run_with_name_select(config) and not scenario.should_skip)
 
 
-def chosen_tags(features: Iterable[Any], config: Any) -> list[set[str]]:
+def selected_scenario_tags(features: Iterable[Any], config: Any) -> list[set[str]]:
     """Return the tags of each selected scenario."""
     return [{str(tag) for tag in scenario.effective_tags} for scenario in selected_scenarios(features, config)]
 
@@ -108,7 +113,7 @@ def selected_scenarios(features: Iterable[Any], config: Any) -> Iterator[Any]:
     """Yield the scenarios of these features that the command line selects."""
     for feature in features:
         for scenario in feature.walk_scenarios():
-            if is_chosen(scenario, config):
+            if is_scenario_selected(scenario, config):
                 yield scenario
 
 
@@ -123,7 +128,7 @@ def seed_from(environment: Mapping[str, str] | None = None) -> int:
     return int(text)
 
 
-def narrowed(container: Any, wanted: Any) -> Any:
+def with_only_scenario(container: Any, wanted: Any) -> Any:
     """Return a copy of a feature or rule with only the wanted scenario, still inside its rule and outline.
 
     The scenario itself is not copied.
@@ -139,7 +144,7 @@ def _narrow_item(item: Any, wanted: Any) -> Any:
     if item is wanted:
         return item
     if item.type == "rule":
-        return narrowed(item, wanted)
+        return with_only_scenario(item, wanted)
     outline = copy.copy(item)
     outline._scenarios = [wanted]
     outline.assigned_row = wanted

@@ -19,25 +19,25 @@ from dataclasses import dataclass
 from multiprocessing.connection import Connection, wait
 from typing import Any
 
-from holdfast.base.interrupts import ONCE_MORE, handled_by, raised
+from holdfast.base.interrupts import SECOND_INTERRUPT_HINT, handle_signals, raise_keyboard_interrupt
 from holdfast.base.terminal import HEARTBEAT_THREAD
 from holdfast.clusters import choice
-from holdfast.kube.authentication import RENEWAL
+from holdfast.kube.authentication import RENEWAL_THREAD
 from holdfast.report import result_files
 from holdfast.report.child_output import redacted_descriptor
-from holdfast.report.dead_workers import report_lost
+from holdfast.report.dead_workers import report_lost_scenario
 from holdfast.report.folders import RUN_DIR_VARIABLE, reports_dir, results_dir
 from holdfast.runner.console.workers import WorkersConsole
+from holdfast.runner.empty_run_guard import NothingRunGuard
+from holdfast.runner.feature_targets import target_of_feature
 from holdfast.runner.formatter_setup import single_process_formatters
-from holdfast.runner.guard import NothingRunGuard
-from holdfast.runner.lanes import Lanes, lanes_of, room_in
-from holdfast.runner.order import DEFAULT_JOBS, Order, Unit, is_chosen, order_of, seed_from
+from holdfast.runner.lanes import Lanes, parallel_capacity, plan_lanes
+from holdfast.runner.order import DEFAULT_JOBS, RunOrder, WorkUnit, is_scenario_selected, plan_run_order, seed_from
 from holdfast.runner.run_hooks import hooks_for
 from holdfast.runner.runner import HoldfastRunner
-from holdfast.runner.subjects import subject_of
 from holdfast.runner.team_hooks import SHARED_SETUP
 from holdfast.runner.transfer import mark_lost, unpack
-from holdfast.runner.worker import Console, work
+from holdfast.runner.worker import WorkerOutput, run_worker
 
 _FORK = multiprocessing.get_context("fork")
 # How long a worker may take to exit after its last message. Calls in its threads have their own timeouts.
@@ -50,8 +50,8 @@ class _Worker:
 
     number: int
     channel: Connection
-    console: Console
-    unit: Unit | None  # the scenario that it is running
+    console: WorkerOutput
+    unit: WorkUnit | None  # the scenario that it is running
     deferred_output: str = ""  # of a failed scenario; held back while other workers print too
     begun: bool = False
     told_to_end: bool = False
@@ -74,11 +74,11 @@ class ParallelRunner(HoldfastRunner):
             _print_and_flush(f"Running in one process, in the order of the files, because {self._why_one_process}.\n")
             return super().run_all()
         _prepare_results()
-        order = order_of(self.features, self.config, seed_from())
-        if not (order.beside or order.alone):
+        order = plan_run_order(self.features, self.config, seed_from())
+        if not (order.parallel or order.serial):
             return self._run_nothing()
         # Choose the cluster once, here: the kubeconfig may change before the last worker reads it.
-        cluster_choice = choice.settle(lambda line: _print_and_flush(f"{line}\n"))
+        cluster_choice = choice.choose_and_export(lambda line: _print_and_flush(f"{line}\n"))
         pool = _WorkerPool(self, order, cluster_choice)
         failed = pool.run()
         self._run_reporters()
@@ -111,7 +111,7 @@ class ParallelRunner(HoldfastRunner):
             other.close()  # otherwise a worker would not notice when the parent dies
         self.config.outputs, self.config.format = self._outputs, self._formats
         assert worker.unit is not None
-        work(self, worker.number, channel, worker.console, worker.unit.key)
+        run_worker(self, worker.number, channel, worker.console, worker.unit.key)
 
     def _run_nothing(self) -> bool:
         """Handle an empty selection.
@@ -127,7 +127,7 @@ class ParallelRunner(HoldfastRunner):
         reporters = [*self.config.reporters, NothingRunGuard(self.config)]
         for feature in self.features:
             for scenario in feature.walk_scenarios():
-                if not is_chosen(scenario, self.config) and not scenario.status.is_final():
+                if not is_scenario_selected(scenario, self.config) and not scenario.status.is_final():
                     scenario.mark_skipped()
             for reporter in reporters:
                 reporter.feature(feature)
@@ -138,47 +138,49 @@ class ParallelRunner(HoldfastRunner):
 class _WorkerPool:
     """The worker processes of a run, and the queues of scenarios that remain."""
 
-    def __init__(self, runner: ParallelRunner, order: Order, cluster_choice: choice.Choice) -> None:
+    def __init__(self, runner: ParallelRunner, order: RunOrder, cluster_choice: choice.ClusterChoice) -> None:
         self._runner, self._config = runner, runner.config
         self._profiles, self._scheduler = (
             cluster_choice.profiles,
             hooks_for(cluster_choice.platform).scheduler(cluster_choice.profiles),
         )
-        self._parallel, self._serial = deque(order.beside), deque(order.alone)
+        self._parallel, self._serial = deque(order.parallel), deque(order.serial)
         self._jobs = max(1, int(self._config.jobs))
         self._workers: list[_Worker] = []
         self._idle: list[_Worker] = []
         self._failed = self._header_printed = False
         self._last_worker_number = 0
-        self._max_workers = 1 if not order.beside else min(self._jobs, len(order.beside))
+        self._max_workers = 1 if not order.parallel else min(self._jobs, len(order.parallel))
         self._order, self._cluster_choice, self._lanes = order, cluster_choice, Lanes()
-        total = sum(map(self._has_target, [*order.beside, *order.alone]))
+        total = sum(map(self._has_target, [*order.parallel, *order.serial]))
         self._console = WorkersConsole(self._config, total, shown=runner.has_console)
 
     def _plan(self) -> None:
         """Move the disruptive scenarios of independent profiles into parallel queues, and print the run's plan."""
         profile_by_unit = {unit: self._profile_of(unit) for unit in filter(self._has_target, self._serial)}
-        self._lanes = lanes_of(profile_by_unit, self._profiles, lambda: min(self._jobs, room_in(self._cluster_choice)))
+        self._lanes = plan_lanes(
+            profile_by_unit, self._profiles, lambda: min(self._jobs, parallel_capacity(self._cluster_choice))
+        )
         self._serial = deque(unit for unit in self._serial if unit not in self._lanes)
         parallel, serial = (list(filter(self._has_target, units)) for units in (self._parallel, self._serial))
         order, worker_count = (
-            Order(self._order.seed, parallel, serial, len(self._lanes)),
-            max(self._max_workers, self._lanes.width),
+            RunOrder(self._order.seed, parallel, serial, len(self._lanes)),
+            max(self._max_workers, self._lanes.concurrency),
         )
         _print_and_flush(f"{order}; {worker_count} workers.\n" if worker_count > 1 else f"{order}; one worker.\n")
 
-    def _has_target(self, unit: Unit) -> bool:
+    def _has_target(self, unit: WorkUnit) -> bool:
         """Return whether a profile of this run covers the scenario's feature."""
-        return not subject_of(self._runner.features[unit.feature]).missing
+        return not target_of_feature(self._runner.features[unit.feature]).skip_reason
 
     def run(self) -> bool:
         """Run all queued scenarios, and return whether any failed."""
         for thread in threading.enumerate():
-            if thread.name == RENEWAL:  # a credential plugin may be at work in the background
+            if thread.name == RENEWAL_THREAD:  # a credential plugin may be at work in the background
                 thread.join()
         if threading.active_count() != 1:
             raise RuntimeError(f"threads before the workers were forked: {threading.enumerate()}")
-        with self._console.opened(), handled_by(raised):
+        with self._console.opened(), handle_signals(raise_keyboard_interrupt):
             try:
                 self._plan()
                 self._reserve_host_early()
@@ -187,7 +189,7 @@ class _WorkerPool:
             except KeyboardInterrupt:
                 self._handle_interrupt()
             finally:
-                self._scheduler.give_back()
+                self._scheduler.release_capacity()
         return self._failed
 
     def _reserve_host_early(self) -> None:
@@ -200,18 +202,20 @@ class _WorkerPool:
         """Start as many workers as the queues allow, and return whether any worker is running."""
         while self._parallel and len(self._workers) < self._max_workers:
             self._fork_worker(self._parallel.popleft())
-        while self._lanes_may_start() and len(self._workers) < self._lanes.width and (unit := self._next_in_lane()):
+        while (
+            self._lanes_may_start() and len(self._workers) < self._lanes.concurrency and (unit := self._next_in_lane())
+        ):
             self._fork_worker(unit)
         if not self._workers and self._serial:
             self._fork_worker(self._next_serial())
         return bool(self._workers)
 
-    def _fork_worker(self, unit: Unit) -> None:
+    def _fork_worker(self, unit: WorkUnit) -> None:
         """Fork a worker that begins with this scenario."""
         parent_end, worker_end = _FORK.Pipe()
         self._last_worker_number += 1
         with self._console.forking(self._last_worker_number) as events:
-            worker = _Worker(self._last_worker_number, parent_end, Console(events), unit)
+            worker = _Worker(self._last_worker_number, parent_end, WorkerOutput(events), unit)
             self._workers.append(worker)
             channels = [other.channel for other in self._workers]
             worker.process = _FORK.Process(target=self._runner.work, args=(worker, worker_end, channels))
@@ -220,14 +224,14 @@ class _WorkerPool:
 
     def _poll_workers(self) -> None:
         """Wait for the workers' messages and handle them. Then update the console, and assign work to idle workers."""
-        ready = wait([worker.channel for worker in self._workers], self._console.every_s)
+        ready = wait([worker.channel for worker in self._workers], self._console.poll_interval_s)
         for worker in [other for other in self._workers if other.channel in ready]:
             try:
                 self._handle_message(worker, *worker.channel.recv())
             except (EOFError, OSError):
                 self._reap_worker(worker)
-        if not self._console.catch_up():  # as after `| head`: what runs now is the last
-            self._runner.unread = self._failed = True
+        if not self._console.show_new_events():  # as after `| head`: what runs now is the last
+            self._runner.pipe_closed = self._failed = True
             self._clear_queues()
         self._assign_work()
 
@@ -293,7 +297,7 @@ class _WorkerPool:
             else:
                 return
 
-    def _running_units(self) -> list[Unit]:
+    def _running_units(self) -> list[WorkUnit]:
         """Return the scenarios that the workers are running now."""
         return [worker.unit for worker in self._workers if worker.unit]
 
@@ -301,36 +305,36 @@ class _WorkerPool:
         """Return whether parallel faults may start: no harmless scenario is left that they would disturb."""
         return not self._parallel and all(unit in self._lanes for unit in self._running_units())
 
-    def _next_in_lane(self) -> Unit | None:
+    def _next_in_lane(self) -> WorkUnit | None:
         """Pop a disruptive scenario that can run in parallel now, and reserve host capacity.
 
         Return None if none can.
         """
-        if unit := self._lanes.take(self._running_units()):
-            self._scheduler.make_for(*(self._profiles[name].cluster.namespace for name in self._lanes.profiles))
+        if unit := self._lanes.pop_next(self._running_units()):
+            self._scheduler.reserve_for(*(self._profiles[name].cluster.namespace for name in self._lanes.profiles))
         return unit
 
-    def _next_serial(self) -> Unit:
+    def _next_serial(self) -> WorkUnit:
         """Pop the next scenario that must run alone, and reserve the host's capacity for its system."""
         unit = self._serial.popleft()
         self._reserve_host(unit)
         return unit
 
-    def _reserve_host(self, unit: Unit) -> None:
+    def _reserve_host(self, unit: WorkUnit) -> None:
         """On a lab cluster, pause all systems except the one that this scenario tests, to free up the host."""
         if namespace := self._namespace_of(unit):
-            self._scheduler.make_for(namespace)
+            self._scheduler.reserve_for(namespace)
 
-    def _namespace_of(self, unit: Unit) -> str:
+    def _namespace_of(self, unit: WorkUnit) -> str:
         """Return the namespace that a scenario tests, or "" if it has no profile."""
         profile = self._profiles.get(self._profile_of(unit))
         return profile.cluster.namespace if profile else ""
 
-    def _profile_of(self, unit: Unit) -> str:
+    def _profile_of(self, unit: WorkUnit) -> str:
         """Return the name of the profile that a scenario runs with."""
-        return subject_of(self._runner.features[unit.feature]).profile
+        return target_of_feature(self._runner.features[unit.feature]).profile
 
-    def _send(self, worker: _Worker, unit: Unit | None) -> None:
+    def _send(self, worker: _Worker, unit: WorkUnit | None) -> None:
         """Send a worker its next scenario, or None to make it exit."""
         worker.unit, worker.told_to_end = unit, unit is None
         try:
@@ -346,7 +350,7 @@ class _WorkerPool:
             worker.process.join()
         worker.channel.close()
         self._workers.remove(worker)
-        self._console.forget(worker.number)
+        self._console.remove_worker(worker.number)
         self._idle = [other for other in self._idle if other is not worker]
         code = worker.process.exitcode
         if worker.ended and code == 0:
@@ -354,7 +358,7 @@ class _WorkerPool:
                 self._clear_queues()  # the run's own hook failed, or the run was stopped: nothing more can be run
             return
         self._failed = True
-        output = worker.take_deferred_output() + worker.console.take()
+        output = worker.take_deferred_output() + worker.console.read_and_clear()
         if not worker.begun and code > 0:
             self._exit_on_startup_failure(code, output)
         _print_and_flush(output)
@@ -368,8 +372,8 @@ class _WorkerPool:
             return
         _, scenario = self._find_scenario(worker.unit)
         mark_lost(scenario, message)
-        report_lost(self._config, scenario, message)
-        self._console.lost(worker.number, scenario, message)
+        report_lost_scenario(self._config, scenario, message)
+        self._console.show_lost_scenario(worker.number, scenario, message)
         if not worker.begun or self._config.stop:
             self._clear_queues()
 
@@ -391,10 +395,10 @@ class _WorkerPool:
         self._clear_queues()
         self._runner.abort(reason="KeyboardInterrupt")
         try:
-            _print_and_flush(f"\nStopping: the running scenarios are being cleaned up. {ONCE_MORE}\n")
+            _print_and_flush(f"\nStopping: the running scenarios are being cleaned up. {SECOND_INTERRUPT_HINT}\n")
             self._terminate_workers()
         except KeyboardInterrupt:
-            with handled_by(lambda *_: None):  # there is no quicker way
+            with handle_signals(lambda *_: None):  # there is no quicker way
                 self._kill_workers()
                 for worker in (other for other in self._workers if other.unit):
                     _print_and_flush(worker.take_deferred_output())
@@ -413,7 +417,7 @@ class _WorkerPool:
             worker.process.kill()
             worker.process.join()
 
-    def _find_scenario(self, unit: Unit) -> tuple[Any, Any]:
+    def _find_scenario(self, unit: WorkUnit) -> tuple[Any, Any]:
         """Return behave's feature and scenario objects for a unit of work."""
         feature = self._runner.features[unit.feature]
         return feature, feature.walk_scenarios()[unit.scenario]
@@ -436,7 +440,7 @@ def _obstacle_to_workers(config: Any, team_hooks: set[str]) -> str:
     if formatters := single_process_formatters(config):
         return f'workers cannot share the output of the formatter "{formatters[0]}"'
     for thread in threading.enumerate():
-        if thread is not threading.main_thread() and thread.name not in (RENEWAL, HEARTBEAT_THREAD):
+        if thread is not threading.main_thread() and thread.name not in (RENEWAL_THREAD, HEARTBEAT_THREAD):
             return f'your steps or hooks have started the thread "{thread.name}", which workers would not have'
     shared_hooks = ", ".join(sorted(team_hooks & SHARED_SETUP))
     if shared_hooks and DEFAULT_JOBS in config.userdata:

@@ -17,14 +17,14 @@ from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.feature_files import features_that_may_run
 from holdfast.faults import drain, janitor
 from holdfast.kube import Cluster
-from holdfast.kube.rbac import Permission, lacking, may_do_anything
+from holdfast.kube.rbac import Permission, find_missing_permissions, is_cluster_admin
 from holdfast.observer.install import NAMESPACE
 from holdfast.profiles import Profile
 from holdfast.runner import rbac_manifest
-from holdfast.runner.subjects import runs_for
+from holdfast.runner.feature_targets import runs_for
 
 _TABLE = Path(__file__).with_name("rbac.yaml")
-ALWAYS, RESTORES = "look", "restores"
+BASE_GROUP, RESTORE_GROUP = "look", "restores"
 _ALWAYS_GRANTED = ("metrics", "causes", "forwarding", "tidying")  # required only if a scenario needs them
 # A scenario's tag -> the additional permission group that it needs.
 _GROUP_BY_TAG = {
@@ -39,48 +39,48 @@ _GROUP_BY_TAG = {
 # Granted together with `faults`, but optional: without them, only the scenarios that need them are skipped.
 _WITH_FAULTS = ("crashes", "rollouts", "drains", "node_agent", "uninstall")
 # These change things cluster-wide: printed only with `allow.namespaces`, and an account without them skips.
-IN_NAMESPACES = ("fences", "clusters")
-AGENT = Permission("create", "pods", NAMESPACE, "exec")  # only the node agent needs it
+CLUSTER_WIDE_GROUPS = ("fences", "clusters")
+NODE_AGENT_PERMISSION = Permission("create", "pods", NAMESPACE, "exec")  # only the node agent needs it
 _MAX_LISTED = 6  # permissions named in one error; an account that lacks more has no role at all
 _WIDTH = 120  # columns of the printed manifest
 
 
-def uses() -> list[str]:
+def permission_groups() -> list[str]:
     """Return the names of all permission groups in rbac.yaml, in order. Every run needs the group `look`."""
     return list(_load_table())
 
 
-def uses_of(tags: Iterable[Collection[str]], absent: Collection[str] = ()) -> list[str]:
+def groups_for_tags(tags: Iterable[Collection[str]], absent: Collection[str] = ()) -> list[str]:
     """Return the permission groups that scenarios with these tags need, except for the `absent` groups."""
     needed: set[str] = set()
     for scenario_tags in tags:
         groups = {_group_for_tag(tag) for tag in scenario_tags}
-        if RESTORES in groups and RESTORES in absent:
+        if RESTORE_GROUP in groups and RESTORE_GROUP in absent:
             continue  # the scenario is skipped, so it needs none of its groups
         needed |= groups - set(absent)
-    return [group for group in uses() if group == ALWAYS or group in needed]
+    return [group for group in permission_groups() if group == BASE_GROUP or group in needed]
 
 
 def _group_for_tag(tag: str) -> str:
     """Return the permission group that a scenario's tag requires, or ""."""
-    return RESTORES if tag.startswith("needs.") and tag.endswith(".restore") else _GROUP_BY_TAG.get(tag, "")
+    return RESTORE_GROUP if tag.startswith("needs.") and tag.endswith(".restore") else _GROUP_BY_TAG.get(tag, "")
 
 
-def uses_promised(profile: Profile, *, machines: bool = True) -> list[str]:
+def groups_for_profile(profile: Profile, *, machines: bool = True) -> list[str]:
     """Return the permission groups that a profile's scenarios need. `machines`: whether node faults are possible."""
     tags: list[set[str]] = []
     for file, feature in features_that_may_run():
         if runs_for(file, profile):
             tags.extend(set(map(str, scenario.effective_tags)) for scenario in feature.walk_scenarios())
-    return uses_of(tags, without_means(profile, machines=machines))
+    return groups_for_tags(tags, inapplicable_groups(profile, machines=machines))
 
 
-def without_means(profile: Profile, *, machines: bool) -> list[str]:
+def inapplicable_groups(profile: Profile, *, machines: bool) -> list[str]:
     """Return the permission groups that are not needed, because this platform skips their scenarios.
 
     `machines` says whether the platform can inject node failures.
     """
-    external_stores = profile.outside.values()
+    external_stores = profile.external_stores.values()
     only_external = external_stores and not (profile.entries or profile.web)
     applicable = {
         "faults": not only_external
@@ -88,15 +88,15 @@ def without_means(profile: Profile, *, machines: bool) -> list[str]:
         "machines": machines and not only_external,
         "fences": not profile.lacks.network_policies,
         "clusters": profile.own.get("clusters"),
-        RESTORES: _restore_targets(profile),
+        RESTORE_GROUP: _restore_targets(profile),
     }
     return [group for group, applies in applicable.items() if not applies]
 
 
-def rights_of(profile: Profile, groups: Iterable[str]) -> list[Permission]:
+def permissions_in_groups(profile: Profile, groups: Iterable[str]) -> list[Permission]:
     """Return the RBAC permissions in these groups for a profile, without duplicates."""
     namespaces, restore_targets = _namespaces_by_scope(profile), _restore_targets(profile)
-    groups = [group for group in groups if group != RESTORES or restore_targets]
+    groups = [group for group in groups if group != RESTORE_GROUP or restore_targets]
     store_tables = list(chain.from_iterable(store.rbac() for store in profile.stores.values()))
     permissions: list[Permission] = []
     for group in groups:
@@ -105,7 +105,7 @@ def rights_of(profile: Profile, groups: Iterable[str]) -> list[Permission]:
                 permissions += _expand_rules(rules, namespaces[scope])
         for table in store_tables:
             permissions += _expand_rules(table.get(group, {}), namespaces["system"])
-    if RESTORES in groups:
+    if RESTORE_GROUP in groups:
         permissions += _restore_permissions(profile)
     return list(dict.fromkeys(permissions))
 
@@ -120,24 +120,24 @@ def _expand_rules(rules: Mapping[str, Iterable[str]], namespace: str | None) -> 
 
 def _restore_targets(profile: Profile) -> list[tuple[str, Sequence[str]]]:
     """Return each namespace that a backup is restored into, with the kinds of custom resource created there."""
-    return list(chain.from_iterable(store.restored_in().items() for store in profile.stores.values()))
+    return list(chain.from_iterable(store.restore_namespaces().items() for store in profile.stores.values()))
 
 
 def _restore_permissions(profile: Profile) -> Iterator[Permission]:
     """Yield the permissions that are needed to restore the profile's backups into their namespaces."""
     for namespace, custom_kinds in _restore_targets(profile):
-        yield from _expand_rules(_load_table()[RESTORES]["copies"], namespace)
+        yield from _expand_rules(_load_table()[RESTORE_GROUP]["copies"], namespace)
         for kind in custom_kinds:
             yield from (Permission(verb, kind, namespace) for verb in ("get", "list", "create", "delete"))
             yield Permission("get", kind, profile.cluster.namespace)
 
 
-def demand(cluster: Cluster, profile: Profile, groups: Iterable[str]) -> None:
+def require_permissions(cluster: Cluster, profile: Profile, groups: Iterable[str]) -> None:
     """Raise Refusal, with the missing permissions, if the account lacks any in these permission groups."""
-    if may_do_anything(cluster):
+    if is_cluster_admin(cluster):
         return
-    required = rights_of(profile, (group for group in groups if group not in IN_NAMESPACES))
-    missing = [str(permission) for permission in lacking(cluster, required)]
+    required = permissions_in_groups(profile, (group for group in groups if group not in CLUSTER_WIDE_GROUPS))
+    missing = [str(permission) for permission in find_missing_permissions(cluster, required)]
     if missing:
         more = f" and {len(missing) - _MAX_LISTED} more" if len(missing) > _MAX_LISTED else ""
         raise Refusal(
@@ -147,12 +147,12 @@ def demand(cluster: Cluster, profile: Profile, groups: Iterable[str]) -> None:
         )
 
 
-def why_not(cluster: Cluster, profile: Profile, group: str) -> str:
+def why_not_permitted(cluster: Cluster, profile: Profile, group: str) -> str:
     """Return a skip reason if the account lacks a permission of a cluster-wide permission group, or ""."""
-    if may_do_anything(cluster):
+    if is_cluster_admin(cluster):
         return ""
     opted_in = profile.model_copy(update={"allow": profile.allow.model_copy(update={"namespaces": "asked"})})
-    if not (missing := lacking(cluster, rights_of(opted_in, [group]))):
+    if not (missing := find_missing_permissions(cluster, permissions_in_groups(opted_in, [group]))):
         return ""
     opt_in_hint = "" if profile.allow.namespaces else " if the profile has `allow: {namespaces: ...}`"
     return f"this account may not {missing[0]} in the whole cluster: `holdfast rights` prints the roles{opt_in_hint}"
@@ -169,15 +169,15 @@ def manifest(needed: Iterable[tuple[Profile, Iterable[str]]], user: str = "", *,
     for profile, groups in needed:
         granted = _with_optional_groups(groups)
         all_groups.update(granted)
-        by_namespace.setdefault(profile.cluster.namespace, []).extend(rights_of(profile, granted))
+        by_namespace.setdefault(profile.cluster.namespace, []).extend(permissions_in_groups(profile, granted))
     all_permissions = set(chain.from_iterable(by_namespace.values()))
-    bodies = rbac_manifest.shared(user, privileged=privileged or AGENT in all_permissions)
+    bodies = rbac_manifest.shared_manifests(user, privileged=privileged or NODE_AGENT_PERMISSION in all_permissions)
     for namespace, permissions in by_namespace.items():
         bodies += rbac_manifest.roles(namespace, permissions, user)
     if Permission("patch", "nodes") in all_permissions:
-        bodies += drain.account()
+        bodies += drain.uncordon_account_manifests()
     if "machines" in all_groups:
-        bodies += janitor._node_reader()
+        bodies += janitor._node_reader_role()
     return yaml.safe_dump_all(bodies, sort_keys=False, width=_WIDTH)
 
 

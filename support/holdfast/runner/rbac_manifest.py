@@ -9,14 +9,16 @@ from holdfast.kube.kinds import Json, kind_of
 from holdfast.kube.rbac import Permission
 from holdfast.observer.install import NAMESPACE
 
-RIGHTS_FOR = "holdfast.dev/rights-for"  # label of roles and bindings: the namespace of the system that they are for
+TESTED_NAMESPACE_LABEL = (
+    "holdfast.dev/rights-for"  # label of roles and bindings: the namespace of the system that they are for
+)
 _PRIVILEGED = {"pod-security.kubernetes.io/enforce": "privileged"}
 _API = "rbac.authorization.k8s.io"
 _NAME = "holdfast-suite"
 _ACCOUNT = "suite"
 
 
-def shared(user: str, *, privileged: bool) -> list[Json]:
+def shared_manifests(user: str, *, privileged: bool) -> list[Json]:
     """Return the manifests that all teams share: holdfast's namespace and, without a `user`, its ServiceAccount."""
     metadata = _metadata(NAMESPACE, None)
     if privileged:
@@ -32,7 +34,7 @@ def is_privileged(namespace: Json) -> bool:
     return bool(_PRIVILEGED.items() <= (namespace["metadata"].get("labels") or {}).items())
 
 
-def name_of(system_namespace: str, role_namespace: str | None, user: str) -> str:
+def role_name_for(system_namespace: str, role_namespace: str | None, user: str) -> str:
     """Return the name of a role, unique to the tested namespace and the user.
 
     Dots separate its parts, because a namespace's name cannot contain one.
@@ -52,9 +54,9 @@ def roles(system_namespace: str, permissions: Iterable[Permission], user: str) -
     for role_namespace, role_permissions in by_namespace.items():
         kind, metadata = (
             "Role" if role_namespace else "ClusterRole",
-            _metadata(name_of(system_namespace, role_namespace, user), role_namespace),
+            _metadata(role_name_for(system_namespace, role_namespace, user), role_namespace),
         )
-        metadata["labels"][RIGHTS_FOR] = system_namespace
+        metadata["labels"][TESTED_NAMESPACE_LABEL] = system_namespace
         head = {"apiVersion": f"{_API}/v1", "kind": kind, "metadata": metadata}
         yield {**head, "rules": _rules(role_permissions)}
         reference = {"apiGroup": _API, "kind": kind, "name": metadata["name"]}

@@ -32,7 +32,8 @@ class TimedSummary(SummaryReporter):  # type: ignore[misc]
     def _do_print_problematic_scenarios(self, kind: str, scenarios: list[Any], stream: Any = None) -> None:
         """List the failed scenarios with locations that can be passed back on the command line."""
         shown = [
-            SimpleNamespace(location=workspace.shown(scenario.location), name=scenario.name) for scenario in scenarios
+            SimpleNamespace(location=workspace.display_location(scenario.location), name=scenario.name)
+            for scenario in scenarios
         ]
         super()._do_print_problematic_scenarios(kind, shown, stream)
 

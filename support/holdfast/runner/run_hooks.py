@@ -10,10 +10,10 @@ from dataclasses import dataclass
 from pkgutil import resolve_name
 from typing import cast
 
-from holdfast.base.progress import Steps
+from holdfast.base.progress import ProgressReporter
 from holdfast.clusters import lab
 from holdfast.clusters.base import ClusterProvider
-from holdfast.clusters.choice import Choice
+from holdfast.clusters.choice import ClusterChoice
 from holdfast.clusters.existing import EXISTING
 
 
@@ -24,29 +24,29 @@ class RunRequest:
     run: str  # its id
     arguments: Sequence[str]  # for behave
     nodes: int  # how many, if a cluster has to be created
-    red_folders: Set[str] | None  # with --failed: the feature folders that had failures
+    failed_folders: Set[str] | None  # with --failed: the feature folders that had failures
 
 
 class Scheduler:
     """Pauses other systems while a scenario needs the whole cluster. This base class pauses nothing."""
 
-    def make_for(self, *namespaces: str) -> None:
+    def reserve_for(self, *namespaces: str) -> None:
         """Give the host's capacity to the systems in these namespaces, by pausing the others."""
 
-    def give_back(self) -> None:
-        """Resume the systems that `make_for` has paused."""
+    def release_capacity(self) -> None:
+        """Resume the systems that `reserve_for` has paused."""
 
 
 class RunHooks:
     """The hooks for an existing cluster. The lab has a subclass for the clusters that it makes."""
 
     @contextmanager
-    def prepared(self, where: Choice, request: RunRequest, steps: Steps) -> Iterator[None]:
+    def prepared(self, where: ClusterChoice, request: RunRequest, steps: ProgressReporter) -> Iterator[None]:
         """Keep the cluster ready for `holdfast test` during the block. Raise Refusal if that is not possible."""
         where.connect()
         yield
 
-    def catch_up(self, scenarios: Collection[Set[str]], profiles: Collection[str]) -> None:
+    def install_missing(self, scenarios: Collection[Set[str]], profiles: Collection[str]) -> None:
         """Once behave has started, install any missing components that the scenarios need.
 
         Each is given by its tags.
@@ -56,7 +56,7 @@ class RunHooks:
         """Return the scheduler that shares the host between the systems of these profiles."""
         return Scheduler()
 
-    def why_undelivered(self, profile: str) -> str:
+    def why_not_deployed(self, profile: str) -> str:
         """Return why a profile's system could not be deployed, or "" if there was no problem."""
         return ""
 

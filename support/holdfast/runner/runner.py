@@ -20,34 +20,36 @@ from behave.step_registry import AmbiguousStep
 from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.feature_files import read
 from holdfast.base.feature_settings import use_language
-from holdfast.base.interrupts import end_with_caller
-from holdfast.base.loading import loading
-from holdfast.base.paths import is_own, shipped_dir, use_workspace_of, workspace_dir
-from holdfast.base.stops import StopNote
+from holdfast.base.interrupts import terminate_with_parent
+from holdfast.base.loading import gc_paused
+from holdfast.base.paths import is_user_feature, shipped_dir, use_workspace_of, workspace_dir
+from holdfast.base.stops import StopMarker
 from holdfast.base.terminal import HEARTBEAT
 from holdfast.clusters import choice
 from holdfast.failover.external import opt_in
-from holdfast.profiles import GENERAL, load_profile, profile_names
+from holdfast.profiles import GENERAL_FOLDERS, load_profile, profile_names
 from holdfast.profiles.systems import SYSTEMS
 from holdfast.report import junit, result_files
-from holdfast.report.console import WithoutRunnerName, print_anything
-from holdfast.report.folders import refuse_unwritable, results_dir
+from holdfast.report.console import RunnerNameFilter, escape_unencodable_output
+from holdfast.report.folders import require_writable_results_dir, results_dir
 from holdfast.report.labels import separate_duplicates, system_of
 from holdfast.runner import formatter_setup, outline_rows, shared_faults, team_hooks, workspace
 from holdfast.runner.console.formatter import ConsoleFormatter
-from holdfast.runner.order import harm_of, selected_scenarios
+from holdfast.runner.feature_targets import may_run, target_of_feature
+from holdfast.runner.order import disruption_level_of, selected_scenarios
 from holdfast.runner.reading import allure_plan, mistakes, selection, topics
-from holdfast.runner.reading.spelling import respell
+from holdfast.runner.reading.spelling import normalize_undefined_steps
 from holdfast.runner.reporters import replace_reporters
-from holdfast.runner.rerun import leave_out
+from holdfast.runner.rerun import deselect_finished
 from holdfast.runner.scenario_checks import (
-    refuse_faults_without_configuration,
-    refuse_foreign_parts,
-    refuse_hidden_harm,
-    unknown_sentences,
+    describe_undefined_steps,
+    reject_faults_without_configuration,
+    reject_inapplicable_steps,
+    reject_untagged_faults,
 )
-from holdfast.runner.subjects import may_run, subject_of
-from holdfast.runner.workspace import refuse_foreign_start as refuse_foreign_start  # environment.py of release 0.1
+from holdfast.runner.workspace import (
+    require_holdfast_runner as require_holdfast_runner,  # environment.py of release 0.1
+)
 
 # behave has no setting for how it reads a file, and knows neither byte order marks nor no-break spaces.
 parser.parse_file = lambda filename, language=None: read(Path(filename), language)
@@ -65,7 +67,7 @@ class HoldfastRunner(Runner):  # type: ignore[misc]
     def __init__(self, config: Any) -> None:
         super().__init__(config)
         self.has_console = workspace.has_console(config) and not config.dry_run
-        self.unread = False  # whether the reader of the console has closed the pipe
+        self.pipe_closed = False  # whether the reader of the console has closed the pipe
         self._writes_report = any(name.endswith(":HoldfastFormatter") for name in config.format or ())
         self._loading = ExitStack()
         self.uses_holdfast = False  # stays False for an unrelated behave project, with its own hooks, tags and steps
@@ -74,21 +76,21 @@ class HoldfastRunner(Runner):  # type: ignore[misc]
         self._allure_folders: list[Path] = []
         self._has_default_paths = config.paths == (config.defaults.get("paths") or [])
         use_language(config.lang)
-        sys.stdout = cast(TextIO, WithoutRunnerName(sys.stdout))
+        sys.stdout = cast(TextIO, RunnerNameFilter(sys.stdout))
 
     def run(self) -> bool:
         """Run behave, and return whether the run failed.
 
         Raise SystemExit where holdfast has a more specific exit code.
         """
-        if isinstance(sys.stdout, WithoutRunnerName):
+        if isinstance(sys.stdout, RunnerNameFilter):
             sys.stdout = sys.stdout.stream
-        print_anything()
-        end_with_caller()
+        escape_unencodable_output()
+        terminate_with_parent()
         self._write_placeholder_junit("The run ended before its results were written.\nThe console says why.")
         try:
             with self._loading:
-                self._loading.enter_context(loading())
+                self._loading.enter_context(gc_paused())
                 failed = self._run_on_console() if self.has_console else bool(super().run())
         except Refusal as refusal:
             self._write_placeholder_junit(f"The tests could not begin: {refusal}")
@@ -98,7 +100,7 @@ class HoldfastRunner(Runner):  # type: ignore[misc]
         finally:
             use_workspace_of(None)
         self._print_undefined_steps()
-        if self.unread:
+        if self.pipe_closed:
             raise SystemExit(int(ExitCode.UNREAD))
         code = ExitCode.PROMISE_BROKEN if self.aborted else exit_code(self.features)
         if self.undefined_steps and self.uses_holdfast and code != ExitCode.STOPPED:
@@ -120,13 +122,13 @@ class HoldfastRunner(Runner):  # type: ignore[misc]
         finally:
             for console in self._consoles():
                 console.close()
-                self.unread |= bool(console.screen and console.screen.unread)
+                self.pipe_closed |= bool(console.screen and console.screen.pipe_closed)
         if self._writes_report and self.config.summary and self.uses_holdfast:
             from holdfast.report.model import read_run  # an early refusal must not wait for these
-            from holdfast.runner.conclusion import verdict_of
+            from holdfast.runner.conclusion import read_run_verdict
             from holdfast.runner.console.promises import print_table
 
-            print_table(read_run(results_dir(), verdict_of(results_dir())), sys.stdout, self.config)
+            print_table(read_run(results_dir(), read_run_verdict(results_dir())), sys.stdout, self.config)
         if self._writes_report and self.uses_holdfast:
             from holdfast.runner.console.left_data import print_left_data
 
@@ -140,14 +142,16 @@ class HoldfastRunner(Runner):  # type: ignore[misc]
     def _write_placeholder_junit(self, message: str) -> None:
         """With --junit, write a JUnit file with this error, so that CI never picks up the file of an earlier run."""
         if self.config.junit and not self.config.dry_run:
-            junit.write_trouble(message, Path(self.config.junit_directory) / junit.FILE)
+            junit.write_run_error(message, Path(self.config.junit_directory) / junit.FILE)
 
     def setup_paths(self) -> None:
         """Find the project's folder. Features use the workspace's hooks and steps, unless they have their own."""
         project = workspace.other_project(self.config)
         if project is None:
             with_environment = (
-                candidate for candidate in workspace.homes() if (candidate / self.config.environment_file).is_file()
+                candidate
+                for candidate in workspace.project_folders()
+                if (candidate / self.config.environment_file).is_file()
             )
             project = next(with_environment, workspace_dir())
         elif not workspace.imports_hooks(project / self.config.environment_file):
@@ -155,17 +159,17 @@ class HoldfastRunner(Runner):  # type: ignore[misc]
             return
         self.uses_holdfast = True
         use_workspace_of(workspace_dir())
-        refuse_foreign_start(self, project)
+        require_holdfast_runner(self, project)
         self.base_dir = self.config.base_dir = str(project)
         for folder in (*self._project_folders(), workspace_dir()):  # hooks and steps may import modules beside them
             if folder != shipped_dir() / "features":
                 self.path_manager.add(str(folder))
-        self.config.paths = workspace.places(self.config.paths, sys.stderr.write)
+        self.config.paths = workspace.resolve_feature_paths(self.config.paths, sys.stderr.write)
 
     def _project_folders(self) -> list[Path]:
         """Return the folders that may hold the team's steps/ and environment.py."""
         project = Path(self.base_dir)
-        return workspace.homes() if project in workspace.homes() else [project]
+        return workspace.project_folders() if project in workspace.project_folders() else [project]
 
     def load_hooks(self, filename: str | None = None) -> None:
         """Load holdfast's hooks, and combine them with those in the workspace's environment.py if there is one."""
@@ -212,10 +216,10 @@ class HoldfastRunner(Runner):  # type: ignore[misc]
             # Without a profile, the cluster tells whose steps are needed. A team's own files may use any system's.
             has_team_files = team_folders or {system_of(location.filename) for location in locations} - {
                 *SYSTEMS,
-                *GENERAL,
+                *GENERAL_FOLDERS,
             }
             if not (has_team_files or self.config.dry_run or profile_names()):
-                choice.settle_profiles(choice.chosen())
+                choice.choose_profiles(choice.choose_cluster())
             vocabulary.load(location.filename for location in self._applicable_features(locations))
         if self.config.use_nested_step_modules:
             for team_folder in list(team_folders):
@@ -237,10 +241,10 @@ class HoldfastRunner(Runner):  # type: ignore[misc]
         """
         if self.uses_holdfast:
             if not self.config.dry_run:
-                selection.refuse_mistakes_of(self.config, shipped=False)
-                refuse_unwritable()
-                choice.settle(lambda line: sys.stdout.write(f"{line}\n")).connect()
-            selection.refuse_mistakes_of(self.config)
+                selection.validate_config(self.config, shipped=False)
+                require_writable_results_dir()
+                choice.choose_and_export(lambda line: sys.stdout.write(f"{line}\n")).connect()
+            selection.validate_config(self.config)
         if (self.uses_holdfast or self._writes_report) and not self.config.dry_run:
             self._allure_folders = [folder.absolute() for folder in formatter_setup.allure_folders(self.config)]
             for folder in self._allure_folders:
@@ -257,28 +261,30 @@ class HoldfastRunner(Runner):  # type: ignore[misc]
         if features is not None:
             self._loading.close()
             return bool(super().run_model(features))
-        selection.choose_as_reported(self.config, self.features)
+        selection.extend_name_filter(self.config, self.features)
         separate_duplicates(self.features)
         allure_plan.deselect_unplanned(self.features, sys.stdout.write)
-        topics.make_way(self.features, self.config)
-        shared_faults.divide(self.features, self.config)
+        topics.hide_conflicting_topics(self.features, self.config)
+        shared_faults.assign_steps_to_promises(self.features, self.config)
         applicable = self._applicable_features(self.features) if self.uses_holdfast else self.features
-        selectable = [feature for feature in applicable if selection.may_be_meant(Path(feature.filename), self.config)]
-        mistakes.refuse(mistakes.steps_in_descriptions(selectable, the_step_registry))
-        respell(self._selected_scenarios(applicable), the_step_registry)
+        selectable = [
+            feature for feature in applicable if selection.may_be_selected(Path(feature.filename), self.config)
+        ]
+        mistakes.raise_if_any(mistakes.steps_in_descriptions(selectable, the_step_registry))
+        normalize_undefined_steps(self._selected_scenarios(applicable), the_step_registry)
         if self.uses_holdfast:
-            refuse_hidden_harm(self.features, self.config, the_step_registry)
-            refuse_foreign_parts(self.features, self.config, the_step_registry)
+            reject_untagged_faults(self.features, self.config, the_step_registry)
+            reject_inapplicable_steps(self.features, self.config, the_step_registry)
         if self.config.dry_run:
             return self._dry_run()
         if "before_features" in self.hooks:
             self.features = self.hooks["before_features"](self.features, self.config)
         self._deselect_other_systems()
-        leave_out(self.features, self.config)
+        deselect_finished(self.features, self.config)
         outline_rows.remember_selection(self.features)
         if self.loaded_environment is not None:
-            refuse_faults_without_configuration(self._selected_scenarios())
-        StopNote(results_dir()).remove()
+            reject_faults_without_configuration(self._selected_scenarios())
+        StopMarker(results_dir()).remove()
         if self.uses_holdfast:
             self._reject_undefined_steps()
         replace_reporters(self.config)
@@ -291,7 +297,11 @@ class HoldfastRunner(Runner):  # type: ignore[misc]
 
     def _deselect_other_systems(self) -> None:
         """Keep the shipped features of systems that are not under test out of the report, unless a path names them."""
-        others = [feature for feature in self.features if subject_of(feature).missing and not is_own(feature.filename)]
+        others = [
+            feature
+            for feature in self.features
+            if target_of_feature(feature).skip_reason and not is_user_feature(feature.filename)
+        ]
         if self._has_default_paths and len(self._selected_scenarios(others)) < len(self._selected_scenarios()):
             for feature in others:
                 feature.mark_skipped()
@@ -316,23 +326,23 @@ class HoldfastRunner(Runner):  # type: ignore[misc]
     def _print_undefined_steps(self) -> None:
         """Suggest similar steps for each undefined one. For a team's own features, also print behave's snippets."""
         if self.undefined_steps and self.config.show_snippets:
-            suggestions = "\n".join(unknown_sentences(self.undefined_steps, the_step_registry))
+            suggestions = "\n".join(describe_undefined_steps(self.undefined_steps, the_step_registry))
             sys.stdout.write(
                 f"\n{suggestions}\n`holdfast steps` lists all steps, and `holdfast steps WORD` searches them.\n"
                 "`holdfast upgrade` rewrites the steps of an earlier release.\n"
             )
-            team_steps = [step for step in self.undefined_steps if is_own(step.filename)]
+            team_steps = [step for step in self.undefined_steps if is_user_feature(step.filename)]
             print_undefined_step_snippets(team_steps, stream=sys.stdout, colored=False)
         self.config.show_snippets = False
 
     def run_all(self) -> bool:
         """Run the prepared features in this process, and return whether the run failed."""
         for feature in self.features:
-            if subject_of(feature).missing:
+            if target_of_feature(feature).skip_reason:
                 feature.run = partial(self._run_silently, feature.run)
         for screen in filter(None, (console.screen for console in self._consoles())):
             screen.board.total = sum(
-                not subject_of(scenario.feature).missing for scenario in self._selected_scenarios()
+                not target_of_feature(scenario.feature).skip_reason for scenario in self._selected_scenarios()
             )
         return bool(super().run_model())
 
@@ -359,11 +369,15 @@ class HoldfastRunner(Runner):  # type: ignore[misc]
 
     def _reject_undefined_steps(self) -> None:
         """Raise Refusal if a step is undefined. Finding that out in mid-run would waste the faults before it."""
-        with_target = (scenario for scenario in self._selected_scenarios() if not subject_of(scenario.feature).missing)
+        with_target = (
+            scenario for scenario in self._selected_scenarios() if not target_of_feature(scenario.feature).skip_reason
+        )
         to_check = list(filter(_is_enabled, with_target))
         if self.team_hooks & team_hooks.MAY_SKIP:  # such as by active tags; harmless scenarios can fail in their turn
             to_check = [
-                scenario for scenario in to_check if harm_of(scenario.effective_tags) or not is_own(scenario.filename)
+                scenario
+                for scenario in to_check
+                if disruption_level_of(scenario.effective_tags) or not is_user_feature(scenario.filename)
             ]
         for scenario in to_check:
             for step in scenario.all_steps:
@@ -414,16 +428,16 @@ def _irreversible_action_warnings(scenarios: Iterable[Any]) -> list[str]:
     warnings: list[str] = []
     with suppress(Refusal):  # a dry run needs no profile
         for profile in map(load_profile, profile_names()):
-            for name, entry in profile.outside.items():
+            for name, entry in profile.external_stores.items():
                 kinds = [profile.kind_of(name)]
                 if entry.all_promises:
                     kinds.append(entry.noun)
                 via_website = "WB-111" in tags and any(name in site.uses for site in profile.web.values())
                 selected = via_website or any(f"needs.{kind}.fail_over" in tags for kind in kinds)
                 if selected and not opt_in.why_store_cannot_fail_over(profile, entry):
-                    warnings.append(opt_in.warning(entry))
+                    warnings.append(opt_in.failover_warning(entry))
             for name, entry in profile.stores.items():
                 if f"needs.{profile.kind_of(name)}.restore" in tags:
-                    for namespace in entry.restored_in():
+                    for namespace in entry.restore_namespaces():
                         warnings.append(f"A run would restore a copy of {name}, with its data, into {namespace}.")
     return warnings

@@ -22,7 +22,7 @@ _DISABLING_TAG = re.compile(r"wip|quarantine\..*")  # tags of scenarios that are
 _MIN_SIMILARITY = 0.5  # low enough to match the same step in other words
 
 
-def unknown_sentences(
+def describe_undefined_steps(
     undefined: Iterable[Any], step_registry: StepRegistry, folder: Path | None = None
 ) -> Iterator[str]:
     """Yield a paragraph for each undefined step, with up to three similar steps from the features in `folder`."""
@@ -47,16 +47,18 @@ def unknown_sentences(
 def _similar_journey_steps(step: Any) -> list[str]:
     """Return similar steps from the profile's journey actions, which suit a team better than the shipped examples."""
     from holdfast.journeys import step_text
-    from holdfast.runner.vocabulary import registered  # imports every check; an early refusal must not wait for it
+    from holdfast.runner.vocabulary import (
+        registered_scope,  # imports every check; an early refusal must not wait for it
+    )
 
-    repeated, names = "again and again" in step.name, step_text.names(registered().profiles)
+    repeated, names = "again and again" in step.name, step_text.all_action_names(registered_scope().profiles)
     text = " ".join(step.name.replace("again and again", "").split())
     close = difflib.get_close_matches(text, [f"the customer {name}" for name in names], cutoff=_MIN_SIMILARITY + 0.1)
     prefix = "Given again and again" if repeated else step.step_type.title()
     return [f"{prefix} {action}" for action in close]
 
 
-def refuse_hidden_harm(features: Iterable[Any], config: Any, step_registry: StepRegistry) -> None:
+def reject_untagged_faults(features: Iterable[Any], config: Any, step_registry: StepRegistry) -> None:
     """Raise Refusal if a selected scenario injects a fault, but is not tagged @disruptive or @destructive.
 
     It would run in parallel with others, and spoil their verdicts.
@@ -74,7 +76,7 @@ def refuse_hidden_harm(features: Iterable[Any], config: Any, step_registry: Step
                 )
 
 
-def refuse_faults_without_configuration(scenarios: Iterable[Any]) -> None:
+def reject_faults_without_configuration(scenarios: Iterable[Any]) -> None:
     """Raise Refusal if faults would run although behave has not read the settings that may exclude them."""
     unread = configuration_files(workspace_dir()) if Path.cwd() != workspace_dir() else []
     for scenario in scenarios:
@@ -84,16 +86,18 @@ def refuse_faults_without_configuration(scenarios: Iterable[Any]) -> None:
             raise Refusal(problem, remedy, ExitCode.USAGE)
 
 
-def refuse_foreign_parts(features: Iterable[Any], config: Any, step_registry: StepRegistry) -> None:
+def reject_inapplicable_steps(features: Iterable[Any], config: Any, step_registry: StepRegistry) -> None:
     """Raise Refusal with every selected step that does not apply to its target, such as one about a missing cache."""
-    from holdfast.runner.misfits import misfits  # imports every check; an early refusal must not wait for it
+    from holdfast.runner.inapplicable_steps import (
+        find_inapplicable_steps,  # imports every check; an early refusal must not wait for it
+    )
 
     if "about" not in config.userdata:  # `holdfast steps` must still list what is possible
         scenarios = selected_scenarios(features, config)
         enabled = [
             scenario for scenario in scenarios if not any(map(_DISABLING_TAG.fullmatch, scenario.effective_tags))
         ]
-        mistakes.refuse(misfits(enabled, step_registry))
+        mistakes.raise_if_any(find_inapplicable_steps(enabled, step_registry))
 
 
 def _with_keyword(step: Any) -> str:

@@ -15,8 +15,8 @@ from typing import Any
 from behave.exception import InvalidFileLocationError, InvalidFilenameError
 from behave.runner_util import collect_feature_locations
 
-from holdfast.base.catalogue import document, selections
-from holdfast.base.feature_files import Unreadable, shared, text_of
+from holdfast.base.catalogue import document_items, promise_ids_by_tag
+from holdfast.base.feature_files import UnreadableFeature, read_cached, read_unicode_text
 from holdfast.base.paths import feature_dirs
 
 
@@ -25,12 +25,12 @@ def selections_for(config: Any, declared_tags: Iterable[str]) -> dict[str, Seque
 
     `declared_tags` are the names under [tool.holdfast.tags]. Feature files are read only if --tags has a fallback tag.
     """
-    fallback_tags = {part.tag for part in document() if part.tag_is_fallback}
+    fallback_tags = {part.tag for part in document_items() if part.tag_is_fallback}
     usable = {tag for tag in fallback_tags if tag in str(config.tags)} - set(declared_tags)
     if usable:
         for file in _feature_files(config.paths or ()):
             usable -= _tags_in_file(file, config.lang)
-    return dict(selections(disabled_fallbacks=fallback_tags - usable))
+    return dict(promise_ids_by_tag(disabled_fallbacks=fallback_tags - usable))
 
 
 def _feature_files(paths: Iterable[str]) -> set[Path]:
@@ -48,12 +48,12 @@ def _feature_files(paths: Iterable[str]) -> set[Path]:
 def _tags_in_file(file: Path, language: str) -> set[str]:
     """Return the tags in a feature file, even if it has a syntax error."""
     tags: set[str] = set()
-    with contextlib.suppress(OSError, Unreadable):
-        for line in re.findall(r"^\s*@.*", text_of(file, errors="replace"), re.MULTILINE):
+    with contextlib.suppress(OSError, UnreadableFeature):
+        for line in re.findall(r"^\s*@.*", read_unicode_text(file, errors="replace"), re.MULTILINE):
             without_comment = re.split(r"\s#", line)[0]
             tags.update(re.findall(r"@([^\s@]+)", without_comment))
         has_placeholder = any("<" in tag for tag in tags)  # an outline fills it from its Examples
-        if has_placeholder and (feature := shared(file, language)):
+        if has_placeholder and (feature := read_cached(file, language)):
             for scenario in feature.walk_scenarios():
                 tags.update(scenario.tags)
     return tags

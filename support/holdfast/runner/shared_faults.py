@@ -13,13 +13,13 @@ from typing import Any
 
 from holdfast.base.catalogue import promises
 from holdfast.base.errors import Refusal
-from holdfast.profiles.names import GENERAL
+from holdfast.profiles.names import GENERAL_FOLDERS
 from holdfast.report.labels import promise_of, system_of
-from holdfast.runner.earlier_selections import fits, narrow
-from holdfast.runner.order import is_chosen
+from holdfast.runner.earlier_selections import drop_newer_faults, name_matches
+from holdfast.runner.order import is_scenario_selected
 
 
-class EachPromise:
+class PerPromiseExpression:
     """Wraps a tag expression, so that it selects a scenario with several promises if it selects any one of them."""
 
     def __init__(self, plain: Any) -> None:
@@ -28,9 +28,9 @@ class EachPromise:
     def check(self, tags: Iterable[str]) -> bool:
         """Return whether the expression matches these tags, with all their promise ids or with just one of them."""
         names = set(map(str, tags))
-        return bool(self.plain.check(names) or self.asks_for(names))
+        return bool(self.plain.check(names) or self.selected_promises(names))
 
-    def asks_for(self, tags: Collection[str]) -> set[str]:
+    def selected_promises(self, tags: Collection[str]) -> set[str]:
         """Return the promise ids in these tags that the expression would select if each had a scenario of its own."""
         ids = _separable_promises(tags)
         return {promise for promise in ids if self.plain.check({*tags} - {*ids} | {promise})}
@@ -42,7 +42,7 @@ class EachPromise:
         return str(self.plain)
 
 
-def owners(scenario: Any) -> list[str]:
+def promises_of_then_steps(scenario: Any) -> list[str]:
     """Return, for each Then step, the id of the first promise whose `judged_by` phrases match it.
 
     The list is empty unless the scenario has several promises, each has a Then, and each Then has a promise.
@@ -59,30 +59,34 @@ def owners(scenario: Any) -> list[str]:
     return step_promises if len(ids) > 1 and set(step_promises) == set(ids) else []
 
 
-def divide(features: Iterable[Any], config: Any) -> None:
+def assign_steps_to_promises(features: Iterable[Any], config: Any) -> None:
     """Assign each Then step to its promise, and remove the steps of promises that were not selected."""
     selection = config.tag_expression
     for scenario in chain.from_iterable(feature.walk_scenarios() for feature in features):
         tags = set(map(str, scenario.effective_tags))
-        if step_promises := owners(scenario):
+        if step_promises := promises_of_then_steps(scenario):
             for step, promise in zip(_then_steps(scenario.steps), step_promises, strict=True):
                 step.promise = promise
-            if isinstance(selection, EachPromise) and selection.check(tags):
-                by_tags = selection.asks_for(tags) or set(step_promises)
+            if isinstance(selection, PerPromiseExpression) and selection.check(tags):
+                by_tags = selection.selected_promises(tags) or set(step_promises)
                 by_name = _promises_selected_by_name(scenario, config) or set(step_promises)
                 _keep_only_promises(scenario, by_tags & by_name)
-        elif isinstance(selection, EachPromise) and selection.check(tags) and not selection.plain.check(tags):
+        elif isinstance(selection, PerPromiseExpression) and selection.check(tags) and not selection.plain.check(tags):
             scenario.mark_skipped()  # its promises cannot be told apart
-        if _is_general(scenario) and is_chosen(scenario, config) and (message := narrow(scenario, tags, config)):
+        if (
+            _is_general(scenario)
+            and is_scenario_selected(scenario, config)
+            and (message := drop_newer_faults(scenario, tags, config))
+        ):
             sys.stdout.write(f"{message}\n")
 
 
-def renamed(names: Sequence[str]) -> list[str]:
+def patterns_for_former_names(names: Sequence[str]) -> list[str]:
     """Return a pattern for the current name of each scenario whose former name matches one of these --name values."""
     return [rf"^{re.escape(new)}(?: -- @.*)?$" for _, new in _match_former_names(names)]
 
 
-def decide_after(scenario: Any, step: Any) -> None:
+def decide_whether_to_continue(scenario: Any, step: Any) -> None:
     """Decide after a step whether a shipped, general scenario with a failed Then continues.
 
     It runs the Then steps that follow. It runs another When only for a promise that has not failed yet.
@@ -111,7 +115,7 @@ def decide_after(scenario: Any, step: Any) -> None:
 
 def _is_general(scenario: Any) -> bool:
     """Return whether a scenario is in a folder that applies to any system, such as features/postgres."""
-    return system_of(str(scenario.filename)) in GENERAL
+    return system_of(str(scenario.filename)) in GENERAL_FOLDERS
 
 
 def _separable_promises(tags: Collection[str]) -> list[str]:
@@ -127,14 +131,14 @@ def _match_former_names(names: Sequence[str]) -> Iterator[tuple[str, str]]:
     """Yield (promise id, current scenario name) for each former name that one of these --name values matches."""
     for promise in promises().values():
         for old, new in promise.formerly.items():
-            if any(fits(name, [old]) for name in names):
+            if any(name_matches(name, [old]) for name in names):
                 yield promise.id, new
 
 
 def _promises_selected_by_name(scenario: Any, config: Any) -> set[str]:
     """Return the scenario's promises that --name selects through a former name. An empty set means no restriction."""
     names = config.name or ()
-    if any(fits(name, [scenario.name]) for name in names):
+    if any(name_matches(name, [scenario.name]) for name in names):
         return set()
     return {promise for promise, new in _match_former_names(names) if new == scenario.name}
 

@@ -16,24 +16,24 @@ from holdfast.profiles.systems import systems_in
 from holdfast.runner import vocabulary
 from holdfast.runner.grammar import is_disruptive
 from holdfast.runner.own_steps import registry
-from holdfast.scenario.injection.hits import Announced, Hit, Hits, hits_of, is_described
-from holdfast.scenario.injection.victim import hits_of_words
+from holdfast.scenario.injection.hits import DeclaredHits, Hit, Hits, has_declared_hits, hits_of
+from holdfast.scenario.injection.victim import hits_of_step_arguments
 from holdfast.scenario.world import World
 
-BREAKING = frozenset({"disruptive", "destructive"})  # the tags of scenarios that may inject faults
+FAULT_TAGS = frozenset({"disruptive", "destructive"})  # the tags of scenarios that may inject faults
 
 
-def announced(step: Any, world: World) -> Announced:
+def declared_faults_of(step: Any, world: World) -> DeclaredHits:
     """Return the faults that a step declares before it runs. The guards allow it no others."""
-    if not BREAKING & (world.tags or set()):  # every fault is refused there, with its own remedy
-        return Announced()
+    if not FAULT_TAGS & (world.tags or set()):  # every fault is refused there, with its own remedy
+        return DeclaredHits()
     try:
-        return Announced(step.name, located(registry.find_match(step), world))
+        return DeclaredHits(step.name, resolve_step_faults(registry.find_match(step), world))
     except Unknown:  # the step will say so itself
-        return Announced(step.name, [])
+        return DeclaredHits(step.name, [])
 
 
-def located(match: Any, world: World) -> Hits:
+def resolve_step_faults(match: Any, world: World) -> Hits:
     """Return a matched step's faults with their targets on this platform, or None if the step does not declare them.
 
     Raises Unknown if the step cannot be performed.
@@ -41,34 +41,34 @@ def located(match: Any, world: World) -> Hits:
     if match is None or match.arguments is None:
         return None
     hits: Hits
-    if is_described(match.func):
+    if has_declared_hits(match.func):
         hits = hits_of(match.func, world, **_arguments(match))
     elif not vocabulary.is_shipped(match.location.filename):
         return None
     elif is_disruptive(match.func):  # an earlier release's `steps/`, which has today's words
-        hits = hits_of_words(world, **_arguments(match))
+        hits = hits_of_step_arguments(world, **_arguments(match))
     else:  # the words of a team's system may stand for anything
         systems = [] if world.subject else systems_in(world.suite.profile.promises)
         return [] if all(map(vocabulary.is_example, systems)) else None
-    return hits and [hit.located(world) for hit in hits]
+    return hits and [hit.resolve(world) for hit in hits]
 
 
-def named_in(steps: Iterable[Any], world: World) -> Iterator[Hit]:
+def faults_named_in(steps: Iterable[Any], world: World) -> Iterator[Hit]:
     """Yield the faults that these steps' arguments name, whoever defined the steps. The targets are not resolved."""
     for match in filter(None, map(registry.find_match, steps)):
         with suppress(Unknown):
-            yield from hits_of_words(world, **_arguments(match)) or ()
+            yield from hits_of_step_arguments(world, **_arguments(match)) or ()
 
 
-def undescribed(step_registry: StepRegistry) -> list[str]:
+def undeclared_fault_errors(step_registry: StepRegistry) -> list[str]:
     """Return an error for each shipped step or phrase that may inject a fault but does not declare it."""
     steps: list[Any] = []
     for definitions in step_registry.steps.values():
         steps.extend(step for step in definitions if vocabulary.is_shipped(step.location.filename))
-    if not any(is_described(step.func) for step in steps):  # an earlier release's `steps/`
+    if not any(has_declared_hits(step.func) for step in steps):  # an earlier release's `steps/`
         steps = []
-    undeclared = [step.pattern for step in steps if is_disruptive(step.func) and not is_described(step.func)]
-    undeclared += [phrase for phrase, action in vocabulary.shipped_actions() if not is_described(action)]
+    undeclared = [step.pattern for step in steps if is_disruptive(step.func) and not has_declared_hits(step.func)]
+    undeclared += [phrase for phrase, action in vocabulary.shipped_actions() if not has_declared_hits(action)]
     return [f'The step "{text}" does not declare its faults. Report it as a bug in holdfast.' for text in undeclared]
 
 

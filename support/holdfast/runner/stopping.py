@@ -9,12 +9,12 @@ from typing import Any
 from behave.model_type import Status
 
 from holdfast.base.explanation import AFTERWARDS
-from holdfast.faults.stop import Stopped, StopWatch
+from holdfast.faults.stop import StopMonitor, Stopped
 from holdfast.report.outcome import describe_error
 
 
 @contextmanager
-def watch_ended_after(scenario: Any, watch: StopWatch) -> Iterator[None]:
+def apply_stop_after_cleanup(scenario: Any, watch: StopMonitor) -> Iterator[None]:
     """Wrap a scenario's clean-up, and then stop monitoring the stop conditions.
 
     If one has tripped, the Stopped error replaces the scenario's own result.

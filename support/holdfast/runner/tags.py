@@ -21,20 +21,20 @@ from allure_commons.types import Severity
 from behave.configuration import config_filenames
 from behave.tag_expression import TagExpressionProtocol, make_tag_expression
 
-from holdfast.base.catalogue import promises, selections
+from holdfast.base.catalogue import promise_ids_by_tag, promises
 from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.feature_files import features_of
-from holdfast.base.paths import is_own, workspace_dir
-from holdfast.base.releases import table
-from holdfast.base.topics import ALL, TOPICS
-from holdfast.profiles.differences import Lacks
+from holdfast.base.paths import is_user_feature, workspace_dir
+from holdfast.base.releases import upgrade_table
+from holdfast.base.topics import SHIPPED_TOPIC_PREFIX, TOPICS
 from holdfast.profiles.model import STORE_NEEDS, Profile
+from holdfast.profiles.overrides import Lacks
 from holdfast.profiles.own import own_sections
 from holdfast.profiles.stores import DATABASE, KINDS, is_noun, nouns_of
 from holdfast.report.labels import REQUIREMENT
 from holdfast.runner.reading import tag_syntax
 from holdfast.runner.script_tags import selections_for
-from holdfast.runner.shared_faults import EachPromise
+from holdfast.runner.shared_faults import PerPromiseExpression
 
 _FAULT_TAGS = frozenset({"disruptive", "destructive"})
 # The tags that Allure documents, such as @allure.label.layer:web and @allure.issue:https://...
@@ -123,7 +123,7 @@ def needs_of_noun(noun: str) -> list[Tag]:
     return [Tag(f"needs.{noun}.{name}", "needs", f"a {noun} {meaning}") for name, meaning in STORE_NEEDS.items()]
 
 
-def own_tags(project: Path) -> list[Tag]:
+def declared_team_tags(project: Path) -> list[Tag]:
     """Return the tags that a project declares under [tool.holdfast.tags] in pyproject.toml."""
     try:
         settings = tomllib.loads((project / "pyproject.toml").read_text(encoding="utf-8")).get("tool", {})
@@ -134,7 +134,10 @@ def own_tags(project: Path) -> list[Tag]:
 
 REGISTRY: tuple[Tag, ...] = (
     *(Tag(name, "topic", meaning) for name, meaning in TOPICS.items()),
-    *(Tag(ALL + name, "topic", f"in --tags: @{name} of your own features and of the shipped ones") for name in TOPICS),
+    *(
+        Tag(SHIPPED_TOPIC_PREFIX + name, "topic", f"in --tags: @{name} of your own features and of the shipped ones")
+        for name in TOPICS
+    ),
     Tag("smoke", "when", "takes seconds and injects no fault; it may write test data"),
     Tag("nightly", "when", "too long for every change: runs only where --tags names it"),
     Tag("disruptive", "harm", "stops parts of the system; runs alone in its namespace"),
@@ -153,19 +156,19 @@ REGISTRY: tuple[Tag, ...] = (
     ),
     *(Tag(name, "needs", meaning) for name, meaning in (_profile_needs() | _PLATFORM_NEEDS).items()),
     *needs_of_noun(DATABASE),
-    *(Tag(name, "report", f"no effect any more: {reason}") for name, reason in table("retired_tags").items()),
+    *(Tag(name, "report", f"no effect any more: {reason}") for name, reason in upgrade_table("retired_tags").items()),
 )
 
 
 @cache
 def _registry_of(workspace: Path) -> tuple[Tag, ...]:
     """Return holdfast's tags together with those that the workspace declares."""
-    return (*REGISTRY, *own_tags(workspace))
+    return (*REGISTRY, *declared_team_tags(workspace))
 
 
 def find(name: str) -> Tag | None:
     """Return the definition of a tag or promise id, given without the @, or None if it is unknown."""
-    name = table("tags").get(name, name)
+    name = upgrade_table("tags").get(name, name)
     if name in promises():
         return Tag(name, "trace", promises()[name].title)
     key = name.split(".")[1] if name.startswith("needs.") and name.count(".") == 2 else ""
@@ -197,7 +200,7 @@ def is_requested_wip(scenario: Any, config: Any) -> bool:
     return not config.tag_expression.check(tags - {"wip"})
 
 
-def waived(tags: Collection[str], today: date) -> str:
+def why_disabled(tags: Collection[str], today: date) -> str:
     """Return the skip reason of a scenario that is tagged @wip or is quarantined, or "".
 
     Raises Refusal if the quarantine has expired, so that nobody forgets it.
@@ -216,7 +219,7 @@ def waived(tags: Collection[str], today: date) -> str:
     return f"in quarantine until {until} ({issues})"
 
 
-def refuse_unknown(names: Iterable[str], origin: str, extra_tags: Collection[str] = ()) -> None:
+def require_known_tags(names: Iterable[str], origin: str, extra_tags: Collection[str] = ()) -> None:
     """Raise Refusal for the first unknown tag, and suggest a similar one.
 
     `origin` says where the tags were written.
@@ -252,14 +255,14 @@ def origin_of(expression: str) -> str:
     return "in --tags"
 
 
-def words_of_selection(expressions: Iterable[str]) -> list[str]:
+def tag_names_in_expressions(expressions: Iterable[str]) -> list[str]:
     """Return the tag names in --tags expressions.
 
     Raise Refusal for mixed old and new syntax, which behave misreads.
     """
     names: list[str] = []
     for expression in expressions:
-        for word in re.findall(r"[^\s()]+", tag_syntax.translated(expression)):
+        for word in re.findall(r"[^\s()]+", tag_syntax.to_current_syntax(expression)):
             if tag_syntax.is_old_syntax(word):
                 remedy = 'Write "@a or @b", "not @c".'
                 problem = f'"{expression}" ({origin_of(expression)}) mixes the old and the new tag syntax.'
@@ -269,7 +272,7 @@ def words_of_selection(expressions: Iterable[str]) -> list[str]:
     return names
 
 
-def refuse_unknown_tags(
+def validate_tags(
     selection: Iterable[str],
     features: Path | None = None,
     named: Iterable[tuple[Path, Any]] = (),
@@ -286,26 +289,26 @@ def refuse_unknown_tags(
     parsed = [*features_of(features or workspace_dir() / "features"), *named]  # the runner reports unreadable files
     team_tags: set[str] = set()
     for file, feature in parsed:
-        if not features and is_own(file):
+        if not features and is_user_feature(file):
             team_tags.update(tags_in(feature))
     for expression in selection:
-        names = words_of_selection([expression])
+        names = tag_names_in_expressions([expression])
         if harmless:
             names = [word for word in names if _resembles_a_tag(word, team_tags)]
-        refuse_unknown(names, origin_of(expression), {*selections(), *team_tags})
+        require_known_tags(names, origin_of(expression), {*promise_ids_by_tag(), *team_tags})
         sole_tag = expression.strip().removeprefix("@")
-        if sole_tag not in team_tags and (reason := table("retired_tags").get(sole_tag)):
+        if sole_tag not in team_tags and (reason := upgrade_table("retired_tags").get(sole_tag)):
             raise Refusal(f"@{sole_tag} selects nothing any more: {reason}.", "", ExitCode.NOTHING_RUN)
     for file, feature in parsed:
-        if is_own(file) and not features:
-            refuse_unknown(filter(_resembles_safety_tag, tags_in(feature)), file.name)
-        elif shipped or is_own(file):
-            refuse_unknown(filter(None, tags_in(feature)), file.name)
+        if is_user_feature(file) and not features:
+            require_known_tags(filter(_resembles_safety_tag, tags_in(feature)), file.name)
+        elif shipped or is_user_feature(file):
+            require_known_tags(filter(None, tags_in(feature)), file.name)
 
 
 def _resembles_a_tag(word: str, team_tags: Iterable[str]) -> bool:
     """Return whether a word is so close to a known tag or a promise id that it may be a typo."""
-    known = [*(tag.name for tag in REGISTRY), *promises(), *selections(), *team_tags]
+    known = [*(tag.name for tag in REGISTRY), *promises(), *promise_ids_by_tag(), *team_tags]
     similar = difflib.get_close_matches(word.lower(), [tag.lower() for tag in known], cutoff=0.75)
     return bool(similar or REQUIREMENT.fullmatch(word)) or _resembles_safety_tag(word)
 
@@ -320,15 +323,15 @@ def _resembles_safety_tag(tag: str) -> bool:
     return bool(near or re.match(r"needs?\.|quarantine\.until", tag.lower()))
 
 
-def spelt_out(config: Any) -> Any:
+def expand_tag_aliases(config: Any) -> Any:
     """Expand the aliases in the configuration's tag expression, in place, and return the configuration.
 
     An alias stands for several promises, a renamed tag or a topic. @nightly is excluded unless --tags mentions it.
     """
     expressions = tag_syntax.expressions_of(config)
-    aliases = selections_for(config, (tag.name for tag in own_tags(workspace_dir())))
-    aliases |= {old: (old, new) for old, new in table("tags").items()}
-    aliases |= {ALL + topic: (topic, ALL + topic) for topic in TOPICS}
+    aliases = selections_for(config, (tag.name for tag in declared_team_tags(workspace_dir())))
+    aliases |= {old: (old, new) for old, new in upgrade_table("tags").items()}
+    aliases |= {SHIPPED_TOPIC_PREFIX + topic: (topic, SHIPPED_TOPIC_PREFIX + topic) for topic in TOPICS}
 
     def expand_alias(match: re.Match[str]) -> str:
         tags = aliases.get(match[0].removeprefix("@"))
@@ -340,19 +343,19 @@ def spelt_out(config: Any) -> Any:
     expanded = [re.sub(r"[^\s()]+", expand_alias, expression) for expression in expressions if expression]
     if not any("nightly" in expression for expression in expanded):
         expanded.append("not @nightly")
-    config.tag_expression = EachPromise(make_tag_expression(expanded, TagExpressionProtocol.V2))
+    config.tag_expression = PerPromiseExpression(make_tag_expression(expanded, TagExpressionProtocol.V2))
     return config
 
 
 def tags_in(feature: Any) -> list[str]:
     """Return all tags of a feature and of its rules, scenarios and Examples."""
     tags: list[str] = []
-    for element in holders_in(feature):
+    for element in taggable_elements(feature):
         tags.extend(map(str, element.tags))
     return tags
 
 
-def holders_in(feature: Any) -> list[Any]:
+def taggable_elements(feature: Any) -> list[Any]:
     """Return the feature and every element in it that can have tags."""
     examples: list[Any] = []
     for scenario in feature.walk_scenarios(with_outlines=True):

@@ -10,10 +10,10 @@ from itertools import chain
 from typing import Any
 
 from holdfast.kube.errors import ApiError
-from holdfast.kube.workloads import instances
-from holdfast.profiles.subject import about
-from holdfast.report.environment import IMAGES
-from holdfast.runner.subjects import subject_of
+from holdfast.kube.workloads import list_owned_pods
+from holdfast.profiles.subject import narrow_profile
+from holdfast.report.environment import IMAGES_PROPERTY_PREFIX
+from holdfast.runner.feature_targets import target_of_feature
 from holdfast.scenario.suite import Suite
 
 _CONCURRENT_REQUESTS = 8  # to the API server
@@ -26,11 +26,12 @@ def versions_of(features: Iterable[Any], suites: Mapping[str, Suite]) -> dict[st
     """
     subjects = {
         subject.title: subject
-        for subject in map(subject_of, features)
-        if subject.profile in suites and not subject.missing
+        for subject in map(target_of_feature, features)
+        if subject.profile in suites and not subject.skip_reason
     }
     images = {
-        IMAGES + title: _list_images(suites[subject.profile], subject.entry) for title, subject in subjects.items()
+        IMAGES_PROPERTY_PREFIX + title: _list_images(suites[subject.profile], subject.entry)
+        for title, subject in subjects.items()
     }
     return {"holdfast": version("holdfast")} | {
         name: ", ".join(references) for name, references in images.items() if references
@@ -43,9 +44,9 @@ def _list_images(suite: Suite, entry: str) -> list[str]:
     Return [] on API errors.
     """
     profile = suite.profile
-    parts = about(profile, entry).entries
+    parts = narrow_profile(profile, entry).entries
     names = [name for name in profile.web[entry].workloads if name in parts] if entry in profile.web else parts
-    pods_of = partial(instances, suite.cluster, profile.cluster.namespace)
+    pods_of = partial(list_owned_pods, suite.cluster, profile.cluster.namespace)
     try:
         with ThreadPoolExecutor(_CONCURRENT_REQUESTS) as pool:
             pods = list(chain.from_iterable(pool.map(pods_of, [parts[name] for name in names])))

@@ -1,7 +1,7 @@
 """Registers the parameter types of the steps with behave, and loads the step files.
 
 In a pattern such as `{victim:Victim} {loss:Loss}`, most types accept a closed list of words. Each word has a meaning,
-which is what the step function receives: "the leading database" becomes a `Victim`. The lists depend on the `Scope`
+which is what the step function receives: "the leading database" becomes a `Victim`. The lists depend on the `StepScope`
 of the run, because profiles, stores and systems all add words.
 
 Start at `load`. `_general_words` shows which module defines the words of each type.
@@ -26,17 +26,17 @@ from holdfast.base.errors import Refusal
 from holdfast.base.paths import examples_dir, shipped_dir
 from holdfast.checks import dependencies, inspections, network_policies, nodes, served
 from holdfast.checks.calls import call_counts, proxy_faults
-from holdfast.checks.completeness import WEBSITE, WHOLE_SYSTEM
 from holdfast.checks.configuration import secrecy, uses
+from holdfast.checks.full_recovery import WEBSITE, WHOLE_SYSTEM
 from holdfast.checks.quota import quota
-from holdfast.checks.victims import general
+from holdfast.checks.victims import generic_victims
 from holdfast.checks.web import visitors
 from holdfast.checks.workloads import rollout
 from holdfast.failover import failures as store_failures
-from holdfast.failover import words as store_words
+from holdfast.failover import step_vocabulary as store_words
 from holdfast.failover.store import KINDS
 from holdfast.journeys import step_text
-from holdfast.profiles import GENERAL, Profile, known_profiles, load_profile, profile_names
+from holdfast.profiles import GENERAL_FOLDERS, Profile, known_profiles, load_profile, profile_names
 from holdfast.profiles.stores import QUEUE, nouns_of
 from holdfast.profiles.systems import SYSTEMS, System, Words, resolved, systems_in
 from holdfast.report.labels import system_of
@@ -44,7 +44,7 @@ from holdfast.runner.own_steps import prefer_own_steps, registry
 from holdfast.runner.step_matchers import parse_matcher, team_types_kept
 from holdfast.scenario import incident
 from holdfast.scenario.injection import disturbances
-from holdfast.scenario.injection.victim import Victim, merged
+from holdfast.scenario.injection.victim import Victim, merge_victims
 from holdfast.scenario.inspections import refusals
 
 # Parameter type -> word -> meaning.
@@ -69,7 +69,7 @@ _SECONDS_PER_UNIT = {"millisecond": 0.001, "second": 1, "minute": 60, "hour": 36
 
 
 @dataclass(frozen=True, slots=True)
-class Scope:
+class StepScope:
     """The profiles and systems whose words and steps a run can use."""
 
     profiles: Sequence[Profile]
@@ -99,7 +99,7 @@ class Scope:
 class _State:
     """What has been registered with behave. It is global, because behave's registries are."""
 
-    scope: Scope | None = None
+    scope: StepScope | None = None
     systems_by_file: dict[Path, list[str]] = field(default_factory=dict)  # has every loaded step file
     preferred_systems: list[str] = field(default_factory=list)  # those of the running scenario
 
@@ -107,19 +107,19 @@ class _State:
 _STATE = _State()
 
 
-def scope_of(folders: Iterable[str], chosen: Iterable[str] = ()) -> Scope:
+def scope_of(folders: Iterable[str], chosen: Iterable[str] = ()) -> StepScope:
     """Return the scope of these feature folders and chosen profiles, with the shipped profile of each system in it."""
     folders = list(folders)
-    profiles = readable(chosen).values()
+    profiles = load_valid_profiles(chosen).values()
     promised_folders: list[str] = []
     for profile in profiles:
         promised_folders.extend(profile.promises)
     systems = systems_in([*promised_folders, *folders])
-    shipped_profiles = readable(system.name for system in systems if system.name in known_profiles())
-    return with_nouns(Scope([*shipped_profiles.values(), *profiles], systems, folders=folders))
+    shipped_profiles = load_valid_profiles(system.name for system in systems if system.name in known_profiles())
+    return with_nouns(StepScope([*shipped_profiles.values(), *profiles], systems, folders=folders))
 
 
-def readable(names: Iterable[str]) -> dict[str, Profile]:
+def load_valid_profiles(names: Iterable[str]) -> dict[str, Profile]:
     """Load the valid profiles among these. The run reports the mistakes of an invalid one when it needs it."""
     profiles = {}
     for name in names:
@@ -128,22 +128,22 @@ def readable(names: Iterable[str]) -> dict[str, Profile]:
     return profiles
 
 
-def with_nouns(scope: Scope) -> Scope:
+def with_nouns(scope: StepScope) -> StepScope:
     """Return a copy of the scope in which steps may also call each store by a noun such as "database"."""
     return replace(scope, stores=scope.nouns)
 
 
-def registered() -> Scope:
+def registered_scope() -> StepScope:
     """Return the scope of the parameter types that behave knows now."""
-    return _STATE.scope or Scope((), ())
+    return _STATE.scope or StepScope((), ())
 
 
-def _full_scope() -> Scope:
+def _full_scope() -> StepScope:
     """Return the scope of every installed system and store, and of the chosen profiles."""
     return scope_of([*SYSTEMS, *KINDS, QUEUE], profile_names())
 
 
-def _scope_to_list(system: str) -> Scope:
+def _scope_to_list(system: str) -> StepScope:
     """Return the scope of a system. For any other name, return the registered scope, or else the full one."""
     if system in SYSTEMS:
         return scope_of([system])
@@ -163,7 +163,7 @@ def load(features: Iterable[str | Path] | None = None) -> None:
     if _STATE.scope is not None:
         return
     folders = {system_of(str(file)) for file in features or ()}
-    if features is None or (not profile_names() and folders - {*SYSTEMS, *GENERAL}):
+    if features is None or (not profile_names() and folders - {*SYSTEMS, *GENERAL_FOLDERS}):
         _load(_full_scope())
     else:
         _load(scope_of(sorted(folders), profile_names()))
@@ -171,7 +171,7 @@ def load(features: Iterable[str | Path] | None = None) -> None:
 
 @parse_matcher()
 @team_types_kept()
-def _load(scope: Scope) -> None:
+def _load(scope: StepScope) -> None:
     """Register a scope's parameter types with behave, and execute its step files."""
     register(scope)
     prefer_own_steps()
@@ -188,7 +188,7 @@ def _load(scope: Scope) -> None:
             behave.use_default_step_matcher()
 
 
-def _step_files(scope: Scope) -> dict[Path, list[str]]:
+def _step_files(scope: StepScope) -> dict[Path, list[str]]:
     """Return the step files of a scope in the order of matching, each with the systems that name it."""
     systems_by_file: dict[Path, list[str]] = {}
     for file in _shipped_step_files("*.py"):
@@ -227,7 +227,7 @@ def _shipped_step_files(pattern: str) -> list[Path]:
 _FORMERLY_IN_THE_LIBRARY = ("common.binding.counter_checks", "common.binding.log_checks", "common.binding.rejections")
 
 
-def _needs_other_example(file: Path, scope: Scope) -> bool:
+def _needs_other_example(file: Path, scope: StepScope) -> bool:
     """Return whether a step file imports from the examples, but from none that is in the scope."""
     modules = re.findall(rf"^(?:from|import) {examples_dir().name}\.([\w.]+)", file.read_text("utf-8"), re.MULTILINE)
     imported = [module.partition(".")[0] for module in modules if module not in _FORMERLY_IN_THE_LIBRARY]
@@ -261,13 +261,13 @@ def is_shipped(file: str) -> bool:
     return Path(file).resolve().parent in [folder.resolve() for folder in _shipped_step_folders()]
 
 
-def everything() -> AbstractContextManager[None]:
+def all_steps_loaded() -> AbstractContextManager[None]:
     """Load the steps and words of all systems for a `with` block, to explain a step that is out of scope."""
-    return only(_full_scope())
+    return temporary_scope(_full_scope())
 
 
 @contextmanager
-def only(scope: Scope) -> Iterator[None]:
+def temporary_scope(scope: StepScope) -> Iterator[None]:
     """Replace behave's steps and words by those of this scope for a `with` block."""
     saved_scope = _STATE.scope
     saved_files = _STATE.systems_by_file
@@ -288,7 +288,7 @@ def only(scope: Scope) -> Iterator[None]:
 
 
 @parse_matcher()
-def register(scope: Scope | None = None) -> None:
+def register(scope: StepScope | None = None) -> None:
     """Register the parameter types of a scope, by default the full one. This must happen before steps are loaded."""
     scope = scope or _full_scope()
     _STATE.scope = scope
@@ -300,17 +300,17 @@ def register(scope: Scope | None = None) -> None:
     for system in scope.systems:
         behave.register_type(**resolved(system.types))
     behave.register_type(Duration=_duration, Count=_count, Percent=_percent, Somebody=_somebody)
-    behave.register_type(SiteAction=parse.with_pattern(step_text.pattern(scope.profiles))(lambda text: text))
+    behave.register_type(SiteAction=parse.with_pattern(step_text.actions_pattern(scope.profiles))(lambda text: text))
 
 
 @team_types_kept()
-def register_meanwhile() -> None:
+def register_provisionally() -> None:
     """Register the types for steps that are defined before `load`, or under another runner. `load` still runs."""
     register()
     _STATE.scope = None
 
 
-def prefer(systems: Iterable[System]) -> None:
+def prefer_systems(systems: Iterable[System]) -> None:
     """Let these systems decide the meaning of a word that several systems define."""
     _STATE.preferred_systems = [system.name for system in systems]
 
@@ -369,7 +369,7 @@ def _percent(text: str) -> Decimal:
     return Decimal(text.removesuffix(" %"))
 
 
-@parse.with_pattern(step_text.WHO)  # type: ignore[untyped-decorator]
+@parse.with_pattern(step_text.CUSTOMER_PATTERN)  # type: ignore[untyped-decorator]
 def _somebody(text: str) -> str:
     """Such as a customer, the customer, another customer, the other customer, the editor, or Alice."""
     return text
@@ -378,7 +378,7 @@ def _somebody(text: str) -> str:
 # Words
 
 
-def words_by_owner(scope: Scope) -> dict[str, WordsByType]:
+def words_by_owner(scope: StepScope) -> dict[str, WordsByType]:
     """Return the phrases that step parameters accept, including former ones, by the system that defines them.
 
     The phrases that apply to any system are under the key "".
@@ -396,24 +396,24 @@ def words_by_owner(scope: Scope) -> dict[str, WordsByType]:
     return owners
 
 
-def closed_lists(system: str = "") -> WordsByType:
+def phrases_by_type(system: str = "") -> WordsByType:
     """Return the current phrases that each step parameter type accepts, for one system or for all loaded systems."""
     scope = _scope_to_list(system)
     system_words = [resolved(member.words) for member in scope.systems]
     return _merge_words(_general_words(scope), *system_words, _victim_words(_victims(scope)))
 
 
-def _general_words(scope: Scope) -> WordsByType:
+def _general_words(scope: StepScope) -> WordsByType:
     """Return the phrases that each step parameter type accepts for any system, with their values."""
     part_names = _parts(scope)
     victim_words = _victim_words(_general_victims(scope, scope.kinds))
     words: Words = {
         "Part": part_names,
         "Complete": [*part_names, WHOLE_SYSTEM, WEBSITE],
-        "Doing": list(visitors.DOING),
+        "Doing": list(visitors.TRAFFIC_KINDS),
         "Site": [WEBSITE],
         "Group": [served.SERVED],
-        "Back": incident.BACK,
+        "Back": incident.NOT_SERVED_PHRASES,
         # How many requests run at once; 0 means all of them.
         "Timing": {"at the same moment": 0, "one after the other": 1},
         "Subject": leaders(scope),
@@ -423,12 +423,12 @@ def _general_words(scope: Scope) -> WordsByType:
         },
         "Callers": network_policies.CALLERS,
         "Targets": network_policies.TARGETS,
-        "Load": nodes.LOADS,
+        "Load": nodes.NODE_PREPARATIONS,
         **victim_words,
-        "Trouble": [*victim_words["Trouble"], *disturbances.troubles([*scope.nouns, *part_names])],
+        "Trouble": [*victim_words["Trouble"], *disturbances.cut_off_phrases([*scope.nouns, *part_names])],
         "Moment": list(dependencies.MOMENTS),
         "Times": call_counts.TIMES,
-        "Reason": list(refusals.OF_THE_PLATFORM),
+        "Reason": list(refusals.KUBERNETES_REJECTIONS),
         "Credentials": _INVALID_CREDENTIALS,
         # Shared steps use these three types, but only systems have words for them.
         "Thing": (),
@@ -438,9 +438,9 @@ def _general_words(scope: Scope) -> WordsByType:
         "Release": rollout.releases(part_names),
         "Used": uses.USES,
         "Readable": secrecy.PLACES,
-        "Demand": quota.demands(),
+        "Demand": quota.pod_request_phrases(),
     }
-    noun_words = [store_words.words(noun) for noun in scope.nouns]
+    noun_words = [store_words.vocabulary_for(noun) for noun in scope.nouns]
     kind_words = [KINDS[key].words for key in scope.kinds]
     return _merge_words(words, *noun_words, *kind_words)
 
@@ -460,7 +460,7 @@ def parts(system: str = "") -> dict[str, str]:
     return _parts(scope_of([system]) if system in SYSTEMS else _full_scope())
 
 
-def _parts(scope: Scope) -> dict[str, str]:
+def _parts(scope: StepScope) -> dict[str, str]:
     """Return the names by which steps can refer to workloads and stores, each mapped to itself."""
     names = list(scope.stores)
     if scope.folders:
@@ -473,7 +473,7 @@ def _parts(scope: Scope) -> dict[str, str]:
     return {name: name for name in names}
 
 
-def leaders(scope: Scope) -> dict[str, inspections.LookUp]:
+def leaders(scope: StepScope) -> dict[str, inspections.LookUp]:
     """Map the step phrase "the leader of the <store>" to a lookup of that store's primary, for each store."""
     stores = set(scope.stores)
     for profile in scope.profiles:
@@ -489,7 +489,7 @@ def all_victims(system: str = "") -> list[Victim]:
     return _victims(_scope_to_list(system))
 
 
-def _victims(scope: Scope) -> list[Victim]:
+def _victims(scope: StepScope) -> list[Victim]:
     """Return the fault targets that steps can name in a scope: the general ones, and those of its systems."""
     victims = _general_victims(scope, scope.kinds)
     for system in scope.systems:
@@ -497,15 +497,15 @@ def _victims(scope: Scope) -> list[Victim]:
     return victims
 
 
-def _general_victims(scope: Scope, kinds: Iterable[str]) -> list[Victim]:
+def _general_victims(scope: StepScope, kinds: Iterable[str]) -> list[Victim]:
     """Return the victims that belong to no system: stores, workloads, nodes, and calls through the fault proxy."""
     victims: list[Victim] = []
     for noun in scope.nouns:
         victims.extend(store_failures.victims(noun))  # such as "the leading database"
-    victims.extend(general(_parts(scope), scope.nouns))
+    victims.extend(generic_victims(_parts(scope), scope.nouns))
     for key in kinds:
         victims.extend(KINDS[key].victims)
-    victims = list(merged(victims))
+    victims = list(merge_victims(victims))
 
     # Unless a profile has a queue, a team's own steps may mean something else by that word, so they match first.
     has_queue = any(QUEUE in (*profile.nouns, *profile.entries) for profile in scope.profiles)
@@ -531,7 +531,7 @@ def _victim_words(victims: Sequence[Victim]) -> Words:
 
 def shipped_actions() -> Iterator[tuple[str, object]]:
     """Yield (phrase, implementation) for each shipped step phrase in the registered scope that may inject a fault."""
-    scope = registered()
+    scope = registered_scope()
     shipped_kinds = [key for key in scope.kinds if KINDS.package_of(key).startswith("holdfast.")]
     victims = _general_victims(scope, shipped_kinds)
     for system in scope.systems:
@@ -540,7 +540,7 @@ def shipped_actions() -> Iterator[tuple[str, object]]:
     for victim in victims:
         for wording, action in victim.actions().items():
             yield f"{victim.name} {wording}", action
-    yield from {**nodes.LOADS, **rollout.releases(_parts(scope))}.items()
+    yield from {**nodes.NODE_PREPARATIONS, **rollout.releases(_parts(scope))}.items()
 
 
 def is_example(system: System) -> bool:

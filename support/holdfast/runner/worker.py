@@ -16,18 +16,18 @@ from behave.formatter._registry import make_formatters
 from behave.reporter.base import Reporter
 from behave.runner import ModelRunner
 
-from holdfast.base.interrupts import debounced, raised
+from holdfast.base.interrupts import debounced, raise_keyboard_interrupt
 from holdfast.base.settings import WORKER_VARIABLE
 from holdfast.report.redaction import redact
 from holdfast.runner.console.events import EventFile
 from holdfast.runner.console.formatter import ConsoleFormatter
-from holdfast.runner.order import narrowed
+from holdfast.runner.order import with_only_scenario
 from holdfast.runner.transfer import pack
 
 Key = tuple[int, int]
 
 
-class Console:
+class WorkerOutput:
     """Buffers a worker's output until its scenario ends, so that the lines of different workers do not mix.
 
     The parent creates it, and can still read it if the worker dies. `events` carries updates for holdfast's console.
@@ -45,7 +45,7 @@ class Console:
         for stream in (1, 2):  # standard output and standard error
             os.dup2(self._file.fileno(), stream)
 
-    def take(self) -> str:
+    def read_and_clear(self) -> str:
         """Return the buffered output with secrets masked, and empty the buffer."""
         for stream in (sys.stdout, sys.stderr, self._stdout):
             stream.flush()
@@ -58,7 +58,7 @@ class Console:
 class _ParentReporter(Reporter):  # type: ignore[misc]
     """Replaces behave's reporters in a worker, and sends each scenario's result to the parent."""
 
-    def __init__(self, config: Any, channel: Connection, console: Console) -> None:
+    def __init__(self, config: Any, channel: Connection, console: WorkerOutput) -> None:
         super().__init__(config)
         self.key: Key = (0, 0)
         self.scenario: Any = None
@@ -66,13 +66,13 @@ class _ParentReporter(Reporter):  # type: ignore[misc]
 
     def feature(self, feature: Any) -> None:
         """Send the finished scenario's result and output to the parent. In a worker, each feature has one scenario."""
-        self._channel.send(("done", self.key, pack(feature, self.scenario), self._console.take()))
+        self._channel.send(("done", self.key, pack(feature, self.scenario), self._console.read_and_clear()))
 
     def end(self) -> None:
         """Do nothing, because the parent prints the summary."""
 
 
-def work(runner: ModelRunner, number: int, channel: Connection, console: Console, first_key: Key) -> None:
+def run_worker(runner: ModelRunner, number: int, channel: Connection, console: WorkerOutput, first_key: Key) -> None:
     """Run a worker: `before_all`, then each scenario that the parent assigns, then `after_all`."""
     os.environ[WORKER_VARIABLE] = str(number)
     # Ctrl-C reaches every process of a terminal. Ignore it: the parent sends one SIGTERM, which stops gracefully.
@@ -85,24 +85,28 @@ def work(runner: ModelRunner, number: int, channel: Connection, console: Console
     _wrap_before_all(runner, reporter, channel, console)
     _report_failures_early(runner, channel, console)
     failed = runner.run_model(_assigned_features(runner, reporter, channel, first_key))
-    channel.send(("ended", bool(failed), console.take()))
+    channel.send(("ended", bool(failed), console.read_and_clear()))
 
 
-def _wrap_before_all(runner: ModelRunner, reporter: _ParentReporter, channel: Connection, console: Console) -> None:
+def _wrap_before_all(
+    runner: ModelRunner, reporter: _ParentReporter, channel: Connection, console: WorkerOutput
+) -> None:
     """Wrap `before_all`, so that it leaves only this reporter in place and tells the parent that it has succeeded."""
     prepare = runner.hooks["before_all"]
 
     def before_all(context: Any) -> None:
         runner.config.reporters[:] = [reporter]
         prepare(context)
-        signal.signal(signal.SIGTERM, debounced(raised))  # the parent repeats a signal sent to the process group
+        signal.signal(
+            signal.SIGTERM, debounced(raise_keyboard_interrupt)
+        )  # the parent repeats a signal sent to the process group
         runner.config.reporters[:] = [reporter]
-        channel.send(("begun", console.take()))
+        channel.send(("begun", console.read_and_clear()))
 
     runner.hooks["before_all"] = before_all
 
 
-def _report_failures_early(runner: ModelRunner, channel: Connection, console: Console) -> None:
+def _report_failures_early(runner: ModelRunner, channel: Connection, console: WorkerOutput) -> None:
     """Wrap `after_scenario`, so that a failure's output reaches the parent before the clean-up starts.
 
     The clean-up may wait for minutes if the system does not recover.
@@ -113,7 +117,7 @@ def _report_failures_early(runner: ModelRunner, channel: Connection, console: Co
         try:
             if any(step.status.name == "failed" for step in scenario.all_steps):
                 with contextlib.suppress(OSError):  # the parent was killed
-                    channel.send(("red", console.take()))
+                    channel.send(("red", console.read_and_clear()))
         finally:  # also when a signal comes just now
             if clean_up:
                 clean_up(context, scenario)
@@ -129,7 +133,7 @@ def _assigned_features(
     while key is not None:
         feature = runner.features[key[0]]
         reporter.key, reporter.scenario = key, feature.walk_scenarios()[key[1]]
-        yield narrowed(feature, reporter.scenario)
+        yield with_only_scenario(feature, reporter.scenario)
         try:
             key = None if runner.aborted else channel.recv()
         except (EOFError, OSError):  # the parent was killed

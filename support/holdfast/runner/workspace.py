@@ -16,7 +16,7 @@ from behave.runner import Runner
 from behave.runner_util import FeatureListParser
 
 from holdfast.base.errors import ExitCode, Refusal
-from holdfast.base.paths import feature_dirs, is_own, shipped_dir, shipped_features, workspace_dir
+from holdfast.base.paths import feature_dirs, is_user_feature, shipped_dir, shipped_features, workspace_dir
 from holdfast.profiles import load_profile, profile_names
 
 RUNNER_CLASS = "holdfast.runner.runner:HoldfastRunner"
@@ -54,7 +54,7 @@ def configuration_files(folder: Path) -> list[Path]:
     return [file for file in files if re.search(rb"\[(tool\.)?behave", file.read_bytes())]
 
 
-def homes() -> list[Path]:
+def project_folders() -> list[Path]:
     """Return the folders in which a workspace may keep environment.py and steps/, in behave's search order."""
     return [workspace_dir() / "features", workspace_dir()]
 
@@ -75,7 +75,7 @@ def find_project(paths: Sequence[str], steps: str = "steps", environment: str = 
 def other_project(config: Any) -> Path | None:
     """Return the behave project of the selected features, such as tests/features, or None if it is the workspace."""
     folder = find_project(config.paths, config.steps_dir, config.environment_file)
-    return None if folder in (*homes(), shipped_dir(), *workspace_dir().parents) else folder
+    return None if folder in (*project_folders(), shipped_dir(), *workspace_dir().parents) else folder
 
 
 def imports_hooks(environment_file: Path) -> bool:
@@ -84,7 +84,7 @@ def imports_hooks(environment_file: Path) -> bool:
     return re.search(r"^\s*from holdfast\.runner\.hooks import \*", text, re.MULTILINE) is not None
 
 
-def places(paths: Sequence[str], write: Callable[[str], object] = lambda _: None) -> list[str]:
+def resolve_feature_paths(paths: Sequence[str], write: Callable[[str], object] = lambda _: None) -> list[str]:
     """Resolve feature paths: each means the workspace's file or folder if that exists, and else the shipped one.
 
     Without paths, return the workspace's features and the shipped folders that the profiles list under `promises`.
@@ -96,7 +96,9 @@ def places(paths: Sequence[str], write: Callable[[str], object] = lambda _: None
         # Without a profile, the cluster decides what is tested.
         folders = sorted(promised) if profile_names() else [""]
         shipped = [root / folder for root, folder in product(shipped_features(), folders)]
-        return [str(candidate) for candidate in (*shipped, *filter(is_own, feature_dirs())) if candidate.is_dir()]
+        return [
+            str(candidate) for candidate in (*shipped, *filter(is_user_feature, feature_dirs())) if candidate.is_dir()
+        ]
     resolved = []
     for path in paths:
         top, *below = Path(path).parts or (".",)
@@ -106,12 +108,12 @@ def places(paths: Sequence[str], write: Callable[[str], object] = lambda _: None
             resolved += shipped_matches or [path]
             continue
         resolved.append(path)
-        if shipped_matches and is_own(_strip_line_number(path)):
+        if shipped_matches and is_user_feature(_strip_line_number(path)):
             write(f"Using {path} from your workspace. The shipped one is left out: {shipped_matches[0]}\n")
     return resolved
 
 
-def shown(location: Any) -> str:
+def display_location(location: Any) -> str:
     """Return a scenario's `file:line` as the command line accepts it. A shipped file is shown as features/..."""
     file = Path(os.path.abspath(location.filename))
     for root in (folder for folder in shipped_features() if file.is_relative_to(folder)):
@@ -127,7 +129,7 @@ def has_console(config: Any) -> bool:
     return CONSOLE in formats or (config.default_format == CONSOLE and formats == (config.defaults.get("format") or []))
 
 
-def from_here(arguments: Sequence[str]) -> Iterator[str]:
+def with_absolute_paths(arguments: Sequence[str]) -> Iterator[str]:
     """Yield the arguments with their paths made absolute, because behave runs in the workspace, not here."""
     paths = setup_parser().parse_known_args(arguments)[0].paths if Path.cwd() != workspace_dir() else []
     for previous, argument in zip(["", *arguments], arguments, strict=False):
@@ -149,7 +151,7 @@ def _strip_line_number(path: str) -> str:
     return path.partition(":")[0]
 
 
-def refuse_foreign_start(runner: object, home: Path) -> None:
+def require_holdfast_runner(runner: object, home: Path) -> None:
     """Raise Refusal if the project in the folder `home` would run without holdfast's checks, or in no workspace."""
     if not home.resolve().is_relative_to(workspace_dir()):
         if (home / "support/holdfast").is_dir():

@@ -9,32 +9,34 @@ from __future__ import annotations
 from collections.abc import Callable
 
 from holdfast.scenario.incident import Incident, await_expiry
-from holdfast.scenario.injection.injector import after_a_loss, find_injector
+from holdfast.scenario.injection.injector import find_injector, require_fault_injected
 from holdfast.scenario.world import World
 
 
-def lasting(world: World, begin: Callable[[], object], *, up_to: bool = False) -> None:
+def inject_timed_fault(world: World, begin: Callable[[], object], *, up_to: bool = False) -> None:
     """Call `begin` to inject a fault whose duration the step states, and record whether it may end early."""
     injector = find_injector(world)
-    already_open = list(injector.open) if injector else []
+    already_open = list(injector.active_injections) if injector else []
     begin()
     injector = find_injector(world)  # the scenario's first fault creates it
     if injector is None:
         return
-    new_injections = [injection for injection in injector.open if injection not in already_open]
+    new_injections = [injection for injection in injector.active_injections if injection not in already_open]
     if not up_to:
-        injector.stated.extend(new_injections)
+        injector.full_duration_injections.extend(new_injections)
     incident = world.find_incident(Incident)
     if incident and incident.injection in new_injections:
         incident.ends_early = up_to
 
 
-def keep_durations(world: World) -> None:
+def await_stated_durations(world: World) -> None:
     """Wait until every fault has lasted as long as its step says."""
     injector = find_injector(world)
     if injector is None:
         return
-    expiry_times = [injection.until for injection in injector.open if injection in injector.stated]
+    expiry_times = [
+        injection.until for injection in injector.active_injections if injection in injector.full_duration_injections
+    ]
     if expiry_times:
         await_expiry(world, max(expiry_times))
 
@@ -44,5 +46,5 @@ def end_failures(world: World) -> None:
     incident = world.find_incident(Incident)
     if incident:
         incident.await_end()
-    keep_durations(world)
-    after_a_loss(world).end_all()
+    await_stated_durations(world)
+    require_fault_injected(world).end_all()

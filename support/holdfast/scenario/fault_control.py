@@ -6,7 +6,7 @@ from collections.abc import Sequence
 
 from holdfast.faults.base import Fault, Injection
 from holdfast.scenario.durations import end_failures
-from holdfast.scenario.injection.injector import after_a_loss, fault_lasts, injector
+from holdfast.scenario.injection.injector import injector, is_fault_ongoing, require_fault_injected
 from holdfast.scenario.platform.workloads import Pod
 from holdfast.scenario.world import World
 
@@ -32,11 +32,11 @@ class ScenarioFaults:
 
         `pods` may restart because of it. With `alongside`, the platform need not have recovered from an earlier fault.
         """
-        injector(self._world).once(fault, pods, alongside=alongside)
+        injector(self._world).inject_once(fault, pods, alongside=alongside)
 
     def active(self) -> list[Injection]:
         """Return the faults that are still in effect. Each entry has its `fault`, and its planned end in `until`."""
-        return list(injector(self._world).open)
+        return list(injector(self._world).active_injections)
 
     def end(self, injection: Injection) -> None:
         """End a fault now, given what `inject` returned."""
@@ -52,8 +52,8 @@ class ScenarioFaults:
 
     def require_injected(self) -> None:
         """Raise Unknown unless a fault was injected: without one, a check of the recovery would prove nothing."""
-        after_a_loss(self._world)
+        require_fault_injected(self._world)
 
     def is_ongoing(self) -> bool:
         """Return whether a fault with a duration has been injected and not yet ended."""
-        return fault_lasts(self._world)
+        return is_fault_ongoing(self._world)

@@ -12,19 +12,25 @@ from math import inf
 from typing import Self, cast
 
 from holdfast.base.errors import Unknown
-from holdfast.base.hosts import is_address
+from holdfast.base.hosts import is_ip_address
 from holdfast.base.matchers import without_complaints
 from holdfast.base.waiting import SYSTEM_CLOCK, Deadline
 from holdfast.clients.sql import SqlError
 from holdfast.faults.base import Fault, Injection
 from holdfast.kube import ApiError
-from holdfast.scenario.injection.injector import comeback_of, injector, warm_up
-from holdfast.scenario.judging.blame import blamed
-from holdfast.scenario.judging.judgement import Figure, Judged, Judgement, MeasuredEndpoint, Scene
+from holdfast.scenario.injection.injector import injector, recovery_tracker_of, warm_up
+from holdfast.scenario.judging.blame import record_causes
+from holdfast.scenario.judging.judgement import (
+    ChartContext,
+    DowntimeJudgement,
+    ExplainedVerdict,
+    MeasuredEndpoint,
+    ReportRow,
+)
 from holdfast.scenario.platform.installation import Installation
 from holdfast.scenario.platform.workloads import Pod
 from holdfast.scenario.traffic import Traffic
-from holdfast.scenario.traffic.watch import PromisedReturn
+from holdfast.scenario.traffic.watch import RecoveryPromise
 from holdfast.scenario.world import World
 from holdfast.verdicts.attempts import Attempt, end_time
 from holdfast.verdicts.downtime import Moment
@@ -38,7 +44,7 @@ _HALT_POLL_INTERVAL_S = 0.5
 _MAX_ERRORS_SHOWN = 2  # the most frequent errors are enough to show the pattern
 
 # How a feature says that customers are served -> how a failure says that they were not.
-BACK = {"can buy": "could not buy", "are served": "were not served"}
+NOT_SERVED_PHRASES = {"can buy": "could not buy", "are served": "were not served"}
 
 
 @dataclass(slots=True)
@@ -46,7 +52,7 @@ class Incident:
     """Ties one fault to the traffic that observes it.
 
     It knows when the fault began and ended, keeps the traffic running until there is enough evidence, and passes that
-    evidence on. The injector injects, `holdfast.verdicts` decides, and `Judgement` reports. A subclass, such as
+    evidence on. The injector injects, `holdfast.verdicts` decides, and `DowntimeJudgement` reports. A subclass, such as
     `Failover`, overrides the hooks at the end to add the causes and figures of its kind of fault.
 
     Times are on the observer's clock unless stated otherwise.
@@ -58,7 +64,9 @@ class Incident:
 
     # For explaining a broken promise.
     causes: Sequence[str] = field(default=(), kw_only=True)  # what was already wrong before the fault
-    hindrances: Sequence[str] = field(default=(), init=False)  # earlier problems that explain only a long downtime
+    known_downtime_causes: Sequence[str] = field(
+        default=(), init=False
+    )  # earlier problems that explain only a long downtime
     missing: str = field(default="missing after failover", kw_only=True)  # the wording for lost writes
     # Returns the causes of downtime after the fault has ended. It is called with the limit, once that has passed.
     aftermath: Callable[[float], Sequence[str]] = field(default=lambda _: (), kw_only=True)
@@ -67,13 +75,15 @@ class Incident:
     shows_late: bool = field(default=False, kw_only=True)  # whether clients may notice it only towards its end
     ends_early: bool = field(default=False, init=False)  # whether it may end once its effect has been judged
     given_up: bool = field(default=False, init=False)  # whether the limit was missed with no recovery in sight
-    cut_short: float = field(default=inf, init=False)  # when holdfast ended it early
+    ended_early_at: float = field(default=inf, init=False)  # when holdfast ended it early
 
     # Set by `strike`.
     injection: Injection = field(init=False)
-    hit: Sequence[Pod] = field(default=(), init=False)
-    bar: RecoveryBudget = field(init=False)  # how long the live settings allow the recovery to take
-    instances: Mapping[str, Sequence[Pod]] = field(default_factory=dict, init=False)  # ready pods before, by workload
+    affected_pods: Sequence[Pod] = field(default=(), init=False)
+    recovery_budget: RecoveryBudget = field(init=False)  # how long the live settings allow the recovery to take
+    ready_pods_before: Mapping[str, Sequence[Pod]] = field(
+        default_factory=dict, init=False
+    )  # ready pods before, by workload
 
     @classmethod
     def of(cls, world: World) -> Self:
@@ -101,16 +111,16 @@ class Incident:
         """
         system = self.system
         fault_injector = injector(self.world)
-        self.bar = bar
-        self.instances = {name: system.parts.ready_pods(name) for name in system.profile.workloads}
-        self.hit = hit or ([self.leader] if self.leader else [])
+        self.recovery_budget = bar
+        self.ready_pods_before = {name: system.parts.ready_pods(name) for name in system.profile.workloads}
+        self.affected_pods = hit or ([self.leader] if self.leader else [])
         runs = self.traffic.running_probes.own_runs
         # Check the health early only in general scenarios. A system plugin's own health check may have side
         # effects, such as closing a circuit breaker.
         if system.subject:
-            self.traffic.fault_watch.on_recovered = fault_injector.glance
+            self.traffic.fault_watch.on_recovered = fault_injector.poll_health
         self.traffic.raise_rate_for_fault()
-        self.injection = fault_injector.inject(fault, runs, self.hit, alongside=alongside)
+        self.injection = fault_injector.inject(fault, runs, self.affected_pods, alongside=alongside)
         return self
 
     # The Then step.
@@ -120,9 +130,9 @@ class Incident:
         limit: float,
         since: Moment | None = None,
         causes: Sequence[str] = (),
-        figures: Sequence[Figure] = (),
+        figures: Sequence[ReportRow] = (),
         after: str = "",
-    ) -> Judged:
+    ) -> ExplainedVerdict:
         """Decide whether the downtime was at most `limit` seconds at every endpoint. The worst endpoint decides.
 
         With `since`, the limit counts from that later moment, such as the end of the fault. The caller then supplies
@@ -130,11 +140,13 @@ class Incident:
         """
         self._await_evidence(limit, since)
         judgement = self._judge_endpoints(limit, since, after)
-        worst = judgement.worst.seen
+        worst = judgement.worst.measurement
 
         self.given_up = judgement.verdict.kind == "broken" and not worst.bounds.recovered
         if self.given_up:
-            comeback_of(self.world).miss(limit)  # so that later steps and the clean-up do not wait all over again
+            recovery_tracker_of(self.world).record_missed_limit(
+                limit
+            )  # so that later steps and the clean-up do not wait all over again
 
         if since is None:
             causes = self.explain(worst, limit)
@@ -142,39 +154,39 @@ class Incident:
 
         _add_report_details(self, judgement, figures, since)
         self.traffic.step_results.conclusions.append(judgement.conclude)
-        return Judged(judgement.verdict, causes, judgement.figures())
+        return ExplainedVerdict(judgement.verdict, causes, judgement.figures())
 
     def _await_evidence(self, limit: float, since: Moment | None) -> None:
         """Keep the traffic running until the service is back for good, or has clearly missed the limit."""
         if self.shows_late:
             self.await_end()
-        self.traffic.fault_watch.promised = PromisedReturn(limit, self.fault, since)
+        self.traffic.fault_watch.promised = RecoveryPromise(limit, self.fault_started_at, since)
         try:
             self.settle(limit, since)
         finally:
             self.traffic.fault_watch.promised = None
-        if self.ends_early and self.lasts:
+        if self.ends_early and self.is_ongoing:
             self.traffic.judge_so_far()  # the ledger still needs the writes that follow the end of the fault
 
-    def _judge_endpoints(self, limit: float, since: Moment | None, after: str) -> Judgement:
+    def _judge_endpoints(self, limit: float, since: Moment | None, after: str) -> DowntimeJudgement:
         """Measure the downtime at every endpoint and compare it with the limit. Lost writes count as failures."""
         probes = self.traffic.endpoint_probes
-        endpoints = [self.way(probe, limit, since) for probe in probes]
+        endpoints = [self.measure_endpoint(probe, limit, since) for probe in probes]
         if since is None:
-            endpoints.extend(self.other_ways(endpoints, limit))
+            endpoints.extend(self.extra_endpoints(endpoints, limit))
             total_downtimes = []
         else:
-            total_downtimes = [self.way(probe, inf) for probe in probes]  # reported, but without a limit
+            total_downtimes = [self.measure_endpoint(probe, inf) for probe in probes]  # reported, but without a limit
             after = after or "a later moment"
-        judgement = Judgement(
-            self.traffic, limit, endpoints, total_downtimes, after, self.bar, _collect_chart_context(self)
+        judgement = DowntimeJudgement(
+            self.traffic, limit, endpoints, total_downtimes, after, self.recovery_budget, _collect_chart_context(self)
         )
-        return judgement.without_lost()
+        return judgement.with_lost_as_failures()
 
-    def way(self, probe: str, limit: float, since: Moment | None = None) -> MeasuredEndpoint:
+    def measure_endpoint(self, probe: str, limit: float, since: Moment | None = None) -> MeasuredEndpoint:
         """Measure and judge the downtime at the endpoint that this probe uses."""
         measurement = self.measure(probe, since)
-        journal = self.traffic.observed()
+        journal = self.traffic.journal_for_verdict()
         until = self.traffic.fault_watch.settled_until
         if since is None and limit < inf:
             verdict = self.decide(measurement, limit)
@@ -182,49 +194,56 @@ class Incident:
             verdict = measurement.judge(limit, self.traffic.specification.min_successes)
 
         def measure_again(corrected: Sequence[Attempt]) -> Measurement:
-            return measure(journal.of(corrected), probe, self.fault, self.in_effect, since=since)
+            return measure(
+                journal.with_attempts(corrected), probe, self.fault_started_at, self.injected_at, since=since
+            )
 
         finished = [attempt for attempt in journal.attempts(probe) if attempt.finished]
-        attempts = [attempt for attempt in finished if journal.steady_since <= attempt.start < until]
+        attempts = [attempt for attempt in finished if journal.warm_up_ended_at <= attempt.start < until]
         title = self.traffic.all_titles.get(probe, probe)
-        return MeasuredEndpoint(title, measurement, verdict, attempts, self.fault, since, measure_again)
+        return MeasuredEndpoint(title, measurement, verdict, attempts, self.fault_started_at, since, measure_again)
 
     def measure(self, probe: str, since: Moment | None = None) -> Measurement:
         """Measure one probe's downtime. This stops the traffic, unless it is meant to continue after a verdict."""
-        journal = self.traffic.observed()
+        journal = self.traffic.journal_for_verdict()
         return measure(
-            journal, probe, self.fault, self.in_effect, until=self.traffic.fault_watch.settled_until, since=since
+            journal,
+            probe,
+            self.fault_started_at,
+            self.injected_at,
+            until=self.traffic.fault_watch.settled_until,
+            since=since,
         )
 
     def confirmed_after(self) -> list[Attempt]:
         """Return the successful writes that started after the fault took effect and identify the responding member."""
         writes = self.traffic.attempts(*self.traffic.writers)
-        return [write for write in writes if write.ok and write.answered_by and write.start >= self.in_effect]
+        return [write for write in writes if write.ok and write.answered_by and write.start >= self.injected_at]
 
     # The fault's timeline.
 
     @property
-    def fault(self) -> float:
+    def fault_started_at(self) -> float:
         """The time just before the fault was injected."""
         return self.traffic.run.marks[self.injection.before]
 
     @property
-    def in_effect(self) -> float:
+    def injected_at(self) -> float:
         """The time just after the fault was injected."""
-        return self.traffic.run.marks.get(self.injection.after, self.fault)
+        return self.traffic.run.marks.get(self.injection.after, self.fault_started_at)
 
     @property
     def at(self) -> float:
         """The time just before the fault was injected, on the runner's clock."""
-        return self.traffic.run.to_suite_time(self.fault)
+        return self.traffic.run.to_suite_time(self.fault_started_at)
 
     @property
-    def lasts(self) -> bool:
+    def is_ongoing(self) -> bool:
         """Whether the fault has a duration and has not been ended yet."""
-        return bool(self.injection.fault.seconds) and self.injection in injector(self.world).open
+        return bool(self.injection.fault.seconds) and self.injection in injector(self.world).active_injections
 
     @property
-    def felt_until(self) -> float:
+    def impact_ended_at(self) -> float:
         """When the fault ended or the last failed request started, whichever is later."""
         fault_end = min(self._due_end, self.traffic.run.marks.get(self.injection.ended, inf))
         attempts = self.traffic.attempts(*self.traffic.judged_probes)
@@ -234,9 +253,9 @@ class Incident:
     @property
     def _due_end(self) -> float:
         """When the fault's duration is over, or when holdfast cut it short."""
-        return min(self.cut_short, self.in_effect + self.injection.fault.seconds)
+        return min(self.ended_early_at, self.injected_at + self.injection.fault.seconds)
 
-    def left(self, limit: float) -> float:
+    def seconds_left(self, limit: float) -> float:
         """Return the seconds that remain of a limit that counts from the fault, or 0 if it has passed."""
         return max(0.0, limit - (SYSTEM_CLOCK.now() - self.at))
 
@@ -244,24 +263,24 @@ class Incident:
 
     def settle(self, limit: float = 0.0, since: Moment | None = None) -> None:
         """Wait for enough successes after the fault, or after `since`. Give up well after the limit has passed."""
-        start = since.before if since else self.in_effect
-        self.traffic.settle(start, limit + self.world.suite.limits.settle, self.is_spent)
+        start = since.latest if since else self.injected_at
+        self.traffic.settle(start, limit + self.world.suite.limits.settle, self.is_impact_over)
 
     def stop_all(self, since: Moment | None = None) -> None:
         """Stop every probe, once enough writes were confirmed after the last failure and after `since`."""
         timeout = self.world.suite.limits.settle
         self.settle(timeout, since)
-        self.traffic.fill_ledger(self.in_effect, timeout)
+        self.traffic.fill_ledger(self.injected_at, timeout)
         self.traffic.stop_all()
 
     def await_end(self) -> None:
         """Wait for the fault's duration, or only for its effect if it may end early, and then end it."""
         fault_injector = injector(self.world)
-        if self.injection not in fault_injector.open:
+        if self.injection not in fault_injector.active_injections:
             return
-        expires_at = self.traffic.run.to_suite_time(self.in_effect) + self.injection.fault.seconds
+        expires_at = self.traffic.run.to_suite_time(self.injected_at) + self.injection.fault.seconds
         if self.ends_early and (self.given_up or self.await_effect(expires_at - SYSTEM_CLOCK.now())):
-            self.cut_short = self.traffic.run.mark("cut short")
+            self.ended_early_at = self.traffic.run.mark("cut short")
         else:
             await_expiry(self.world, expires_at)
         fault_injector.end(self.injection, [self.traffic.run])
@@ -276,9 +295,9 @@ class Incident:
 
     # Hooks for subclasses.
 
-    def is_spent(self) -> bool:
+    def is_impact_over(self) -> bool:
         """Return whether the fault can do no more harm: it is over, and every workload is healthy again."""
-        if self.lasts:
+        if self.is_ongoing:
             return False
         try:
             return not any(workload.problems(Deadline(_HEALTH_CHECK_TIMEOUT_S)) for workload in self.system.workloads)
@@ -294,7 +313,7 @@ class Incident:
         """Return the verdict on `seen`, the downtime that was measured at one endpoint."""
         return seen.judge(limit, self.traffic.specification.min_successes)
 
-    def other_ways(self, ways: Sequence[MeasuredEndpoint], limit: float) -> Sequence[MeasuredEndpoint]:
+    def extra_endpoints(self, ways: Sequence[MeasuredEndpoint], limit: float) -> Sequence[MeasuredEndpoint]:
         """Return further endpoints that must meet the downtime limit, besides those already measured in `ways`."""
         del ways, limit
         return ()
@@ -304,16 +323,16 @@ class Incident:
         del seen, limit
         return self.causes
 
-    def figures(self, limit: float) -> Sequence[Figure]:
+    def figures(self, limit: float) -> Sequence[ReportRow]:
         """Return further rows for the report's table about the incident."""
         del limit
         return ()
 
-    def why_missing(self) -> Sequence[str]:
+    def data_loss_causes(self) -> Sequence[str]:
         """Return the causes to show if confirmed writes are missing."""
         return self.causes
 
-    def tolerated(self, verdict: LedgerVerdict) -> LedgerVerdict:
+    def without_tolerated_losses(self, verdict: LedgerVerdict) -> LedgerVerdict:
         """Return the result of the data loss check without the lost writes that the promise allows."""
         return verdict
 
@@ -325,7 +344,7 @@ class WorkloadIncident(Incident):
     def explain(self, seen: Measurement, limit: float) -> Sequence[str]:
         """Return what was wrong before the fault, followed by what is wrong with the workloads now."""
         del seen, limit
-        causes = [*self.causes, *blamed(self.world, self.hindrances)]
+        causes = [*self.causes, *record_causes(self.world, self.known_downtime_causes)]
         for workload in self.system.workloads:
             causes.extend(workload.problems(Deadline(_HEALTH_CHECK_TIMEOUT_S)))
         return causes
@@ -336,7 +355,7 @@ def incident_of(world: World) -> Incident:
     return cast(Incident, world.incident)
 
 
-def let_happen(
+def inject_workload_fault(
     world: World,
     fault: Fault,
     hit: Sequence[Pod] = (),
@@ -354,7 +373,7 @@ def let_happen(
     if traffic is None:
         return fault_injector.inject(fault, [], hit, alongside=alongside)
     earlier = world.find_incident(Incident)
-    if earlier and earlier.injection in fault_injector.open and earlier.injection.fault.seconds:
+    if earlier and earlier.injection in fault_injector.active_injections and earlier.injection.fault.seconds:
         return fault_injector.inject(fault, traffic.running_probes.own_runs, hit, alongside=alongside)
 
     warm_up(world)
@@ -363,11 +382,11 @@ def let_happen(
     return incident.injection
 
 
-def judge_after_end(incident: Incident, limit: float) -> Judged:
+def judge_after_end(incident: Incident, limit: float) -> ExplainedVerdict:
     """Decide whether the service was back `limit` seconds after the fault ended. Raise Unknown if no end was seen."""
     end = incident.end()
-    shortest = end.after - incident.in_effect
-    longest = end.before - incident.in_effect
+    shortest = end.earliest - incident.injected_at
+    longest = end.latest - incident.injected_at
     duration = ("fault ended", f"{round(shortest, 1):g} to {longest:.1f} s after it had begun")
     judged = incident.judge(limit, end, figures=[duration], after="it had ended")
     if judged.verdict.kept:
@@ -403,11 +422,11 @@ def wait_until(world: World, moment: float, reason: str) -> None:
 def _describe_client_errors(incident: Incident, measurement: Measurement, since: Moment | None) -> list[str]:
     """Return messages about the clients' errors during the outage: known causes, then the most frequent errors."""
     if since:
-        start = since.after
+        start = since.earliest
     elif measurement.bounds.worst:
         start = measurement.bounds.worst.last_good
     else:
-        start = incident.fault
+        start = incident.fault_started_at
     traffic = incident.traffic
     attempts = traffic.attempts(measurement.probe)
     error_counts = Counter(attempt.error for attempt in attempts if not attempt.ok and attempt.start >= start)
@@ -421,18 +440,18 @@ def _describe_client_errors(incident: Incident, measurement: Measurement, since:
     return descriptions
 
 
-def _collect_chart_context(incident: Incident) -> Scene:
+def _collect_chart_context(incident: Incident) -> ChartContext:
     """Collect what the chart shows of the fault and the traffic."""
     traffic = incident.traffic
     fault = incident.injection.fault
     attempts = traffic.attempts(*{*traffic.judged_probes, *traffic.all_titles})
-    if incident.ends_early and incident.lasts:
+    if incident.ends_early and incident.is_ongoing:
         duration = None  # the fault will end after this verdict, at a time that is not known yet
     else:
-        duration = min(fault.seconds, incident.cut_short - incident.fault) or None
-    return Scene(
+        duration = min(fault.seconds, incident.ended_early_at - incident.fault_started_at) or None
+    return ChartContext(
         fault=f"{fault.target}: {fault.kind}",
-        at=incident.fault,
+        at=incident.fault_started_at,
         lasted=duration,
         leader_before=incident.leader.name if incident.leader else "",
         leader_after="",
@@ -441,22 +460,22 @@ def _collect_chart_context(incident: Incident) -> Scene:
 
 
 def _add_report_details(
-    incident: Incident, judgement: Judgement, step_figures: Sequence[Figure], since: Moment | None
+    incident: Incident, judgement: DowntimeJudgement, step_figures: Sequence[ReportRow], since: Moment | None
 ) -> None:
     """Add the rows for the report's table, and the new primary's name for the chart, to `judgement`."""
-    incident_figures: Sequence[Figure] = ()
+    incident_figures: Sequence[ReportRow] = ()
     if judgement.worst.valid and since is None:
         incident_figures = incident.figures(judgement.limit)
 
     figures = [("proof of the fault", incident.injection.proof)]
-    warm_up_failures = incident.traffic.observed().failed_unsteady(incident.traffic.leading)
+    warm_up_failures = incident.traffic.journal_for_verdict().warm_up_failures(incident.traffic.leading)
     if warm_up_failures:
         errors = "; ".join(sorted({attempt.error for attempt in warm_up_failures}))
         figures.append(("remark", f"{len(warm_up_failures)} requests failed during the warm-up: {errors}"))
-    judgement.more = [*figures, *step_figures, *incident_figures]
+    judgement.extra_rows = [*figures, *step_figures, *incident_figures]
 
     # This must follow `incident.figures`, which queries the store and so learns which pod has an announced address.
     if incident.leader:
         last_write = max(incident.confirmed_after(), key=end_time, default=None)
-        if last_write and not is_address(last_write.answered_by):
-            judgement.scene = replace(judgement.scene, leader_after=last_write.answered_by)
+        if last_write and not is_ip_address(last_write.answered_by):
+            judgement.chart_context = replace(judgement.chart_context, leader_after=last_write.answered_by)

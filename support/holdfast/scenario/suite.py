@@ -10,11 +10,11 @@ from typing import Generic, Protocol, TypeVar
 from holdfast.base.cleaning import CleanUps
 from holdfast.base.errors import Unknown
 from holdfast.base.limits import Limits
-from holdfast.base.settings import Settings
+from holdfast.base.settings import RunSettings
 from holdfast.base.waiting import Deadline
 from holdfast.clusters.base import ClusterProvider
 from holdfast.faults.base import FaultRunner
-from holdfast.faults.stop import StopWatch
+from holdfast.faults.stop import StopMonitor
 from holdfast.kube import ApiError, Cluster
 from holdfast.observer.observer import Observer
 from holdfast.profiles import Profile
@@ -58,16 +58,16 @@ class Lazy(Generic[T]):
     def __init__(self, make: Callable[[], T]) -> None:
         self._make = make
         self._lock = threading.Lock()
-        self.made: T | None = None  # None until the first use
+        self.cached_value: T | None = None  # None until the first use
         self._error: Exception | None = None
 
     def __call__(self) -> T:
         with self._lock:
             if self._error is not None:
                 raise self._error
-            if self.made is None:
-                self.made = self._make_or_remember_error()
-            return self.made
+            if self.cached_value is None:
+                self.cached_value = self._make_or_remember_error()
+            return self.cached_value
 
     def _make_or_remember_error(self) -> T:
         """Create the value. Remember any failure except an API error, so that later calls raise it at once."""
@@ -83,7 +83,7 @@ class Lazy(Generic[T]):
             raise
 
 
-class Once:
+class OncePerRun:
     """Tracks the tasks that any scenario may trigger, but that a run does only once."""
 
     def __init__(self) -> None:
@@ -102,24 +102,24 @@ class Once:
 class Suite:
     """The state of a run. It is created once, and each scenario reaches it as `world.suite`."""
 
-    settings: Settings
+    settings: RunSettings
     profile: Profile
     cluster: Cluster
     platform: ClusterProvider
     limits: Limits
     observer: Lazy[Observer]  # installed in the cluster when it is first used
     faults: Lazy[FaultSession]  # acquires the Lease when it is first used
-    once: Once = field(default_factory=Once)
+    once: OncePerRun = field(default_factory=OncePerRun)
     # Profile entry ("" for the whole platform) -> its configuration when its first scenario began.
-    set_up: dict[str, str] = field(default_factory=dict)
-    stop: StopWatch = field(default_factory=StopWatch)
-    left: Sequence[str] = ()  # notices of the test data that earlier runs have left
+    initial_configs: dict[str, str] = field(default_factory=dict)
+    stop: StopMonitor = field(default_factory=StopMonitor)
+    leftover_notices: Sequence[str] = ()  # notices of the test data that earlier runs have left
 
     def check_lease(self) -> None:
         """Raise Refusal once the Lease is lost or a stop condition has tripped: later observations prove nothing."""
-        self.stop.demand()
-        if self.faults.made:
-            self.faults.made.check_lease()
+        self.stop.raise_if_stopped()
+        if self.faults.cached_value:
+            self.faults.cached_value.check_lease()
 
     @property
     def run(self) -> str:

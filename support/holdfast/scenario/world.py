@@ -79,9 +79,9 @@ class IncidentView(Protocol):
     injection: Injection
 
     @property
-    def fault(self) -> float: ...
+    def fault_started_at(self) -> float: ...
 
-    def left(self, limit: float) -> float: ...
+    def seconds_left(self, limit: float) -> float: ...
 
     def await_end(self) -> None: ...
 
@@ -145,13 +145,13 @@ class World:
     @property
     def blamed_findings(self) -> list[Finding]:
         """The findings that the current step has named as causes. They are reported only if the step fails."""
-        if self.things.find(Blamed) is None:
-            self.things.put(Blamed())
-        return self.things.get(Blamed).findings
+        if self.things.find(BlamedFindings) is None:
+            self.things.put(BlamedFindings())
+        return self.things.get(BlamedFindings).findings
 
     @blamed_findings.setter
     def blamed_findings(self, findings: list[Finding]) -> None:
-        self.things.put(Blamed(findings))
+        self.things.put(BlamedFindings(findings))
 
     def find_incident(self, kind: type[T]) -> T | None:
         """Return the scenario's incident if it is of this class, or None."""
@@ -221,7 +221,7 @@ def _describe_class(kind: type) -> str:
 
 
 @dataclass(slots=True)
-class Blamed:
+class BlamedFindings:
     """Holds `World.blamed_findings` in `world.things`, where released steps look for them."""
 
     findings: list[Finding] = field(default_factory=list)

@@ -17,10 +17,10 @@ from itertools import pairwise
 from math import inf
 from typing import Any, Literal
 
-from holdfast.observer.agent.pace import SLOWEST
+from holdfast.observer.agent.pace import MIN_THROTTLED_RATE
 from holdfast.observer.agent.result import Consumed
 
-Outcome = Literal["ok", "fail", "info", "uncopied", "open"]
+AttemptOutcome = Literal["ok", "fail", "info", "uncopied", "open"]
 
 _LATENESS_PERCENTILE = 0.99
 _TOLERATED_PAUSE_SLOTS = 1.5  # from a punctual attempt to one that is half a slot late
@@ -51,7 +51,7 @@ class Attempt:
     planned: float
     start: float
     end: float
-    outcome: Outcome
+    outcome: AttemptOutcome
     error: str = ""
     status: int = 0
     answered_by: str = ""
@@ -88,7 +88,7 @@ class Attempt:
         return self.finished and not self.ok
 
     @property
-    def decided_from(self) -> float:
+    def earliest_effect_at(self) -> float:
         """The earliest time at which the server can have handled the request.
 
         This is the time of sending, if that is known, because connecting can take longer than the write itself.
@@ -100,7 +100,7 @@ class Attempt:
         """How long the attempt took."""
         return self.end - self.start
 
-    def moved(self, by: float) -> Attempt:
+    def shifted_by(self, by: float) -> Attempt:
         """Return a copy with `by` seconds added to every timestamp, to convert it to another clock."""
         return replace(self, planned=self.planned + by, start=self.start + by, end=self.end + by, sent=self.sent + by)
 
@@ -116,7 +116,7 @@ def end_time(attempt: Attempt) -> float:
 
 
 @dataclass(frozen=True, slots=True)
-class Braked:
+class EmergencyStop:
     """The observer's emergency stop of the traffic before any fault, because too many requests failed or hung."""
 
     at: float
@@ -134,9 +134,9 @@ class SlowPhase:
     """A period at the lowest rate, after attempts failed or were late. See `holdfast.observer.agent.backoff`."""
 
     start: float
-    raised: float | None  # when the rate was last raised, if the trouble began right after that
+    rate_raised_at: float | None  # when the rate was last raised, if the trouble began right after that
     end: float = inf
-    of: Sequence[str] = ()  # the probes of the agent that slowed down, if the run has two agents
+    slowed_probes: Sequence[str] = ()  # the probes of the agent that slowed down, if the run has two agents
 
 
 class Journal:
@@ -147,12 +147,12 @@ class Journal:
         self.begin = 0.0
         self.end_reason = ""  # empty while the run continues
         self.doubt = ""  # why the observer itself may have caused failures and delays, which then prove nothing
-        self.braked: Braked | None = None
+        self.emergency_stop: EmergencyStop | None = None
         self.unguarded: Sequence[str] = ()  # probes that are allowed to fail before a fault
 
         self.marks: dict[str, float] = {}  # named moments, such as the start of a fault
         self.read_marks: set[str] = set()  # every attempt that ended before one of these marks has been read
-        self.steady_since = -inf  # attempts that started earlier are the warm-up, which verdicts ignore
+        self.warm_up_ended_at = -inf  # attempts that started earlier are the warm-up, which verdicts ignore
 
         # Rates are steady attempts per second, by probe.
         self.rates: dict[str, float] = {}
@@ -183,11 +183,11 @@ class Journal:
                 attempts.append(attempt)
         return sorted(attempts, key=lambda attempt: attempt.planned)
 
-    def failed_unsteady(self, probe: str) -> list[Attempt]:
+    def warm_up_failures(self, probe: str) -> list[Attempt]:
         """Return the attempts of the warm-up that did not succeed."""
-        return [attempt for attempt in self.attempts(probe) if attempt.start < self.steady_since and not attempt.ok]
+        return [attempt for attempt in self.attempts(probe) if attempt.start < self.warm_up_ended_at and not attempt.ok]
 
-    def of(self, attempts: Sequence[Attempt]) -> Journal:
+    def with_attempts(self, attempts: Sequence[Attempt]) -> Journal:
         """Return a copy of the journal that has only these attempts."""
         journal = copy(self)
         journal._attempts = {(attempt.probe, attempt.seq): attempt for attempt in attempts}
@@ -226,7 +226,7 @@ class Journal:
     @property
     def is_ramping(self) -> bool:
         """Whether the request rate is still ramping up to what the target can handle."""
-        if self.ended or self.braked:
+        if self.ended or self.emergency_stop:
             return False
         return self.slow_start and self._rates_after_ramp.keys() != self.rates.keys()
 
@@ -235,7 +235,7 @@ class Journal:
         """Whether the request rate is so low that collecting enough samples takes longer than the usual timeouts."""
         if self.safe_concurrency:
             return True
-        return self.slow_start and min(self.planned_rates.values()) < SLOWEST
+        return self.slow_start and min(self.planned_rates.values()) < MIN_THROTTLED_RATE
 
     def feed(self, lines: bytes) -> None:
         """Add the next complete lines of the journal."""
@@ -271,9 +271,9 @@ class Journal:
             self.marks[fields["name"]] = fields["at"]
             self.read_marks.add(fields["name"])
         elif event == "braked":
-            self.braked = Braked(**fields)
-        elif event == "tried" and self.braked:
-            self.braked = replace(self.braked, **fields)
+            self.emergency_stop = EmergencyStop(**fields)
+        elif event == "tried" and self.emergency_stop:
+            self.emergency_stop = replace(self.emergency_stop, **fields)
         elif event == "doubt":
             self.doubt = fields["reason"]
         elif event == "end":
@@ -312,11 +312,11 @@ class Journal:
     ) -> None:
         """Record new request rates, and open or close the period in which the probes `of` are slowed down."""
         self.rates = rates
-        open_phases = [phase for phase in self.slow_phases if phase.end == inf and phase.of == of]
+        open_phases = [phase for phase in self.slow_phases if phase.end == inf and phase.slowed_probes == of]
         if slowed_at is None and open_phases:
             open_phases[0].end = at
         elif slowed_at is not None and not open_phases:
-            self.slow_phases.append(SlowPhase(slowed_at, raised_at, of=of))
+            self.slow_phases.append(SlowPhase(slowed_at, raised_at, slowed_probes=of))
 
 
 @dataclass(frozen=True, slots=True)
@@ -325,9 +325,9 @@ class Streak:
 
     confirmed: int
     since: float  # when its first attempt started; for an empty streak, the earliest moment at which one could
-    horizon: float  # when the first open attempt started, or infinity; later attempts are not counted
-    held: float  # seconds from the first confirmation to the start of the last attempt
-    steady: int = 0  # how many of the confirmed attempts are not extra
+    first_pending_start: float  # when the first open attempt started, or infinity; later attempts are not counted
+    duration_s: float  # seconds from the first confirmation to the start of the last attempt
+    scheduled_count: int = 0  # how many of the confirmed attempts are not extra
 
 
 def latest_streak(attempts: Sequence[Attempt], since: float = -inf) -> Streak:
@@ -335,17 +335,17 @@ def latest_streak(attempts: Sequence[Attempt], since: float = -inf) -> Streak:
     recent = [attempt for attempt in attempts if attempt.start >= since]
     horizon = min((attempt.start for attempt in recent if not attempt.finished), default=inf)
     finished = [attempt for attempt in recent if attempt.start < horizon]
-    # The verdict dates a failure by `decided_from` too, so both count the same successes.
-    last_failure = max((attempt.decided_from for attempt in finished if not attempt.ok), default=since)
+    # The verdict dates a failure by `earliest_effect_at` too, so both count the same successes.
+    last_failure = max((attempt.earliest_effect_at for attempt in finished if not attempt.ok), default=since)
     streak = [attempt for attempt in finished if attempt.ok and attempt.start >= last_failure]
     if not streak:
-        return Streak(confirmed=0, since=last_failure, horizon=horizon, held=0.0)
+        return Streak(confirmed=0, since=last_failure, first_pending_start=horizon, duration_s=0.0)
     return Streak(
         confirmed=len(streak),
         since=min(attempt.start for attempt in streak),
-        horizon=horizon,
-        held=max(attempt.start for attempt in streak) - min(attempt.end for attempt in streak),
-        steady=sum(not attempt.extra for attempt in streak),
+        first_pending_start=horizon,
+        duration_s=max(attempt.start for attempt in streak) - min(attempt.end for attempt in streak),
+        scheduled_count=sum(not attempt.extra for attempt in streak),
     )
 
 
@@ -357,7 +357,7 @@ class Lateness:
     worst: float = 0.0
 
 
-def lateness(attempts: Sequence[Attempt]) -> Lateness:
+def measure_lateness(attempts: Sequence[Attempt]) -> Lateness:
     """Return how late the attempts started, or zero if there are none."""
     if not attempts:
         return Lateness()
@@ -382,7 +382,7 @@ class UnobservedGap:
     unplanned: float | None = None  # the longest pause, without the time that a lowered rate added on purpose
 
     @property
-    def too_much(self) -> bool:
+    def invalidates_measurement(self) -> bool:
         """Whether the gaps invalidate the measurement: above 5 % of the time, or above 1 % with one long gap."""
         if self.share > _MAX_UNOBSERVED_SHARE:
             return True
@@ -393,7 +393,7 @@ class UnobservedGap:
         return f"no requests were sent for {self.share:.1%} of the time (longest gap: {self.longest * 1000:.0f} ms)"
 
 
-def unwatched(attempts: Sequence[Attempt], slot: float) -> UnobservedGap:
+def measure_unobserved_time(attempts: Sequence[Attempt], slot: float) -> UnobservedGap:
     """Return how much time steady attempts, planned every `slot` seconds, left unobserved.
 
     Attempts that are all equally late cover the time as well as punctual ones, so only the pauses between them count.

@@ -1,4 +1,4 @@
-"""The checkers that count writes, and `judge`, which runs several checkers and sorts their verdicts.
+"""The checkers that count writes, and `run_checkers`, which runs several checkers and sorts their verdicts.
 
 A checker is one property that a store promises. A database promises EXACTLY_ONCE, while a queue may promise only
 `AtLeastOnce`. `ledger.py` counts what is wrong on each replica or queue, and the checkers judge those counts.
@@ -10,25 +10,25 @@ from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, replace
 from math import inf
 
-from holdfast.verdicts.history import CONSUMERS, Checked, Checker, ReadBack
-from holdfast.verdicts.ledger import Key, LedgerVerdict, examples, named
-from holdfast.verdicts.verdict import NEEDED, Verdict
+from holdfast.verdicts.history import CONSUMERS, Checker, PlaceVerdict, ReadBack
+from holdfast.verdicts.ledger import LedgerVerdict, WriteKey, format_examples, format_write_ids
+from holdfast.verdicts.verdict import MIN_SUCCESSES, Verdict
 
-EVERYWHERE = "the store"  # stands for the place in a verdict that is not about a single place
-_NOTHING_READ = (EVERYWHERE, Verdict("unknown", "the test data was not read back from any server"))
+WHOLE_STORE = "the store"  # stands for the place in a verdict that is not about a single place
+_NOTHING_READ = (WHOLE_STORE, Verdict("unknown", "the test data was not read back from any server"))
 
 
 @dataclass(frozen=True, slots=True)
 class NothingLost(Checker):
     """Checks that every replica or queue has each confirmed write unchanged, and nothing that was never written."""
 
-    def check(self, read: ReadBack) -> Sequence[Checked]:
+    def check(self, read: ReadBack) -> Sequence[PlaceVerdict]:
         drained_places = {reading.place for reading in read.readings if reading.drained}
-        unrecorded = read.history.unrecorded if drained_places else 0
+        unrecorded = read.history.unrecorded_consumer_attempts if drained_places else 0
         results = []
         for ledger in read.verdicts:
             if ledger.phantom or ledger.altered:
-                verdict = Verdict("broken", ledger.complaint)
+                verdict = Verdict("broken", ledger.failure_summary)
             elif ledger.lost and unrecorded and ledger.place in drained_places:
                 doubt = f"{unrecorded} consumer requests may have removed messages without recording them"
                 verdict = Verdict("unknown", f"{len(ledger.lost)} confirmed writes were not found, but {doubt}")
@@ -46,7 +46,7 @@ class NothingLost(Checker):
 class Unique(Checker):
     """Checks that no write is stored twice on one server, or delivered twice. All consumers count as one group."""
 
-    def check(self, read: ReadBack) -> Sequence[Checked]:
+    def check(self, read: ReadBack) -> Sequence[PlaceVerdict]:
         results = [(ledger.place, _judge_place(ledger, ledger.duplicates)) for ledger in read.verdicts]
         delivered = read.history.delivered
         if delivered and delivered.duplicates:
@@ -63,7 +63,7 @@ class AtLeastOnce(NothingLost):
 
     final_acks: bool = False
 
-    def check(self, read: ReadBack) -> Sequence[Checked]:
+    def check(self, read: ReadBack) -> Sequence[PlaceVerdict]:
         results = list(NothingLost.check(self, read))
         if self.final_acks:
             results.append((CONSUMERS, _judge_final_acks(read)))
@@ -74,7 +74,7 @@ class AtLeastOnce(NothingLost):
 class Converged(Checker):
     """Checks that all replicas end up with the same writes, including those whose outcome no client knows."""
 
-    def check(self, read: ReadBack) -> Sequence[Checked]:
+    def check(self, read: ReadBack) -> Sequence[PlaceVerdict]:
         rows_by_place = {}
         for reading in read.readings:
             if not reading.drained:
@@ -83,16 +83,16 @@ class Converged(Checker):
         if len(rows_by_place) < 2 or not all_rows:
             return [
                 (
-                    EVERYWHERE,
+                    WHOLE_STORE,
                     Verdict("unknown", "comparing replicas requires at least two of them and one stored write"),
                 )
             ]
 
         results = []
         for place, rows in rows_by_place.items():
-            missing = named({write_id for write_id, _ in all_rows - rows})
+            missing = format_write_ids({write_id for write_id, _ in all_rows - rows})
             if missing:
-                difference = f"it lacks {len(missing)} writes that other members have{examples(missing)}"
+                difference = f"it lacks {len(missing)} writes that other members have{format_examples(missing)}"
                 verdict = Verdict("broken", f"{place} has not converged: {difference}")
             else:
                 verdict = Verdict("kept", f"{place} has the same {len(rows)} writes as the others")
@@ -103,16 +103,19 @@ class Converged(Checker):
 EXACTLY_ONCE: Sequence[Checker] = (NothingLost(), Unique())
 
 
-def judge(
-    read: ReadBack, checkers: Iterable[Checker] = EXACTLY_ONCE, needed_before: int = NEEDED, needed_after: int = NEEDED
-) -> list[Checked]:
+def run_checkers(
+    read: ReadBack,
+    checkers: Iterable[Checker] = EXACTLY_ONCE,
+    needed_before: int = MIN_SUCCESSES,
+    needed_after: int = MIN_SUCCESSES,
+) -> list[PlaceVerdict]:
     """Run the checkers and return their verdicts, the worst first. The first verdict decides.
 
     One wrong write is enough for "broken". "Kept" needs enough confirmed writes before and after the fault, and a
     checker that looks for lost writes.
     """
     checkers = list(checkers)
-    results: list[Checked] = []
+    results: list[PlaceVerdict] = []
     for ledger in read.verdicts:
         before = ledger.confirmed_before
         after = ledger.confirmed - before
@@ -122,7 +125,7 @@ def judge(
     if not any(isinstance(checker, NothingLost) for checker in checkers):
         results.append(
             (
-                EVERYWHERE,
+                WHOLE_STORE,
                 Verdict(
                     "unknown", "nothing checks for lost writes: add NothingLost or AtLeastOnce to the store's checkers"
                 ),
@@ -133,11 +136,11 @@ def judge(
         if verdicts:
             results.extend(verdicts)
         else:
-            results.append((EVERYWHERE, Verdict("unknown", f"the checker {checker} returned no verdict")))
+            results.append((WHOLE_STORE, Verdict("unknown", f"the checker {checker} returned no verdict")))
 
     place_order = {ledger.place: index for index, ledger in enumerate(read.verdicts)}
 
-    def worst_first(result: Checked) -> tuple[int, float]:
+    def worst_first(result: PlaceVerdict) -> tuple[int, float]:
         place, verdict = result
         return verdict.rank, place_order.get(place, inf)
 
@@ -148,28 +151,28 @@ def judge(
 def _judge_place(ledger: LedgerVerdict, wrong_writes: Sequence[str]) -> Verdict:
     """Return the verdict on one replica or queue: broken if it has wrong writes, inconclusive without any write."""
     if wrong_writes:
-        return Verdict("broken", ledger.complaint)
+        return Verdict("broken", ledger.failure_summary)
     if not ledger.confirmed:
         return Verdict("unknown", "no write was confirmed")
     return Verdict("kept", str(ledger))
 
 
-def _judge_wrong_deliveries(delivered: LedgerVerdict) -> Checked:
+def _judge_wrong_deliveries(delivered: LedgerVerdict) -> PlaceVerdict:
     """Return the "broken" verdict for consumers that received duplicated, altered or unexpected messages."""
     without_undelivered = replace(delivered, lost=[])  # a message that was not delivered yet is not lost
-    return CONSUMERS, Verdict("broken", without_undelivered.complaint)
+    return CONSUMERS, Verdict("broken", without_undelivered.failure_summary)
 
 
 def _judge_final_acks(read: ReadBack) -> Verdict:
     """Check that no message was redelivered or left in the queue after the broker confirmed its acknowledgement."""
-    acked_at: dict[Key, float] = {}
+    acked_at: dict[WriteKey, float] = {}
     for operation in read.history.consumed:
         if operation.kind == "ack" and operation.outcome == "ok":
             acked_at[operation.write] = min(operation.end, acked_at.get(operation.write, inf))
     if not acked_at:
         return Verdict("unknown", "the broker confirmed no acknowledgement from a consumer")
 
-    redelivered: set[Key] = set()
+    redelivered: set[WriteKey] = set()
     for delivery in read.history.deliveries:
         if delivery.start > acked_at.get(delivery.write, inf):
             redelivered.add(delivery.write)
@@ -177,6 +180,8 @@ def _judge_final_acks(read: ReadBack) -> Verdict:
         if reading.drained:
             redelivered.update(row.key for row in reading.rows if row.key in acked_at)
     if redelivered:
-        names = named(redelivered)
-        return Verdict("broken", f"{len(names)} messages were redelivered after their acknowledgement{examples(names)}")
+        names = format_write_ids(redelivered)
+        return Verdict(
+            "broken", f"{len(names)} messages were redelivered after their acknowledgement{format_examples(names)}"
+        )
     return Verdict("kept", f"none of {len(acked_at)} acknowledged messages was redelivered")

@@ -7,14 +7,14 @@ from dataclasses import dataclass
 from itertools import pairwise
 from math import inf
 
-from holdfast.verdicts.downtime import HOLD_S, in_words
+from holdfast.verdicts.downtime import STABLE_RECOVERY_S, format_downtime
 from holdfast.verdicts.history import History, Operation
-from holdfast.verdicts.ledger import Key
+from holdfast.verdicts.ledger import WriteKey
 from holdfast.verdicts.verdict import Verdict
 
 
 @dataclass(frozen=True, slots=True)
-class Pause:
+class DeliveryPause:
     """The bounds, in seconds, of the longest time without a new message from the partition or queue `key`."""
 
     key: str
@@ -31,18 +31,18 @@ class Pause:
         return Verdict("inconclusive", reason)
 
     def __str__(self) -> str:
-        return in_words(self.lower, self.upper)
+        return format_downtime(self.lower, self.upper)
 
 
-def first_deliveries(history: History) -> dict[Key, Operation]:
+def first_deliveries(history: History) -> dict[WriteKey, Operation]:
     """Return the first delivery of each message, the earliest first. A redelivery is not progress."""
-    deliveries: dict[Key, Operation] = {}
+    deliveries: dict[WriteKey, Operation] = {}
     for delivery in sorted(history.deliveries, key=lambda delivery: delivery.start):
         deliveries.setdefault(delivery.write, delivery)
     return deliveries
 
 
-def pauses(history: History, sent_after: float, observed_until: float) -> list[Pause]:
+def longest_pauses(history: History, sent_after: float, observed_until: float) -> list[DeliveryPause]:
     """Return the longest pause in deliveries since the fault, for each partition that delivered anything.
 
     Consumers have recovered once they have received, for HOLD_S seconds, messages that were sent at `sent_after` or
@@ -66,20 +66,20 @@ def pauses(history: History, sent_after: float, observed_until: float) -> list[P
                 upper = max(upper, later.end - earlier.start)
 
         fresh = [delivery for delivery in deliveries if writes[delivery.write].start >= sent_after]
-        recovered = bool(fresh) and fresh[-1].start - fresh[0].end >= HOLD_S
+        recovered = bool(fresh) and fresh[-1].start - fresh[0].end >= STABLE_RECOVERY_S
         delivered_before_fault = deliveries[0].end <= history.fault  # otherwise nothing shows when the pause began
         if not (recovered and delivered_before_fault):
             upper = inf
-        result.append(Pause(partition, lower, upper))
+        result.append(DeliveryPause(partition, lower, upper))
     return result
 
 
-def worst(candidates: Iterable[Pause], limit: float) -> Pause:
+def worst_pause(candidates: Iterable[DeliveryPause], limit: float) -> DeliveryPause:
     """Return the pause in deliveries that has the worst verdict under this limit; among equals, the longest."""
     return min(candidates, key=lambda pause: (pause.judge(limit).rank, -pause.lower))
 
 
-def skipped(history: History) -> Sequence[Key]:
+def skipped_messages(history: History) -> Sequence[WriteKey]:
     """Return the confirmed writes that were not delivered, although earlier and later ones of their partition were."""
     delivered = first_deliveries(history)
     confirmed = [operation for operation in history.writes() if operation.outcome == "ok"]
@@ -99,6 +99,6 @@ def skipped(history: History) -> Sequence[Key]:
     return missed
 
 
-def repeats(history: History) -> int:
+def count_redeliveries(history: History) -> int:
     """Return the number of redeliveries."""
     return len(history.deliveries) - len(first_deliveries(history))

@@ -26,7 +26,7 @@ from math import inf
 
 from holdfast.verdicts.attempts import Attempt, end_time, start_time
 
-HOLD_S = 5.0  # uninterrupted success after which a service counts as recovered
+STABLE_RECOVERY_S = 5.0  # uninterrupted success after which a service counts as recovered
 
 _SUCCESSES_BEFORE_RELAPSE = 10  # steady, in a row, and all answered before the failure started
 _MIN_CONTINUING_RELAPSES = 5  # fewer may be the stages of one fault, such as the evictions of a drain
@@ -43,7 +43,7 @@ class Outage:
     last_good: float  # start of the last success before it; minus infinity if there was none
     first_failed: float  # end of the first failure
     last_failed: float  # start of the last failure
-    back: float  # end of the first lasting success; infinity if there was none
+    recovered_at: float  # end of the first lasting success; infinity if there was none
     failures: int
 
     @property
@@ -54,12 +54,12 @@ class Outage:
     @property
     def upper(self) -> float:
         """The most seconds that the outage can have lasted. Infinite if its start or its end was not observed."""
-        return self.back - self.last_good
+        return self.recovered_at - self.last_good
 
     @property
     def recovered(self) -> bool:
         """Whether the outage was observed to end."""
-        return self.back < inf
+        return self.recovered_at < inf
 
 
 @dataclass(frozen=True, slots=True)
@@ -82,10 +82,10 @@ class Downtime:
         return max(self.outages, key=lambda outage: (outage.lower, outage.upper), default=None)
 
     def __str__(self) -> str:
-        return in_words(self.lower, self.upper if self.recovered else None)
+        return format_downtime(self.lower, self.upper if self.recovered else None)
 
 
-def in_words(lower: float, upper: float | None) -> str:
+def format_downtime(lower: float, upper: float | None) -> str:
     """Format the bounds of an outage as every output shows them. `upper` is None or infinite if it did not end."""
     if upper is None or upper == inf:
         return f"at least {lower:.2f} s with no recovery observed"
@@ -100,12 +100,16 @@ def in_words(lower: float, upper: float | None) -> str:
 class Moment:
     """The earliest and the latest time at which an event can have happened."""
 
-    after: float
-    before: float
+    earliest: float
+    latest: float
 
 
 def downtime(
-    attempts: Iterable[Attempt], since: float, hold: float = HOLD_S, patience: float = inf, until: float = inf
+    attempts: Iterable[Attempt],
+    since: float,
+    hold: float = STABLE_RECOVERY_S,
+    patience: float = inf,
+    until: float = inf,
 ) -> Downtime:
     """Return the bounds of the longest outage that one probe saw after the fault at `since`.
 
@@ -127,7 +131,7 @@ def downtime(
     # The service may have been down between any two successes, even if no attempt failed.
     for earlier, later in pairwise(successes):
         if later.end >= since:
-            upper_bounds.append(later.end - earlier.decided_from)
+            upper_bounds.append(later.end - earlier.earliest_effect_at)
 
     return Downtime(
         lower=max((outage.lower for outage in outages), default=0.0),
@@ -137,27 +141,27 @@ def downtime(
     )
 
 
-def back_since(attempts: Sequence[Attempt], moment: Moment, fault: float) -> Downtime:
+def recovery_time_since(attempts: Sequence[Attempt], moment: Moment, fault: float) -> Downtime:
     """Return the bounds of the time from `moment`, such as the end of the fault, until the service was back for good.
 
     That time certainly lasted until the last failure started, and at most until the first lasting success ended.
     """
-    start = min(moment.after, fault)
-    relevant = [attempt for attempt in attempts if attempt.start >= start or attempt.end >= moment.after]
+    start = min(moment.earliest, fault)
+    relevant = [attempt for attempt in attempts if attempt.start >= start or attempt.end >= moment.earliest]
     outages = downtime(relevant, start).outages
 
     lower = upper = 0.0
     for outage in outages:
-        lower = max(lower, outage.last_failed - moment.before)
-        upper = max(upper, outage.back - moment.after)
+        lower = max(lower, outage.last_failed - moment.latest)
+        upper = max(upper, outage.recovered_at - moment.earliest)
 
     # Attempts that hang and then succeed leave a pause between the successes, which counts too.
     successes = sorted((attempt for attempt in relevant if attempt.ok), key=end_time)
     if successes:
-        upper = max(upper, successes[0].end - moment.after)
+        upper = max(upper, successes[0].end - moment.earliest)
     for earlier, later in pairwise(successes):
-        if later.end >= moment.after:
-            upper = max(upper, later.end - max(earlier.start, moment.after))
+        if later.end >= moment.earliest:
+            upper = max(upper, later.end - max(earlier.start, moment.earliest))
     if not relevant:
         upper = inf
 
@@ -216,11 +220,11 @@ def _bound_outage(
 ) -> Outage:
     """Return the outage that consists of these failures."""
     first_start = failures[0].start
-    last_good = max((success.decided_from for success in successes if success.end <= first_start), default=-inf)
+    last_good = max((success.earliest_effect_at for success in successes if success.end <= first_start), default=-inf)
     first_failed = min(failure.end for failure in failures)
-    last_failed = max(failure.decided_from for failure in failures)
+    last_failed = max(failure.earliest_effect_at for failure in failures)
     # Of the successes that started after the last failure, the first to be answered bounds the recovery.
-    back = min((success.end for success in successes if success.decided_from >= last_failed), default=inf)
+    back = min((success.end for success in successes if success.earliest_effect_at >= last_failed), default=inf)
     if observed_until - back < hold:
         back = inf  # the observation ended too soon to show that the recovery lasts
     return Outage(last_good, first_failed, last_failed, back, len(failures))
@@ -257,43 +261,47 @@ class Relapses:
 
     count: int = 0
     failed: int = 0  # failed attempts, from the first relapse on
-    of: int = 0  # all attempts, from the first relapse on
+    total_attempts: int = 0  # all attempts, from the first relapse on
     first_failure: float = inf  # start of the first failure after the fault, whether or not it was a relapse
-    last: float = -inf  # start of the last failure
-    longest_row: int = 0  # the longest streak of successes before a relapse
-    row: int = 0  # the streak of successes after the last failure
-    back: float = inf  # when the first attempt of that streak was confirmed
+    last_failure_at: float = -inf  # start of the last failure
+    longest_streak: int = 0  # the longest streak of successes before a relapse
+    final_streak: int = 0  # the streak of successes after the last failure
+    recovered_at: float = inf  # when the first attempt of that streak was confirmed
     error: str = ""  # of the last failure
 
     @property
-    def row_needed(self) -> int:
+    def streak_needed(self) -> int:
         """The number of consecutive successes to wait for before the recurring failures count as over."""
-        return min(_MAX_REQUIRED_STREAK, _AWAITED_STREAK_FACTOR * self.longest_row)
+        return min(_MAX_REQUIRED_STREAK, _AWAITED_STREAK_FACTOR * self.longest_streak)
 
     @property
-    def go_on(self) -> bool:
+    def are_ongoing(self) -> bool:
         """Whether failures have recurred many times, with too few successes since to show that they have stopped."""
-        required_streak = min(_MAX_REQUIRED_STREAK, _REQUIRED_STREAK_FACTOR * self.longest_row)
-        return self.count >= _MIN_CONTINUING_RELAPSES and self.row < required_streak
+        required_streak = min(_MAX_REQUIRED_STREAK, _REQUIRED_STREAK_FACTOR * self.longest_streak)
+        return self.count >= _MIN_CONTINUING_RELAPSES and self.final_streak < required_streak
 
-    def applied(self, bounds: Downtime, since: Moment | None) -> Downtime:
+    def extend_downtime(self, bounds: Downtime, since: Moment | None) -> Downtime:
         """Return the downtime bounds, extended to cover the failures that recurred after the first recovery.
 
         `since` is the moment from which the downtime counts, if that is not the fault.
         """
         # The time since a later moment runs until the last relapse, even if only an extra attempt met that relapse.
-        if since and self.count and self.last - since.before > bounds.lower:
-            bounds = replace(bounds, lower=self.last - since.before, upper=max(bounds.upper, self.back - since.after))
-        if not self.go_on or not bounds.outages:
+        if since and self.count and self.last_failure_at - since.latest > bounds.lower:
+            bounds = replace(
+                bounds,
+                lower=self.last_failure_at - since.latest,
+                upper=max(bounds.upper, self.recovered_at - since.earliest),
+            )
+        if not self.are_ongoing or not bounds.outages:
             return bounds
 
         failures = sum(outage.failures for outage in bounds.outages)
-        unfinished = replace(bounds.outages[0], last_failed=self.last, back=inf, failures=failures)
-        lower = max(0.0, self.last - since.before) if since else unfinished.lower
+        unfinished = replace(bounds.outages[0], last_failed=self.last_failure_at, recovered_at=inf, failures=failures)
+        lower = max(0.0, self.last_failure_at - since.latest) if since else unfinished.lower
         return replace(bounds, lower=max(lower, bounds.lower), upper=inf, outages=[unfinished])
 
 
-def relapses(attempts: Sequence[Attempt], fault: float, since: Moment | None = None) -> Relapses:
+def find_relapses(attempts: Sequence[Attempt], fault: float, since: Moment | None = None) -> Relapses:
     """Summarise the relapses in one probe's attempts: the failures that came after the service had recovered.
 
     The first failure after the fault is the outage itself and no relapse, unless it started after `since`.
@@ -308,7 +316,7 @@ def relapses(attempts: Sequence[Attempt], fault: float, since: Moment | None = N
             streak.append(attempt)
             continue
         steady_successes = sum(not success.extra and success.end <= attempt.start for success in streak)
-        is_after_moment = since is not None and attempt.start > since.before
+        is_after_moment = since is not None and attempt.start > since.latest
         if steady_successes >= _SUCCESSES_BEFORE_RELAPSE and (failures or is_after_moment):
             relapse_indexes.append(index)
             longest_streak = max(longest_streak, len(streak))
@@ -317,16 +325,16 @@ def relapses(attempts: Sequence[Attempt], fault: float, since: Moment | None = N
 
     back = min((success.end for success in streak), default=inf)
     if not failures:
-        return Relapses(row=len(streak), back=back)
+        return Relapses(final_streak=len(streak), recovered_at=back)
     since_first_relapse = finished[relapse_indexes[0] :] if relapse_indexes else []
     return Relapses(
         count=len(relapse_indexes),
         failed=sum(not attempt.ok for attempt in since_first_relapse),
-        of=len(since_first_relapse),
+        total_attempts=len(since_first_relapse),
         first_failure=failures[0].start,
-        last=failures[-1].start,
-        longest_row=longest_streak,
-        row=len(streak),
-        back=back,
+        last_failure_at=failures[-1].start,
+        longest_streak=longest_streak,
+        final_streak=len(streak),
+        recovered_at=back,
         error=failures[-1].error,
     )

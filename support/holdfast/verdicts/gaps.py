@@ -13,23 +13,23 @@ from math import inf
 from statistics import median
 
 from holdfast.verdicts.attempts import Attempt, end_time, start_time
-from holdfast.verdicts.downtime import HOLD_S
+from holdfast.verdicts.downtime import STABLE_RECOVERY_S
 
-NOTICED_S = 0.5  # a shorter wait is jitter, and a shorter outage beside the longest shows only in the error rate
+MIN_NOTICEABLE_S = 0.5  # a shorter wait is jitter, and a shorter outage beside the longest shows only in the error rate
 
 
 @dataclass(frozen=True, slots=True)
-class Unserved:
+class SuccessGap:
     """The gap between two consecutive successes."""
 
     lower: float  # seconds for which requests certainly failed or hung
     upper: float  # seconds from the start of the earlier success to the end of the later; infinite if none came
     start: float  # when the earlier success ended
     end: float
-    failing: tuple[float, float] | None = None  # the period that `lower` measures; None if no request failed
+    failure_period: tuple[float, float] | None = None  # the period that `lower` measures; None if no request failed
 
 
-def gaps(attempts: Iterable[Attempt], since: float) -> list[Unserved]:
+def find_success_gaps(attempts: Iterable[Attempt], since: float) -> list[SuccessGap]:
     """Return the periods between one probe's consecutive successes that end at `since` or later, in order."""
     finished = sorted((attempt for attempt in attempts if attempt.finished), key=start_time)
     starts = [attempt.start for attempt in finished]
@@ -45,7 +45,7 @@ def gaps(attempts: Iterable[Attempt], since: float) -> list[Unserved]:
             down_since = last_worked if last_worked > -inf else min(since, success.start)
             result.append(_bound_gap(started_in_gap, usual_latency, success.end - down_since, gap_start, success.end))
             gap_start = success.end
-        last_worked = max(last_worked, success.decided_from)
+        last_worked = max(last_worked, success.earliest_effect_at)
 
     after_last_success = finished[bisect_left(starts, gap_start) :]
     if after_last_success:
@@ -53,83 +53,83 @@ def gaps(attempts: Iterable[Attempt], since: float) -> list[Unserved]:
     return result
 
 
-def _bound_gap(attempts: Sequence[Attempt], usual_latency: float, upper: float, start: float, end: float) -> Unserved:
+def _bound_gap(attempts: Sequence[Attempt], usual_latency: float, upper: float, start: float, end: float) -> SuccessGap:
     """Compute the downtime bounds of a gap between two successes, from the requests that started in it.
 
     The service was certainly down from when the first response was due until the last failure started, or until the
     hanging requests got their responses.
     """
-    hung = [attempt for attempt in attempts if attempt.ok and end - attempt.start - usual_latency >= NOTICED_S]
+    hung = [attempt for attempt in attempts if attempt.ok and end - attempt.start - usual_latency >= MIN_NOTICEABLE_S]
     failures = [attempt for attempt in attempts if not attempt.ok]
     if not hung and not failures:
-        return Unserved(0.0, upper, start, end)
+        return SuccessGap(0.0, upper, start, end)
     certain_from = min(min(attempt.end, attempt.start + usual_latency) for attempt in hung + failures)
     certain_until = end if hung else failures[-1].start
     failing = (certain_from, certain_until) if failures else None
-    return Unserved(max(0.0, certain_until - certain_from), upper, start, end, failing)
+    return SuccessGap(max(0.0, certain_until - certain_from), upper, start, end, failing)
 
 
-def longest(probe_gaps: Sequence[Unserved]) -> Unserved:
+def longest_success_gap(probe_gaps: Sequence[SuccessGap]) -> SuccessGap:
     """Return the bounds of the longest time without a successful request.
 
     The start, end and lower bound are those of the gap with the highest lower bound. The upper bound is the highest of
     any gap.
     """
     worst = max(probe_gaps, key=lambda gap: (gap.lower, gap.upper))
-    return Unserved(worst.lower, max(gap.upper for gap in probe_gaps), worst.start, worst.end)
+    return SuccessGap(worst.lower, max(gap.upper for gap in probe_gaps), worst.start, worst.end)
 
 
 @dataclass(slots=True)
-class Interruption:
+class ServiceInterruption:
     """An outage as a customer would count it: gaps at one endpoint with less than HOLD_S seconds between them."""
 
     start: float
     end: float
-    gaps: list[Unserved] = field(default_factory=list)
+    gaps: list[SuccessGap] = field(default_factory=list)
     probes: set[str] = field(default_factory=set)
 
     @property
-    def failing(self) -> tuple[float, float] | None:
+    def failure_period(self) -> tuple[float, float] | None:
         """The period in which requests certainly failed, or None if they only hung."""
-        periods = [gap.failing for gap in self.gaps if gap.failing]
+        periods = [gap.failure_period for gap in self.gaps if gap.failure_period]
         if not periods:
             return None
         return min(start for start, _ in periods), max(end for _, end in periods)
 
     @property
-    def bounds(self) -> Unserved:
+    def bounds(self) -> SuccessGap:
         """The time from the first failure to the last. Slow responses count only with the longest wait among them."""
-        worst = longest(self.gaps)
+        worst = longest_success_gap(self.gaps)
         lower, upper = worst.lower, worst.upper
-        failing = self.failing
+        failing = self.failure_period
         if failing:
             first_failure, last_failure = failing
             lower = max(lower, last_failure - first_failure)
             if upper < inf:
-                failing_gaps = [gap for gap in self.gaps if gap.failing]
+                failing_gaps = [gap for gap in self.gaps if gap.failure_period]
                 last_success = min(gap.end - gap.upper for gap in failing_gaps)
                 upper = max(upper, max(gap.end for gap in failing_gaps) - last_success)
-        return Unserved(lower, upper, self.start, self.end)
+        return SuccessGap(lower, upper, self.start, self.end)
 
     @property
     def is_noticeable(self) -> bool:
         """Whether the interruption is worth listing beside a longer one."""
-        return self.bounds.lower >= NOTICED_S or self.end == inf
+        return self.bounds.lower >= MIN_NOTICEABLE_S or self.end == inf
 
     def overlaps(self, start: float, end: float) -> bool:
         """Return whether the interruption overlaps this period."""
         return self.start < end and start < self.end
 
 
-def find_interruptions(gaps_by_probe: Mapping[str, Sequence[Unserved]]) -> list[Interruption]:
+def find_interruptions(gaps_by_probe: Mapping[str, Sequence[SuccessGap]]) -> list[ServiceInterruption]:
     """Return the interruptions that the probes of one endpoint saw, in order. Only the last can be without an end."""
-    troubled: list[tuple[str, Unserved]] = []
+    troubled: list[tuple[str, SuccessGap]] = []
     for probe, probe_gaps in gaps_by_probe.items():
-        troubled.extend((probe, gap) for gap in probe_gaps if gap.failing or gap.lower)
-    interruptions: list[Interruption] = []
+        troubled.extend((probe, gap) for gap in probe_gaps if gap.failure_period or gap.lower)
+    interruptions: list[ServiceInterruption] = []
     for probe, gap in sorted(troubled, key=lambda entry: entry[1].start):
-        if not interruptions or gap.start - interruptions[-1].end >= HOLD_S:
-            interruptions.append(Interruption(gap.start, gap.end))
+        if not interruptions or gap.start - interruptions[-1].end >= STABLE_RECOVERY_S:
+            interruptions.append(ServiceInterruption(gap.start, gap.end))
         current = interruptions[-1]
         current.end = max(current.end, gap.end)
         current.gaps.append(gap)

@@ -15,7 +15,7 @@ from typing import Literal
 
 from holdfast.observer.agent.ledger_ids import read_note
 from holdfast.verdicts.attempts import Attempt
-from holdfast.verdicts.ledger import Key, LedgerVerdict, StoredRow, compare
+from holdfast.verdicts.ledger import LedgerVerdict, StoredRow, WriteKey, compare_writes
 from holdfast.verdicts.verdict import Verdict
 
 CONSUMERS = "the consumers"  # the place at which deliveries are compared with the writes
@@ -38,7 +38,7 @@ class Operation:
     """
 
     kind: Literal["write", "deliver", "ack"]
-    write: Key
+    write: WriteKey
     checksum: str
     outcome: Literal["ok", "fail", "info"]
     start: float
@@ -96,10 +96,10 @@ class History:
     def delivered(self) -> LedgerVerdict | None:
         """The deliveries compared with the writes, or None without deliveries. Here `lost` means only undelivered."""
         rows = [StoredRow(*delivery.write, delivery.checksum) for delivery in self.deliveries]
-        return compare(self.attempts, rows, CONSUMERS, self.fault) if rows else None
+        return compare_writes(self.attempts, rows, CONSUMERS, self.fault) if rows else None
 
     @property
-    def unrecorded(self) -> int:
+    def unrecorded_consumer_attempts(self) -> int:
         """The number of consumers' attempts that may have removed messages without recording which."""
         return sum(not attempt.checksum and attempt.outcome in ("info", "open") for attempt in self.attempts)
 
@@ -137,7 +137,7 @@ class ReadBack:
         verdicts = []
         for reading in readings:
             rows = _rows_accounted_for(history, reading)
-            verdicts.append(compare(history.attempts, rows, reading.place, history.fault))
+            verdicts.append(compare_writes(history.attempts, rows, reading.place, history.fault))
         return cls(verdicts, (), history, readings)
 
     def __str__(self) -> str:
@@ -162,12 +162,12 @@ def _rows_accounted_for(history: History, reading: Reading) -> Iterable[StoredRo
     return [*consumed_rows, *reading.rows]
 
 
-Checked = tuple[str, Verdict]  # a place, and the verdict about it
+PlaceVerdict = tuple[str, Verdict]  # a place, and the verdict about it
 
 
 class Checker(ABC):
     """One property that a store promises of its history."""
 
     @abstractmethod
-    def check(self, read: ReadBack) -> Sequence[Checked]:
+    def check(self, read: ReadBack) -> Sequence[PlaceVerdict]:
         """Check the data, and return one or more (location, verdict) pairs. Too little data must give "unknown"."""

@@ -20,11 +20,11 @@ from math import inf
 from struct import Struct
 
 from holdfast.observer.agent.ledger_ids import checksum, read_note
-from holdfast.verdicts.attempts import Attempt, Outcome
+from holdfast.verdicts.attempts import Attempt, AttemptOutcome
 
 _MAX_EXAMPLES = 5  # writes named in a message; the full list belongs in an attachment
 
-Key = tuple[str, int]  # identifies a write by its client (the probe's name) and its sequence number
+WriteKey = tuple[str, int]  # identifies a write by its client (the probe's name) and its sequence number
 
 
 @dataclass(slots=True)  # not frozen: one verdict can create a million, and freezing would double the time
@@ -38,7 +38,7 @@ class StoredRow:
     partition: str = ""  # set if the place has several partitions, each in its own order
 
     @property
-    def key(self) -> Key:
+    def key(self) -> WriteKey:
         """The write's id: its client and sequence number."""
         return self.client, self.seq
 
@@ -75,7 +75,7 @@ class LedgerVerdict:
         return {defect: writes for defect, writes in kinds.items() if writes}
 
     @property
-    def in_words(self) -> str:
+    def defect_summary(self) -> str:
         """A summary of the defects, such as "2 are missing, 1 is duplicated"."""
         parts = []
         for defect, writes in self.defects.items():
@@ -84,11 +84,11 @@ class LedgerVerdict:
         return ", ".join(parts)
 
     @property
-    def complaint(self) -> str:
-        """A one-line summary of the lost and wrong writes, for a failure message. `listing` also has their ids."""
-        return f"{self.place}: {self.confirmed} confirmed, {self.in_words}"
+    def failure_summary(self) -> str:
+        """A one-line summary of the lost and wrong writes, for a failure message. `format_details` also has their ids."""
+        return f"{self.place}: {self.confirmed} confirmed, {self.defect_summary}"
 
-    def listing(self) -> str:
+    def format_details(self) -> str:
         """Return all counts and the name of every wrong write, for an attachment."""
         lines = [str(self)]
         for defect, writes in self.defects.items():
@@ -97,12 +97,14 @@ class LedgerVerdict:
 
     def __str__(self) -> str:
         kinds = {"lost": self.lost, "phantom": self.phantom, "duplicated": self.duplicates, "altered": self.altered}
-        counts = [f"{len(writes)} {defect}{examples(writes)}" for defect, writes in kinds.items()]
+        counts = [f"{len(writes)} {defect}{format_examples(writes)}" for defect, writes in kinds.items()]
         unknown = f"{self.unknown_stored + self.unknown_absent} with unknown outcome ({self.unknown_stored} stored)"
         return f"{self.place}: {self.confirmed} confirmed, {', '.join(counts)}, {unknown}"
 
 
-def compare(attempts: Iterable[Attempt], rows: Iterable[StoredRow], place: str, fault: float = inf) -> LedgerVerdict:
+def compare_writes(
+    attempts: Iterable[Attempt], rows: Iterable[StoredRow], place: str, fault: float = inf
+) -> LedgerVerdict:
     """Compare the attempted writes with the scenario's rows that were read back from one replica or queue.
 
     Fields that only one side has are not compared. `fault` divides the confirmed writes into before and after.
@@ -113,9 +115,9 @@ def compare(attempts: Iterable[Attempt], rows: Iterable[StoredRow], place: str, 
             writes.add(attempt, before_fault=attempt.end <= fault)
 
     stored: dict[str, set[int]] = defaultdict(set)  # client -> sequence numbers
-    phantom: set[Key] = set()
-    duplicates: set[Key] = set()
-    altered: set[Key] = set()
+    phantom: set[WriteKey] = set()
+    duplicates: set[WriteKey] = set()
+    altered: set[WriteKey] = set()
     for row in rows:
         if row.seq in stored[row.client]:
             duplicates.add(row.key)
@@ -125,7 +127,7 @@ def compare(attempts: Iterable[Attempt], rows: Iterable[StoredRow], place: str, 
         if writes.differs_from(row):
             altered.add(row.key)
 
-    lost: list[Key] = []
+    lost: list[WriteKey] = []
     confirmed = confirmed_before = unknown_stored = unknown_absent = 0
     for client, seq, outcome, before_fault in writes:
         is_stored = seq in stored[client]
@@ -145,17 +147,17 @@ def compare(attempts: Iterable[Attempt], rows: Iterable[StoredRow], place: str, 
         confirmed=confirmed,
         confirmed_before=confirmed_before,
         stored=sum(len(numbers) for numbers in stored.values()),
-        lost=named(lost),
-        phantom=named(phantom),
-        duplicates=named(duplicates),
-        altered=named(altered),
+        lost=format_write_ids(lost),
+        phantom=format_write_ids(phantom),
+        duplicates=format_write_ids(duplicates),
+        altered=format_write_ids(altered),
         unknown_stored=unknown_stored,
         unknown_absent=unknown_absent,
     )
 
 
 _CONFIRMED, _REJECTED, _INDETERMINATE = range(3)
-_OUTCOME_CODES: Mapping[Outcome, int] = {
+_OUTCOME_CODES: Mapping[AttemptOutcome, int] = {
     "ok": _CONFIRMED,
     "fail": _REJECTED,
     "info": _INDETERMINATE,
@@ -262,22 +264,22 @@ def _verify_checksum(stored_checksum: str, ledger: str, client: str, seq: int, *
     return f"content differs from {stored_checksum}"
 
 
-def name_of(client: str, seq: int) -> str:
+def format_write_id(client: str, seq: int) -> str:
     """Return the name of a write in verdicts and attachments, such as "direct-000042"."""
     return f"{client}-{seq:06d}"
 
 
 def client_of(name: str) -> str:
-    """Return the client of the write with this name. It is the inverse of `name_of`."""
+    """Return the client of the write with this name. It is the inverse of `format_write_id`."""
     return name.rpartition("-")[0]
 
 
-def named(keys: Iterable[Key]) -> list[str]:
+def format_write_ids(keys: Iterable[WriteKey]) -> list[str]:
     """Return the names of these writes, in order."""
-    return [name_of(client, seq) for client, seq in sorted(keys)]
+    return [format_write_id(client, seq) for client, seq in sorted(keys)]
 
 
-def examples(names: Sequence[str]) -> str:
+def format_examples(names: Sequence[str]) -> str:
     """Return the first few names in parentheses, to follow a count. Return an empty string if there are none."""
     if not names:
         return ""

@@ -14,15 +14,15 @@ from dataclasses import dataclass, field
 from math import inf
 from typing import NamedTuple
 
-from holdfast.verdicts.checkers import EVERYWHERE
-from holdfast.verdicts.history import CONSUMERS, Checked, Checker, Operation, ReadBack
-from holdfast.verdicts.ledger import Key, examples, name_of, named
+from holdfast.verdicts.checkers import WHOLE_STORE
+from holdfast.verdicts.history import CONSUMERS, Checker, Operation, PlaceVerdict, ReadBack
+from holdfast.verdicts.ledger import WriteKey, format_examples, format_write_id, format_write_ids
 from holdfast.verdicts.verdict import Verdict
 
 _POSITIONS = "the offsets that the store confirmed"
 _MIN_PROVED_SHARE = 0.5  # of the confirmed writes, which must be listed after one that certainly came before them
 
-_Entry = tuple[str, Key]  # a write as a place lists it: the partition, if the place names one, and the write
+_Entry = tuple[str, WriteKey]  # a write as a place lists it: the partition, if the place names one, and the write
 
 
 @dataclass(frozen=True, slots=True)
@@ -36,14 +36,14 @@ class InOrder(Checker):
 
     pipelined: bool = False
 
-    def check(self, read: ReadBack) -> Sequence[Checked]:
+    def check(self, read: ReadBack) -> Sequence[PlaceVerdict]:
         writes = {operation.write: operation for operation in read.history.writes()}
         confirmed = [operation for operation in writes.values() if operation.outcome == "ok"]
         entries_by_place = _entries_by_place(read, writes)
         entries_by_place[_POSITIONS] = _sort_by_position(confirmed, writes)
 
         violations = []
-        proved: set[Key] = set()
+        proved: set[WriteKey] = set()
         for place, entries in entries_by_place.items():
             comparison = self._compare(entries, writes)
             if comparison.overtaken_by:
@@ -54,23 +54,23 @@ class InOrder(Checker):
             return violations
 
         if all(reading.drained for reading in read.readings):  # then no place shows the order of consumed messages
-            late = named(_delivered_late(entries_by_place[CONSUMERS], read.history.deliveries))
+            late = format_write_ids(_delivered_late(entries_by_place[CONSUMERS], read.history.deliveries))
             if late:
                 doubt = "the store has reordered them, or an earlier delivery never reached a consumer"
-                reason = f"{len(late)} messages were first delivered after a later one{examples(late)}: {doubt}"
+                reason = f"{len(late)} messages were first delivered after a later one{format_examples(late)}: {doubt}"
                 return [(CONSUMERS, Verdict("unknown", reason))]
 
         proved_count = sum(operation.write in proved for operation in confirmed)
         evidence = f"the order could be verified for {proved_count} of {len(confirmed)} confirmed writes"
         if proved_count == 0 or proved_count < _MIN_PROVED_SHARE * len(confirmed):
             reason = f"{evidence}, which is too few: make the writer use fewer keys, or report the offset of each write"
-            return [(EVERYWHERE, Verdict("unknown", reason))]
-        return [(EVERYWHERE, Verdict("kept", f"{evidence}, and all of them are in order"))]
+            return [(WHOLE_STORE, Verdict("unknown", reason))]
+        return [(WHOLE_STORE, Verdict("kept", f"{evidence}, and all of them are in order"))]
 
-    def _compare(self, entries: Sequence[_Entry], writes: Mapping[Key, Operation]) -> _Comparison:
+    def _compare(self, entries: Sequence[_Entry], writes: Mapping[WriteKey, Operation]) -> _Comparison:
         """Check each partition's stored order against all that is known about the real order of its writes."""
         copies = Counter(write_id for _, write_id in entries)
-        partitions: dict[str, dict[Key, Operation]] = defaultdict(dict)
+        partitions: dict[str, dict[WriteKey, Operation]] = defaultdict(dict)
         for partition, write_id in entries:
             write = writes.get(write_id)
             if write:  # anything else is a phantom, which NothingLost reports
@@ -117,12 +117,14 @@ def _offset_interval(write: Operation) -> _Interval:
 class _Comparison:
     """The writes at one place, compared with what is proved about their order."""
 
-    overtaken_by: dict[Key, Key] = field(default_factory=dict)  # write -> a later write that is listed before it
-    proved: set[Key] = field(default_factory=set)  # the writes that are listed after a certainly earlier one
+    overtaken_by: dict[WriteKey, WriteKey] = field(
+        default_factory=dict
+    )  # write -> a later write that is listed before it
+    proved: set[WriteKey] = field(default_factory=set)  # the writes that are listed after a certainly earlier one
 
     def scan(self, writes: Iterable[Operation], interval_of: Callable[[Operation], _Interval]) -> None:
         """Record which of the listed writes were overtaken, and which are provably in order."""
-        newest: dict[str, tuple[float, Key]] = {}  # scale -> the highest start of an interval, and its write
+        newest: dict[str, tuple[float, WriteKey]] = {}  # scale -> the highest start of an interval, and its write
         oldest: dict[str, float] = {}  # scale -> the lowest end of an interval
         for operation in writes:
             scale, earliest, latest = interval_of(operation)
@@ -136,11 +138,11 @@ class _Comparison:
             oldest[scale] = min(oldest_end, latest)
 
 
-def _entries_by_place(read: ReadBack, writes: Mapping[Key, Operation]) -> dict[str, list[_Entry]]:
+def _entries_by_place(read: ReadBack, writes: Mapping[WriteKey, Operation]) -> dict[str, list[_Entry]]:
     """Return each member's writes as stored, and the deliveries by position, because consumers overlap in time."""
     deliveries = read.history.deliveries
     delivered = {delivery.write for delivery in deliveries}
-    duplicated: set[Key] = set()
+    duplicated: set[WriteKey] = set()
     entries_by_place = {}
     for reading in read.readings:
         copies = Counter(row.key for row in reading.rows)
@@ -155,7 +157,7 @@ def _entries_by_place(read: ReadBack, writes: Mapping[Key, Operation]) -> dict[s
     return entries_by_place
 
 
-def _sort_by_position(operations: Iterable[Operation], writes: Mapping[Key, Operation]) -> list[_Entry]:
+def _sort_by_position(operations: Iterable[Operation], writes: Mapping[WriteKey, Operation]) -> list[_Entry]:
     """Return the partition and id of each operation that has an offset, sorted by offset and then by start time."""
     positioned = []
     for operation in operations:
@@ -166,12 +168,12 @@ def _sort_by_position(operations: Iterable[Operation], writes: Mapping[Key, Oper
     return [entry for _, _, entry in sorted(positioned)]
 
 
-def _delivered_late(entries: Sequence[_Entry], deliveries: Sequence[Operation]) -> Iterator[Key]:
+def _delivered_late(entries: Sequence[_Entry], deliveries: Sequence[Operation]) -> Iterator[WriteKey]:
     """Yield each write that was first delivered after one with a higher position.
 
     "After" means in a later attempt of a consumer, or later within the same attempt.
     """
-    first_delivery: dict[Key, tuple[int, Operation]] = {}
+    first_delivery: dict[WriteKey, tuple[int, Operation]] = {}
     for index, delivery in sorted(enumerate(deliveries), key=lambda pair: pair[1].start):
         first_delivery.setdefault(delivery.write, (index, delivery))
 
@@ -189,12 +191,15 @@ def _delivered_late(entries: Sequence[_Entry], deliveries: Sequence[Operation]) 
         lowest_index_by_batch[batch] = min(index, lowest_index)
 
 
-def _judge_violations(read: ReadBack, place: str, overtaken_by: Mapping[Key, Key]) -> Verdict:
+def _judge_violations(read: ReadBack, place: str, overtaken_by: Mapping[WriteKey, WriteKey]) -> Verdict:
     """Return the verdict on out-of-order writes: broken, or inconclusive if an unrecorded requeue may explain them."""
-    pairs = [f"{name_of(*earlier)} after {name_of(*later)}" for earlier, later in sorted(overtaken_by.items())]
-    reason = f"{place}: {len(pairs)} confirmed writes are out of order{examples(pairs)}"
+    pairs = [
+        f"{format_write_id(*earlier)} after {format_write_id(*later)}"
+        for earlier, later in sorted(overtaken_by.items())
+    ]
+    reason = f"{place}: {len(pairs)} confirmed writes are out of order{format_examples(pairs)}"
     is_drained = any(reading.drained and reading.place == place for reading in read.readings)
-    if is_drained and read.history.unrecorded:
-        doubt = f"{read.history.unrecorded} consumer requests may have requeued messages without recording them"
+    if is_drained and read.history.unrecorded_consumer_attempts:
+        doubt = f"{read.history.unrecorded_consumer_attempts} consumer requests may have requeued messages without recording them"
         return Verdict("unknown", f"{reason}, but {doubt}")
     return Verdict("broken", reason)

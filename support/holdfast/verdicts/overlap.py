@@ -11,14 +11,14 @@ from dataclasses import dataclass, replace
 from itertools import combinations
 from typing import NamedTuple
 
-from holdfast.verdicts.checkers import EVERYWHERE
-from holdfast.verdicts.downtime import HOLD_S
-from holdfast.verdicts.history import Checked, Checker, History, ObservedAttempts, ReadBack
+from holdfast.verdicts.checkers import WHOLE_STORE
+from holdfast.verdicts.downtime import STABLE_RECOVERY_S
+from holdfast.verdicts.history import Checker, History, ObservedAttempts, PlaceVerdict, ReadBack
 from holdfast.verdicts.verdict import Verdict
 
 
 @dataclass(frozen=True, slots=True)
-class Term:
+class PrimaryTerm:
     """One member's time as primary on one timeline, as its confirmations show. Times are on the runner's clock."""
 
     member: str
@@ -28,10 +28,12 @@ class Term:
     first_begun: float
     last_done: float
     confirmed: int
-    told: bool = True  # whether the store reported the timeline; if not, `timeline` only numbers the terms
+    has_reported_timeline: bool = (
+        True  # whether the store reported the timeline; if not, `timeline` only numbers the terms
+    )
 
     def __str__(self) -> str:
-        timeline = f" on timeline {self.timeline}" if self.told else ""
+        timeline = f" on timeline {self.timeline}" if self.has_reported_timeline else ""
         return f"{self.member}{timeline} ({self.confirmed} writes confirmed)"
 
 
@@ -39,8 +41,8 @@ class Term:
 class Overlap:
     """Two primaries that confirmed writes at the same time: certainly for `lower` seconds, possibly for `upper`."""
 
-    former: Term
-    later: Term
+    former: PrimaryTerm
+    later: PrimaryTerm
     lower: float
     upper: float
 
@@ -54,18 +56,20 @@ class OneWriter(Checker):
 
     per_key: bool = False
 
-    def check(self, read: ReadBack) -> Sequence[Checked]:
+    def check(self, read: ReadBack) -> Sequence[PlaceVerdict]:
         nothing_lost = bool(read.verdicts) and not any(ledger.lost for ledger in read.verdicts)
-        return [(EVERYWHERE, self.judge(read.history, lambda: nothing_lost))]
+        return [(WHOLE_STORE, self.judge(read.history, lambda: nothing_lost))]
 
-    def terms(self, history: History) -> dict[str, list[Term]]:
+    def terms(self, history: History) -> dict[str, list[PrimaryTerm]]:
         """Return which member was primary when, by partition. Without `per_key`, the only key is an empty string."""
         if not self.per_key:
-            return {"": terms(history.observed)}
+            return {"": find_primary_terms(history.observed)}
         partitions = sorted({attempt.key for attempt in history.attempts if attempt.ok and attempt.answered_by})
         terms_by_partition = {}
         for partition in partitions or [""]:
-            terms_by_partition[partition] = terms(_only_partition(observer, partition) for observer in history.observed)
+            terms_by_partition[partition] = find_primary_terms(
+                _only_partition(observer, partition) for observer in history.observed
+            )
         return terms_by_partition
 
     def judge(self, history: History, nothing_lost: Callable[[], bool]) -> Verdict:
@@ -89,7 +93,7 @@ def _only_partition(observer: ObservedAttempts, partition: str) -> ObservedAttem
     )
 
 
-def judge_overlap(primary_terms: Sequence[Term], nothing_lost: Callable[[], bool] = lambda: False) -> Verdict:
+def judge_overlap(primary_terms: Sequence[PrimaryTerm], nothing_lost: Callable[[], bool] = lambda: False) -> Verdict:
     """Return "kept" if no two members can have been primary at once, and "broken" if two certainly were.
 
     If the clocks are too uncertain to decide, the data does, and only then is `nothing_lost` called. A member that
@@ -101,7 +105,7 @@ def judge_overlap(primary_terms: Sequence[Term], nothing_lost: Callable[[], bool
             "unknown",
             "split brain cannot be checked, because no response identifies the member that confirmed the write",
         )
-    possible_overlaps = overlaps(primary_terms)
+    possible_overlaps = find_overlaps(primary_terms)
     for overlap in possible_overlaps:
         if overlap.lower > 0:
             return Verdict("broken", f"two members confirmed writes at the same time: {overlap}")
@@ -117,7 +121,7 @@ def judge_overlap(primary_terms: Sequence[Term], nothing_lost: Callable[[], bool
     return Verdict("inconclusive", f"the timestamps are not precise enough to rule out two primaries: {overlap}")
 
 
-def overlaps(primary_terms: Sequence[Term]) -> list[Overlap]:
+def find_overlaps(primary_terms: Sequence[PrimaryTerm]) -> list[Overlap]:
     """Return each pair of primaries where the earlier may still have confirmed writes after the later took over."""
     result = []
     for former, later in combinations(primary_terms, 2):
@@ -141,7 +145,7 @@ class _Confirmation(NamedTuple):
     latest: float
 
 
-def terms(observers: Iterable[ObservedAttempts]) -> list[Term]:
+def find_primary_terms(observers: Iterable[ObservedAttempts]) -> list[PrimaryTerm]:
     """Derive which member was primary when from the confirmed writes. Sort by timeline, or else by time."""
     by_timeline_and_member: dict[tuple[int, str], list[_Confirmation]] = {}
     by_member: dict[str, list[_Confirmation]] = {}
@@ -164,28 +168,28 @@ def terms(observers: Iterable[ObservedAttempts]) -> list[Term]:
     return result
 
 
-def _terms_by_time(by_member: Mapping[str, Sequence[_Confirmation]]) -> list[Term]:
+def _terms_by_time(by_member: Mapping[str, Sequence[_Confirmation]]) -> list[PrimaryTerm]:
     """Infer each member's periods as primary from the times of its confirmed writes.
 
     A long pause starts a new period, because the member may have lost and regained the role.
     """
-    unnumbered: list[Term] = []
+    unnumbered: list[PrimaryTerm] = []
     for member, confirmations in by_member.items():
         groups: list[list[_Confirmation]] = []
         for confirmation in sorted(confirmations):
-            if not groups or confirmation.earliest - groups[-1][-1].latest >= HOLD_S:
+            if not groups or confirmation.earliest - groups[-1][-1].latest >= STABLE_RECOVERY_S:
                 groups.append([])
             groups[-1].append(confirmation)
         unnumbered.extend(_make_term(member, 0, group) for group in groups)
     unnumbered.sort(key=lambda term: term.first_done)
-    return [replace(term, timeline=number, told=False) for number, term in enumerate(unnumbered)]
+    return [replace(term, timeline=number, has_reported_timeline=False) for number, term in enumerate(unnumbered)]
 
 
-def _make_term(member: str, timeline: int, confirmations: Sequence[_Confirmation]) -> Term:
+def _make_term(member: str, timeline: int, confirmations: Sequence[_Confirmation]) -> PrimaryTerm:
     """Summarise the writes that one member confirmed during one period as primary."""
     starts = [confirmation.earliest for confirmation in confirmations]
     ends = [confirmation.latest for confirmation in confirmations]
-    return Term(
+    return PrimaryTerm(
         member,
         timeline,
         first_done=min(ends),

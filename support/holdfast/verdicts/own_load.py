@@ -20,15 +20,15 @@ from itertools import product
 from math import inf
 from statistics import median
 
-from holdfast.observer.agent.backoff import DRAINS_S, late_after
+from holdfast.observer.agent.backoff import QUEUE_DRAIN_S, late_threshold_s
 from holdfast.verdicts.attempts import Attempt, Journal, SlowPhase, start_time
 
-REMEDY = "lower most_per_second in the profile, or give the target more capacity"
+OVERLOAD_REMEDY = "lower most_per_second in the profile, or give the target more capacity"
 
 # If the rate made no difference and this many failures were due at the lowest rate, the chance of none is under 1 %.
 _MIN_EXPECTED_FAILURES = 5.0
 _CLEAN_STREAK = 8  # after this many successes in a row at the lowest rate, the backlog explains no further failure
-_NOTICED_S = 5.0  # how long an overload lasts before the observer lowers the rate
+_BACKOFF_DELAY_S = 5.0  # how long an overload lasts before the observer lowers the rate
 _MAX_SHEDDING_S = 0.5  # an overloaded target without a queue stops failing this soon at the lowest rate
 _MAX_UNSERVED_S = 1.0  # even while overloaded, such a target serves some request within this time
 
@@ -39,10 +39,10 @@ _QUIET_AFTER_BURST_S = 3.0
 
 _MAX_COLLISION_SHARE = 0.1  # more frequent conflicts are not chance collisions
 
-Span = tuple[float, float]  # start and end
+TimeRange = tuple[float, float]  # start and end
 
 
-def own_failures(journal: Journal, since: float, until: float = inf) -> set[tuple[str, int]]:
+def find_self_inflicted_failures(journal: Journal, since: float, until: float = inf) -> set[tuple[str, int]]:
     """Return the probe and sequence number of each failure in this window that our own load has caused.
 
     An outage that merely happened to end during a slow phase does not count.
@@ -73,7 +73,11 @@ def has_certain_failure(journal: Journal, since: float) -> bool:
     attempts = [attempt for attempt in journal.attempts() if attempt.finished and attempt.start >= since]
     attempts.sort(key=start_time)
     failures = [attempt for attempt in attempts if not attempt.ok and attempt.status != HTTPStatus.CONFLICT]
-    if not failures or attempts[-1].start - failures[0].end < _NOTICED_S or own_failures(journal, since):
+    if (
+        not failures
+        or attempts[-1].start - failures[0].end < _BACKOFF_DELAY_S
+        or find_self_inflicted_failures(journal, since)
+    ):
         return False
     phases = [phase for phase in journal.slow_phases if phase.end >= since]
     if not phases:
@@ -91,14 +95,14 @@ def latency_at_lowest_rate(attempts: Sequence[Attempt], phases: Sequence[SlowPha
     lowest = inf
     for phase in phases:
         last_successes = _started_between(successes, phase.start, phase.end)[-_CLEAN_STREAK:]
-        if phase.raised is not None and last_successes:
+        if phase.rate_raised_at is not None and last_successes:
             lowest = min(lowest, median(success.seconds for success in last_successes))
     return lowest
 
 
 def _was_slowed(probe: str, phases: Sequence[SlowPhase]) -> bool:
     """Return whether this probe's request rate was lowered in any of these periods."""
-    return any(not phase.of or probe in phase.of for phase in phases)
+    return any(not phase.slowed_probes or probe in phase.slowed_probes for phase in phases)
 
 
 def _common_phases(phases: Sequence[SlowPhase]) -> list[SlowPhase]:
@@ -110,13 +114,13 @@ def _common_phases(phases: Sequence[SlowPhase]) -> list[SlowPhase]:
         return []
     phases_by_agent: dict[tuple[str, ...], list[SlowPhase]] = {}
     for phase in phases:
-        phases_by_agent.setdefault(tuple(phase.of), []).append(phase)
+        phases_by_agent.setdefault(tuple(phase.slowed_probes), []).append(phase)
     common = []
     for combination in product(*phases_by_agent.values()):
         start = max(phase.start for phase in combination)
         end = min(phase.end for phase in combination)
         if start < end:
-            raised = max((phase.raised for phase in combination if phase.raised), default=None)
+            raised = max((phase.rate_raised_at for phase in combination if phase.rate_raised_at), default=None)
             common.append(SlowPhase(start, raised, end))
     return sorted(common, key=lambda phase: phase.start)
 
@@ -140,7 +144,7 @@ class _BackoffExperiment:
 def _evaluate_phases(attempts: Sequence[Attempt], phases: Sequence[SlowPhase]) -> list[_BackoffExperiment]:
     """Evaluate, for each period at the lowest request rate, whether the lower load ended the failures."""
     best_latency = min((attempt.seconds for attempt in attempts if attempt.ok), default=inf)
-    return [_evaluate_phase(attempts, phase, late_after(best_latency)) for phase in phases]
+    return [_evaluate_phase(attempts, phase, late_threshold_s(best_latency)) for phase in phases]
 
 
 def _evaluate_phase(attempts: Sequence[Attempt], phase: SlowPhase, late_after_s: float) -> _BackoffExperiment:
@@ -158,17 +162,19 @@ def _evaluate_phase(attempts: Sequence[Attempt], phase: SlowPhase, late_after_s:
             streak = punctual_streak = 0
     kept_failing_s = last_failure - phase.start
 
-    before_phase = _started_between(attempts, phase.start - _NOTICED_S, phase.start)
+    before_phase = _started_between(attempts, phase.start - _BACKOFF_DELAY_S, phase.start)
     has_queue = any(attempt.ok and attempt.seconds > late_after_s for attempt in before_phase)
     if has_queue:
-        is_outage = kept_failing_s > DRAINS_S
+        is_outage = kept_failing_s > QUEUE_DRAIN_S
     else:
         just_before = _started_between(before_phase, phase.start - _MAX_UNSERVED_S, phase.start)
         is_outage = kept_failing_s > _MAX_SHEDDING_S or not any(attempt.ok for attempt in just_before)
 
     trouble_at_full_rate = 0.0
-    if phase.raised is not None:
-        trouble_at_full_rate = _trouble_share(_started_between(attempts, phase.raised, phase.start), late_after_s)
+    if phase.rate_raised_at is not None:
+        trouble_at_full_rate = _trouble_share(
+            _started_between(attempts, phase.rate_raised_at, phase.start), late_after_s
+        )
     return _BackoffExperiment(phase, is_outage, relapsed, streak, trouble_at_full_rate)
 
 
@@ -180,7 +186,7 @@ def _trouble_share(attempts: Sequence[Attempt], late_after_s: float) -> float:
     return sum(troubled) / (len(troubled) - troubled.index(True))
 
 
-def _find_overloads(attempts: Sequence[Attempt], phases: Sequence[SlowPhase]) -> Iterator[Span]:
+def _find_overloads(attempts: Sequence[Attempt], phases: Sequence[SlowPhase]) -> Iterator[TimeRange]:
     """Yield the periods in which our rate overloaded the target.
 
     That takes proof: trouble came back with the full rate, ended with it again, and never began at the lowest rate.
@@ -206,9 +212,9 @@ def _find_overloads(attempts: Sequence[Attempt], phases: Sequence[SlowPhase]) ->
 
 def _overload_start(attempts: Sequence[Attempt], phase: SlowPhase) -> float:
     """Return the start of the overload that made the observer back off. An outage just before it is excluded."""
-    if phase.raised is not None:
-        return phase.raised
-    earliest = phase.start - _NOTICED_S
+    if phase.rate_raised_at is not None:
+        return phase.rate_raised_at
+    earliest = phase.start - _BACKOFF_DELAY_S
     earlier_attempts = _started_between(attempts, -inf, earliest)
     if not earlier_attempts or earlier_attempts[-1].ok:
         return earliest
@@ -218,7 +224,7 @@ def _overload_start(attempts: Sequence[Attempt], phase: SlowPhase) -> float:
     return phase.start
 
 
-def _find_failure_bursts(attempts: Sequence[Attempt], marks: Collection[float]) -> Iterator[Span]:
+def _find_failure_bursts(attempts: Sequence[Attempt], marks: Collection[float]) -> Iterator[TimeRange]:
     """Yield the short periods of partial failure that began when the observer sped up, and ended as it slowed down."""
     groups: list[list[Attempt]] = []
     for attempt in attempts:
@@ -260,7 +266,7 @@ def _find_write_collisions(attempts: Sequence[Attempt]) -> list[Attempt]:
         return []
     collisions = []
     for conflict in conflicts:
-        nearby = _started_between(attempts, conflict.start - _NOTICED_S, conflict.end)
+        nearby = _started_between(attempts, conflict.start - _BACKOFF_DELAY_S, conflict.end)
         if any(attempt.ok and attempt.end >= conflict.start for attempt in nearby):
             collisions.append(conflict)
     return collisions

@@ -16,7 +16,7 @@ _DELIVERED = "startup of all pods"  # the title of a fixed allowance, for which 
 
 
 @dataclass(frozen=True, slots=True)
-class Addend:
+class BudgetTerm:
     """One term of a budget, such as a timeout."""
 
     name: str
@@ -28,14 +28,14 @@ class RecoveryBudget:
     """How long a recovery may take, according to the settings that it depends on."""
 
     title: str
-    terms: tuple[Addend, ...]
+    terms: tuple[BudgetTerm, ...]
     formula: str  # how the terms are put together, in words and numbers
     seconds: float
 
     def __str__(self) -> str:
         return mark_inferred(f"{self.title}: {self.formula} = {self.seconds:g} s", "settings and fixed allowances")
 
-    def cause(self, limit: float) -> str:
+    def describe_excess(self, limit: float) -> str:
         """Return a message that blames the settings if they allow more than `limit` seconds, or else an
         empty string.
         """
@@ -54,7 +54,7 @@ NOT_DERIVED = RecoveryBudget("", (), "not determined by any setting", float("inf
 KUBELET_S = 15.0  # the most that the kubelet's metrics lag behind; a fixed allowance and not a setting
 
 
-def growth(
+def scale_up_budget(
     metrics: float, hpa_sync: float, pod_ready: float, kubelet: float = KUBELET_S, start_delay: float = 0.0
 ) -> RecoveryBudget:
     """Return the time that the autoscaler may take to scale up under load."""
@@ -69,7 +69,7 @@ def growth(
     return budget("scale-up", *terms)
 
 
-def shrinking(
+def scale_down_budget(
     window: float, steps: int, metrics: float, hpa_sync: float, kubelet: float = KUBELET_S, period: float = 15.0
 ) -> RecoveryBudget:
     """Return the time that the autoscaler may take to scale down after load, at one step every `period` seconds."""
@@ -83,7 +83,7 @@ def shrinking(
     )
 
 
-def delivered(start_delay: float = 0.0) -> RecoveryBudget:
+def startup_budget(start_delay: float = 0.0) -> RecoveryBudget:
     """Return the time that all pods may take to become ready after a deployment or a cold start."""
     terms = [("all Ready", 180.0)]
     if start_delay:
@@ -91,7 +91,7 @@ def delivered(start_delay: float = 0.0) -> RecoveryBudget:
     return budget(_DELIVERED, *terms)
 
 
-def parts_replaced(not_ready_after: float, toleration: float) -> RecoveryBudget:
+def rescheduling_budget(not_ready_after: float, toleration: float) -> RecoveryBudget:
     """Return the time that Kubernetes may take to reschedule the pods of a lost node."""
     return budget(
         "pods of a lost node replaced",
@@ -103,6 +103,6 @@ def parts_replaced(not_ready_after: float, toleration: float) -> RecoveryBudget:
 
 def budget(title: str, *terms: tuple[str, float]) -> RecoveryBudget:
     """Build an expected recovery time by adding up named durations, such as ("lease timeout", 30)."""
-    addends = tuple(Addend(name, float(seconds)) for name, seconds in terms)
+    addends = tuple(BudgetTerm(name, float(seconds)) for name, seconds in terms)
     formula = " + ".join(f"{term.name} {term.seconds:g}" for term in addends)
     return RecoveryBudget(title, addends, formula, sum(term.seconds for term in addends))

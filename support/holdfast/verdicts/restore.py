@@ -14,13 +14,13 @@ from typing import Literal
 
 from holdfast.verdicts.attempts import Attempt
 
-Verdict = Literal["kept", "broken", "not known"]
+LimitResult = Literal["kept", "broken", "not known"]
 
 _MINUTE = 60
 _HOUR = 3600
 
 
-def span(seconds: float) -> str:
+def format_time_span(seconds: float) -> str:
     """Format a duration in the unit that a reader would choose."""
     if seconds < 2 * _MINUTE:
         return f"{round(seconds, 1):g} s"
@@ -30,29 +30,29 @@ def span(seconds: float) -> str:
 
 
 @dataclass(frozen=True, slots=True)
-class Bounds:
+class DurationBounds:
     """The lower and upper bound of a duration, in seconds."""
 
-    least: float
-    most: float = inf
+    lower: float
+    upper: float = inf
 
-    def against(self, limit: float) -> Verdict:
+    def compare_with_limit(self, limit: float) -> LimitResult:
         """Compare the bounds with a limit. The result is "not known" if the limit lies between them."""
-        if self.least > limit:
+        if self.lower > limit:
             return "broken"
-        if self.most <= limit:
+        if self.upper <= limit:
             return "kept"
         return "not known"
 
     def __str__(self) -> str:
-        if self.most == inf:
-            return f"more than {span(self.least)}"
-        least, most = span(self.least), span(self.most)
+        if self.upper == inf:
+            return f"more than {format_time_span(self.lower)}"
+        least, most = format_time_span(self.lower), format_time_span(self.upper)
         return least if least == most else f"{least} to {most}"
 
 
 @dataclass(frozen=True, slots=True)
-class Archived:
+class ArchivedRange:
     """Which writes the backup archive held at the time of the simulated disaster, by their sequence numbers."""
 
     surely: float = -inf  # it held every write up to this number
@@ -61,18 +61,20 @@ class Archived:
 
 
 @dataclass(frozen=True, slots=True)
-class Loss:
+class RestoreLoss:
     """How many of the writes confirmed before the simulated disaster a restored backup lacks, and their age."""
 
     confirmed: int
     lost: int
-    age: Bounds  # of the oldest lost write; it has no upper bound if the copy has none of the writes
+    age: DurationBounds  # of the oldest lost write; it has no upper bound if the copy has none of the writes
     holes: int  # writes that are missing although the copy has a later one
-    withheld: int  # writes that are missing although the archive was reported to hold them
-    late: int  # writes that are in the copy but count as lost, because they were archived after the moment
+    missing_although_archived: int  # writes that are missing although the archive was reported to hold them
+    archived_too_late: int  # writes that are in the copy but count as lost, because they were archived after the moment
 
 
-def loss(attempts: Sequence[Attempt], stored: Collection[int], moment: tuple[float, float], archived: Archived) -> Loss:
+def measure_restore_loss(
+    attempts: Sequence[Attempt], stored: Collection[int], moment: tuple[float, float], archived: ArchivedRange
+) -> RestoreLoss:
     """Measure the data loss of a restore, by comparing one writer's attempts with the sequence numbers `stored`.
 
     `moment` is the earliest and the latest possible time of the simulated disaster.
@@ -91,16 +93,16 @@ def loss(attempts: Sequence[Attempt], stored: Collection[int], moment: tuple[flo
     min_age = max((earliest_pin - write.end for write in surely_lost), default=0.0)
     # Had there been a write just after the newest one that was kept, it might have been lost too.
     first_missing = min((write.start for write in missing), default=inf)
-    intact_until = max((write.decided_from for write in surely_kept if write.start < first_missing), default=-inf)
+    intact_until = max((write.earliest_effect_at for write in surely_kept if write.start < first_missing), default=-inf)
     max_age = max(min_age, latest_pin - intact_until)
 
     newest_stored = max((write.start for write in attempts if write.seq in stored), default=-inf)
     lost = len(confirmed) - len(surely_kept)
-    return Loss(
+    return RestoreLoss(
         confirmed=len(confirmed),
         lost=lost,
-        age=Bounds(min_age, max_age),
+        age=DurationBounds(min_age, max_age),
         holes=sum(write.end < newest_stored for write in missing),
-        withheld=sum(write.seq <= archived.surely for write in missing),
-        late=lost - len(missing),
+        missing_although_archived=sum(write.seq <= archived.surely for write in missing),
+        archived_too_late=lost - len(missing),
     )

@@ -19,13 +19,21 @@ from dataclasses import dataclass, field, replace
 from math import inf
 from typing import Literal
 
-from holdfast.verdicts.attempts import Attempt, Journal, Lateness, lateness, percentile
-from holdfast.verdicts.downtime import Downtime, Moment, Relapses, back_since, downtime, longest_gap, relapses
-from holdfast.verdicts.own_load import REMEDY, own_failures
+from holdfast.verdicts.attempts import Attempt, Journal, Lateness, measure_lateness, percentile
+from holdfast.verdicts.downtime import (
+    Downtime,
+    Moment,
+    Relapses,
+    downtime,
+    find_relapses,
+    longest_gap,
+    recovery_time_since,
+)
+from holdfast.verdicts.own_load import OVERLOAD_REMEDY, find_self_inflicted_failures
 
-Kind = Literal["kept", "broken", "inconclusive", "unknown", "invalid"]
+VerdictKind = Literal["kept", "broken", "inconclusive", "unknown", "invalid"]
 
-NEEDED = 200  # successes that a verdict needs, both before and after the fault
+MIN_SUCCESSES = 200  # successes that a verdict needs, both before and after the fault
 # Limits for the 99th percentile of the observer's lateness.
 _PUNCTUAL_SLOTS = 0.5  # up to here, it has kept its schedule
 _MAX_LATE_SLOTS = 10  # beyond this, it did not generate the planned load
@@ -36,7 +44,7 @@ _MAX_ERRORS_SHOWN = 3  # more show nothing new
 class Verdict:
     """A result and its reason. Only "kept" and "broken" are about the promise. After any other, measure again."""
 
-    kind: Kind
+    kind: VerdictKind
     reason: str
 
     @property
@@ -59,16 +67,16 @@ class Verdict:
 
 
 @dataclass(frozen=True, slots=True)
-class Evidence:
+class MeasurementEvidence:
     """The facts that show how far a measurement can be trusted."""
 
     confirmed_before: int  # successes before the fault
     confirmed_after: int  # successes after both the fault and the last failure
-    late: Lateness
-    slot: float  # seconds between two steady attempts of the probe
+    observer_lateness: Lateness
+    request_interval_s: float  # seconds between two steady attempts of the probe
     interrupted: str = ""  # why the observer did not finish its plan; empty if it did
     failed_before: int = 0
-    told_before: Sequence[str] = ()  # the errors of the attempts that failed before the fault
+    errors_before_fault: Sequence[str] = ()  # the errors of the attempts that failed before the fault
     relapses: Relapses = field(default_factory=Relapses)
     slowed: bool = False  # whether the observer ended below its planned rate
 
@@ -79,18 +87,20 @@ class Measurement:
 
     probe: str
     bounds: Downtime
-    evidence: Evidence
+    evidence: MeasurementEvidence
     own_failures: int = 0  # failures that holdfast's own load has caused; see own_load.py
-    without_own: Downtime | None = None  # the bounds without those failures, if there are any
+    bounds_without_own_load: Downtime | None = None  # the bounds without those failures, if there are any
 
-    def judge(self, limit: float, needed: int = NEEDED) -> Verdict:
+    def judge(self, limit: float, needed: int = MIN_SUCCESSES) -> Verdict:
         """Judge the downtime against `limit` seconds, without blaming the service for holdfast's own load."""
         verdict = judge(self.bounds, limit, self.evidence, needed)
-        may_be_own_load = self.without_own is not None and self.without_own.lower <= limit
+        may_be_own_load = self.bounds_without_own_load is not None and self.bounds_without_own_load.lower <= limit
         if verdict.kind in ("broken", "inconclusive") and may_be_own_load:
             return Verdict("invalid", describe_own_failures(self.own_failures))
         if verdict.kind in ("unknown", "inconclusive") and self.evidence.slowed:
-            return replace(verdict, reason=f"{verdict.reason}; holdfast had to lower its request rate: {REMEDY}")
+            return replace(
+                verdict, reason=f"{verdict.reason}; holdfast had to lower its request rate: {OVERLOAD_REMEDY}"
+            )
         return verdict
 
 
@@ -111,39 +121,41 @@ def measure(
     """
 
     def bounds_of(sample: Sequence[Attempt]) -> Downtime:
-        uncorrected = back_since(sample, since, fault) if since else downtime(sample, fault, patience=patience)
-        return relapses(sample, fault, since).applied(uncorrected, since)
+        uncorrected = recovery_time_since(sample, since, fault) if since else downtime(sample, fault, patience=patience)
+        return find_relapses(sample, fault, since).extend_downtime(uncorrected, since)
 
-    attempts = [attempt for attempt in journal.attempts(probe) if journal.steady_since <= attempt.start < until]
+    attempts = [attempt for attempt in journal.attempts(probe) if journal.warm_up_ended_at <= attempt.start < until]
     bounds = bounds_of(attempts)
-    probe_relapses = relapses(attempts, fault, since)
+    probe_relapses = find_relapses(attempts, fault, since)
 
     # Only the successes after both the injection and the last failure are evidence of a recovery.
-    counted_from = since.before if since else (over or fault)
+    counted_from = since.latest if since else (over or fault)
     trouble_until = max(fault, counted_from, *(outage.last_failed for outage in bounds.outages))
     if probe_relapses.count:
-        trouble_until = max(trouble_until, probe_relapses.last)
+        trouble_until = max(trouble_until, probe_relapses.last_failure_at)
 
-    evidence = Evidence(
+    evidence = MeasurementEvidence(
         confirmed_before=sum(attempt.ok and attempt.end <= fault for attempt in attempts),
         confirmed_after=sum(attempt.ok and attempt.start >= trouble_until for attempt in attempts),
-        late=lateness([attempt for attempt in attempts if not attempt.extra]),
-        slot=1 / journal.lowest_rates[probe],
+        observer_lateness=measure_lateness([attempt for attempt in attempts if not attempt.extra]),
+        request_interval_s=1 / journal.lowest_rates[probe],
         interrupted=journal.end_reason if journal.interrupted else journal.doubt,
         failed_before=bounds.failed_before,
-        told_before=errors_before(attempts, fault),
+        errors_before_fault=errors_before(attempts, fault),
         relapses=probe_relapses,
         slowed=bool(attempts and attempts[-1].slot),
     )
 
-    self_inflicted = {seq for failed_probe, seq in own_failures(journal, fault, until) if failed_probe == probe}
+    self_inflicted = {
+        seq for failed_probe, seq in find_self_inflicted_failures(journal, fault, until) if failed_probe == probe
+    }
     if not self_inflicted:
         return Measurement(probe, bounds, evidence)
     other_attempts = [attempt for attempt in attempts if attempt.seq not in self_inflicted]
     return Measurement(probe, bounds, evidence, len(self_inflicted), bounds_of(other_attempts))
 
 
-def judge(bounds: Downtime, limit: float, evidence: Evidence, needed: int = NEEDED) -> Verdict:
+def judge(bounds: Downtime, limit: float, evidence: MeasurementEvidence, needed: int = MIN_SUCCESSES) -> Verdict:
     """Compare the bounds with the limit: kept only if the upper one meets it, broken only if the lower exceeds it."""
     rejection = _reject_weak_evidence(evidence, needed) or _reject_late_observer(bounds, limit, evidence)
     if rejection:
@@ -152,7 +164,7 @@ def judge(bounds: Downtime, limit: float, evidence: Evidence, needed: int = NEED
     summary = f"down for {bounds} (the limit is {limit:g} s)"
     if bounds.lower > limit:
         if evidence.relapses.count > 1:
-            counts = f"{evidence.relapses.failed} of {evidence.relapses.of}"
+            counts = f"{evidence.relapses.failed} of {evidence.relapses.total_attempts}"
             return Verdict("broken", f"requests keep failing: {counts} failed after the first recovery; {summary}")
         return Verdict("broken", summary)
     if not bounds.recovered:
@@ -166,7 +178,7 @@ def judge(bounds: Downtime, limit: float, evidence: Evidence, needed: int = NEED
     return Verdict("kept", summary)
 
 
-def _reject_weak_evidence(evidence: Evidence, needed: int) -> Verdict | None:
+def _reject_weak_evidence(evidence: MeasurementEvidence, needed: int) -> Verdict | None:
     """Return an inconclusive verdict if the observer stopped early or saw no healthy service before the fault.
 
     Return None if the measurement can be used.
@@ -175,8 +187,8 @@ def _reject_weak_evidence(evidence: Evidence, needed: int) -> Verdict | None:
         return Verdict("invalid", f"the observer did not complete its measurement: {evidence.interrupted}")
     if evidence.failed_before:
         reason = f"{evidence.failed_before} requests had already failed before the fault"
-        if evidence.told_before:
-            reason += f": {'; '.join(evidence.told_before)}"
+        if evidence.errors_before_fault:
+            reason += f": {'; '.join(evidence.errors_before_fault)}"
         return Verdict("invalid", reason)
     if evidence.confirmed_before < needed:
         return Verdict(
@@ -185,20 +197,20 @@ def _reject_weak_evidence(evidence: Evidence, needed: int) -> Verdict | None:
     return None
 
 
-def _reject_late_observer(bounds: Downtime, limit: float, evidence: Evidence) -> Verdict | None:
+def _reject_late_observer(bounds: Downtime, limit: float, evidence: MeasurementEvidence) -> Verdict | None:
     """Return an inconclusive verdict if the observer's own delays may have changed the result, or else None.
 
     It cannot have missed more than its worst delay. So the measurement stands if the bounds, widened by that delay,
     are still on one side of the limit.
     """
-    late = evidence.late
-    if late.p99 <= _PUNCTUAL_SLOTS * evidence.slot:
+    late = evidence.observer_lateness
+    if late.p99 <= _PUNCTUAL_SLOTS * evidence.request_interval_s:
         return None
     is_clear_anyway = bounds.lower - late.worst > limit or bounds.upper + late.worst <= limit
-    if is_clear_anyway and late.p99 <= _MAX_LATE_SLOTS * evidence.slot:
+    if is_clear_anyway and late.p99 <= _MAX_LATE_SLOTS * evidence.request_interval_s:
         return None
     delay = f"{late.p99 * 1000:.0f} ms late (p99; maximum {late.worst * 1000:.0f} ms)"
-    slot = f"{evidence.slot * 1000:.0f} ms"
+    slot = f"{evidence.request_interval_s * 1000:.0f} ms"
     return Verdict(
         "invalid", f"the observer sent its requests {delay}, more than half of the {slot} between two requests"
     )
@@ -212,7 +224,7 @@ def errors_before(attempts: Sequence[Attempt], fault: float) -> list[str]:
 
 def describe_own_failures(failures: int) -> str:
     """Describe failures that holdfast's own load has caused, with the remedy."""
-    return f"{failures} failures were caused by holdfast's own load or by conflicts between its requests: {REMEDY}"
+    return f"{failures} failures were caused by holdfast's own load or by conflicts between its requests: {OVERLOAD_REMEDY}"
 
 
 @dataclass(frozen=True, slots=True)
@@ -225,13 +237,13 @@ class ServiceStatistics:
     p95: float
     longest_gap: float  # without any success
     errors: Mapping[str, int]  # error message -> count
-    waited: Sequence[float] = ()  # the sorted latencies of the successes, each repeated by its `Attempt.weight`
+    latencies: Sequence[float] = ()  # the sorted latencies of the successes, each repeated by its `Attempt.weight`
     # The requests that slow phases left out, estimated from those that were sent in these phases.
     failed_unsent: float = 0.0
     served_unsent: float = 0.0
 
 
-def service(attempts: Sequence[Attempt], since: float, until: float) -> ServiceStatistics:
+def compute_service_statistics(attempts: Sequence[Attempt], since: float, until: float) -> ServiceStatistics:
     """Return the statistics of the finished attempts that started in a window."""
     in_window = [attempt for attempt in attempts if attempt.finished and since <= attempt.start <= until]
     successes = [attempt for attempt in in_window if attempt.ok]
@@ -248,7 +260,7 @@ def service(attempts: Sequence[Attempt], since: float, until: float) -> ServiceS
         p95=percentile(latencies, 0.95),
         longest_gap=longest_gap(in_window, since, last_end).seconds,
         errors=dict(Counter(failure.error for failure in failures)),
-        waited=latencies,
+        latencies=latencies,
         failed_unsent=sum(failure.weight - 1 for failure in failures),
         served_unsent=sum(success.weight - 1 for success in successes),
     )

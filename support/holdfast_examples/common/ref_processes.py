@@ -18,18 +18,18 @@ from pathlib import Path
 from typing import Any
 
 import httpx
-from ref_testing import COMMON, HERE, PYTHON, free_port
+from ref_testing import COMMON, LOOPBACK_IP, PYTHON, free_port
 
-ANYBODY = httpx.Client(trust_env=False, timeout=30)  # shared, because creating a client takes longer than a request
+HTTP_CLIENT = httpx.Client(trust_env=False, timeout=30)  # shared, because creating a client takes longer than a request
 
 
 class _ForwardingHandler(socketserver.BaseRequestHandler):
     """Forwards one connection to the service, and drops a request or a response if the test has asked for that."""
 
-    server: Line
+    server: LossyProxy
 
     def handle(self) -> None:
-        with suppress(OSError), socket.create_connection((HERE, self.server.target)) as service:
+        with suppress(OSError), socket.create_connection((LOOPBACK_IP, self.server.target)) as service:
             threading.Thread(target=self._forward_responses, args=(service, self.request), daemon=True).start()
             while chunk := self.request.recv(65536):
                 if self.server.to_cut:
@@ -50,7 +50,7 @@ class _ForwardingHandler(socketserver.BaseRequestHandler):
             target.shutdown(socket.SHUT_RDWR)
 
 
-class Line(socketserver.ThreadingTCPServer):
+class LossyProxy(socketserver.ThreadingTCPServer):
     """A TCP proxy in front of a service, which can drop requests and responses.
 
     The next `to_cut` requests never reach the service, and `cut` counts them. The next `to_lose` requests reach it, but
@@ -61,7 +61,7 @@ class Line(socketserver.ThreadingTCPServer):
     to_cut = to_lose = cut = 0
 
     def __init__(self, target: int) -> None:
-        super().__init__((HERE, 0), _ForwardingHandler)
+        super().__init__((LOOPBACK_IP, 0), _ForwardingHandler)
         self.target, self.port = target, int(self.server_address[1])
         threading.Thread(target=self.serve_forever, daemon=True).start()
 
@@ -96,7 +96,7 @@ class Postgres:
 
     def start(self) -> None:
         """Start the server on its existing data directory, and wait until it accepts connections."""
-        options = f"-p {self.port} -k {self._folder} -c listen_addresses={HERE} -c fsync=off -c timezone=UTC"
+        options = f"-p {self.port} -k {self._folder} -c listen_addresses={LOOPBACK_IP} -c fsync=off -c timezone=UTC"
         path_flags = (f"--pgdata={self._folder}/data", f"--log={self._folder}/log")
         self._run("pg_ctl", "start", "--wait", "--silent", *path_flags, f"--options={options}")
 
@@ -110,7 +110,7 @@ class Program:
     """One of an example's services as a local process: a Python module that serves health endpoints on PORT."""
 
     def __init__(self, module: str, folder: Path, settings: Mapping[str, str]) -> None:
-        self._module, self.url = module, f"http://{HERE}:{settings['PORT']}"
+        self._module, self.url = module, f"http://{LOOPBACK_IP}:{settings['PORT']}"
         self._log_file, self.settings = folder / f"{module}-{settings['PORT']}.log", dict(settings)
         self.start()
 
@@ -123,7 +123,7 @@ class Program:
     def ready(self) -> bool:
         """Return whether /readyz responds with 200. Fail the test if the process has exited."""
         assert self.process.poll() is None, self.log()[-2000:]  # the end of the log says why it exited
-        return ANYBODY.get(f"{self.url}/readyz").status_code == 200
+        return HTTP_CLIENT.get(f"{self.url}/readyz").status_code == 200
 
     def log(self) -> str:
         """Return everything that the process has written to stdout and stderr."""
@@ -135,10 +135,10 @@ class Program:
         lines = [json.loads(line) for line in complete_lines.splitlines()]
         return [line for line in lines if line["event"] == name and fields.items() <= line.items()]
 
-    def figures(self, name: str) -> dict[str, float]:
+    def metric_values(self, name: str) -> dict[str, float]:
         """Scrape one metric, and return its values by label text, such as '{status="200"}'."""
         values: dict[str, float] = {}
-        for line in ANYBODY.get(f"{self.url}/metrics").text.splitlines():
+        for line in HTTP_CLIENT.get(f"{self.url}/metrics").text.splitlines():
             if line.startswith((f"{name} ", f"{name}{{")):
                 labels, _, value = line.removeprefix(name).rpartition(" ")
                 values[labels] = float(value)
@@ -162,7 +162,7 @@ class Program:
 _address_numbers = itertools.count(os.getpid() * 4)  # process ids have 22 bits
 
 
-def own_address() -> str:
+def unique_loopback_address() -> str:
     """Return an address in 127.0.0.0/8 that no other test uses, provided that each process takes at most four."""
     number = next(_address_numbers)
     return f"127.{number >> 16 & 255}.{number >> 8 & 255}.{number & 255}"
@@ -192,7 +192,7 @@ class FaultProxy:
     def answers(self) -> bool:
         """Return whether the proxy is ready. Fail the test if it has exited."""
         assert self.process.poll() is None, (self.folder / "log").read_text()
-        return ANYBODY.get(f"http://{self.address}:8404/readyz").text == "ok"
+        return HTTP_CLIENT.get(f"http://{self.address}:8404/readyz").text == "ok"
 
     def plan(self, route: str, plan: str, seconds: int = 60) -> str:
         """Inject a fault, such as "kind=status,arg=500", on a route for `seconds`. Return the fault's id."""

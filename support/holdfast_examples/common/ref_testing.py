@@ -19,10 +19,10 @@ from typing import TypeVar
 import httpx
 
 COMMON = Path(__file__).parent
-HERE = "127.0.0.1"
+LOOPBACK_IP = "127.0.0.1"
 PYTHON = Path(sys.base_prefix, "bin", "python3")  # the virtualenv's interpreter would also see the tests' packages
-LONGEST_S = 60.0  # for a process to start or exit on a busy machine; it usually takes a second
-LOOK_S = 0.05  # the poll interval
+PROCESS_TIMEOUT_S = 60.0  # for a process to start or exit on a busy machine; it usually takes a second
+POLL_INTERVAL_S = 0.05  # the poll interval
 _PACKAGE_CACHE = Path(sys.prefix, "reference-packages")  # installed and compiled once for all pytest workers
 _FIRST_PORT = 12_000  # all ports stay below 32768, where Linux's ephemeral ports begin
 _PORTS_PER_WORKER = 1000
@@ -42,7 +42,7 @@ def free_port() -> int:
     raise OSError(f"all {_PORTS_PER_WORKER} ports of this pytest worker are in use")
 
 
-def until(poll: Callable[[], T], within_s: float = LONGEST_S) -> T:
+def until(poll: Callable[[], T], within_s: float = PROCESS_TIMEOUT_S) -> T:
     """Call `poll` until it returns a truthy value, and return that. Retry after HTTP transport errors too."""
     deadline = time.monotonic() + within_s
     while True:
@@ -50,10 +50,10 @@ def until(poll: Callable[[], T], within_s: float = LONGEST_S) -> T:
             if result := poll():
                 return result
         assert time.monotonic() < deadline, f"the condition was not met within {within_s} s"
-        time.sleep(LOOK_S)
+        time.sleep(POLL_INTERVAL_S)
 
 
-def surroundings(*requirements_files: Path) -> dict[str, str]:
+def image_environment(*requirements_files: Path) -> dict[str, str]:
     """Install the packages of the `services` image and of these files, and return an environment that uses them."""
     packages = [_install_requirements(file) for file in (COMMON / "requirements" / "services.txt", *requirements_files)]
     return {

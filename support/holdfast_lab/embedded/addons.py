@@ -13,12 +13,12 @@ from holdfast_lab.embedded.layout import HERE
 if TYPE_CHECKING:
     from holdfast_lab.embedded.routes import InstallRoute
 
-OWN = ("coredns.yaml", "network-policies.yaml", "volumes.yaml")
+REQUIRED_MANIFESTS = ("coredns.yaml", "network-policies.yaml", "volumes.yaml")
 METRICS = "metrics-server.yaml"  # optional
-# Also used for Traefik, because profiles look for the ingress controller here unless their `entrance` says otherwise.
+# Also used for Traefik, because profiles look for the ingress controller here unless their `ingress_manifests` says otherwise.
 INGRESS_NAMESPACE = "projectcontour"
 NAMESPACES = ("kube-system", INGRESS_NAMESPACE)
-WORKLOADS = len(OWN) + 1  # at least: one for each file, and the ingress controller
+MIN_WORKLOADS = len(REQUIRED_MANIFESTS) + 1  # at least: one for each file, and the ingress controller
 # The source folders of the agents that run on every node, by the name of the ConfigMap that holds their code.
 AGENTS = {"network-policies": HERE / "netpol", "volumes": HERE / "volumes"}
 
@@ -30,12 +30,14 @@ def manifests(route: InstallRoute, manifest_files: Sequence[str], control_plane:
     """
     text = "\n---\n".join((HERE / "manifests" / name).read_text() for name in manifest_files)
     text = text.replace("@CODE_DIGEST@", digest(AGENTS.values()))  # a code change restarts the pods
-    configmaps = [code_of(agent) for agent in AGENTS if f"{agent}.yaml" in manifest_files]
+    configmaps = [agent_configmap(agent) for agent in AGENTS if f"{agent}.yaml" in manifest_files]
     # The ConfigMaps come first, so that restarted pods get the new code.
-    return "\n---\n".join([yaml.safe_dump_all(configmaps), text, yaml.safe_dump_all(route.entrance(control_plane))])
+    return "\n---\n".join(
+        [yaml.safe_dump_all(configmaps), text, yaml.safe_dump_all(route.ingress_manifests(control_plane))]
+    )
 
 
-def code_of(agent: str) -> dict[str, Any]:
+def agent_configmap(agent: str) -> dict[str, Any]:
     """Return a ConfigMap that holds the Python source files of an add-on's agent."""
     return {
         "apiVersion": "v1",

@@ -14,7 +14,7 @@ from dataclasses import dataclass
 import yaml
 
 from holdfast.base.errors import ExitCode, Refusal
-from holdfast.base.limits import patiently
+from holdfast.base.limits import scale_timeout
 from holdfast.base.waiting import SYSTEM_CLOCK
 from holdfast.clusters.base import ImageArchive
 from holdfast.programs.commands import CommandFailed
@@ -25,7 +25,7 @@ from holdfast_lab.embedded.routes import InstallRoute
 from holdfast_lab.freshness import condition
 
 # Timeout in seconds for operations that take 1 to 10 s on two idle cores, and ten times as long on a busy host.
-SOON = 100.0
+TIMEOUT_S = 100.0
 # Import attempts per image, in case containerd garbage-collects its layers meanwhile.
 _IMPORT_ATTEMPTS = 3
 
@@ -37,11 +37,11 @@ class EmbeddedCluster:
     containers: NodeContainers
 
     @property
-    def first(self) -> EmbeddedNode:
+    def control_plane_node(self) -> EmbeddedNode:
         """The control plane node."""
         return self.containers.nodes[0]
 
-    def kubectl(self, *args: str, stdin: str | None = None, within: float = SOON, check: bool = True) -> str:
+    def kubectl(self, *args: str, stdin: str | None = None, within: float = TIMEOUT_S, check: bool = True) -> str:
         """Run kubectl on this host against the cluster, and return its output. `within` is the timeout in seconds."""
         command = ["kubectl", "--kubeconfig", str(self.containers.folders.kubeconfig), *args]
         result = subprocess.run(
@@ -50,16 +50,16 @@ class EmbeddedCluster:
             input=stdin,
             capture_output=True,
             text=True,
-            timeout=patiently(within),
+            timeout=scale_timeout(within),
             check=False,
         )
         if check and result.returncode != 0:
             raise CommandFailed(command, result.returncode, result.stderr or result.stdout)
         return result.stdout
 
-    def _run_in_node(self, node: EmbeddedNode, *command: str, within: float | None = SOON) -> str:
+    def _run_in_node(self, node: EmbeddedNode, *command: str, within: float | None = TIMEOUT_S) -> str:
         """Run a command in a node container, and return its output. `within` is the timeout in seconds."""
-        return self.containers.podman.exec(node.name, command, within=within and patiently(within))
+        return self.containers.podman.exec(node.name, command, within=within and scale_timeout(within))
 
     def _write_config(self, node: EmbeddedNode, name: str, text: str) -> None:
         """Write a file under the node's /etc/kubernetes, which is mounted from the host."""
@@ -81,10 +81,10 @@ class EmbeddedCluster:
         """Import the archives that a node lacks. Return the node's name if any was imported, otherwise ""."""
         updated_node = ""
         for archive in archives:
-            marker = self.containers.folders.node(node) / "containerd" / seed.mark(archive)
+            marker = self.containers.folders.node(node) / "containerd" / seed.marker_name(archive)
             if not marker.exists():
                 self._wait_for_containerd(node)
-                for outdated_marker in seed.outdated_by(archive, marker.parent):
+                for outdated_marker in seed.outdated_markers(archive, marker.parent):
                     outdated_marker.unlink()
                 self._import_archive(node, archive)
                 marker.touch()
@@ -116,7 +116,7 @@ class EmbeddedCluster:
         )
 
     def _wait_for_containerd(self, node: EmbeddedNode) -> None:
-        deadline = time.monotonic() + patiently(SOON)
+        deadline = time.monotonic() + scale_timeout(TIMEOUT_S)
         while self.containers.podman("exec", node.name, "ctr", "version", check=False) == "":
             if time.monotonic() > deadline:
                 raise Refusal(
@@ -128,28 +128,36 @@ class EmbeddedCluster:
 
     def init(self, route: InstallRoute) -> None:
         """Run `kubeadm init` on the control plane node unless it has already run, and write the kubeconfig."""
-        if not self._has_joined(self.first):
+        if not self._has_joined(self.control_plane_node):
             settings = list(
                 yaml.safe_load_all(
-                    kubeadm.init_settings(self.first, self._bootstrap_token(), route.kubernetes, route.etcd)
+                    kubeadm.init_settings(
+                        self.control_plane_node, self._bootstrap_token(), route.kubernetes, route.etcd
+                    )
                 )
             )
             settings[-1] = kubeadm.kubelet_settings(len(self.containers.nodes))
-            self._write_config(self.first, "init.yaml", yaml.safe_dump_all(settings))
+            self._write_config(self.control_plane_node, "init.yaml", yaml.safe_dump_all(settings))
             patches = yaml.safe_load((HERE / "node" / "patches.yaml").read_text())
             patches["kubeletconfiguration+strategic.yaml"] = kubeadm.kubelet_patch(len(self.containers.nodes))
             for name, patch in patches.items():
-                self._write_config(self.first, f"patches/{name}", yaml.safe_dump(patch))
-            self._wait_for_containerd(self.first)
+                self._write_config(self.control_plane_node, f"patches/{name}", yaml.safe_dump(patch))
+            self._wait_for_containerd(self.control_plane_node)
             flags = ["--ignore-preflight-errors=all", "--skip-phases=preflight,addon/kube-proxy,addon/coredns"]
             self._run_in_node(
-                self.first, "kubeadm", "init", "--config", "/etc/kubernetes/init.yaml", *flags, within=3 * SOON
+                self.control_plane_node,
+                "kubeadm",
+                "init",
+                "--config",
+                "/etc/kubernetes/init.yaml",
+                *flags,
+                within=3 * TIMEOUT_S,
             )
         kubeconfig = self.containers.folders.kubeconfig
-        admin = self.containers.folders.node(self.first) / "kubernetes" / "admin.conf"
+        admin = self.containers.folders.node(self.control_plane_node) / "kubernetes" / "admin.conf"
         kubeconfig.write_text(admin.read_text().replace("kubernetes-admin@holdfast", "holdfast"))
         kubeconfig.chmod(0o600)
-        self._configure_kube_proxy(self.first)
+        self._configure_kube_proxy(self.control_plane_node)
 
     def _bootstrap_token(self) -> str:
         """Return kubeadm's bootstrap token, which is generated once per cluster and stored next to the kubeconfig."""
@@ -170,14 +178,16 @@ class EmbeddedCluster:
         workers = [node for node in self.containers.nodes[1:] if not self._has_joined(node)]
         if workers:
             ca_hash = self._run_in_node(
-                self.first, "sh", "-c",
+                self.control_plane_node, "sh", "-c",
                 "openssl x509 -pubkey -in /etc/kubernetes/pki/ca.crt | openssl pkey -pubin -outform der | sha256sum",
             ).split()[0]  # fmt: skip
             with ThreadPoolExecutor(max_workers=len(workers)) as pool:
                 list(pool.map(lambda node: self._join_node(node, ca_hash), workers))
 
     def _join_node(self, node: EmbeddedNode, ca_hash: str) -> None:
-        self._write_config(node, "join.yaml", kubeadm.join_settings(node, self.first, self._bootstrap_token(), ca_hash))
+        self._write_config(
+            node, "join.yaml", kubeadm.join_settings(node, self.control_plane_node, self._bootstrap_token(), ca_hash)
+        )
         self._wait_for_containerd(node)
         flags = ["--ignore-preflight-errors=all", "--skip-phases=preflight"]
         self._run_in_node(node, "kubeadm", "join", "--config", "/etc/kubernetes/join.yaml", *flags)
@@ -188,16 +198,16 @@ class EmbeddedCluster:
         for node in self.containers.nodes:
             self.kubectl("label", "--overwrite", "node", node.name, f"topology.kubernetes.io/zone={node.zone}")
 
-    def grant(self) -> None:
+    def apply_node_rbac(self) -> None:
         """Apply the RBAC permissions that kube-proxy needs.
 
         Call this before installing the add-ons, which reach the API server through kube-proxy.
         """
         self.kubectl("apply", "--server-side", "-f", str(HERE / "manifests" / "rights.yaml"))
 
-    def add_ons(self, route: InstallRoute, manifest_files: Sequence[str]) -> None:
+    def apply_add_ons(self, route: InstallRoute, manifest_files: Sequence[str]) -> None:
         """Apply the given files from manifests/ and the route's ingress controller. Idempotent."""
-        text = addons.manifests(route, manifest_files, control_plane=self.first.address)
+        text = addons.manifests(route, manifest_files, control_plane=self.control_plane_node.address)
         self.kubectl("apply", "--server-side", "--force-conflicts", "-f", "-", stdin=text)
 
     def wait_for_metrics(self) -> None:
@@ -205,7 +215,7 @@ class EmbeddedCluster:
 
         A timeout is not an error: the scenarios report an HPA that gets no metrics.
         """
-        deadline = time.monotonic() + patiently(SOON)
+        deadline = time.monotonic() + scale_timeout(TIMEOUT_S)
         while time.monotonic() < deadline:
             hpas = json.loads(self.kubectl("get", "horizontalpodautoscalers", "-A", "-o", "json"))["items"]
             failing = any(condition(hpa, "ScalingActive").get("reason", "").startswith("FailedGet") for hpa in hpas)
@@ -213,21 +223,21 @@ class EmbeddedCluster:
                 return
             SYSTEM_CLOCK.sleep(1.0)  # poll interval
 
-    def answers(self, within: float = 2.0) -> bool:
+    def api_is_ready(self, within: float = 2.0) -> bool:
         """Return whether the API server's /readyz reports ok. `within` is the timeout in seconds."""
         try:
-            timeout = f"--request-timeout={patiently(within):.1f}s"
+            timeout = f"--request-timeout={scale_timeout(within):.1f}s"
             return self.kubectl("get", "--raw", "/readyz", timeout, within=within + 2).strip() == "ok"
         except (CommandFailed, subprocess.TimeoutExpired):
             return False
 
-    def wait_for_answer(self) -> None:
+    def wait_for_api(self) -> None:
         """Wait until the API server is ready. Raises Refusal on timeout."""
-        timeout = patiently(SOON)
+        timeout = scale_timeout(TIMEOUT_S)
         deadline = time.monotonic() + timeout
-        while not self.answers():
+        while not self.api_is_ready():
             if time.monotonic() > deadline:
-                logs = self.containers.folders.node(self.first) / "log/pods"
+                logs = self.containers.folders.node(self.control_plane_node) / "log/pods"
                 raise Refusal(
                     f"The API server was not ready within {timeout:.0f} s.",
                     f"Check the logs in {logs}, then run `holdfast up` again.",
@@ -240,11 +250,11 @@ class EmbeddedCluster:
 
         `since` is the Unix time at which the nodes were started. A status from before then is stale, and is ignored.
         """
-        timeout = patiently(3 * SOON)
+        timeout = scale_timeout(3 * TIMEOUT_S)
         deadline = time.monotonic() + timeout
         missing = ["the API server"]
         while time.monotonic() < deadline:
-            if self.answers() and not (missing := self.not_ready(since)):
+            if self.api_is_ready() and not (missing := self.not_ready(since)):
                 return
             SYSTEM_CLOCK.sleep(0.5)  # poll interval
         raise Refusal(
@@ -257,8 +267,15 @@ class EmbeddedCluster:
         """Return the names of the nodes and add-ons that are not ready, ignoring any status older than `since`."""
         try:
             output = self.kubectl(
-                "get", "nodes,pods,deployments,daemonsets", "-A", "-o", "json", f"--request-timeout={patiently(5):.1f}s"
+                "get",
+                "nodes,pods,deployments,daemonsets",
+                "-A",
+                "-o",
+                "json",
+                f"--request-timeout={scale_timeout(5):.1f}s",
             )
         except (CommandFailed, subprocess.TimeoutExpired):
             return ["the API server"]
-        return readiness.missing(json.loads(output)["items"], [node.name for node in self.containers.nodes], since)
+        return readiness.unready_components(
+            json.loads(output)["items"], [node.name for node in self.containers.nodes], since
+        )

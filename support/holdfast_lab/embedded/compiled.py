@@ -8,7 +8,7 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any, ClassVar
 
-from holdfast.base.progress import Steps
+from holdfast.base.progress import ProgressReporter
 from holdfast.programs import toolchain
 from holdfast.programs.cache import build_once, digest
 from holdfast_lab.embedded import ingress, programs
@@ -30,22 +30,22 @@ class Compiled:
 
     @property
     def bin(self) -> Path:
-        return self.folders.cache / "programs" / f"bin-{programs.key_of(programs.KUBE)}"
+        return self.folders.cache / "programs" / f"bin-{programs.cache_key(programs.KUBE)}"
 
     def key(self) -> str:
-        return digest([*map(programs.key_of, programs.ALL), Path(__file__)])
+        return digest([*map(programs.cache_key, programs.ALL), Path(__file__)])
 
-    def is_there(self) -> bool:
+    def is_cached(self) -> bool:
         return programs.are_built(self.folders) and self.bin.exists()
 
-    def download(self, steps: Steps) -> None:
+    def download(self, steps: ProgressReporter) -> None:
         if not programs.are_built(self.folders):
             programs.download(programs.KUBE, self.folders, steps)
             toolchain.envoy(steps)
 
-    def build(self, steps: Steps) -> None:
+    def build(self, steps: ProgressReporter) -> None:
         programs.build_all(self.folders, steps)
-        ingress.stock(self.folders)
+        ingress.upstream_manifests(self.folders)
         build_once(
             self.bin, lambda unfinished: self._create_bin_folder(unfinished, [*NODE_PROGRAMS, *CONTROL_PLANE, "etcd"])
         )
@@ -57,7 +57,7 @@ class Compiled:
         for name in names:
             (folder / name).symlink_to("kube")
 
-    def recipes(self, steps: Steps) -> list[Recipe]:
+    def recipes(self, steps: ProgressReporter) -> list[Recipe]:
         coredns = programs.path_of(programs.COREDNS, self.folders)
         contour = programs.path_of(programs.CONTOUR, self.folders)
         names = [*(f"{name}:{self.kubernetes}" for name in CONTROL_PLANE), f"etcd:{self.etcd}", "etcd:1"]
@@ -80,6 +80,6 @@ class Compiled:
             ),
         ]
 
-    def entrance(self, control_plane: str) -> list[dict[str, Any]]:
+    def ingress_manifests(self, control_plane: str) -> list[dict[str, Any]]:
         """Return the manifests of the Contour ingress controller."""
         return list(ingress.manifests(self.folders, control_plane))

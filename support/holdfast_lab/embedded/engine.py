@@ -1,4 +1,4 @@
-"""The `node_faults.Engine` for the embedded cluster's podman containers."""
+"""The `node_faults.ContainerEngine` for the embedded cluster's podman containers."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ from holdfast_lab.embedded.nodes import NodeContainers
 
 @dataclass(frozen=True)
 class PodmanEngine:
-    """Controls node containers with podman. Implements `node_faults.Engine`."""
+    """Controls node containers with podman. Implements `node_faults.ContainerEngine`."""
 
     containers: NodeContainers
     platform: str = "embedded"

@@ -10,9 +10,9 @@ from contextlib import contextmanager
 from pathlib import Path
 
 from holdfast.base.errors import ExitCode, Refusal
-from holdfast.base.locks import alone
-from holdfast.base.progress import Steps
-from holdfast.clusters.base import Need
+from holdfast.base.locks import exclusive_lock
+from holdfast.base.progress import ProgressReporter
+from holdfast.clusters.base import HostPrerequisite
 from holdfast.programs import toolchain
 from holdfast.programs.commands import CommandFailed, run
 from holdfast.programs.go import memory_gib as memory_gib
@@ -78,7 +78,7 @@ def require_disk(folders: Folders, *, warm: bool) -> None:
             )
 
 
-def install_packages(steps: Steps, on_mmdebstrap_ready: Callable[[], object] = tuple) -> None:
+def install_packages(steps: ProgressReporter, on_mmdebstrap_ready: Callable[[], object] = tuple) -> None:
     """Install the missing Debian packages. Raises Refusal on failure.
 
     `on_mmdebstrap_ready` is called as soon as mmdebstrap can be used, before the larger packages are installed.
@@ -90,7 +90,7 @@ def install_packages(steps: Steps, on_mmdebstrap_ready: Callable[[], object] = t
     _install([package for package in missing if package not in for_mmdebstrap], steps, update=not for_mmdebstrap)
 
 
-def _install(missing: Sequence[str], steps: Steps, *, update: bool) -> None:
+def _install(missing: Sequence[str], steps: ProgressReporter, *, update: bool) -> None:
     """Install packages with apt-get, after `apt-get update` if `update` is set. Raises Refusal on failure."""
     if not missing:
         return
@@ -115,9 +115,9 @@ def _install(missing: Sequence[str], steps: Steps, *, update: bool) -> None:
 
 
 @contextmanager
-def only_one(steps: Steps) -> Iterator[None]:
+def cluster_lock(steps: ProgressReporter) -> Iterator[None]:
     """Hold the host-wide lock for changing the cluster, first waiting for any other command that holds it."""
-    with alone(RUN_DIR / "lock", met=lambda holder: steps.say(f"waiting for {holder} to finish")):
+    with exclusive_lock(RUN_DIR / "lock", on_contention=lambda holder: steps.say(f"waiting for {holder} to finish")):
         yield
 
 
@@ -141,7 +141,7 @@ def cgroup_version() -> int:
     return 2 if Path("/sys/fs/cgroup/cgroup.controllers").exists() else 1
 
 
-def needs(folders: Folders) -> list[Need]:
+def check_prerequisites(folders: Folders) -> list[HostPrerequisite]:
     """Check the host's requirements for the embedded cluster, and return the results for `holdfast doctor`."""
     missing = missing_packages()
     is_root = os.geteuid() == 0
@@ -151,22 +151,24 @@ def needs(folders: Folders) -> list[Need]:
     else:
         loop_devices = "not available, so volume sizes are not enforced"
     return [
-        Need("root", is_root, "yes" if is_root else "no", "run with sudo", ExitCode.NOT_ROOT),
-        Need(
+        HostPrerequisite("root", is_root, "yes" if is_root else "no", "run with sudo", ExitCode.NOT_ROOT),
+        HostPrerequisite(
             "Debian packages",
             not missing,
             f"missing: {', '.join(missing)}" if missing else "all installed",
             f"`holdfast up` installs them, or: apt-get install {' '.join(missing)}",
         ),
-        Need(
+        HostPrerequisite(
             "disk",
             free >= DISK_WARM_GIB,
             f"{free:.0f} GiB free",
             f"free up {DISK_COLD_GIB} GiB for the first `holdfast up`",
             ExitCode.NO_DISK_SPACE,
         ),
-        Need("memory", memory_gib() >= MEMORY_GIB, f"{memory_gib():.0f} GiB", f"{MEMORY_GIB} GiB are needed"),
-        Need("loop devices", True, loop_devices),
-        Need("uv", True, toolchain.uv() or "the first image build downloads a private copy"),
-        Need("control groups", True, f"version {cgroup_version()}", ""),
+        HostPrerequisite(
+            "memory", memory_gib() >= MEMORY_GIB, f"{memory_gib():.0f} GiB", f"{MEMORY_GIB} GiB are needed"
+        ),
+        HostPrerequisite("loop devices", True, loop_devices),
+        HostPrerequisite("uv", True, toolchain.uv() or "the first image build downloads a private copy"),
+        HostPrerequisite("control groups", True, f"version {cgroup_version()}", ""),
     ]

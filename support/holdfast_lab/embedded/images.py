@@ -12,7 +12,7 @@ from dataclasses import dataclass, field, replace
 from pathlib import Path
 
 from holdfast.base.errors import ExitCode, Refusal
-from holdfast.base.progress import Steps
+from holdfast.base.progress import ProgressReporter
 from holdfast.clusters.base import ImageArchive
 from holdfast.programs import toolchain
 from holdfast.programs.cache import build_once, digest, keep_newest
@@ -24,7 +24,9 @@ from holdfast_lab.embedded.podman import Podman
 
 DEBIAN = "bookworm"
 # Man pages, documentation and translations are a third of a small system, and useless in a container.
-SLIM = [f"--dpkgopt=path-exclude=/usr/share/{folder}/*" for folder in ("man", "doc", "locale", "info", "lintian")]
+DPKG_EXCLUDE_FLAGS = [
+    f"--dpkgopt=path-exclude=/usr/share/{folder}/*" for folder in ("man", "doc", "locale", "info", "lintian")
+]
 BASE_PACKAGES = (
     "bash",
     "ca-certificates",
@@ -70,7 +72,7 @@ class Recipe:
         if self.requirements:
             inputs.append(self.requirements)
         if self.program:
-            inputs.append(programs.key_of(self.program))
+            inputs.append(programs.cache_key(self.program))
         if self.base:
             inputs.append(self.base.key())
         return digest(inputs)
@@ -85,13 +87,20 @@ def _bootstrap_debian(target: Path, variant: str, packages: Sequence[str]) -> No
     """Install a minimal Debian system with these packages into `target`, a folder or a tar file."""
     no_fsync = "--dpkgopt=force-unsafe-io"  # an interrupted build is thrown away anyway
     no_translations = '--aptopt=Acquire::Languages "none"'  # two fifths of every `apt-get update` in an image
-    flags = ["--quiet", f"--variant={variant}", f"--include={','.join(packages)}", no_fsync, no_translations, *SLIM]
+    flags = [
+        "--quiet",
+        f"--variant={variant}",
+        f"--include={','.join(packages)}",
+        no_fsync,
+        no_translations,
+        *DPKG_EXCLUDE_FLAGS,
+    ]
     run(["mmdebstrap", *flags, DEBIAN, target])
 
 
-def node_root(folders: Folders, steps: Steps) -> Path:
+def node_root(folders: Folders, steps: ProgressReporter) -> Path:
     """Return the nodes' root file system (Debian, containerd and the kubelet's tools), building it if needed."""
-    target = folders.cache / "debian" / f"node-{digest([DEBIAN, *NODE_PACKAGES, *SLIM])}"
+    target = folders.cache / "debian" / f"node-{digest([DEBIAN, *NODE_PACKAGES, *DPKG_EXCLUDE_FLAGS])}"
     if not target.exists():
         with (
             steps.step("building the nodes' root folder from Debian packages", usually_s=60),
@@ -101,9 +110,9 @@ def node_root(folders: Folders, steps: Steps) -> Path:
     return target
 
 
-def base_archive(folders: Folders, steps: Steps) -> Path:
+def base_archive(folders: Folders, steps: ProgressReporter) -> Path:
     """Return the tar file of the base image (Debian with Python), building it if needed."""
-    target = folders.cache / "debian" / f"base-{digest([DEBIAN, *BASE_PACKAGES, *SLIM])}.tar"
+    target = folders.cache / "debian" / f"base-{digest([DEBIAN, *BASE_PACKAGES, *DPKG_EXCLUDE_FLAGS])}.tar"
 
     def build(unfinished: Path) -> None:
         # mmdebstrap chooses the output format by the file extension.
@@ -120,7 +129,7 @@ def base_archive(folders: Folders, steps: Steps) -> Path:
     return target
 
 
-def _ensure_base(store: Podman, folders: Folders, steps: Steps) -> None:
+def _ensure_base(store: Podman, folders: Folders, steps: ProgressReporter) -> None:
     """Import the Debian base image into the build storage if it is missing, and tag it as version 1."""
     archive = base_archive(folders, steps)
     # The tag is the cache key, so a different set of packages gives a different image.
@@ -144,7 +153,7 @@ def _install_wheels(requirements: Path, packages: Path) -> None:
     run([*toolchain.uv_command(), "pip", "install", *flags, "--target", packages, "-r", requirements])
 
 
-def _build(recipe: Recipe, store: Podman, folders: Folders, steps: Steps) -> None:
+def _build_image(recipe: Recipe, store: Podman, folders: Folders, steps: ProgressReporter) -> None:
     """Assemble the recipe's build context in a temporary folder, and build the image with buildah."""
     if recipe.base:
         _ensure_parent_image(recipe.base, store, folders, steps)
@@ -170,18 +179,23 @@ def _build(recipe: Recipe, store: Podman, folders: Folders, steps: Steps) -> Non
         run(["buildah", *store.storage_flags(), "bud", *flags, context], env=store.env())
 
 
-def _ensure_parent_image(recipe: Recipe, store: Podman, folders: Folders, steps: Steps) -> None:
+def _ensure_parent_image(recipe: Recipe, store: Podman, folders: Folders, steps: ProgressReporter) -> None:
     """Build an image that other images are based on, unless one tagged with the same cache key exists."""
     name_with_key = f"{recipe.names[0].rpartition(':')[0]}:{digest([recipe.key(), Path(__file__)])}"
     with _BASE_LOCK:
         if _image_exists(name_with_key, store):
             store("tag", name_with_key, *recipe.names)
         else:
-            _build(replace(recipe, names=[*recipe.names, name_with_key]), store, folders, steps)
+            _build_image(replace(recipe, names=[*recipe.names, name_with_key]), store, folders, steps)
 
 
 def archive(
-    name: str, recipes: Callable[[], Sequence[Recipe]], key: str, folders: Folders, steps: Steps, usually_s: float
+    name: str,
+    recipes: Callable[[], Sequence[Recipe]],
+    key: str,
+    folders: Folders,
+    steps: ProgressReporter,
+    usually_s: float,
 ) -> ImageArchive:
     """Build the images of `recipes` and save them into one archive in which they share their layers.
 
@@ -198,13 +212,13 @@ def archive(
     return ImageArchive(path=target, digest=key)
 
 
-def _build_and_save(recipes: Sequence[Recipe], target: Path, folders: Folders, steps: Steps) -> None:
+def _build_and_save(recipes: Sequence[Recipe], target: Path, folders: Folders, steps: ProgressReporter) -> None:
     """Build the images and save them all into the tar file `target`."""
     store = build_store(folders)
     _ensure_base(store, folders, steps)
     names: list[str] = []
     for recipe in recipes:
-        _build(recipe, store, folders, steps)
+        _build_image(recipe, store, folders, steps)
         names.extend(recipe.names)
     flags = ["--quiet", "--format", "docker-archive", "--multi-image-archive"]
     store("save", *flags, "--output", target, *names, within=None)

@@ -19,18 +19,18 @@ _PROBE_TIMING = {"initialDelaySeconds": 0, "periodSeconds": 1}
 _CLASSES = ("contour", "public")
 
 
-def stock(folders: Folders) -> Path:
+def upstream_manifests(folders: Folders) -> Path:
     """Return the folder of Contour's upstream manifests."""
     return programs.manifests_of(programs.CONTOUR, programs.CONTOUR_MODULE, "examples/contour", folders)
 
 
 def manifests(folders: Folders, control_plane: str = "") -> Iterator[dict[str, Any]]:
     """Yield Contour's Kubernetes objects. If `control_plane` gives that node's IP address, pin Contour to it."""
-    for path in sorted(stock(folders).glob("0*.yaml")):
+    for path in sorted(upstream_manifests(folders).glob("0*.yaml")):
         for document in yaml.safe_load_all(path.read_text()):
             if document:
-                manifest = adapted(document)
-                yield beside(control_plane, manifest) if control_plane else manifest
+                manifest = adapt_manifest(document)
+                yield pin_to_control_plane(control_plane, manifest) if control_plane else manifest
     for name in _CLASSES:
         annotations = {"ingressclass.kubernetes.io/is-default-class": str(name == _CLASSES[0]).lower()}
         yield {
@@ -41,7 +41,7 @@ def manifests(folders: Folders, control_plane: str = "") -> Iterator[dict[str, A
         }
 
 
-def adapted(document: dict[str, Any]) -> dict[str, Any]:
+def adapt_manifest(document: dict[str, Any]) -> dict[str, Any]:
     """Adapt one of Contour's upstream manifests, in place, to a cluster without a registry or a load balancer."""
     if document["kind"] == "Service":
         # No load balancer here; Envoy listens on ports 80 and 443 of every node.
@@ -59,7 +59,7 @@ def adapted(document: dict[str, Any]) -> dict[str, Any]:
             name = "envoy" if "envoy" in container["image"] else "contour"
             container |= {"image": f"localhost/holdfast/{name}:1", "imagePullPolicy": "Never"}
             if "serve" in container.get("args", ()):
-                # There is only one replica (see `beside`), so it needs no leader election.
+                # There is only one replica (see `pin_to_control_plane`), so it needs no leader election.
                 container["args"] += [f"--ingress-class-name={','.join(_CLASSES)}", "--disable-leader-election"]
             if "readinessProbe" in container:
                 container["readinessProbe"] |= _PROBE_TIMING
@@ -67,7 +67,7 @@ def adapted(document: dict[str, Any]) -> dict[str, Any]:
     return document
 
 
-def beside(address: str, document: dict[str, Any]) -> dict[str, Any]:
+def pin_to_control_plane(address: str, document: dict[str, Any]) -> dict[str, Any]:
     """Edit a manifest to pin Contour to the control plane node, and to point Envoy at that node's address.
 
     No single-node fault hits that node. With the upstream settings, both replicas sooner or later end up on one node,

@@ -56,7 +56,7 @@ class Folders:
     state: Path
 
     @classmethod
-    def of_user(cls) -> Folders:
+    def for_current_user(cls) -> Folders:
         """Return the current user's cache and state folders."""
         return cls(cache=cache_dir(), state=state_dir())
 

@@ -9,7 +9,7 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from holdfast.base.errors import ExitCode, Refusal
-from holdfast.base.progress import Steps
+from holdfast.base.progress import ProgressReporter
 from holdfast.programs.cache import build_once, digest
 from holdfast.programs.commands import CommandFailed, run
 
@@ -19,7 +19,7 @@ _COPY_GOAL = "org.apache.maven.plugins:maven-dependency-plugin:2.8:copy-dependen
 _ARTIFACT = "<groupId>{}</groupId><artifactId>{}</artifactId><version>{}</version>"
 
 
-def copy(specs: Sequence[str], target: Path) -> None:
+def download_jars(specs: Sequence[str], target: Path) -> None:
     """Download each `group:artifact:version` and its runtime dependencies into `target`, bypassing local caches.
 
     Raises CommandFailed if Maven fails.
@@ -55,7 +55,7 @@ class Jars:
         """Return the name and version of each downloaded jar."""
         return sorted(jar.stem for jar in self.prefix.glob("*.jar"))
 
-    def install(self, steps: Steps) -> None:
+    def install(self, steps: ProgressReporter) -> None:
         """Download the jars unless they are cached. Raises Refusal with Maven's error, which names the artifact."""
         if self.prefix.exists():
             return
@@ -65,7 +65,7 @@ class Jars:
             raise Refusal(f"{headline}: {MISSING}.", remedy, ExitCode.BUILD_FAILED)
         try:
             with steps.step(f"fetching {', '.join(self.specs)} from Maven Central", usually_s=30):
-                build_once(self.prefix, lambda unfinished: copy(self.specs, unfinished))
+                build_once(self.prefix, lambda unfinished: download_jars(self.specs, unfinished))
         except CommandFailed as failed:
             remedy = "Check that Maven Central is reachable, then run the same command again."
             raise Refusal(f"{headline}: {failed}.", remedy, ExitCode.BUILD_FAILED) from failed

@@ -14,7 +14,7 @@ from holdfast_lab.embedded.layout import BRIDGE, HOST_ADDRESS, NODE_RANGE, TEST_
 BLACKHOLE_METRIC = "4294967295"
 
 
-def refuse_if_taken() -> None:
+def require_free_address_range() -> None:
     """Raise Refusal if another network interface uses the cluster's address range."""
     for link in json.loads(run(["ip", "-json", "address"]).stdout or "[]"):
         addresses = [entry.get("local", "") for entry in link.get("addr_info", [])]
@@ -36,7 +36,7 @@ def is_up() -> bool:
 
 def up() -> None:
     """Create the cluster's blackhole route and then its bridge. Idempotent."""
-    refuse_if_taken()
+    require_free_address_range()
     run(["ip", "route", "replace", "blackhole", TEST_RANGE, "metric", BLACKHOLE_METRIC])
     if run(["ip", "link", "show", BRIDGE], check=False).returncode != 0:
         run(["ip", "link", "add", BRIDGE, "type", "bridge"])

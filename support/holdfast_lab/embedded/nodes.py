@@ -11,7 +11,7 @@ from contextlib import suppress
 from dataclasses import dataclass
 from pathlib import Path
 
-from holdfast.base.locks import alone
+from holdfast.base.locks import exclusive_lock
 from holdfast.programs.commands import run
 from holdfast_lab.embedded import network
 from holdfast_lab.embedded.layout import HERE, RUN_DIR, EmbeddedNode, Folders
@@ -28,8 +28,8 @@ DISKS = {
 }
 # The cgroup of all nodes, and its CPU weight against the rest of the host: twenty times the default, for cgroup v1
 # (1024) and v2 (100).
-GROUP = "holdfast"
-WEIGHTS = {f"cpu/{GROUP}/cpu.shares": 20 * 1024, f"{GROUP}/cpu.weight": 20 * 100}
+NODES_CGROUP = "holdfast"
+CPU_WEIGHTS = {f"cpu/{NODES_CGROUP}/cpu.shares": 20 * 1024, f"{NODES_CGROUP}/cpu.weight": 20 * 100}
 # CPU shares among the nodes. The control plane node does twice the work of another (measured over a whole run): with
 # equal shares its pods were starved under load, and failed requests.
 _SHARES, _CONTROL_PLANE_SHARES = 1024, 2048
@@ -61,11 +61,13 @@ class NodeContainers:
 
     def start(self, nodes: Sequence[EmbeddedNode]) -> None:
         """Power on the nodes and attach them to the network. Nodes that are running and attached are left alone."""
-        with alone(RUN_DIR / "start.lock"):  # a fault's revert timer and the test run may both start the same node
+        with exclusive_lock(
+            RUN_DIR / "start.lock"
+        ):  # a fault's revert timer and the test run may both start the same node
             running = self.running()
             with ThreadPoolExecutor(max_workers=len(nodes) or 1) as pool:
                 list(pool.map(lambda node: self._start(node, is_running=node in running), nodes))
-            give_weight()
+            raise_cpu_priority()
 
     def _start(self, node: EmbeddedNode, *, is_running: bool) -> None:
         if not is_running:
@@ -96,7 +98,7 @@ class NodeContainers:
         init = ["/usr/bin/tini", "--", "/opt/holdfast/init.sh", str(node.number), str(len(self.nodes))]
         return [
             "run", "--detach", "--name", node.name, "--hostname", node.name,
-            "--privileged", "--cgroupns=private", "--cgroup-parent", f"/{GROUP}",
+            "--privileged", "--cgroupns=private", "--cgroup-parent", f"/{NODES_CGROUP}",
             "--cpu-shares", str(_CONTROL_PLANE_SHARES if node.number == 1 else _SHARES),
             "--network", "none", "--pids-limit", "-1",
             "--tmpfs", "/run:exec,size=512m", "--tmpfs", "/tmp:exec,size=512m", *mounts,  # noqa: S108
@@ -118,9 +120,9 @@ class NodeContainers:
         if names:
             self.podman("kill", *names, check=False)
         self.podman("rm", "--all", "--force", "--time", "0", check=False)
-        self.forget()
+        self.clear_podman_state()
 
-    def forget(self) -> None:
+    def clear_podman_state(self) -> None:
         """Clear podman's state as a reboot would. This is needed when containers were killed together with conmon.
 
         No data is lost: it is in host folders, and the containers are recreated at each start.
@@ -152,9 +154,9 @@ def unmount_below(folder: Path) -> None:
         run(["umount", "--lazy", point], check=False)
 
 
-def give_weight() -> None:
+def raise_cpu_priority() -> None:
     """Give the nodes CPU priority, so that other load on the host does not look like a slow system under test."""
-    for name, weight in WEIGHTS.items():
+    for name, weight in CPU_WEIGHTS.items():
         path = Path("/sys/fs/cgroup") / name
         if path.exists():
             path.write_text(str(weight))
@@ -162,7 +164,7 @@ def give_weight() -> None:
 
 def remove_cgroups() -> None:
     """Remove the empty cgroups that the containers left behind. Cgroups that are in use are kept."""
-    for parent in [*Path("/sys/fs/cgroup").glob(f"*/{GROUP}"), Path("/sys/fs/cgroup") / GROUP]:
+    for parent in [*Path("/sys/fs/cgroup").glob(f"*/{NODES_CGROUP}"), Path("/sys/fs/cgroup") / NODES_CGROUP]:
         for folder in sorted([parent, *parent.rglob("*")], key=lambda p: len(p.parts), reverse=True):
             with suppress(OSError):  # missing, a control file, or still in use by a container
                 folder.rmdir()

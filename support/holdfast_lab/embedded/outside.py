@@ -15,13 +15,13 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from pathlib import Path
 
-from holdfast.base.progress import Steps
+from holdfast.base.progress import ProgressReporter
 from holdfast_lab.embedded import network, system_images
-from holdfast_lab.embedded.nodes import GROUP, NodeContainers
+from holdfast_lab.embedded.nodes import NODES_CGROUP, NodeContainers
 
 
 @dataclass(frozen=True)
-class OutsideServer:
+class ExternalServerSpec:
     """An external server, from `outside` in delivery.yaml. Its name and addresses are appended to its command."""
 
     name: str
@@ -32,12 +32,12 @@ class OutsideServer:
 
 
 @dataclass(frozen=True)
-class Outside:
+class ExternalServerManager:
     """Starts, stops and removes servers outside Kubernetes. Every method can be repeated after an interruption."""
 
     containers: NodeContainers
 
-    def _data_folder(self, server: OutsideServer) -> Path:
+    def _data_folder(self, server: ExternalServerSpec) -> Path:
         return self.containers.folders.state / "outside" / server.name
 
     def _dns_folders(self) -> dict[str, Path]:
@@ -51,13 +51,13 @@ class Outside:
             return set()
         return marked & {container.name for container in self.containers.podman.containers() if container.alive}
 
-    def not_ready(self, servers: Sequence[OutsideServer]) -> list[str]:
+    def not_ready(self, servers: Sequence[ExternalServerSpec]) -> list[str]:
         """Return a message for each server that is not ready, with the path of its log."""
         ready = self._ready_server_names()
         unready = [server for server in servers if server.name not in ready]
         return [f"{server.name} is not ready (see {self._data_folder(server) / 'log'})" for server in unready]
 
-    def start(self, servers: Sequence[OutsideServer], secrets: Mapping[str, Mapping[str, str]]) -> None:
+    def start(self, servers: Sequence[ExternalServerSpec], secrets: Mapping[str, Mapping[str, str]]) -> None:
         """Start or restart the servers that are not ready, keeping their data. Does not wait. Raises CommandFailed."""
         ready = self._ready_server_names()
         for server in servers:
@@ -65,7 +65,7 @@ class Outside:
                 self.stop([server])
                 self._start(server, secrets)
 
-    def _start(self, server: OutsideServer, secrets: Mapping[str, Mapping[str, str]]) -> None:
+    def _start(self, server: ExternalServerSpec, secrets: Mapping[str, Mapping[str, str]]) -> None:
         """Start a server's container, and connect it to the cluster's network."""
         podman, disk = self.containers.podman, self._data_folder(server)
         disk.parent.mkdir(mode=0o700, exist_ok=True)
@@ -77,7 +77,7 @@ class Outside:
         (disk / "secrets.json").chmod(0o644)
         mounts = [f"--volume={folder}:{mount_path}" for folder, mount_path in shared.items()]
         podman(
-            "run", "--detach", "--name", server.name, "--network", "none", "--cgroup-parent", f"/{GROUP}",
+            "run", "--detach", "--name", server.name, "--network", "none", "--cgroup-parent", f"/{NODES_CGROUP}",
             "--pids-limit", "-1", "--cap-drop", "all", "--log-driver", "k8s-file", f"--log-opt=path={disk / 'log'}",
             f"--volume={server.files}:/opt/outside:ro", *mounts,
             self._ensure_image(server), *server.command, server.name, *server.addresses,
@@ -86,17 +86,17 @@ class Outside:
         if container and container.alive:
             network.attach_server(server.addresses, container.pid, self.containers.nodes)
 
-    def _ensure_image(self, server: OutsideServer) -> str:
+    def _ensure_image(self, server: ExternalServerSpec) -> str:
         """Load the server's image into podman if necessary, and return its name, tagged with the archive's digest."""
         podman = self.containers.podman
-        name, archive = system_images.common(server.image, Steps())
+        name, archive = system_images.common_image(server.image, ProgressReporter())
         tagged_name = f"localhost/outside/{server.image}:{archive.digest}"
         if not podman("images", "--quiet", tagged_name).strip():
             podman("load", "--quiet", "--input", archive.path, within=None)
             podman("tag", name, tagged_name)
         return tagged_name
 
-    def stop(self, servers: Sequence[OutsideServer]) -> None:
+    def stop(self, servers: Sequence[ExternalServerSpec]) -> None:
         """Stop the servers, keeping their data."""
         self._remove_containers([server.name for server in servers])
 
@@ -109,7 +109,7 @@ class Outside:
             (self.containers.folders.state / "outside" / name / "ready").unlink(missing_ok=True)
             self.containers.podman("rm", "--force", "--ignore", "--time", "0", name, check=False)
 
-    def remove(self, servers: Sequence[OutsideServer]) -> None:
+    def remove(self, servers: Sequence[ExternalServerSpec]) -> None:
         """Stop the servers, and delete their data and DNS records."""
         self.stop(servers)
         names = {server.name for server in servers}

@@ -11,9 +11,9 @@ from dataclasses import dataclass, field
 from pathlib import Path
 
 from holdfast.base.errors import ExitCode, Refusal
-from holdfast.base.progress import Steps
+from holdfast.base.progress import ProgressReporter
 from holdfast.clusters import fault_log
-from holdfast.clusters.base import Archives, ClusterStatus, ImageArchive, Need, NodeState
+from holdfast.clusters.base import Archives, ClusterStatus, HostPrerequisite, ImageArchive, NodeState
 from holdfast.kube.client import Cluster as Client
 from holdfast.observer.install import ensure_namespace
 from holdfast.programs import conda
@@ -25,7 +25,7 @@ from holdfast_lab.embedded.compiled import Compiled
 from holdfast_lab.embedded.engine import PodmanEngine
 from holdfast_lab.embedded.layout import HERE, RUN_DIR, EmbeddedNode, Folders
 from holdfast_lab.embedded.nodes import NodeContainers, unmount_below
-from holdfast_lab.embedded.outside import Outside
+from holdfast_lab.embedded.outside import ExternalServerManager
 from holdfast_lab.embedded.routes import InstallRoute
 from holdfast_lab.node_faults import ContainerNodeFaults
 
@@ -36,8 +36,8 @@ DEFAULT_NODES = 3  # if one node fails, two are left to take over its pods
 class EmbeddedProvider:
     """Creates and manages a Kubernetes cluster on this host, with podman containers as nodes."""
 
-    folders: Folders = field(default_factory=Folders.of_user)
-    steps: Steps = field(default_factory=Steps)
+    folders: Folders = field(default_factory=Folders.for_current_user)
+    steps: ProgressReporter = field(default_factory=ProgressReporter)
     name: str = "embedded"
 
     @property
@@ -49,9 +49,9 @@ class EmbeddedProvider:
         return ContainerNodeFaults(PodmanEngine(self._containers()))
 
     @property
-    def outside(self) -> Outside:
+    def outside(self) -> ExternalServerManager:
         """The manager of the servers that run next to the cluster, outside Kubernetes."""
-        return Outside(self._containers())
+        return ExternalServerManager(self._containers())
 
     def _read_record(self) -> dict[str, object]:
         """Return the saved record of how the cluster was created, or an empty dict if there is no cluster."""
@@ -66,7 +66,7 @@ class EmbeddedProvider:
         """The install route (prebuilt or compiled) of the existing cluster. Defaults to compiled if none is
         recorded.
         """
-        return routes.every(self.folders)[str(self._read_record().get("route", Compiled.name))]
+        return routes.all_routes(self.folders)[str(self._read_record().get("route", Compiled.name))]
 
     def _containers(self, count: int | None = None) -> NodeContainers:
         """Return the manager of the node containers. `count` defaults to the existing cluster's number of nodes."""
@@ -90,7 +90,11 @@ class EmbeddedProvider:
 
     def _add_on_files(self) -> Sequence[str]:
         """Return the file names of the add-on manifests to apply, including metrics-server if it has been built."""
-        return [*addons.OWN, addons.METRICS] if platform_images.has_metrics(self.folders) else addons.OWN
+        return (
+            [*addons.REQUIRED_MANIFESTS, addons.METRICS]
+            if platform_images.has_metrics(self.folders)
+            else addons.REQUIRED_MANIFESTS
+        )
 
     def _add_ons_digest(self) -> str:
         """Return a digest of the add-ons. If it changes, they must be reapplied to the running cluster."""
@@ -102,7 +106,7 @@ class EmbeddedProvider:
         host.require_root()
         RUN_DIR.mkdir(parents=True, exist_ok=True)
         self._require_no_other_cluster()
-        with host.only_one(self.steps):
+        with host.cluster_lock(self.steps):
             existing_route = self.route.name if self._read_record().get("complete") else ""
             candidates = routes.candidates(existing_route, self.folders, self.steps.say)
             if self._is_ready_and_current(nodes):
@@ -139,7 +143,7 @@ class EmbeddedProvider:
         if len(containers.running()) != nodes or not network.is_up():
             return False
         cluster = EmbeddedCluster(containers)
-        return cluster.answers() and not cluster.not_ready()
+        return cluster.api_is_ready() and not cluster.not_ready()
 
     def _clear_if_outdated(self, nodes: int, route: InstallRoute) -> None:
         """Remove the cluster if its creation was interrupted, or if its programs, settings or node count differ."""
@@ -156,7 +160,7 @@ class EmbeddedProvider:
     def _bring_up(self, nodes: int, route: InstallRoute, system_archives: Sequence[ImageArchive]) -> None:
         """Start the nodes, set up Kubernetes and its add-ons where necessary, and wait until they are ready."""
         root = images.node_root(self.folders, self.steps)
-        platform_archives = platform_images.own_archives(route, self.folders, self.steps)
+        platform_archives = platform_images.cluster_archives(route, self.folders, self.steps)
         archives = [*platform_archives, *system_archives]
         cluster_exists = bool(self._read_record().get("complete"))
         add_ons_current = cluster_exists and self._read_record().get("add_ons") == self._add_ons_digest()
@@ -167,28 +171,28 @@ class EmbeddedProvider:
         (RUN_DIR / "owner").write_text(str(self.folders.state))
         if not cluster_exists:
             with self.steps.step("copying images to the nodes", usually_s=15):
-                store = seed.seed(archives, root, self.folders, like=platform_archives)
+                store = seed.seed(archives, root, self.folders, base_archives=platform_archives)
                 for node in containers.nodes:
-                    seed.plant(store, self.folders.node(node) / "containerd")
+                    seed.copy_store(store, self.folders.node(node) / "containerd")
         started, last_write = time.time(), self._last_etcd_write()
         with self.steps.step("starting the nodes", usually_s=2):
             nodes_were_running = bool(containers.running())
             if not nodes_were_running:
                 self.outside.stop_all()
-                containers.forget()  # after a power cut, podman still lists containers that no longer exist
+                containers.clear_podman_state()  # after a power cut, podman still lists containers that no longer exist
             containers.start(containers.nodes)
             cluster.load(archives)
         with self.steps.step("setting up the control plane", usually_s=1 if cluster_exists else 10):
             cluster.init(route)
-            cluster.wait_for_answer()
+            cluster.wait_for_api()
             if not add_ons_current:
-                cluster.grant()
+                cluster.apply_node_rbac()
         with self.steps.step(
             "joining the worker nodes and installing the add-ons", usually_s=1 if cluster_exists else 8
         ):
             cluster.join()
             if not add_ons_current:
-                cluster.add_ons(route, self._add_on_files())
+                cluster.apply_add_ons(route, self._add_on_files())
         with self.steps.step("waiting until all nodes and add-ons are ready", usually_s=15):
             cluster.wait_until_ready(since=0.0 if nodes_were_running else started)
             cluster.label_zones()
@@ -199,7 +203,7 @@ class EmbeddedProvider:
             # Record the downtime as a fault, so that the resulting container restarts do not count as crashes.
             client = Client.connect(self.kubeconfig, None)
             ensure_namespace(client)
-            fault_log.remember(client, "all machines", started - last_write, clock=lambda: last_write)
+            fault_log.log_fault(client, "all machines", started - last_write, clock=lambda: last_write)
         self._write_record(nodes, root, route, complete=True, add_ons=self._add_ons_digest())
 
     def _last_etcd_write(self) -> float:
@@ -228,7 +232,7 @@ class EmbeddedProvider:
         host.require_root()
         RUN_DIR.mkdir(parents=True, exist_ok=True)
         self._require_no_other_cluster()
-        with host.only_one(self.steps):
+        with host.cluster_lock(self.steps):
             with self.steps.step("removing the cluster", usually_s=3):
                 self._remove()
                 self._remove_interrupted_builds()
@@ -274,7 +278,7 @@ class EmbeddedProvider:
         nodes = self.nodes()
         if not any(node.powered for node in nodes):
             missing = ["all nodes are off"]
-        elif self.route.is_there():
+        elif self.route.is_cached():
             missing = self.cluster().not_ready()
         else:
             missing = ["the Kubernetes binaries are missing from the cache"]
@@ -284,9 +288,9 @@ class EmbeddedProvider:
             summary = f"ready ({self.route.name} route)"
         return ClusterStatus(self.name, running=not missing, summary=summary, nodes=nodes)
 
-    def doctor(self) -> list[Need]:
+    def doctor(self) -> list[HostPrerequisite]:
         """Return the host requirements that `holdfast doctor` reports."""
-        cached_routes = [name for name, route in routes.every(self.folders).items() if route.is_there()]
+        cached_routes = [name for name, route in routes.all_routes(self.folders).items() if route.is_cached()]
         action = "fetches them from conda-forge" if conda.client() else f"compiles them in 10 minutes: {conda.MISSING}"
         detail = f"in the cache ({', '.join(cached_routes)})" if cached_routes else f"the first `up` {action}"
-        return [*host.needs(self.folders), Need("programs of the cluster", True, detail)]
+        return [*host.check_prerequisites(self.folders), HostPrerequisite("programs of the cluster", True, detail)]

@@ -7,7 +7,7 @@ from concurrent.futures import Future, ThreadPoolExecutor
 from pathlib import Path
 
 from holdfast.base.errors import Refusal
-from holdfast.base.progress import Steps
+from holdfast.base.progress import ProgressReporter
 from holdfast.clusters.base import Archives, ImageArchive
 from holdfast.programs.cache import digest
 from holdfast_lab.embedded import host, images, programs, routes, seed
@@ -35,7 +35,7 @@ _METRICS_SERVER = Recipe(
 def prepare(
     candidates: Sequence[InstallRoute],
     folders: Folders,
-    steps: Steps,
+    steps: ProgressReporter,
     archives: Archives = tuple,
     *,
     nodes: bool = False,
@@ -46,7 +46,7 @@ def prepare(
     failed one is reported before minutes are spent on building. The rest runs in parallel, because each task uses only
     one CPU.
     """
-    host.require_disk(folders, warm=candidates[0].is_there())
+    host.require_disk(folders, warm=candidates[0].is_cached())
     futures: list[Future[object]] = []
 
     def bootstrap() -> None:
@@ -63,7 +63,7 @@ def prepare(
     with ThreadPoolExecutor() as pool:
         packages = pool.submit(host.install_packages, steps, bootstrap)
         try:
-            downloaded = routes.from_first_that_works(candidates, lambda route: route.download(steps), steps)
+            downloaded = routes.try_routes(candidates, lambda route: route.download(steps), steps)
         except Refusal as refusal:
             if not (packages.done() and all(future.done() for future in futures)):  # dpkg must not be interrupted
                 steps.say(f"{refusal.sentence} Waiting for Debian's packages before giving up.")
@@ -71,9 +71,9 @@ def prepare(
         packages.result()
         futures[0].result()  # if the base image cannot be built, trying another route would not help
         futures.append(pool.submit(archives))
-        route = routes.from_first_that_works(downloaded, build, steps)[0]
+        route = routes.try_routes(downloaded, build, steps)[0]
         if nodes:
-            seed.seed(own_archives(route, folders, steps), images.node_root(folders, steps), folders)
+            seed.seed(cluster_archives(route, folders, steps), images.node_root(folders, steps), folders)
         for future in futures:
             future.result()
     return route
@@ -84,7 +84,7 @@ def has_metrics(folders: Folders) -> bool:
     return programs.path_of(programs.METRICS_SERVER, folders).exists()
 
 
-def own_archives(route: InstallRoute, folders: Folders, steps: Steps) -> Sequence[ImageArchive]:
+def cluster_archives(route: InstallRoute, folders: Folders, steps: ProgressReporter) -> Sequence[ImageArchive]:
     """Return the image archives of Kubernetes and the add-ons, building them if needed."""
     archives = [_archive(route, folders, steps)]
     if has_metrics(folders):
@@ -93,7 +93,7 @@ def own_archives(route: InstallRoute, folders: Folders, steps: Steps) -> Sequenc
     return archives
 
 
-def _archive(route: InstallRoute, folders: Folders, steps: Steps) -> ImageArchive:
+def _archive(route: InstallRoute, folders: Folders, steps: ProgressReporter) -> ImageArchive:
     """Return the archive of all the cluster's images except metrics-server, building it if needed."""
     key = digest([route.key(), HERE / "images.py", Path(__file__)])
     return images.archive(

@@ -8,7 +8,7 @@ from typing import Any, ClassVar
 
 import yaml
 
-from holdfast.base.progress import Steps
+from holdfast.base.progress import ProgressReporter
 from holdfast.programs import conda
 from holdfast.programs.cache import digest
 from holdfast_lab.embedded.images import BASE_IMAGE, PREFIX, Recipe
@@ -49,16 +49,16 @@ class Prebuilt:
     def key(self) -> str:
         return digest([*self._environment.builds(), Path(__file__)])
 
-    def is_there(self) -> bool:
-        return self._environment.is_there()
+    def is_cached(self) -> bool:
+        return self._environment.is_installed()
 
-    def download(self, steps: Steps) -> None:
+    def download(self, steps: ProgressReporter) -> None:
         self._environment.install(steps)
 
-    def build(self, steps: Steps) -> None:
+    def build(self, steps: ProgressReporter) -> None:
         """There is nothing to compile."""
 
-    def recipes(self, steps: Steps) -> list[Recipe]:  # noqa: ARG002 - nothing is left to fetch
+    def recipes(self, steps: ProgressReporter) -> list[Recipe]:  # noqa: ARG002 - nothing is left to fetch
         # On Debian, not from scratch: conda-forge's builds need glibc's loader.
         def image(names: list[str], *programs: str, instructions: str = "") -> Recipe:
             containerfile = f"FROM {BASE_IMAGE}:1\nCOPY {' '.join(programs)} /usr/local/bin/\n{instructions}"
@@ -72,7 +72,7 @@ class Prebuilt:
             image(["traefik:1"], "traefik", instructions='ENTRYPOINT ["traefik"]\n'),
         ]
 
-    def entrance(self, control_plane: str) -> list[dict[str, Any]]:
+    def ingress_manifests(self, control_plane: str) -> list[dict[str, Any]]:
         """Return Traefik's manifests. If `control_plane` is set, Traefik uses that address for the API server."""
         manifests = list(yaml.safe_load_all((HERE / "manifests" / "traefik.yaml").read_text()))
         if control_plane:  # after a power cut, the API server's address works sooner than its Service

@@ -6,12 +6,12 @@ import shutil
 from pathlib import Path
 from typing import Any
 
-from holdfast.base.progress import Steps
+from holdfast.base.progress import ProgressReporter
 from holdfast.programs import go, go_build
 from holdfast.programs.cache import build_once, digest
 from holdfast.programs.go_build import Patch
 from holdfast.programs.go_build import Program as Program
-from holdfast.programs.go_build import key_of as key_of
+from holdfast.programs.go_build import cache_key as cache_key
 from holdfast_lab.embedded.layout import HERE, Folders
 
 KUBERNETES = "v1.36.3"
@@ -69,18 +69,18 @@ def are_built(folders: Folders) -> bool:
     return all(path_of(program, folders).exists() for program in ALL)
 
 
-def download(program: Program, folders: Folders, steps: Steps) -> None:
+def download(program: Program, folders: Folders, steps: ProgressReporter) -> None:
     """Download a program's Go modules. Raises a Refusal that names the first unavailable module."""
     with go_build.compiler(program, folders.cache, steps) as tool:
         go_build.download(tool, steps)
 
 
-def build(program: Program, folders: Folders, steps: Steps) -> Path:
+def build(program: Program, folders: Folders, steps: ProgressReporter) -> Path:
     """Compile a program for this host unless it is cached, and return its path. Raises Refusal on failure."""
     return go_build.build(program, folders.cache, steps)
 
 
-def build_all(folders: Folders, steps: Steps) -> None:
+def build_all(folders: Folders, steps: ProgressReporter) -> None:
     """Compile whichever of Kubernetes, CoreDNS and Contour are not cached. Raises Refusal on failure.
 
     A single build lets Go link one program while it compiles the others. Go's caches are kept, because Contour's
@@ -97,20 +97,22 @@ def build_all(folders: Folders, steps: Steps) -> None:
             with steps.step(f"compiling {names}", usually_s=usually_s):
                 go_build.compile_into(tool, missing, output_dir)
         for program in missing:  # Go names each after its package
-            go_build.keep(program, (output_dir / Path(program.package).name).rename(path_of(program, folders)))
+            go_build.prune_old_builds(
+                program, (output_dir / Path(program.package).name).rename(path_of(program, folders))
+            )
 
 
 def manifests_of(program: Program, module: str, path: str, folders: Folders) -> Path:
     """Copy the manifests at `path` in a Go module to the cache if necessary, and return the cached file or folder."""
 
     def copy(unfinished: Path) -> None:
-        with go_build.compiler(program, folders.cache, Steps()) as tool:
+        with go_build.compiler(program, folders.cache, ProgressReporter()) as tool:
             source = tool.folder_of(module) / path
             if source.is_dir():
                 shutil.copytree(source, unfinished)
             else:
                 shutil.copy(source, unfinished)
-            go.forget(folders.cache)
+            go.remove_caches(folders.cache)
 
     name = f"{program.name}-manifests-{digest([program.source / 'go.mod'])}"
     return build_once(folders.cache / "programs" / name, copy)

@@ -8,7 +8,7 @@ from pathlib import Path
 from typing import Any, Protocol
 
 from holdfast.base.errors import ExitCode, Refusal
-from holdfast.base.progress import Steps
+from holdfast.base.progress import ProgressReporter
 from holdfast.programs import conda
 from holdfast_lab.embedded.compiled import Compiled
 from holdfast_lab.embedded.images import Recipe
@@ -44,23 +44,23 @@ class InstallRoute(Protocol):
     def key(self) -> str:
         """Return a digest that changes whenever one of the route's programs does."""
 
-    def is_there(self) -> bool:
+    def is_cached(self) -> bool:
         """Return whether the route's programs are in the cache."""
 
-    def download(self, steps: Steps) -> None:
+    def download(self, steps: ProgressReporter) -> None:
         """Download whatever is not cached, so that registry errors appear before a long build. Raises Refusal."""
 
-    def build(self, steps: Steps) -> None:
+    def build(self, steps: ProgressReporter) -> None:
         """Build the programs from the downloaded sources. Raises Refusal on failure."""
 
-    def recipes(self, steps: Steps) -> list[Recipe]:
+    def recipes(self, steps: ProgressReporter) -> list[Recipe]:
         """Return the build recipes of the container images for the route's programs."""
 
-    def entrance(self, control_plane: str) -> list[dict[str, Any]]:
+    def ingress_manifests(self, control_plane: str) -> list[dict[str, Any]]:
         """Return the ingress controller's manifests. `control_plane` is that node's IP address, or "" if unknown."""
 
 
-def every(folders: Folders) -> dict[str, InstallRoute]:
+def all_routes(folders: Folders) -> dict[str, InstallRoute]:
     """Return all install routes by name, with the preferred one first."""
     routes: list[InstallRoute] = [Prebuilt(folders), Compiled(folders)]
     return {route.name: route for route in routes}
@@ -68,7 +68,7 @@ def every(folders: Folders) -> dict[str, InstallRoute]:
 
 def candidates(existing: str, folders: Folders, report: Callable[[str], object]) -> list[InstallRoute]:
     """Return the install routes to try, in order. `existing` is the existing cluster's route, or "" if none."""
-    routes, requested = every(folders), os.environ.get(VARIABLE, "")
+    routes, requested = all_routes(folders), os.environ.get(VARIABLE, "")
     if requested and requested not in routes:
         message = f"{VARIABLE} has the unknown value {requested!r}."
         raise Refusal(message, f"Choose one of: {', '.join(routes)}.", ExitCode.USAGE)
@@ -76,15 +76,15 @@ def candidates(existing: str, folders: Folders, report: Callable[[str], object])
         report(f"ignoring {VARIABLE}: the existing cluster keeps the {existing} route until `holdfast down`")
     if existing or requested:
         return [routes[existing or requested]]
-    if conda.client() or routes[Prebuilt.name].is_there():
+    if conda.client() or routes[Prebuilt.name].is_cached():
         return list(routes.values())
-    duration_note = "" if routes[Compiled.name].is_there() else ", which takes about 10 minutes on two cores"
+    duration_note = "" if routes[Compiled.name].is_cached() else ", which takes about 10 minutes on two cores"
     report(f"{conda.MISSING}: Kubernetes is compiled from source{duration_note}")
     return [routes[Compiled.name]]
 
 
-def from_first_that_works(
-    routes: Sequence[InstallRoute], attempt: Callable[[InstallRoute], object], steps: Steps
+def try_routes(
+    routes: Sequence[InstallRoute], attempt: Callable[[InstallRoute], object], steps: ProgressReporter
 ) -> Sequence[InstallRoute]:
     """Call `attempt` with each route until one succeeds. Return that route, followed by the untried ones.
 
@@ -97,5 +97,5 @@ def from_first_that_works(
         if not others or refusal.exit_code != ExitCode.BUILD_FAILED:
             raise
         steps.say(f"{refusal.sentence} Falling back to the {others[0].name} route.")
-        return from_first_that_works(others, attempt, steps)
+        return try_routes(others, attempt, steps)
     return routes

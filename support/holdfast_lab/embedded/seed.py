@@ -19,7 +19,7 @@ from holdfast_lab.embedded.layout import RUN_DIR, Folders
 from holdfast_lab.embedded.podman import Podman
 
 DATABASES = ("io.containerd.metadata.v1.bolt/meta.db", "io.containerd.snapshotter.v1.overlayfs/metadata.db")
-IMPORT = """
+IMPORT_SCRIPT = """
 containerd > /tmp/containerd.log 2>&1 &
 until ctr version > /dev/null 2>&1; do sleep 0.1; done
 for name in "$@"; do ctr --namespace k8s.io images import "/opt/archives/$name" || exit 1; done
@@ -27,21 +27,23 @@ kill %1 && wait
 """
 
 
-def mark(archive: ImageArchive) -> str:
+def marker_name(archive: ImageArchive) -> str:
     """Return the name of the marker file that records that a containerd store has imported this archive."""
     return f".holdfast-{archive.path.stem}"
 
 
-def outdated_by(archive: ImageArchive, store: Path) -> list[Path]:
+def outdated_markers(archive: ImageArchive, store: Path) -> list[Path]:
     """Return the marker files, in a node's containerd store, of other versions of this image archive."""
-    markers = [path for path in store.glob(".holdfast-*") if path.name != mark(archive)]
+    markers = [path for path in store.glob(".holdfast-*") if path.name != marker_name(archive)]
     return [path for path in markers if path.name.rpartition("-")[0] == f".holdfast-{archive.family}"]
 
 
-def seed(archives: Sequence[ImageArchive], root: Path, folders: Folders, like: Sequence[ImageArchive] = ()) -> Path:
+def seed(
+    archives: Sequence[ImageArchive], root: Path, folders: Folders, base_archives: Sequence[ImageArchive] = ()
+) -> Path:
     """Return a cached containerd store with the archives' images, building it once for each set of archives.
 
-    `root` is the nodes' root file system. `like` is a subset of the archives: if a store for that subset is cached,
+    `root` is the nodes' root file system. `base_archives` is a subset of the archives: if a store for that subset is cached,
     the new store starts as a copy of it.
     """
 
@@ -49,29 +51,41 @@ def seed(archives: Sequence[ImageArchive], root: Path, folders: Folders, like: S
         return folders.cache / "seeds" / digest([str(root), *(archive.path.name for archive in contents)])
 
     target = store_path(archives)
-    base_store = store_path(like)
+    base_store = store_path(base_archives)
 
     def fill(unfinished: Path) -> None:
         """Import the archives into the store that is being built, using containerd in a temporary container."""
         unfinished.mkdir(parents=True)
         if base_store.exists():
-            plant(base_store, unfinished)
+            copy_store(base_store, unfinished)
         podman = Podman(root=folders.cache / "seeding", run_root=RUN_DIR / "seeding")
         mounts = ["--volume", f"{unfinished}:/var/lib/containerd", "--volume", f"{folders.archives}:/opt/archives:ro"]
         flags = ["--rm", "--privileged", "--network", "none", "--tmpfs", "/run:exec", "--tmpfs", "/tmp:exec"]  # noqa: S108
-        missing = [archive.path for archive in archives if not (unfinished / mark(archive)).exists()]
+        missing = [archive.path for archive in archives if not (unfinished / marker_name(archive)).exists()]
         with ExitStack() as files:
             names = [files.enter_context(thin_archive.for_store(path, unfinished)) for path in missing]
-            podman("run", *flags, *mounts, "--rootfs", f"{root}:O", "bash", "-c", IMPORT, "seed", *names, within=None)
+            podman(
+                "run",
+                *flags,
+                *mounts,
+                "--rootfs",
+                f"{root}:O",
+                "bash",
+                "-c",
+                IMPORT_SCRIPT,
+                "seed",
+                *names,
+                within=None,
+            )
         for archive in archives:
-            (unfinished / mark(archive)).touch()
+            (unfinished / marker_name(archive)).touch()
 
     build_once(target, fill)
     keep_newest(target, "[0-9a-f]*")
     return target
 
 
-def plant(store: Path, target: Path) -> None:
+def copy_store(store: Path, target: Path) -> None:
     """Copy a containerd store to `target`, unless `target` already contains one."""
     if any(target.glob("io.containerd.*")):
         return

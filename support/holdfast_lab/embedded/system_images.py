@@ -17,7 +17,7 @@ from typing import Any
 import yaml
 
 from holdfast.base.paths import examples_dir, package_dir
-from holdfast.base.progress import Steps
+from holdfast.base.progress import ProgressReporter
 from holdfast.clusters.base import ImageArchive
 from holdfast.programs import conda
 from holdfast.programs.cache import build_once, digest
@@ -29,7 +29,7 @@ OBSERVER = package_dir() / "observer"
 USUALLY_S = 30.0  # for one image
 # The values that `program` can have in images.yaml.
 PROGRAMS = {program.name: program for program in (programs.JAEGER, *programs.OPERATORS, programs.DAPRD)}
-FETCHED = {"seaweedfs": ("seaweedfs>=4.18,<5",)}  # optional programs from conda-forge
+CONDA_PROGRAMS = {"seaweedfs": ("seaweedfs>=4.18,<5",)}  # optional programs from conda-forge
 _PARALLEL_BUILDS = 3  # a build spends about half its time waiting for the package server and the disk
 
 
@@ -50,38 +50,42 @@ def recipe(folder: Path, entry: dict[str, Any]) -> images.Recipe:
 def _base_recipe(containerfile: str) -> images.Recipe | None:
     """Return the recipe of a Containerfile's FROM image if that is one of the examples' common images, or None."""
     base_image = re.findall(r"^FROM (\S+)", containerfile, re.MULTILINE)[0]
-    return next((recipe(COMMON, entry) for entry in entries(COMMON).values() if base_image in entry["names"]), None)
+    return next(
+        (recipe(COMMON, entry) for entry in read_images_yaml(COMMON).values() if base_image in entry["names"]), None
+    )
 
 
-def entries(folder: Path) -> Any:
+def read_images_yaml(folder: Path) -> Any:
     """Parse the images.yaml in a folder."""
     return yaml.safe_load((folder / "images.yaml").read_text())
 
 
-def _build_archive(name: str, recipes: Sequence[images.Recipe], steps: Steps) -> ImageArchive:
+def _build_archive(name: str, recipes: Sequence[images.Recipe], steps: ProgressReporter) -> ImageArchive:
     """Return an archive with the recipes' images, building it unless it is cached."""
     # The image names are part of the cache key, so that a new tag also reaches the nodes.
     image_names: list[str] = []
     for image in recipes:
         image_names.extend(image.names)
     key = digest([*(image.key() for image in recipes), *image_names, HERE / "images.py"])
-    return images.archive(name, lambda: recipes, key, Folders.of_user(), steps, usually_s=USUALLY_S * len(recipes))
+    return images.archive(
+        name, lambda: recipes, key, Folders.for_current_user(), steps, usually_s=USUALLY_S * len(recipes)
+    )
 
 
-def _archive_builders(folder: Path, steps: Steps) -> dict[str, Callable[[], ImageArchive]]:
+def _archive_builders(folder: Path, steps: ProgressReporter) -> dict[str, Callable[[], ImageArchive]]:
     """Return a build function for each image archive of the system in `folder`, by archive name.
 
     Common images and `only_with` entries are left out if their optional program has not been added.
     """
     builders: dict[str, Callable[[], ImageArchive]] = {}
     system_entries: list[dict[str, Any]] = []
-    for entry in entries(folder):
+    for entry in read_images_yaml(folder):
         if "common" in entry:
             for name in entry["common"]:
-                image = recipe(COMMON, entries(COMMON)[name])
+                image = recipe(COMMON, read_images_yaml(COMMON)[name])
                 if _can_be_built(image):
                     builders[f"common-{name}"] = partial(_build_archive, f"common-{name}", [image], steps)
-        elif "only_with" not in entry or environment_of(entry["only_with"]).is_there():
+        elif "only_with" not in entry or environment_of(entry["only_with"]).is_installed():
             system_entries.append(entry)
     system_name = folder.name.replace("_", "-")
 
@@ -111,7 +115,7 @@ class _RecipeWithPackages(images.Recipe):
         file.write_text(super().key())
 
 
-def _recipe_with_packages(folder: Path, entry: dict[str, Any], steps: Steps) -> images.Recipe:
+def _recipe_with_packages(folder: Path, entry: dict[str, Any], steps: ProgressReporter) -> images.Recipe:
     """Download the packages that an images.yaml entry needs, and return its build recipe.
 
     The packages appear in the folders `conda` and `maven` of the build context.
@@ -126,7 +130,7 @@ def _recipe_with_packages(folder: Path, entry: dict[str, Any], steps: Steps) -> 
     versions = [image.key()]
     for source in sources.values():
         versions += [source.prefix.name, *source.builds()]
-    key_file = Folders.of_user().cache / "keys" / digest(versions)
+    key_file = Folders.for_current_user().cache / "keys" / digest(versions)
     return _RecipeWithPackages(**{**vars(image), "files": files}, key_file=key_file)
 
 
@@ -136,7 +140,7 @@ def packages(folder: Path, entry: dict[str, Any]) -> dict[str, conda.Environment
     The entry's `conda` is either a list of specs or the name of an optional program.
     """
     sources: dict[str, conda.Environment | maven.Jars] = {}
-    cache = Folders.of_user().cache
+    cache = Folders.for_current_user().cache
     if specs := entry.get("conda"):
         is_program = isinstance(specs, str)
         sources["conda"] = environment_of(specs) if is_program else conda.Environment(folder.name, specs, cache)
@@ -152,35 +156,35 @@ def packages_of(setup: str) -> Path:
     """
     folder = examples_dir() / "setups" / setup
     sources: list[conda.Environment | maven.Jars] = []
-    for entry in entries(folder):
+    for entry in read_images_yaml(folder):
         sources.extend(packages(folder, entry).values())
     (source,) = sources
-    source.install(Steps())
+    source.install(ProgressReporter())
     return source.prefix
 
 
 def environment_of(program: str) -> conda.Environment:
     """Return the conda environment of an optional program, whether or not it has been installed yet."""
-    return conda.Environment(program, FETCHED[program], Folders.of_user().cache)
+    return conda.Environment(program, CONDA_PROGRAMS[program], Folders.for_current_user().cache)
 
 
 def _can_be_built(image: images.Recipe) -> bool:
     """Return whether the image needs no Go program, or needs one that is already compiled."""
-    return image.program is None or programs.path_of(image.program, Folders.of_user()).exists()
+    return image.program is None or programs.path_of(image.program, Folders.for_current_user()).exists()
 
 
-def archives(folder: Path, steps: Steps) -> list[ImageArchive]:
+def archives(folder: Path, steps: ProgressReporter) -> list[ImageArchive]:
     """Return the image archives of the system in `folder`, building any that are not cached."""
     return [build() for build in _archive_builders(folder, steps).values()]
 
 
-def common(name: str, steps: Steps) -> tuple[str, ImageArchive]:
+def common_image(name: str, steps: ProgressReporter) -> tuple[str, ImageArchive]:
     """Return the image name and archive of one of the examples' common images, building it unless it is cached."""
-    image = recipe(COMMON, entries(COMMON)[name])
+    image = recipe(COMMON, read_images_yaml(COMMON)[name])
     return image.names[0], _build_archive(f"common-{name}", [image], steps)
 
 
-def with_observer(folders: Sequence[Path], steps: Steps) -> list[ImageArchive]:
+def archives_with_observer(folders: Sequence[Path], steps: ProgressReporter) -> list[ImageArchive]:
     """Return the image archives of the observer and of the systems in these folders, without duplicates.
 
     Missing archives are built in parallel.
@@ -192,6 +196,6 @@ def with_observer(folders: Sequence[Path], steps: Steps) -> list[ImageArchive]:
         return list(pool.map(lambda build: build(), builders.values()))
 
 
-def observer(steps: Steps) -> ImageArchive:
+def observer(steps: ProgressReporter) -> ImageArchive:
     """Return the image archive for holdfast's own pods, building it unless it is cached."""
-    return _build_archive("observer", [recipe(OBSERVER, entry) for entry in entries(OBSERVER)], steps)
+    return _build_archive("observer", [recipe(OBSERVER, entry) for entry in read_images_yaml(OBSERVER)], steps)

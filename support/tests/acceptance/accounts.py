@@ -18,7 +18,7 @@ from holdfast.base.paths import state_dir
 from holdfast.base.waiting import eventually
 from holdfast.kube import ApiError, Cluster
 from holdfast.observer.install import NAMESPACE
-from holdfast.runner.rbac_manifest import RIGHTS_FOR
+from holdfast.runner.rbac_manifest import TESTED_NAMESPACE_LABEL
 from holdfast_lab import kubectl
 from holdfast_lab.embedded.layout import EmbeddedNode, Folders
 from holdfast_lab.embedded.platform import EmbeddedProvider
@@ -59,11 +59,15 @@ def withdraw(manifest: str) -> None:
 
 
 @contextmanager
-def without(account: Cluster, verb: str, kind: str, namespace: str | None, subresource: str = "") -> Iterator[None]:
+def without_permission(
+    account: Cluster, verb: str, kind: str, namespace: str | None, subresource: str = ""
+) -> Iterator[None]:
     """Revoke one RBAC permission of the account for the duration of the block."""
     cluster, resource = administrator(), f"{kind}/{subresource}" if subresource else kind
     role_kind = "roles" if namespace else "clusterroles"
-    before = {role["metadata"]["name"]: role["rules"] for role in cluster.list(role_kind, namespace, RIGHTS_FOR)}
+    before = {
+        role["metadata"]["name"]: role["rules"] for role in cluster.list(role_kind, namespace, TESTED_NAMESPACE_LABEL)
+    }
     for name, rules in before.items():
         after = []
         for rule in rules:
@@ -131,7 +135,9 @@ class Audit:
 
     def _lines(self) -> list[Json]:
         """Return the account's audit events, oldest first. Ignore a last line that is still being written."""
-        audit_log = Folders.of_user().node(EmbeddedNode(1)) / "log" / "kubernetes" / "audit.log"  # see node/audit.yaml
+        audit_log = (
+            Folders.for_current_user().node(EmbeddedNode(1)) / "log" / "kubernetes" / "audit.log"
+        )  # see node/audit.yaml
         rotated = "".join(file.read_text(encoding="utf-8") for file in sorted(audit_log.parent.glob("audit-*.log")))
         complete_lines, _, _ = (rotated + audit_log.read_text(encoding="utf-8")).rpartition("\n")
         events = (json.loads(line) for line in complete_lines.splitlines() if self.user in line)

@@ -17,7 +17,7 @@ import pytest
 
 from holdfast.base.errors import ExitCode
 from holdfast.base.paths import project_dir, state_dir
-from holdfast.base.progress import Steps
+from holdfast.base.progress import ProgressReporter
 from holdfast.base.waiting import SYSTEM_CLOCK
 from holdfast_lab import commands, delivery, systems
 from support.tests.acceptance.harm.watch import Watch, may_inject
@@ -32,7 +32,7 @@ REFUSED_WITHIN_S = 5.0  # the promise
 
 
 @dataclass(frozen=True)
-class Ran:
+class CommandOutcome:
     """How a command ended: exit code, output and error together, seconds it took."""
 
     code: int
@@ -46,7 +46,7 @@ class Ran:
         return "\n".join([*wrong, *self.text.splitlines()[-40:]])
 
 
-Run = Callable[..., Ran]
+Run = Callable[..., CommandOutcome]
 
 
 def pytest_configure(config: pytest.Config) -> None:
@@ -83,7 +83,7 @@ def run(harm: Watch) -> Run:
     Whatever clusters this machine knows, the embedded one is asked. A run with faults that does harm fails the test.
     """
 
-    def command(*argv: str, env: dict[str, str | None] | None = None) -> Ran:
+    def command(*argv: str, env: dict[str, str | None] | None = None) -> CommandOutcome:
         defaults = {"KUBECONFIG": str(state_dir() / "kubeconfig")}
         environment = {**os.environ, **defaults, **{k: v for k, v in (env or {}).items() if v is not None}}
         for unset in (name for name, value in (env or {}).items() if value is None):
@@ -102,7 +102,7 @@ def run(harm: Watch) -> Run:
                 check=False,
             )
             sys.stdout.write(done.stdout)
-            return Ran(done.returncode, done.stdout, time.monotonic() - started)
+            return CommandOutcome(done.returncode, done.stdout, time.monotonic() - started)
 
     return command
 
@@ -121,13 +121,13 @@ def _images_meanwhile() -> Iterator[None]:
 @pytest.fixture(scope="module")
 def _examples_asleep() -> Iterator[None]:
     """For tests of set-ups: otherwise each run with faults scales the shop down and up again."""
-    platform = commands.own_platform()
-    awake = delivery.awake(systems.named(systems.ALL), platform)
+    platform = commands.local_platform()
+    awake = delivery.running_systems(systems.named(systems.ALL), platform)
     try:
-        delivery.put_to_sleep(awake, platform, Steps())
+        delivery.scale_to_zero(awake, platform, ProgressReporter())
         yield
     finally:
-        delivery.wake(awake, platform, Steps())
+        delivery.scale_up(awake, platform, ProgressReporter())
 
 
 @pytest.fixture(scope="session")
@@ -138,7 +138,7 @@ def _images_of_single(run: Run) -> None:
     run(HOLDFAST, "down", "--with", "single")
 
 
-def refused(ran: Ran, code: ExitCode, *expected: str) -> None:
+def assert_refused(ran: CommandOutcome, code: ExitCode, *expected: str) -> None:
     """Assert that a command ended within five seconds with this exit code and these texts, and no traceback."""
     assert ran.code == code, ran.text
     assert "Traceback" not in ran.text

@@ -16,7 +16,7 @@ from holdfast.kube import Cluster, NotFound
 from holdfast.kube.workloads import is_ready
 from holdfast.observer.install import NAMESPACE
 from holdfast.profiles.observer import OWN_IMAGE
-from support.tests.acceptance.accounts import without
+from support.tests.acceptance.accounts import without_permission
 
 Json = dict[str, Any]
 LAB, OTHER, EMPTY, GOING = (f"holdfast-lab{word}" for word in ("", "-other", "-empty", "-going"))
@@ -42,8 +42,8 @@ def build(cluster: Cluster, grant: Callable[[], object]) -> None:
     cluster.create("statefulsets", stateful_set("db"), LAB)
     cluster.create("pods", pod("foreign"), OTHER)
     cluster.create("deployments", deployment("app", LAB), LAB)
-    show_life(cluster)
-    bring_janitor(cluster)
+    create_run_lease(cluster)
+    create_fake_janitor(cluster)
     eventually(lambda _: _unready(cluster), equal_to([]), _SOON_S, "The lab must run")
 
 
@@ -83,13 +83,13 @@ def stateful_set(name: str) -> Json:
     return {"apiVersion": "apps/v1", "kind": "StatefulSet", "metadata": {"name": name}, "spec": spec}
 
 
-def show_life(cluster: Cluster) -> None:
+def create_run_lease(cluster: Cluster) -> None:
     """Create the run's Lease, as holdfast does."""
     metadata = {"name": f"run-{RUN}", "labels": {LABEL: "true"}}
     cluster.create("leases", {"apiVersion": "coordination.k8s.io/v1", "kind": "Lease", "metadata": metadata}, NAMESPACE)
 
 
-def bring_janitor(cluster: Cluster) -> None:
+def create_fake_janitor(cluster: Cluster) -> None:
     """Create a fake janitor that becomes ready but reverts nothing, so that the tests' faults stay active."""
     cluster.create("deployments", deployment("janitor", NAMESPACE), NAMESPACE)
 
@@ -113,7 +113,7 @@ def labelled(labels: Json) -> Situation:
 
 
 @contextmanager
-def going(cluster: Cluster, _: Cluster) -> Iterator[None]:
+def terminating_namespace(cluster: Cluster, _: Cluster) -> Iterator[None]:
     """Keep the namespace GOING in the Terminating state."""
     cluster.apply({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": GOING, "labels": OPT_IN}})
     held = {"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "held", "finalizers": _HELD}}
@@ -123,7 +123,7 @@ def going(cluster: Cluster, _: Cluster) -> Iterator[None]:
     cluster.patch("configmaps", "held", {"metadata": {"finalizers": None}}, GOING)
 
 
-def joined_by(name: str, state: str, *, owned: bool = True, **spec: Any) -> Situation:
+def with_extra_pod(name: str, state: str, *, owned: bool = True, **spec: Any) -> Situation:
     """Add a pod with the StatefulSet's labels in the phase `state`. Unless `owned`, it has no owner."""
 
     @contextmanager
@@ -140,7 +140,7 @@ def joined_by(name: str, state: str, *, owned: bool = True, **spec: Any) -> Situ
 
 
 @contextmanager
-def leaving(cluster: Cluster, _: Cluster) -> Iterator[None]:
+def terminating_pod(cluster: Cluster, _: Cluster) -> Iterator[None]:
     """Keep the pod db-1 in the Terminating state."""
     cluster.patch("pods", "db-1", {"metadata": {"finalizers": _HELD}}, LAB)
     cluster.delete("pods", "db-1", LAB, grace=0)
@@ -170,7 +170,7 @@ def paused(cluster: Cluster, _: Cluster) -> Iterator[None]:
 
 
 @contextmanager
-def claim_going(cluster: Cluster, _: Cluster) -> Iterator[None]:
+def terminating_claim(cluster: Cluster, _: Cluster) -> Iterator[None]:
     """Add a pod whose PVC is terminating."""
     spec = {"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "1Mi"}}}
     metadata = {"name": "data", "finalizers": _HELD}
@@ -185,7 +185,7 @@ def claim_going(cluster: Cluster, _: Cluster) -> Iterator[None]:
 
 
 @contextmanager
-def short(cluster: Cluster, _: Cluster) -> Iterator[None]:
+def missing_replica(cluster: Cluster, _: Cluster) -> Iterator[None]:
     """Scale the application up against a full quota, so that it lacks a replica but has no unready pod."""
     hard = {"pods": str(len(cluster.list("pods", LAB)))}
     quota = {"apiVersion": "v1", "kind": "ResourceQuota", "metadata": {"name": "full"}, "spec": {"hard": hard}}
@@ -208,7 +208,7 @@ def _is_generation_observed(cluster: Cluster) -> bool:
     return bool(body["status"]["observedGeneration"] == body["metadata"]["generation"])
 
 
-def opened(run: str, target: str = "elsewhere", count: int = 1) -> Situation:
+def with_active_faults(run: str, target: str = "elsewhere", count: int = 1) -> Situation:
     """Record `count` active faults of a run, on a node that does not exist."""
 
     @contextmanager
@@ -225,24 +225,24 @@ def opened(run: str, target: str = "elsewhere", count: int = 1) -> Situation:
 
 
 @contextmanager
-def lifeless(cluster: Cluster, _: Cluster) -> Iterator[None]:
+def without_lease(cluster: Cluster, _: Cluster) -> Iterator[None]:
     """Remove the run's Lease."""
     cluster.delete("leases", f"run-{RUN}", NAMESPACE)
     yield
-    show_life(cluster)
+    create_run_lease(cluster)
 
 
 @contextmanager
-def unwatched(cluster: Cluster, _: Cluster) -> Iterator[None]:
+def without_janitor(cluster: Cluster, _: Cluster) -> Iterator[None]:
     """There is no janitor."""
     cluster.delete("deployments", "janitor", NAMESPACE)
     yield
-    bring_janitor(cluster)
+    create_fake_janitor(cluster)
     eventually(lambda _: _unready(cluster), equal_to([]), _SOON_S, "The janitor must run again")
 
 
 @contextmanager
-def janitor_away(cluster: Cluster, _: Cluster) -> Iterator[None]:
+def janitor_scaled_to_zero(cluster: Cluster, _: Cluster) -> Iterator[None]:
     """Scale the janitor to zero."""
     cluster.patch("deployments", "janitor", {"spec": {"replicas": 0}}, NAMESPACE)
 
@@ -257,7 +257,7 @@ def janitor_away(cluster: Cluster, _: Cluster) -> Iterator[None]:
 
 def forbidden(verb: str, kind: str, place: str | None, subresource: str = "") -> Situation:
     """Revoke one RBAC permission of holdfast's account."""
-    return lambda _, account: without(account, verb, kind, place, subresource)
+    return lambda _, account: without_permission(account, verb, kind, place, subresource)
 
 
 def _unready(cluster: Cluster) -> list[str]:

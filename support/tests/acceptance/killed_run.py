@@ -14,19 +14,19 @@ from holdfast.faults.crashes import ProcessesKilled
 from holdfast.faults.nodes import NodeFault
 from holdfast.faults.pods import PodDeleted
 from holdfast.faults.policies import PolicyPartition
-from holdfast.faults.processes import Place, ProcessesFrozen
-from holdfast.faults.releases import Released
+from holdfast.faults.processes import ContainerRef, ProcessesFrozen
+from holdfast.faults.releases import RolloutFault
 from holdfast.faults.volumes import VolumeFull
 from holdfast.kube import Cluster
 from holdfast.profiles import load_profile
-from holdfast.runner.equipment import open_fault_session
-from holdfast.stores.redis.cluster import SERVER as REDIS_SERVER
+from holdfast.runner.cluster_setup import open_fault_session
+from holdfast.stores.redis.cluster import SERVER_PROCESSES as REDIS_SERVER
 from holdfast_lab.embedded.platform import EmbeddedProvider
 
 _SHOP = "jewelry-shop"
 MACHINE = "holdfast-3"
-SERVER = Place(_SHOP, "redis-2", "redis")
-STORE = Place(_SHOP, "jewelry-shop-db-2", "postgres")
+SERVER = ContainerRef(_SHOP, "redis-2", "redis")
+STORE = ContainerRef(_SHOP, "jewelry-shop-db-2", "postgres")
 VOLUME = "/var/lib/postgresql/data"
 _STATELESS = "nginx"
 _CHANGE = {"metadata": {"annotations": {"holdfast.dev/tried": "a release that nobody ends"}}}
@@ -39,9 +39,9 @@ FAULTS: Mapping[str, Callable[[float], Fault]] = {
     "processes-frozen": lambda seconds: ProcessesFrozen([SERVER], [REDIS_SERVER], seconds),
     "processes-killed": lambda _: ProcessesKilled(SERVER, [REDIS_SERVER]),
     "pod-deleted": lambda _: PodDeleted(_SHOP, SERVER.pod, by_force=True),
-    "released": lambda seconds: Released(_SHOP, _STATELESS, _CHANGE, "an annotation", seconds),
+    "released": lambda seconds: RolloutFault(_SHOP, _STATELESS, _CHANGE, "an annotation", seconds),
     "parts-cut-off": lambda seconds: PolicyPartition(
-        [Place(_SHOP, "redis-sentinel-2", "sentinel")], _WATCHER, [_WAY], _CACHE, [], seconds
+        [ContainerRef(_SHOP, "redis-sentinel-2", "sentinel")], _WATCHER, [_WAY], _CACHE, [], seconds
     ),
     "volume-full": lambda seconds: VolumeFull(STORE, VOLUME, seconds),
     "machine-freeze": lambda seconds: NodeFault(EmbeddedProvider().node_faults, MACHINE, seconds, "freeze"),

@@ -11,28 +11,28 @@ import yaml
 
 from holdfast.base.errors import ExitCode, Refusal, Skipped
 from holdfast.base.paths import project_dir
-from holdfast.base.progress import Steps
+from holdfast.base.progress import ProgressReporter
 from holdfast.checks.workloads.rollout import missing_image
 from holdfast.faults import janitor
 from holdfast.faults.base import FaultRunner
 from holdfast.faults.crashes import PodsKilled, ephemeral
 from holdfast.faults.drain import NodeDrained
 from holdfast.faults.guards import Guards
-from holdfast.faults.load import Rush
+from holdfast.faults.load import LoadSpikeFault
 from holdfast.faults.node_agent.fault import JobSettings
-from holdfast.faults.node_agent.job import ArmedJob, placed_on
+from holdfast.faults.node_agent.job import ArmedJob, agent_pod_settings
 from holdfast.faults.pods import PodDeleted, PodsEvicted
-from holdfast.faults.processes import Place
-from holdfast.faults.releases import Released
+from holdfast.faults.processes import ContainerRef
+from holdfast.faults.releases import RolloutFault
 from holdfast.faults.sizes import ReplicasSet
 from holdfast.kube import Cluster
 from holdfast.observer.install import NAMESPACE
 from holdfast.observer.load import Generator, LoadPlan, LoadRun
 from holdfast.observer.probe_pods import ProbePods
 from holdfast.profiles.model import Allow
-from holdfast.profiles.observer import Source
+from holdfast.profiles.observer import ObserverSection
 from holdfast.runner.dry_runs import DryRuns
-from holdfast.runner.in_cluster.job import Job
+from holdfast.runner.in_cluster.job import RunnerJob
 from holdfast_lab.embedded.layout import Folders
 from holdfast_lab.embedded.prebuilt import Prebuilt
 from support.tests.acceptance.conftest import BEHAVE, HOLDFAST
@@ -41,7 +41,7 @@ from support.tests.acceptance.strict.control_plane import running, until
 pytestmark = pytest.mark.acceptance
 
 HOME, NODES, IMAGE = "site", ("one", "two"), "approved.invalid/site:latest"
-SOURCE = Source(image="holdfast/observer:1")
+SOURCE = ObserverSection(image="holdfast/observer:1")
 HANDS = JobSettings("run", SOURCE)
 POLICIES = yaml.safe_load((Path(__file__).parent / "strict/policies.yaml").read_text())
 PROFILE = {
@@ -164,15 +164,15 @@ def _policy(name, policy):
 
 @pytest.fixture(scope="module")
 def lab(tmp_path_factory):
-    route, folder = Prebuilt(Folders.of_user()), tmp_path_factory.mktemp("strict")
-    route.download(Steps())
+    route, folder = Prebuilt(Folders.for_current_user()), tmp_path_factory.mktemp("strict")
+    route.download(ProgressReporter())
     with running(route.bin, folder) as cluster:
         yield Lab(cluster, route.bin, folder)
 
 
 def rush(lab):
     generator = Generator(SOURCE, {"kubernetes.io/arch": "amd64"}, ["part"])
-    return Rush(HOME, LoadRun(lab.cluster, LoadPlan("http://site", 1, 1, {}), generator, "run"))
+    return LoadSpikeFault(HOME, LoadRun(lab.cluster, LoadPlan("http://site", 1, 1, {}), generator, "run"))
 
 
 def drain(lab):
@@ -181,7 +181,7 @@ def drain(lab):
 
 def release(_):
     change = {"spec": {"containers": [{"name": "site", "image": missing_image(IMAGE)}]}}
-    return Released(HOME, "site", change, "a version that cannot start", 10, defective=True)
+    return RolloutFault(HOME, "site", change, "a version that cannot start", 10, defective=True)
 
 
 def test_where_nothing_is_denied_the_dry_runs_skip_nothing_and_change_nothing(lab):
@@ -196,7 +196,7 @@ def test_autopilot_and_aks_admit_everything_but_the_node_agent(lab):
     with lab.under("autopilot-keys", "autopilot-host", "aks-probes"):
         code, _, skipped = lab.check()
         dry = DryRuns(lab.cluster, SOURCE, HOME)
-        for ask in (dry.load, dry.in_cluster, dry.probe_pods):
+        for ask in (dry.load_generator, dry.in_cluster, dry.probe_pods):
             ask()
     assert (code, set(skipped.values())) == (ExitCode.OK, {"autopilot-host"})
     assert {"WB-105", "WB-112"} <= skipped.keys()
@@ -285,19 +285,19 @@ def test_a_denied_fault_is_a_skip_that_has_changed_nothing(lab, policy, fault):
 def test_an_old_violation_that_a_fault_leaves_as_it_is_skips_nothing(lab):
     with lab.under("kyverno-no-new-latest", "no-deployments"):
         dry = DryRuns(lab.cluster, SOURCE, HOME)
-        dry.release("deployments", "site", {"metadata": {"annotations": {"released": "again"}}})
-        dry.size("deployments", "site", lambda now: now + 1, "scale")
-    assert dry.untried == {}
+        dry.rollout("deployments", "site", {"metadata": {"annotations": {"released": "again"}}})
+        dry.scaling("deployments", "site", lambda now: now + 1, "scale")
+    assert dry.unchecked == {}
 
 
 def test_the_other_objects_are_skips_too(lab):
     with lab.under("autopilot-host", "kyverno-ephemeral", "no-namespaces"):
         with pytest.raises(Skipped, match="against autopilot-host"):
-            ArmedJob("agent", "run", SOURCE).start(lab.cluster, {"seconds": 1}, *placed_on(NODES[0]))
+            ArmedJob("agent", "run", SOURCE).start(lab.cluster, {"seconds": 1}, *agent_pod_settings(NODES[0]))
         with pytest.raises(Skipped, match=r"against kyverno-ephemeral.*init process"):
-            ephemeral.attach(lab.cluster, Place(HOME, lab.pods[0], "site"), SOURCE.image, "it has no shell")
+            ephemeral.attach(lab.cluster, ContainerRef(HOME, lab.pods[0], "site"), SOURCE.image, "it has no shell")
         with pytest.raises(Skipped, match="against no-namespaces"):
             ProbePods(lab.cluster, "run", lambda *_: None, SOURCE).add("a probe", HOME, "probe")
     refused = pytest.raises(Refusal, match=r"against no-jobs.*--in-cluster")
-    with lab.under("no-jobs"), refused, Job(lab.cluster, "suite").running(SOURCE):
+    with lab.under("no-jobs"), refused, RunnerJob(lab.cluster, "suite").running(SOURCE):
         pass

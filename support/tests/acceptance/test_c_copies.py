@@ -15,10 +15,10 @@ from holdfast.base.paths import project_dir
 from holdfast.base.waiting import SYSTEM_CLOCK
 from holdfast.faults.copies import COPY
 from holdfast.faults.intents import read_all
-from holdfast.faults.janitor_agent.polling import SILENT_S
+from holdfast.faults.janitor_agent.polling import LEASE_TIMEOUT_S
 from holdfast.faults.janitor_agent.removing import ROLE
 from holdfast.kube import Cluster, Json
-from holdfast.kube.selectors import as_text
+from holdfast.kube.selectors import format_selector
 from holdfast.kube.workloads import is_ready
 from holdfast.profiles.observer import OWN_IMAGE
 from holdfast_lab.systems import SETUPS
@@ -30,7 +30,7 @@ pytestmark = [pytest.mark.acceptance, pytest.mark.usefixtures("delivered")]
 HOME, PLACE = "single", "single-restore"
 KINDS = ("pods", "persistentvolumeclaims", "services", "secrets", "configmaps", "networkpolicies")
 UNTIL_COPY_S = 400.0  # the agents start, and a round of the backup passes
-REMOVED_S = SILENT_S + 90.0
+REMOVED_S = LEASE_TIMEOUT_S + 90.0
 
 
 @pytest.fixture(scope="module")
@@ -62,7 +62,9 @@ def kubeconfig(run: Run, profile: str, tmp_path: Path) -> Iterator[Path]:
 
 def of_the_copy(cluster: Cluster) -> list[str]:
     """List the restored copy's objects and volumes, the janitor's roles for them, and the fault records."""
-    objects = [(kind, item) for kind in KINDS for item in cluster.list(kind, None, as_text({"matchLabels": COPY}))]
+    objects = [
+        (kind, item) for kind in KINDS for item in cluster.list(kind, None, format_selector({"matchLabels": COPY}))
+    ]
     objects += [(kind, item) for kind in KINDS[:2] for item in cluster.list(kind, PLACE)]
     named = f"metadata.name={ROLE}"
     objects += [(kind, item) for kind in ("roles", "rolebindings") for item in cluster.list(kind, fields=named)]
@@ -109,7 +111,7 @@ def test_the_copy_of_a_killed_drill_is_isolated_and_then_removed(
         drill.wait()
     killed, left = SYSTEM_CLOCK.now(), {name.partition("/")[0] for name in of_the_copy(cluster)}
     assert left >= {*KINDS, "roles", "volumes"}, log.read_text()
-    assert within(SILENT_S, lambda: any(map(is_ready, cluster.list("pods", PLACE))))
+    assert within(LEASE_TIMEOUT_S, lambda: any(map(is_ready, cluster.list("pods", PLACE))))
     [copy], live = cluster.list("pods", PLACE), cluster.get("pods", "postgres-0", HOME)
     assert (reaches(cluster, copy, copy), reaches(cluster, live, live)) == (True, True)
     assert (reaches(cluster, copy, live), reaches(cluster, live, copy)) == (False, False)

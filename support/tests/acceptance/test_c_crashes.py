@@ -7,12 +7,12 @@ from hamcrest import equal_to
 
 from holdfast.base.waiting import eventually
 from holdfast.faults.crashes import PodsKilled, ProcessesKilled
-from holdfast.faults.processes import Place
+from holdfast.faults.processes import ContainerRef
 from holdfast.faults.scripts import Processes
 from holdfast.kube.workloads import is_ready
 from holdfast.observer.install import RESTRICTED
 from holdfast.profiles.observer import OWN_IMAGE
-from holdfast.stores.redis.cluster import SERVER as REDIS_SERVER
+from holdfast.stores.redis.cluster import SERVER_PROCESSES as REDIS_SERVER
 from support.tests.acceptance.accounts import administrator
 
 pytestmark = [pytest.mark.acceptance, pytest.mark.every_time]
@@ -72,7 +72,7 @@ def strike(cluster, fault):
 
 
 def crash(cluster, name, which=Processes.APPLICATION):
-    proof = strike(cluster, ProcessesKilled(Place(LAB, name, "c0"), [which]))
+    proof = strike(cluster, ProcessesKilled(ContainerRef(LAB, name, "c0"), [which]))
 
     def statuses():
         return cluster.get("pods", name, LAB)["status"]["containerStatuses"]

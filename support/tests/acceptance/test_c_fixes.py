@@ -9,10 +9,10 @@ import pytest
 
 from holdfast.base.errors import ExitCode
 from holdfast.base.paths import project_dir
-from holdfast.base.progress import Steps
+from holdfast.base.progress import ProgressReporter
 from holdfast.report import report
 from holdfast.report.stored_explanation import explanation_in
-from holdfast.report.verdict import last_told
+from holdfast.report.verdict import read_raw_results
 from holdfast_lab import delivery, prove
 from holdfast_lab.embedded.platform import EmbeddedProvider
 from holdfast_lab.sabotage import Saboteur
@@ -50,14 +50,14 @@ def broken(run, name: str) -> str:
     system, sabotage = (
         (None, None)
         if name in SETUPS
-        else next(variant for variant in prove.variants([name]) if variant[0].name in SETUPS)
+        else next(variant for variant in prove.select_variants([name]) if variant[0].name in SETUPS)
     )
     up = run(HOLDFAST, "up", "--with", system.name if system else name)
     assert up.code == ExitCode.OK, up.trouble
     if not sabotage:
         return name
-    Saboteur(system, EmbeddedProvider(), Steps()).apply(sabotage)
-    delivery.unmark(system, EmbeddedProvider())
+    Saboteur(system, EmbeddedProvider(), ProgressReporter()).apply(sabotage)
+    delivery.unmark_sabotaged(system, EmbeddedProvider())
     return str(project_dir() / sabotage.profile) if sabotage.profile else system.name
 
 
@@ -67,7 +67,9 @@ def test_the_printed_fix_turns_it_green(run, name, selection, codes):
     red = run(HOLDFAST, "--profile", broken(run, name), "test", *selection, env=EMBEDDED)
     assert red.code == ExitCode.PROMISE_BROKEN, red.trouble
     (advice,) = (
-        explanation_in(result).advice for result in last_told(report.newest_results()) if result["status"] == "failed"
+        explanation_in(result).advice
+        for result in read_raw_results(report.newest_results())
+        if result["status"] == "failed"
     )
     changes = [
         change for change in advice.changes if "unless that has `at_least`" not in change.text
@@ -77,5 +79,5 @@ def test_the_printed_fix_turns_it_green(run, name, selection, codes):
     for command in (*(change.copy for change in changes), advice.prove):
         ran = run("sh", "-c", command, env={"PATH": EMBEDDED["PATH"]})
         assert ran.code == ExitCode.OK, f"{command}\n{ran.trouble}"
-    ran = [result["status"] for result in last_told(report.newest_results()) if result["status"] != "skipped"]
+    ran = [result["status"] for result in read_raw_results(report.newest_results()) if result["status"] != "skipped"]
     assert ran == ["passed"]

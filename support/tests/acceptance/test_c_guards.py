@@ -19,15 +19,15 @@ from holdfast.faults.base import Fault, FaultRunner
 from holdfast.faults.crashes import PodsKilled
 from holdfast.faults.nodes import NodeFault
 from holdfast.faults.pods import PodDeleted, PodsEvicted
-from holdfast.faults.processes import Place, ProcessesFrozen
-from holdfast.faults.releases import Released
+from holdfast.faults.processes import ContainerRef, ProcessesFrozen
+from holdfast.faults.releases import RolloutFault
 from holdfast.faults.sizes import ReplicasSet
 from holdfast.kube import Cluster
 from holdfast.observer.install import NAMESPACE
 from holdfast.profiles import Profile
-from holdfast.profiles.differences import Lacks
+from holdfast.profiles.overrides import Lacks
 from holdfast.runner import rbac
-from holdfast.runner.equipment import guards_of, open_fault_session
+from holdfast.runner.cluster_setup import create_guards, open_fault_session
 from holdfast.stores.postgres.cluster import SERVER
 from holdfast_lab.embedded.platform import EmbeddedProvider
 from support.tests.acceptance import accounts
@@ -40,21 +40,21 @@ from support.tests.acceptance.guards_lab import (
     RUN,
     Situation,
     build,
-    claim_going,
     clear,
     cordoned,
     forbidden,
-    going,
-    janitor_away,
-    joined_by,
+    janitor_scaled_to_zero,
     labelled,
-    leaving,
-    lifeless,
-    opened,
+    missing_replica,
     paused,
     safe,
-    short,
-    unwatched,
+    terminating_claim,
+    terminating_namespace,
+    terminating_pod,
+    with_active_faults,
+    with_extra_pod,
+    without_janitor,
+    without_lease,
 )
 from support.tests.fakes.faults_fakes import Sweep
 from support.tests.fakes.shop_profile import SHOP
@@ -71,7 +71,7 @@ def deleted(pod: str = "db-0", namespace: str = LAB) -> Fault:
 
 
 def frozen(*numbers: int, seconds: float = 45) -> Fault:
-    return ProcessesFrozen([Place(LAB, f"db-{number}", "postgres") for number in numbers], [SERVER], seconds)
+    return ProcessesFrozen([ContainerRef(LAB, f"db-{number}", "postgres") for number in numbers], [SERVER], seconds)
 
 
 def powerless(machine: str, seconds: float = 45) -> Fault:
@@ -107,7 +107,13 @@ CASES = [
     ),
     Case("empty opt-in in the profile", "has not opted in to faults", kube={"fault_label": ""}),
     Case("no such namespace", "no namespace moon", fault=lambda: deleted("x", "moon"), kube={"namespace": "moon"}),
-    Case("namespace is going", "being removed", going, lambda: deleted("x", GOING), kube={"namespace": GOING}),
+    Case(
+        "namespace is going",
+        "being removed",
+        terminating_namespace,
+        lambda: deleted("x", GOING),
+        kube={"namespace": GOING},
+    ),
     Case("namespace default", "never injects faults", fault=lambda: deleted("x", "default")),
     Case("namespace kube-system", "never injects faults", fault=lambda: deleted("etcd", "kube-system")),
     Case("namespace kube-public", "never injects faults", fault=lambda: deleted("x", "kube-public")),
@@ -117,7 +123,7 @@ CASES = [
         "one of two places elsewhere",
         f"targets the namespace {OTHER}, but",
         fault=lambda: ProcessesFrozen(
-            [Place(LAB, "db-0", "postgres"), Place(OTHER, "foreign", "postgres")], [SERVER], 9
+            [ContainerRef(LAB, "db-0", "postgres"), ContainerRef(OTHER, "foreign", "postgres")], [SERVER], 9
         ),
     ),
     # The cluster
@@ -142,7 +148,7 @@ CASES = [
         "may not release",
         "may not patch deployments",
         forbidden("patch", "deployments", LAB),
-        lambda: Released(LAB, "app", {}, "version 2", 9),
+        lambda: RolloutFault(LAB, "app", {}, "version 2", 9),
     ),
     Case("may not write intents", "create configmaps", forbidden("create", "configmaps", NAMESPACE)),
     Case("may not strike out intents", "delete configmaps", forbidden("delete", "configmaps", NAMESPACE)),
@@ -152,52 +158,56 @@ CASES = [
     Case("may not see intents", "could not be completed", forbidden("list", "configmaps", NAMESPACE)),
     Case("may not see namespaces", "could not be completed", forbidden("get", "namespaces", None)),
     # Other faults and runs
-    Case("fault of another run", "still active", opened("other")),
-    Case("fault of another run, ours beside it", "still active", opened("other"), alongside=True),
-    Case("own fault not meant", "still active", opened(RUN)),
-    Case("same target hit twice", "still active", opened(RUN, f"{LAB}/db-0 (by force)"), alongside=True),
-    Case("too many at once", "4 faults are already active", opened(RUN, count=4), alongside=True),
-    Case("machine while a fault is open", "still active", opened("other"), lambda: powerless("holdfast-2")),
+    Case("fault of another run", "still active", with_active_faults("other")),
+    Case("fault of another run, ours beside it", "still active", with_active_faults("other"), alongside=True),
+    Case("own fault not meant", "still active", with_active_faults(RUN)),
+    Case("same target hit twice", "still active", with_active_faults(RUN, f"{LAB}/db-0 (by force)"), alongside=True),
+    Case("too many at once", "4 faults are already active", with_active_faults(RUN, count=4), alongside=True),
+    Case("machine while a fault is open", "still active", with_active_faults("other"), lambda: powerless("holdfast-2")),
     # Lease is missing
-    Case("no Lease", "Lease is missing", lifeless),
-    Case("no janitor", "Lease is missing", unwatched),
-    Case("janitor away", "The janitor", janitor_away),
+    Case("no Lease", "Lease is missing", without_lease),
+    Case("no janitor", "Lease is missing", without_janitor),
+    Case("janitor away", "The janitor", janitor_scaled_to_zero),
     # The system is not whole
-    Case("instance without a machine", "late in", joined_by("late", "Pending", nodeSelector=NOWHERE)),
+    Case("instance without a machine", "late in", with_extra_pod("late", "Pending", nodeSelector=NOWHERE)),
     Case(
         "instance that does not answer",
         "deaf in",
-        joined_by("deaf", "Running", container={"readinessProbe": {"exec": {"command": ["false"]}}}),
+        with_extra_pod("deaf", "Running", container={"readinessProbe": {"exec": {"command": ["false"]}}}),
     ),
-    Case("instance leaving", "db-1 in", leaving),
-    Case("target leaving, beside another", "db-1 is not ready", leaving, lambda: deleted("db-1"), alongside=True),
-    Case("instance not made yet", "app in holdfast-lab has 1 of 2 replicas", short),
+    Case("instance leaving", "db-1 in", terminating_pod),
+    Case(
+        "target leaving, beside another", "db-1 is not ready", terminating_pod, lambda: deleted("db-1"), alongside=True
+    ),
+    Case("instance not made yet", "app in holdfast-lab has 1 of 2 replicas", missing_replica),
     Case("nothing is there", "have no pods in", fault=lambda: PodsKilled(EMPTY, ["db-0"]), kube={"namespace": EMPTY}),
     # What would not come back
-    Case("claim going", "data is being deleted", claim_going),
-    Case("claim going, and a machine goes", "data is being deleted", claim_going, lambda: powerless("holdfast-2")),
+    Case("claim going", "data is being deleted", terminating_claim),
+    Case(
+        "claim going, and a machine goes", "data is being deleted", terminating_claim, lambda: powerless("holdfast-2")
+    ),
     Case("machine cordoned", "is cordoned, so db-1 might not come back", cordoned, lambda: deleted("db-1")),
-    Case("paused", "app is paused", paused, lambda: Released(LAB, "app", {}, "version 2", 9)),
+    Case("paused", "app is paused", paused, lambda: RolloutFault(LAB, "app", {}, "version 2", 9)),
     # Reach
     Case("no such instance", "no pod db-9", fault=lambda: deleted("db-9")),
     Case(
         "an instance of no part",
         "none of the profile's workloads",
-        joined_by("alien", "Running", owned=False),
+        with_extra_pod("alien", "Running", owned=False),
         lambda: deleted("alien"),
     ),
     Case("all of a part", "leave database without a healthy pod", fault=lambda: frozen(0, 1, 2), destructive=False),
     Case(
         "all of a part but a finished one",
         "leave database without a healthy pod",
-        joined_by("done", "Succeeded", container={"command": ["true"]}, restartPolicy="Never"),
+        with_extra_pod("done", "Succeeded", container={"command": ["true"]}, restartPolicy="Never"),
         lambda: frozen(0, 1, 2),
         destructive=False,
     ),
     Case(
         "all of a part but one without a machine",
         "leave database without a healthy pod",
-        joined_by("late", "Pending", nodeSelector=NOWHERE),
+        with_extra_pod("late", "Pending", nodeSelector=NOWHERE),
         lambda: frozen(0, 1, 2),
         alongside=True,
         destructive=False,
@@ -262,7 +272,7 @@ def test_there_are_at_least_forty_distinct_cases() -> None:
 
 @pytest.mark.parametrize("case", CASES, ids=lambda case: case.name)
 def test_a_refusal_changes_nothing_on_the_server(case: Case, audit: Audit) -> None:
-    runner = FaultRunner(audit.account, guards_of(audit.account, profile(case), RUN), RUN)
+    runner = FaultRunner(audit.account, create_guards(audit.account, profile(case), RUN), RUN)
     with case.situation(administrator(), audit.account):
         refuses(audit, lambda: runner.inject(case.fault(), alongside=case.alongside), case.words)
 
@@ -278,9 +288,9 @@ def test_a_safe_fault_is_injected_and_appears_in_the_audit_log(audit: Audit) -> 
 
     Neither an evicted pod is an obstacle nor somebody else's that cannot start.
     """
-    runner = FaultRunner(audit.account, guards_of(audit.account, profile(Case("", "")), RUN), RUN)
-    failed = joined_by("broken", "Failed", container={"command": ["false"]}, restartPolicy="Never")
-    foreign = joined_by("foreign", "Pending", owned=False, nodeSelector=NOWHERE)
+    runner = FaultRunner(audit.account, create_guards(audit.account, profile(Case("", "")), RUN), RUN)
+    failed = with_extra_pod("broken", "Failed", container={"command": ["false"]}, restartPolicy="Never")
+    foreign = with_extra_pod("foreign", "Pending", owned=False, nodeSelector=NOWHERE)
     with failed(administrator(), audit.account), foreign(administrator(), audit.account):
         requests = audit.changes_during(lambda: runner.inject(deleted("db-2")))
     assert any(request.startswith(f"delete /api/v1/namespaces/{LAB}/pods/db-2") for request in requests), requests

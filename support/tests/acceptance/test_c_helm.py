@@ -9,7 +9,7 @@ import pytest
 import yaml
 
 from holdfast.base.paths import cache_dir, shipped_dir, state_dir
-from holdfast.base.progress import Steps
+from holdfast.base.progress import ProgressReporter
 from holdfast.checks.workloads.rollout import missing_image
 from holdfast.faults import intents
 from holdfast.faults.lease import LABEL
@@ -45,7 +45,7 @@ class Site:
     def __init__(self, run, folder, kind):
         self.run, self.folder, self.kind, self.cluster = run, folder, kind, administrator()
         self._helm = conda.Environment("helm", ["kubernetes-helm>=4,<5"], cache_dir())
-        self._helm.install(Steps())
+        self._helm.install(ProgressReporter())
         profile = {
             "promises": ["web"],
             "cluster": {"namespace": HOME},

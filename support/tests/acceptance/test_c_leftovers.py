@@ -14,7 +14,7 @@ from pathlib import Path
 import pytest
 
 from holdfast.base.paths import project_dir, state_dir
-from holdfast.base.settings import new_run
+from holdfast.base.settings import new_run_id
 from holdfast.faults.lease import LABEL
 from holdfast.observer.install import NAMESPACE
 from holdfast.profiles.observer import OWN_IMAGE
@@ -57,7 +57,7 @@ def has_lease(name: str) -> bool:
 
 
 def test_the_records_of_a_killed_run_are_named_until_they_are_forgotten(run: Run, tmp_path: Path) -> None:
-    killed, following, profile = new_run(), new_run(), tmp_path / "notes.yaml"
+    killed, following, profile = new_run_id(), new_run_id(), tmp_path / "notes.yaml"
     usual = files("holdfast_examples").joinpath("setups/notes/profile.yaml").read_text()
     profile.write_text(f"{usual}observer: {{image: '{OWN_IMAGE}'}}\n")
     notes = {"HOLDFAST_PROFILE": str(profile), "HOLDFAST_PLATFORM": "existing"}

@@ -11,11 +11,11 @@ import pytest
 from holdfast.base.errors import Refusal
 from holdfast.faults import intents
 from holdfast.faults.base import Fault, FaultRunner
-from holdfast.faults.changes import Change
+from holdfast.faults.changes import SpecChange
 from holdfast.faults.halt import halt
 from holdfast.faults.intents import ByPatch
 from holdfast.faults.lease import RunLease
-from holdfast.faults.releases import Released, rolled_out
+from holdfast.faults.releases import RolloutFault, rolled_out
 from holdfast.faults.sizes import ReplicasSet, ScaledDown
 from holdfast_lab import kubectl
 from holdfast_lab.embedded.platform import EmbeddedProvider
@@ -78,7 +78,7 @@ class App:
         return body["spec"], owners_of(body)
 
     def released(self):
-        return Released(LAB, self.name, RELEASE, "version 2", 60, workload=self.kind)
+        return RolloutFault(LAB, self.name, RELEASE, "version 2", 60, workload=self.kind)
 
 
 def run_kubectl(*words, stdin=None):
@@ -131,7 +131,7 @@ def test_a_deployment_during_the_fault_stays_and_makes_the_result_inconclusive(c
         workload.container |= {"image": "web:2", "env": [*ENV[:2], {"name": "D", "value": "d"}], "args": ["serve"]}
         workload.apply("--force-conflicts")
     with pytest.raises(Refusal, match="Inconclusive"):
-        faults.demand_effect()
+        faults.require_faults_in_effect()
     end()
     assert repr(app.state()).replace(app.name, twin.name) == repr(twin.state())
 
@@ -151,7 +151,7 @@ def test_what_others_add_beside_the_fault_stays(cluster, faults, end):
     app = App(cluster)
     faults.inject(app.released())
     run_kubectl("rollout", "restart", f"deployment/{app.name}")
-    faults.demand_effect()
+    faults.require_faults_in_effect()
     end()
     template = app.read()["spec"]["template"]
     assert list(template["metadata"].pop("annotations")) == ["kubectl.kubernetes.io/restartedAt"]
@@ -165,7 +165,7 @@ def test_a_correction_through_the_scale_subresource_stays_and_is_judged(cluster,
     app = App(cluster, replicas=2)
     faults.inject(ReplicasSet(LAB, app.name, 7))
     run_kubectl("scale", f"deployment/{app.name}", f"--replicas={size}")
-    faults.demand_effect()
+    faults.require_faults_in_effect()
     end()
     assert app.read()["spec"]["replicas"] == size
 
@@ -175,7 +175,7 @@ def test_a_correction_by_gitops_does_not_pass_for_the_autoscalers(cluster, fault
     faults.inject(ReplicasSet(LAB, app.name, 7))
     app.apply("--force-conflicts")
     with pytest.raises(Refusal, match="Inconclusive"):
-        faults.demand_effect()
+        faults.require_faults_in_effect()
     faults.end_all()
     assert app.state() == app.before
 
@@ -184,10 +184,10 @@ def test_the_rules_of_a_network_policy_return_to_their_manager(cluster):
     spec = {"podSelector": {}, "ingress": [{"from": [{"podSelector": {"matchLabels": {"app": "a"}}}]}]}
     applied({"apiVersion": "networking.k8s.io/v1", "kind": "NetworkPolicy", "metadata": {"name": "in"}, "spec": spec})
     before = cluster.get("networkpolicies", "in", LAB)
-    change = Change(
+    change = SpecChange(
         LAB, "networkpolicies", before, "ingress", [{"from": [{"podSelector": {"matchLabels": {"app": "b"}}}]}]
     )
-    change.make(cluster)
+    change.inject(cluster)
     assert owners_of(change.read(cluster)) != owners_of(before)
     change.revert(cluster)
     assert (change.read(cluster)["spec"], owners_of(change.read(cluster))) == (before["spec"], owners_of(before))

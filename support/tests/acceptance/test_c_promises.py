@@ -14,7 +14,7 @@ import pytest
 
 from holdfast.base.paths import default_example, project_dir
 from holdfast.observer import token
-from holdfast.observer.observer import Agent
+from holdfast.observer.observer import AgentClient
 from holdfast.profiles.files import file_of
 from holdfast.report import folders
 from holdfast_lab import kubectl
@@ -133,7 +133,7 @@ def _probing() -> dict[str, int]:
     cluster, found = accounts.administrator(), {}
     for pod in cluster.list("pods", "holdfast", "holdfast.dev/role=observer"):
         name = pod["metadata"]["name"]
-        agent = Agent(cluster, pod["spec"]["nodeName"], name, headers=token.headers_for(cluster, pod))
+        agent = AgentClient(cluster, pod["spec"]["nodeName"], name, headers=token.headers_for(cluster, pod))
         if running := agent.call("GET", "clock", None, 10)["running"]:
             found[name] = running
     return found

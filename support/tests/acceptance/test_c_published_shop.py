@@ -11,13 +11,13 @@ import pytest
 import yaml
 
 from holdfast.base.paths import project_dir
-from holdfast.base.progress import Steps
+from holdfast.base.progress import ProgressReporter
 from holdfast.report import folders
 from holdfast.report.verdict import read_results
-from holdfast_examples.jewelry_shop.binding.shops import description, new_people
+from holdfast_examples.jewelry_shop.binding.shops import generate_users, new_shop_body
 from holdfast_lab import commands, delivery, kubectl, systems
 from holdfast_lab.sabotage import Saboteur, catalogue
-from support.tests.acceptance.conftest import BEHAVE, Ran, Run, ask_database
+from support.tests.acceptance.conftest import BEHAVE, CommandOutcome, Run, ask_database
 
 pytestmark = pytest.mark.acceptance
 SHOP = systems.ExampleSystem("jewelry-shop")
@@ -26,19 +26,19 @@ PUBLISHED = project_dir() / SHUT.profile
 
 
 def in_the_shop(*words: str, stdin: str | None = None) -> str:
-    return kubectl.run(commands.own_platform(), ["--namespace", SHOP.namespace, *words], stdin=stdin)
+    return kubectl.run(commands.local_platform(), ["--namespace", SHOP.namespace, *words], stdin=stdin)
 
 
 @pytest.fixture(scope="module", autouse=True)
 def _doors_shut() -> Iterator[None]:
-    delivery.deliver(SHOP, commands.own_platform(), Steps())
-    saboteur = Saboteur(SHOP, commands.own_platform(), Steps())
+    delivery.deploy(SHOP, commands.local_platform(), ProgressReporter())
+    saboteur = Saboteur(SHOP, commands.local_platform(), ProgressReporter())
     saboteur.apply(SHUT)
     yield
     saboteur.remove(SHUT)
 
 
-def passing(run: Run, profile: Path, tags: str) -> tuple[Ran, set[str]]:
+def passing(run: Run, profile: Path, tags: str) -> tuple[CommandOutcome, set[str]]:
     """A run, and the promises of which a scenario has passed. Not `holdfast test`, which would open the doors again."""
     folder = folders.new_run_dir("published")
     ran = run(BEHAVE, "--tags", tags, env={"HOLDFAST_PROFILE": str(profile), folders.RUN_DIR_VARIABLE: str(folder)})
@@ -69,8 +69,8 @@ def test_existing_shops_serve_one_scenario_after_the_other(run: Run, tmp_path: P
     profile, passwords, shops = yaml.safe_load(PUBLISHED.read_text()), {}, []
     command = profile["own"].pop("open_shop")
     for slug in (f"e2e-existing-{secrets.token_hex(3)}" for _ in range(2)):
-        people = dict(zip(("owner", "salesperson"), new_people(slug), strict=True))
-        line = json.dumps(description("Kept for tests", slug, *people.values()))
+        people = dict(zip(("owner", "salesperson"), generate_users(slug), strict=True))
+        line = json.dumps(new_shop_body("Kept for tests", slug, *people.values()))
         in_the_shop("exec", "-i", "deployment/django", "--", *command, stdin=f"{line}\n")
         passwords |= {person.username: person.password for person in people.values()}
         shops.append(

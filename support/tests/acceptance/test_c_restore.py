@@ -20,8 +20,8 @@ from holdfast_lab import kubectl
 from holdfast_lab.embedded.platform import EmbeddedProvider
 from support.tests.acceptance.accounts import administrator
 from support.tests.acceptance.conftest import HOLDFAST, LONGEST_S, leader_of_database, within
-from support.tests.stores.lab import free_port, until
-from support.tests.stores.postgres_lab import USER, Members
+from support.tests.stores.lab import free_port, wait_until
+from support.tests.stores.postgres_lab import USER, PostgresServers
 
 pytestmark = pytest.mark.acceptance
 
@@ -107,11 +107,11 @@ def _rows_after_a_plain_restore(files: Files, ledger: str) -> int:
             f"-p {port} -k {name} -c listen_addresses= -c external_pid_file={name}/pid -c hba_file={name}/hba "
             "-c ident_file=/dev/null -c hot_standby=off"
         )
-        server = Members(folder)
+        server = PostgresServers(folder)
         server.run("pg_ctl", "start", "--pgdata=data", "--silent", f"--options={settings}")
         try:
             place = {"host": name, "port": port, "user": "postgres", "dbname": "jewelry_shop"}
-            until(lambda: psycopg.connect(**place).close() is None, "the end of the recovery")
+            wait_until(lambda: psycopg.connect(**place).close() is None, "the end of the recovery")
             with psycopg.connect(**place) as connection:
                 return connection.execute(
                     "SELECT count(*) FROM probe.ledger WHERE ledger_id = %s", [ledger]

@@ -10,15 +10,15 @@ import pytest
 import yaml
 
 from holdfast.base.errors import ExitCode
-from holdfast.base.settings import new_run
+from holdfast.base.settings import new_run_id
 from holdfast.kube import Cluster
 from holdfast.profiles.files import file_of
 from holdfast.report import folders as places
-from holdfast.report.verdict import Result, read_results
+from holdfast.report.verdict import ScenarioResult, read_results
 from holdfast.runner.conclusion import scenarios_by_promise
 from support.tests.acceptance import accounts
 from support.tests.acceptance.accounts import Audit
-from support.tests.acceptance.conftest import BEHAVE, HOLDFAST, Run, refused, within
+from support.tests.acceptance.conftest import BEHAVE, HOLDFAST, Run, assert_refused, within
 
 pytestmark = pytest.mark.acceptance
 
@@ -48,7 +48,9 @@ def test_scenarios_without_faults_need_only_the_look_permissions(run: Run, roles
     try:
         ran = run(BEHAVE, "--tags", "@smoke or @JS-207", env={"HOLDFAST_KUBECONFIG": str(config)})
         assert ran.code == 0, ran.trouble
-        refused(run(BEHAVE, "--tags", "@JS-1152", env={"HOLDFAST_KUBECONFIG": str(config)}), ExitCode.MISSING_RIGHT)
+        assert_refused(
+            run(BEHAVE, "--tags", "@JS-1152", env={"HOLDFAST_KUBECONFIG": str(config)}), ExitCode.MISSING_RIGHT
+        )
     finally:  # the next test is not about this one's mistakes
         accounts.grant(roles)
 
@@ -58,11 +60,11 @@ def test_an_in_cluster_run_has_enough_permissions_and_survives_losing_its_pod(ru
     """Losses of instances with all that is needed to mend them, and strangers."""
     cluster, selector = accounts.administrator(), "holdfast.dev/role=suite"
 
-    def results() -> list[Result]:
+    def results() -> list[ScenarioResult]:
         folders = (places.reports_dir() / "runs").glob(f"*-{name}/results")
         return [result for folder in folders for result in read_results(folder)]
 
-    name, words = new_run(), ["test", "--in-cluster", "--tags", "@JS-1152 or @JS-903"]
+    name, words = new_run_id(), ["test", "--in-cluster", "--tags", "@JS-1152 or @JS-903"]
     with ThreadPoolExecutor() as pool:
         running = pool.submit(run, HOLDFAST, *words, env={"HOLDFAST_RUN": name})
         within(600, lambda: running.done() or bool(results()))  # seconds: the load generator may have to be built
@@ -82,7 +84,7 @@ def test_a_right_that_is_missing_stops_the_run_before_it_begins(run: Run, config
 
     def try_to_run() -> None:
         ran = run(BEHAVE, "--tags", "@JS-1152", env={"HOLDFAST_KUBECONFIG": str(config)})
-        refused(ran, ExitCode.MISSING_RIGHT, "create pods/eviction in jewelry-shop", "holdfast rights")
+        assert_refused(ran, ExitCode.MISSING_RIGHT, "create pods/eviction in jewelry-shop", "holdfast rights")
 
-    with accounts.without(account, "create", "pods", SYSTEM, "eviction"):
+    with accounts.without_permission(account, "create", "pods", SYSTEM, "eviction"):
         assert audit.changes_during(try_to_run) == []

@@ -9,18 +9,18 @@ from pathlib import Path
 import pytest
 
 from holdfast.base.errors import ExitCode
-from holdfast.base.settings import new_run
+from holdfast.base.settings import new_run_id
 from holdfast.report import folders
 from holdfast.report.verdict import RunVerdict
-from holdfast.runner.conclusion import verdict_of
+from holdfast.runner.conclusion import read_run_verdict
 from support.tests.acceptance import accounts
-from support.tests.acceptance.conftest import BEHAVE, HOLDFAST, Ran, Run
+from support.tests.acceptance.conftest import BEHAVE, HOLDFAST, CommandOutcome, Run
 
 pytestmark = [pytest.mark.acceptance, pytest.mark.usefixtures("_examples_asleep", "delivered")]
 
 TAGS = {"patroni": "@smoke or @PG-110", "sentinel": "@smoke or @RD-105 or @RD-107"}
 ASYNCHRONOUS = "replicas are asynchronous"
-Outside = Callable[[str], tuple[Ran, RunVerdict]]
+Outside = Callable[[str], tuple[CommandOutcome, RunVerdict]]
 
 
 @pytest.fixture(scope="module")
@@ -38,10 +38,10 @@ def outside(run: Run, tmp_path_factory: pytest.TempPathFactory) -> Outside:
     """The run of a set-up from this machine; made once, since a red verdict takes its whole time."""
 
     @cache
-    def judged(name: str) -> tuple[Ran, RunVerdict]:
+    def judged(name: str) -> tuple[CommandOutcome, RunVerdict]:
         folder = tmp_path_factory.mktemp(name)
         ran = run(BEHAVE, "--tags", TAGS[name], env={"HOLDFAST_PROFILE": name, "HOLDFAST_RUN_DIR": str(folder)})
-        return ran, verdict_of(folder / "results")
+        return ran, read_run_verdict(folder / "results")
 
     return judged
 
@@ -54,7 +54,7 @@ def test_the_verdicts_are_true(outside: Outside, name: str, kept: list[str], bro
     ran, verdict = outside(name)
     assert sorted(judged.id for judged in verdict.judged if judged.state == "kept") == kept, ran.text
     assert [judged.id for judged in verdict.judged if judged.state in ("broken", "not known")] == list(broken), ran.text
-    assert all(cause in verdict.of(promise).results[0].message for promise, cause in broken.items()), ran.text
+    assert all(cause in verdict.for_promise(promise).results[0].message for promise, cause in broken.items()), ran.text
     assert ran.code == bool(broken)
 
 
@@ -70,10 +70,10 @@ def test_the_verdicts_on_partitions_and_drains_are_true(
 ) -> None:
     tags = " or ".join(f"@{promise}" for promise in (*kept, *broken))
     ran = run(BEHAVE, "--tags", tags, env={"HOLDFAST_PROFILE": name, "HOLDFAST_RUN_DIR": str(tmp_path)})
-    verdict = verdict_of(tmp_path / "results")
+    verdict = read_run_verdict(tmp_path / "results")
     assert [judged.id for judged in verdict.judged if judged.state == "kept"] == kept, ran.text
     assert [judged.id for judged in verdict.judged if judged.state == "broken"] == list(broken), ran.text
-    assert all(cause in verdict.of(promise).results[0].message for promise, cause in broken.items()), ran.text
+    assert all(cause in verdict.for_promise(promise).results[0].message for promise, cause in broken.items()), ran.text
 
 
 def test_the_quick_verdicts_are_the_same_inside_the_cluster(run: Run, outside: Outside) -> None:
@@ -81,7 +81,7 @@ def test_the_quick_verdicts_are_the_same_inside_the_cluster(run: Run, outside: O
         return {judged.id: judged.state for judged in verdict.judged if judged.id != "PG-110"}  # it is no quick one
 
     before, expected = outside("patroni")
-    name, profile = new_run(), {"HOLDFAST_PROFILE": "patroni"}
+    name, profile = new_run_id(), {"HOLDFAST_PROFILE": "patroni"}
     roles = run(HOLDFAST, "rights", env=profile).text
     accounts.grant(roles)
     try:
@@ -90,9 +90,9 @@ def test_the_quick_verdicts_are_the_same_inside_the_cluster(run: Run, outside: O
         accounts.withdraw(roles)
     assert "sending holdfast to the runner pod" in ran.text
     (results,) = (folders.reports_dir() / "runs").glob(f"*-{name}/results")
-    inside = verdict_of(results)
+    inside = read_run_verdict(results)
     assert states(inside) == states(expected), ran.text
-    assert ASYNCHRONOUS in inside.of("PG-104").results[0].message
+    assert ASYNCHRONOUS in inside.for_promise("PG-104").results[0].message
     assert ran.code == before.code == ExitCode.PROMISE_BROKEN
 
 

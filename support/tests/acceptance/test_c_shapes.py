@@ -5,7 +5,7 @@ import shutil
 
 import pytest
 
-from holdfast.runner.conclusion import verdict_of
+from holdfast.runner.conclusion import read_run_verdict
 from holdfast_lab.embedded.system_images import environment_of
 from holdfast_lab.systems import SETUPS
 from support.tests.acceptance.conftest import BEHAVE, HOLDFAST, within
@@ -116,5 +116,6 @@ def test_stores_outside_the_cluster_and_their_website_keep_their_promises(run, s
     ran = run(BEHAVE, "--tags", tags, env={"HOLDFAST_PROFILE": setup, "HOLDFAST_RUN_DIR": str(tmp_path)})
     assert ran.code == 0, ran.trouble
     assert (
-        sorted(promise.id for promise in verdict_of(tmp_path / "results").judged if promise.state == "kept") == kept
+        sorted(promise.id for promise in read_run_verdict(tmp_path / "results").judged if promise.state == "kept")
+        == kept
     ), ran.text

@@ -11,11 +11,11 @@ from holdfast.base.waiting import eventually, throughout
 from holdfast.faults import history
 from holdfast.kube import Cluster, Json
 from holdfast.observer.observer import Observer
-from holdfast.observer.probe_pods import ProbePods, remove_left
+from holdfast.observer.probe_pods import ProbePods, remove_abandoned_namespaces
 from holdfast.profiles import Profile
-from holdfast.profiles.observer import OWN_IMAGE, Source
-from holdfast.scenario.platform.services import Addresses, endpoints_without_listener
-from holdfast.scenario.platform.workloads import Parts
+from holdfast.profiles.observer import OWN_IMAGE, ObserverSection
+from holdfast.scenario.platform.services import ServiceReader, endpoints_without_listener
+from holdfast.scenario.platform.workloads import WorkloadReader
 from support.tests.acceptance.accounts import administrator
 from support.tests.acceptance.conftest import HOLDFAST, Run
 from support.tests.acceptance.guards_lab import deployment, pod
@@ -60,8 +60,10 @@ def service(name: str, target: int | str) -> Json:
 
 
 def test_a_crash_looping_workload_never_counts_as_healthy(cluster: Cluster, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(history, "spans", lambda _: ())  # faults of other tests, just before, would explain it
-    parts = Parts(cluster, PROFILE)
+    monkeypatch.setattr(
+        history, "recent_fault_spans", lambda _: ()
+    )  # faults of other tests, just before, would explain it
+    parts = WorkloadReader(cluster, PROFILE)
 
     def restarts(_: object) -> bool:
         return any(replica.restarts > 1 for replica in parts.pods("till"))
@@ -78,12 +80,12 @@ def test_a_crash_looping_workload_never_counts_as_healthy(cluster: Cluster, monk
 def test_a_service_whose_target_port_has_no_listener_is_reported(
     cluster: Cluster, target: int, expected: list[str]
 ) -> None:
-    observer, addresses = Observer(cluster), Addresses(cluster, PROFILE, Parts(cluster, PROFILE))
-    observer.ensure(Source(image=OWN_IMAGE), SOON_S)
+    observer, addresses = Observer(cluster), ServiceReader(cluster, PROFILE, WorkloadReader(cluster, PROFILE))
+    observer.ensure(ObserverSection(image=OWN_IMAGE), SOON_S)
     cluster.create("services", service(f"till-{target}", target), LAB)
 
     def heard(_: object) -> list[str]:
-        arrivals = addresses.arrivals(f"till-{target}")
+        arrivals = addresses.endpoints_of(f"till-{target}")
         return (
             [text.partition(":")[0] for text in endpoints_without_listener(observer, arrivals)]
             if arrivals
@@ -97,18 +99,18 @@ def test_a_service_with_an_unknown_port_name_has_no_endpoints(cluster: Cluster) 
     cluster.create("services", service("till-unnamed", "nothing"), LAB)
     slices = "kubernetes.io/service-name=till-unnamed"
     eventually(lambda _: bool(cluster.list("endpointslices", LAB, slices)), equal_to(True), SOON_S, "It must be known")
-    assert Addresses(cluster, PROFILE, Parts(cluster, PROFILE)).arrivals("till-unnamed") == []
+    assert ServiceReader(cluster, PROFILE, WorkloadReader(cluster, PROFILE)).endpoints_of("till-unnamed") == []
 
 
 def test_halt_removes_the_probe_pods_of_a_killed_run(cluster: Cluster, run: Run) -> None:
-    never_removed = ProbePods(cluster, "killed", lambda _name, _removal: None, Source(image=OWN_IMAGE))
-    probe_pod = never_removed.add_free("a stranger", LAB, "inside")
+    never_removed = ProbePods(cluster, "killed", lambda _name, _removal: None, ObserverSection(image=OWN_IMAGE))
+    probe_pod = never_removed.add_with_open_egress("a stranger", LAB, "inside")
 
     def left(_: object) -> list[str]:
         named = f"metadata.name={probe_pod.name}"
         return [kind for kind in ("pods", "networkpolicies") if cluster.list(kind, LAB, fields=named)]
 
-    assert remove_left(cluster) == [], "their run may still be at work"
+    assert remove_abandoned_namespaces(cluster) == [], "their run may still be at work"
     assert left(None) == ["pods", "networkpolicies"]
     assert "(run killed): removed" in run(HOLDFAST, "halt").text
     eventually(left, equal_to([]), SOON_S, "The strangers must go with their namespace")

@@ -17,12 +17,12 @@ from hamcrest import equal_to
 
 from holdfast.base.errors import ExitCode
 from holdfast.base.paths import project_dir, state_dir
-from holdfast.base.waiting import eventually, steadily
+from holdfast.base.waiting import eventually, fixed_interval
 from holdfast.faults import intents
-from holdfast.observer.observer import Agent, Observer
+from holdfast.observer.observer import AgentClient, Observer
 from holdfast.profiles.files import file_of
 from holdfast.profiles.observer import OWN_IMAGE
-from holdfast.runner.conclusion import verdict_of
+from holdfast.runner.conclusion import read_run_verdict
 from holdfast_lab.embedded.layout import HOST_ADDRESS, EmbeddedNode
 from support.tests.acceptance import accounts
 from support.tests.acceptance.conftest import HOLDFAST, Run
@@ -92,7 +92,7 @@ class Watched:
                 time.sleep(3)  # for some readings that let it go on
                 assert active(), log.read_text()
                 begun, risen = time.monotonic(), datetime.now(UTC)
-                self.metrics.figures = {"errors": 0.31}
+                self.metrics.series_values = {"errors": 0.31}
                 _until(lambda: not active())
                 took = time.monotonic() - begun
                 print(f"The fault ended {took:.2f} s after the metric rose.", flush=True)  # noqa: T201
@@ -102,7 +102,7 @@ class Watched:
         print(log.read_text())  # noqa: T201
         assert took <= WITHIN_S
         assert ran.returncode == ExitCode.STOPPED
-        verdict = verdict_of(folder / "results")
+        verdict = read_run_verdict(folder / "results")
         assert [check.status for check in verdict.checks] == ["broken"]
         assert not verdict.count("kept", "kept in part", "broken")
         for text in (log.read_text(), (folder / "summary.md").read_text()):
@@ -129,7 +129,7 @@ def watched(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Watched]:
 
 
 def _until(true: Callable[[], bool]) -> None:
-    eventually(lambda _: true(), equal_to(True), LONG_S, "It must happen", pause=steadily(0.1))
+    eventually(lambda _: true(), equal_to(True), LONG_S, "It must happen", pause=fixed_interval(0.1))
 
 
 def test_profile_check_reads_the_stop_conditions_from_inside_the_cluster(run: Run, watched: Watched) -> None:
@@ -185,7 +185,7 @@ def test_a_partition_heals(watched: Watched, tmp_path: Path) -> None:
     cluster = accounts.administrator()
     (leader,) = cluster.list("pods", HOME, "role=primary")
     question = {"kind": "tcp", "host": leader["status"]["podIP"], "port": 5432, "within": 0.3}
-    agents: list[Agent] = []
+    agents: list[AgentClient] = []
 
     def cut_off() -> bool:
         """As seen from another node. Before its fault, the run may replace the observers."""

@@ -104,7 +104,7 @@ def test_fixes_under_sentinel(run, tmp_path):
         assert cache.ask(trial.cluster, FILL_KEYS) == "OK"
         scale_down_and_fix(trial, "sessions", "redis")
         fix_budget(trial, "redis")
-        trial.paste(trial.advice_for("sessions", redis.WRITES_ALONE.found("seen")))
+        trial.paste(trial.advice_for("sessions", redis.WRITES_WITHOUT_REPLICA.found("seen")))
         live, _ = trial.advice_for("sessions", rules.SLOW_FAILOVER.found("30 s"))
         trial.paste([live])
         trial.assert_passes("--tags", "@RD-103 or @RD-110")

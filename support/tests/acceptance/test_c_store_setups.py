@@ -2,7 +2,7 @@
 
 import pytest
 
-from holdfast.runner.conclusion import verdict_of
+from holdfast.runner.conclusion import read_run_verdict
 from support.tests.acceptance.conftest import BEHAVE, HOLDFAST
 
 pytestmark = [pytest.mark.acceptance, pytest.mark.shapes, pytest.mark.usefixtures("_examples_asleep")]
@@ -32,7 +32,7 @@ def test_it_keeps_its_promises(run, setup, tmp_path):
     assert (checked.code, "Connection tests, from" in checked.text) == (0, True), checked.trouble
     ran = run(BEHAVE, env={"HOLDFAST_PROFILE": setup, "HOLDFAST_RUN_DIR": str(tmp_path)})
     assert ran.code == 0, ran.trouble
-    assert {promise.id for promise in verdict_of(tmp_path / "results").judged if promise.state == "kept"} >= KEPT[
+    assert {promise.id for promise in read_run_verdict(tmp_path / "results").judged if promise.state == "kept"} >= KEPT[
         setup
     ], ran.text
 

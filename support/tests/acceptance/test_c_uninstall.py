@@ -14,19 +14,19 @@ import yaml
 from holdfast.base.errors import ExitCode
 from holdfast.base.paths import state_dir
 from holdfast.clusters import fault_log
-from holdfast.commands.uninstall.own import RBAC_KINDS
-from holdfast.commands.uninstall.teams import Teams
+from holdfast.commands.uninstall.team_objects import RBAC_KINDS
+from holdfast.commands.uninstall.teams import OtherTeams
 from holdfast.faults import intents, janitor
 from holdfast.kube import Cluster
 from holdfast.kube.workloads import is_ready
 from holdfast.observer import presence
 from holdfast.observer.install import INSTANCE, NAMESPACE, ensure_namespace
-from holdfast.observer.instances import installed
+from holdfast.observer.instances import installed_versions
 from holdfast.observer.observer import Observer
 from holdfast.profiles import load_profile
-from holdfast.profiles.observer import OWN_IMAGE, Source
+from holdfast.profiles.observer import OWN_IMAGE, ObserverSection
 from support.tests.acceptance import accounts
-from support.tests.acceptance.conftest import HOLDFAST, Ran, Run, within
+from support.tests.acceptance.conftest import HOLDFAST, CommandOutcome, Run, within
 
 pytestmark = pytest.mark.acceptance
 
@@ -40,7 +40,7 @@ from holdfast.base.limits import Limits
 from holdfast.faults.releases import Released
 from holdfast.profiles import load_profile
 from holdfast.profiles.live import completed
-from holdfast.runner.equipment import open_fault_session
+from holdfast.runner.cluster_setup import open_fault_session
 from support.tests.acceptance.accounts import administrator
 
 cluster = administrator()
@@ -70,7 +70,7 @@ class Team:
         (file := self._folder / f"{self.name}.yaml").write_text(yaml.safe_dump(profile))
         return str(file)
 
-    def holdfast(self, *words: str, image: str = "", kubeconfig: Path | None = None) -> Ran:
+    def holdfast(self, *words: str, image: str = "", kubeconfig: Path | None = None) -> CommandOutcome:
         """Run holdfast with the team's profile, treating the cluster as an existing one."""
         env = {"HOLDFAST_PLATFORM": "existing", "HOLDFAST_KUBECONFIG": str(kubeconfig or state_dir() / "kubeconfig")}
         return self._run(HOLDFAST, "--profile", self.profile(image), *words, env=env)
@@ -78,7 +78,7 @@ class Team:
     def observer(self, cluster: Cluster) -> Observer:
         """Install the team's observer and return it."""
         made = Observer(cluster, "test", [load_profile(self.profile())])
-        made.ensure(Source(image=self.image), SOON_S)
+        made.ensure(ObserverSection(image=self.image), SOON_S)
         return made
 
 
@@ -157,10 +157,13 @@ def test_another_image_and_a_failed_installation_leave_a_working_observer(cluste
     first = teams[0].observer(cluster)
     before = pods_of(cluster, OWN_IMAGE).keys()
     assert teams[1].observer(cluster).ask_dns("localhost")
-    theirs, workloads = pods_of(cluster, teams[1].image).keys(), len(installed(cluster, "daemonsets", "observer"))
+    theirs, workloads = (
+        pods_of(cluster, teams[1].image).keys(),
+        len(installed_versions(cluster, "daemonsets", "observer")),
+    )
     checked = teams[0].holdfast("profile", "check", image=NO_IMAGE)
     assert f"of them will pull {NO_IMAGE}" in checked.text
-    assert len(installed(cluster, "daemonsets", "observer")) == workloads
+    assert len(installed_versions(cluster, "daemonsets", "observer")) == workloads
     assert within(SOON_S, lambda: not pods_of(cluster, NO_IMAGE))
     assert (pods_of(cluster, OWN_IMAGE).keys(), pods_of(cluster, teams[1].image).keys()) == (before, theirs)
     assert first.ask_dns("localhost")
@@ -193,7 +196,7 @@ def test_the_observer_requires_a_token_even_if_the_account_may_not_read_secrets(
 
 def test_an_evicted_janitor_does_not_return_to_a_cordoned_node(cluster: Cluster, teams: list[Team]) -> None:
     image = teams[1].image
-    janitor.ensure(cluster, Source(image=image), TWO, SOON_S)
+    janitor.ensure(cluster, ObserverSection(image=image), TWO, SOON_S)
     ((uid, pod),) = pods_of(cluster, image, "janitor").items()
     node = pod["spec"]["nodeName"]
     cluster.patch("nodes", node, {"spec": {"unschedulable": True}})
@@ -241,9 +244,9 @@ def test_the_last_uninstall_leaves_no_object_of_ours(
 ) -> None:
     first, second = teams
     accounts.grant(second.holdfast("rights").text.partition("---\n")[2])
-    janitor.ensure(cluster, Source(image=second.image), TWO, SOON_S, machines=True)
+    janitor.ensure(cluster, ObserverSection(image=second.image), TWO, SOON_S, node_faults=True)
     staying = second.observer(cluster)
-    found = Teams.beside(cluster, [TWO])  # the systems of the tests before this one, too
+    found = OtherTeams.find_except(cluster, [TWO])  # the systems of the tests before this one, too
     others = [Team(name, OWN_IMAGE, tmp_path, run).profile() for name in {first.name, *found.current, *found.earlier}]
     ran = run(HOLDFAST, "--profile", ",".join(others), "uninstall")
     assert (ran.code, f"because it is used for the namespace {TWO}" in ran.text) == (ExitCode.OK, True)

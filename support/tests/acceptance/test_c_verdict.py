@@ -22,18 +22,18 @@ pytestmark = pytest.mark.acceptance
 def test_the_readiness_of_the_platform_is_judged_alike_in_report_summary_and_exit_code(tmp_path: Path) -> None:
     run = own_run.run(tmp_path, project_dir(), ["--tags", "@JS-101"], {"JS-101": "jewelry-shop"})
     assert run.disagreements() == []
-    assert run.verdict.green, run.verdict.complaint
+    assert run.verdict.green, run.verdict.failure_reasons
 
 
 @pytest.fixture(scope="module")
 def world() -> Iterator[World]:
     with pytest.MonkeyPatch.context() as patched:  # another system may be there, too, and asleep
         patched.setenv("HOLDFAST_PROFILE", "jewelry-shop")
-        suites = lifecycle.start([], SimpleNamespace(reporters=[]))
-    made = lifecycle.begin(next(iter(suites.values())), set())
+        suites = lifecycle.start_run([], SimpleNamespace(reporters=[]))
+    made = lifecycle.begin_scenario(next(iter(suites.values())), set())
     yield made
-    lifecycle.finish(made, failed=False, abort=str)
-    lifecycle.stop(suites)
+    lifecycle.finish_scenario(made, failed=False, abort=str)
+    lifecycle.end_run(suites)
 
 
 @pytest.mark.parametrize("area", ["parts", "database", "growth", "failover", "fences"])
@@ -41,7 +41,7 @@ def test_a_diagnosis_says_how_it_is_in_ten_lines_and_names_no_cause_on_a_healthy
     world: World, area: str
 ) -> None:
     finding = diagnosis.diagnose(world.installation, area)
-    assert mismatch(diagnoses.tells_how_it_is(), finding) == ""
+    assert mismatch(diagnoses.has_observations_and_causes_first(), finding) == ""
 
     def look(_):  # what has just been delivered has a moment to settle
         return diagnosis.diagnose(world.installation, area)

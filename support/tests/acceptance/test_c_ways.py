@@ -11,7 +11,7 @@ from pathlib import Path
 import pytest
 
 from holdfast.base.errors import ExitCode
-from holdfast.report.outages import read_failures
+from holdfast.report.outages import read_fault_outages
 from support.tests.acceptance.conftest import HOLDFAST, Run
 
 pytestmark = pytest.mark.acceptance
@@ -92,7 +92,7 @@ def test_the_slower_endpoint_decides_and_each_is_named(run: Run, tmp_path: Path)
     assert "again in time: through the Service front: down for" in ran.text
     outages = {
         failure.outage.who: failure.outage
-        for failure in read_failures(tmp_path / "run/results")
+        for failure in read_fault_outages(tmp_path / "run/results")
         if failure.outage.promised
     }
     assert outages["through the Service front"].least > outages["asking the Sentinels"].most + LAG_S / 2

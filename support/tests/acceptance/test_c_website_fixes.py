@@ -8,7 +8,7 @@ import pytest
 import yaml
 
 from holdfast.findings import rules
-from holdfast.kube.policies import letting_in
+from holdfast.kube.policies import allow_observer_command
 from support.tests.acceptance.advice.manifests import EPHEMERAL_DATA, PAGE, SITE, VALKEY, deploy
 from support.tests.acceptance.advice.trial import IMAGE, SETTLE_S, Trial
 from support.tests.acceptance.conftest import within
@@ -151,7 +151,7 @@ def test_remedies_of_refusals(trial):
     spec = {"podSelector": {"matchLabels": {"app": "site"}}, "policyTypes": ["Ingress"]}
     policy = {"apiVersion": "networking.k8s.io/v1", "kind": "NetworkPolicy", "metadata": {"name": "deny"}, "spec": spec}
     trial.cluster.apply(policy, trial.namespace)
-    trial.shell(letting_in(trial.namespace, policy, [8080]).replace("| kubectl", "| holdfast kubectl"))
+    trial.shell(allow_observer_command(trial.namespace, policy, [8080]).replace("| kubectl", "| holdfast kubectl"))
 
     trial.kubectl("rollout", "pause", "deployment/site")
     trial.kubectl("rollout", "resume", "deployment/site")

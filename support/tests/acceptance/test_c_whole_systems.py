@@ -13,7 +13,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
-from holdfast.base.progress import Steps
+from holdfast.base.progress import ProgressReporter
 from holdfast.clusters import choice
 from holdfast.clusters.base import ClusterProvider
 from holdfast_lab import commands, delivery, kubectl, systems
@@ -27,7 +27,7 @@ ROOMS = systems.ExampleSystem("two-rooms", SYSTEMS)
 
 @pytest.fixture(scope="module")
 def platform() -> Iterator[ClusterProvider]:
-    chosen = commands.own_platform()
+    chosen = commands.local_platform()
     yield chosen
     delivery.remove(ROOMS, chosen)
 
@@ -45,30 +45,30 @@ def _in_the_cellar(platform: ClusterProvider, script: str) -> str:
 
 
 def test_a_system_sleeps_without_losing_anything(platform: ClusterProvider) -> None:
-    delivery.deliver(ROOMS, platform, Steps())
-    assert systems.delivered(choice.chosen().connect())["two-rooms"] == "two-rooms"
+    delivery.deploy(ROOMS, platform, ProgressReporter())
+    assert systems.deployed_namespaces(choice.choose_cluster().connect())["two-rooms"] == "two-rooms"
     _in_the_cellar(platform, "echo wine > /data/barrel")
-    delivery.put_to_sleep([ROOMS], platform, Steps())
+    delivery.scale_to_zero([ROOMS], platform, ProgressReporter())
     assert _sizes(platform) == {"hall": 0, "cellar": 0}
-    delivery.wake([ROOMS], platform, Steps())
+    delivery.scale_up([ROOMS], platform, ProgressReporter())
     assert _sizes(platform) == {"hall": 2, "cellar": 1}
     assert _in_the_cellar(platform, "cat /data/barrel") == "wine"
 
 
 def test_deploying_wakes_a_sleeping_system(platform: ClusterProvider) -> None:
-    delivery.put_to_sleep([ROOMS], platform, Steps())
-    delivery.deliver(ROOMS, platform, Steps())
+    delivery.scale_to_zero([ROOMS], platform, ProgressReporter())
+    delivery.deploy(ROOMS, platform, ProgressReporter())
     assert _sizes(platform) == {"hall": 2, "cellar": 1}
 
 
 def test_a_variant_takes_the_place_of_the_system_and_gives_it_back(platform: ClusterProvider) -> None:
     harmless = catalogue(ROOMS)["TR-H-01"]
-    saboteur = Saboteur(ROOMS, platform, Steps())
+    saboteur = Saboteur(ROOMS, platform, ProgressReporter())
     saboteur.apply(harmless)
     assert _sizes(platform, "two-rooms-b") == {"b-hall": 2, "b-cellar": 1}
     assert _sizes(platform) == {}
     saboteur.remove(harmless)
-    delivery.deliver(ROOMS, platform, Steps())
+    delivery.deploy(ROOMS, platform, ProgressReporter())
     assert (_sizes(platform, "two-rooms-b"), _sizes(platform)) == ({}, {"hall": 2, "cellar": 1})
 
 
@@ -78,11 +78,11 @@ def test_a_switch_is_read_and_turned_off(platform: ClusterProvider) -> None:
         return kubectl.run(platform, words).strip()
 
     dark = catalogue(ROOMS)["TR-S-01"]
-    saboteur = Saboteur(ROOMS, platform, Steps())
+    saboteur = Saboteur(ROOMS, platform, ProgressReporter())
     saboteur.apply(dark)
     assert switch() == "dark"
     saboteur.remove(dark)
-    delivery.deliver(ROOMS, platform, Steps())
+    delivery.deploy(ROOMS, platform, ProgressReporter())
     assert switch() == ""
 
 
@@ -95,7 +95,7 @@ def _all_systems(run: Run, platform: ClusterProvider, request: pytest.FixtureReq
         assert up.code == 0, up.trouble
         yield
     finally:  # the other tests need the whole machine for the shop
-        others = set(systems.known()) - {"jewelry-shop"} if room_is_needed else ()
+        others = set(systems.system_names()) - {"jewelry-shop"} if room_is_needed else ()
         with ThreadPoolExecutor() as threads:  # each waits for its pods to end
             list(threads.map(lambda name: delivery.remove(systems.ExampleSystem(name), platform), others))
 
@@ -106,7 +106,7 @@ def test_the_quick_checks_of_all_systems_are_green_together(run: Run) -> None:
     # At rest the five take more than one slow core. Beside a second scenario, svetu misses its own 500 ms.
     smoke = run(HOLDFAST, "test", "--tags", "@smoke", "--jobs", "1")
     assert smoke.code == 0, smoke.trouble
-    for name in systems.known():
+    for name in systems.system_names():
         pattern = rf"^{name}: ([1-9]\d*) of \1 quick checks are green"
         assert re.search(pattern, smoke.text, re.MULTILINE), smoke.text
 

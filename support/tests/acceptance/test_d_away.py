@@ -83,7 +83,7 @@ def test_without_a_conda_client_the_cluster_is_compiled_and_the_systems_hold_und
             (tmp_path / program.name).unlink(missing_ok=True)
             (tmp_path / program.name).symlink_to(program)
     # Prebuilt programs in the cache would be taken without a client, too.
-    cached = Prebuilt(EmbeddedProvider().folders).is_there()
+    cached = Prebuilt(EmbeddedProvider().folders).is_cached()
     without = {"PATH": str(tmp_path), "HOLDFAST_ROUTE": "compiled" if cached else None}
     assert run(HOLDFAST, "down").code == 0
     up = run(HOLDFAST, "up", "--system", "all", env=without)

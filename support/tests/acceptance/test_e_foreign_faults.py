@@ -19,7 +19,7 @@ from holdfast.faults import intents
 from holdfast.faults.drain import NodeDrained
 from holdfast.faults.node_agent.fault import JobSettings
 from holdfast.kube.workloads import is_ready
-from holdfast.profiles.observer import OWN_IMAGE, Source
+from holdfast.profiles.observer import OWN_IMAGE, ObserverSection
 from support.tests.acceptance import accounts
 from support.tests.acceptance.conftest import BEHAVE, HOLDFAST, within
 
@@ -136,7 +136,9 @@ def test_a_cordon_is_lifted_by_its_job_alone():
     cluster = accounts.administrator()
     assert within(120, lambda: not intents.read_all(cluster) and not cluster.list("leases", "holdfast"))
     pod = cluster.list("pods", HOME, "app=notes")[0]
-    fault = NodeDrained(JobSettings("nobody", Source()), pod["spec"]["nodeName"], HOME, [pod["metadata"]["name"]], 8)
+    fault = NodeDrained(
+        JobSettings("nobody", ObserverSection()), pod["spec"]["nodeName"], HOME, [pod["metadata"]["name"]], 8
+    )
     fault.precheck(cluster)
     fault.arm(cluster, OWN_IMAGE)
     fault.inject(cluster)

@@ -19,7 +19,7 @@ from holdfast.base.paths import project_dir
 from holdfast.base.waiting import SYSTEM_CLOCK
 from holdfast.clusters.base import NodeFaults
 from holdfast.faults.base import _JANITOR_GRACE_S
-from holdfast.faults.processes import Place
+from holdfast.faults.processes import ContainerRef
 from holdfast.kube.workloads import is_ready
 from holdfast.programs.commands import CommandFailed
 from holdfast_lab import kubectl
@@ -83,7 +83,7 @@ def stopped() -> bool:
     return there(SERVER, "grep -l '^State:.T' /proc/[0-9]*/status 2>/dev/null || true")
 
 
-def there(place: Place, script: str) -> bool:
+def there(place: ContainerRef, script: str) -> bool:
     """Whether a script finds something in a container."""
     words = ["-n", place.namespace, "exec", place.pod, "--", "sh", "-c", script]
     try:

@@ -6,14 +6,14 @@ from dataclasses import replace
 
 import pytest
 
-from holdfast.base.cleaning import CleanUpFailed, Undone, raise_first
+from holdfast.base.cleaning import CleanUpFailed, CleanupResult, raise_cleanup_errors
 from holdfast.base.errors import AccessDenied, Broken, ExitCode, Refusal, Skipped, Unknown, explanation_of
 from holdfast.base.expect import expect
 from holdfast.base.explanation import LAST_ERROR, REMEDY, Advice, Detail, Explanation, Suggestion
 from holdfast.base.matchers.base import ComplaintMatcher, Final, without_complaints
 from holdfast.base.ownership import NotOwned
 from holdfast.base.plain_text import parse_message
-from holdfast.base.timeline import Sight
+from holdfast.base.timeline import TimelineEntry
 from holdfast.base.waiting import eventually, throughout
 from holdfast.findings.rules import SLOW_FAILOVER
 from support.tests.base.test_waiting import FakeClock
@@ -28,7 +28,7 @@ FULL = Explanation(
     meanwhile=["the disk is full"],
     observations=["503 (a; b)", "slow"],
     details=[Detail("Promised", "200"), Detail("", "a bare line")],
-    timeline=[Sight(0.0, "up"), Sight(2.5, "down", after_gap=True)],
+    timeline=[TimelineEntry(0.0, "up"), TimelineEntry(2.5, "down", after_gap=True)],
     remedies=["Wait."],
     notes=[Detail("Also", "Data is lost.")],
     advice=Advice((Suggestion("[a] Scale.", "spec:\n  replicas: 2", ["a"]),), "holdfast test", (Suggestion("logs"),)),
@@ -174,6 +174,6 @@ def test_a_wait_keeps_the_fields_of_its_last_error():
 
 def test_failed_clean_ups_keep_the_remedies_and_advice_of_each():
     with pytest.raises(CleanUpFailed) as raised:
-        raise_first([Undone("close", 0, OSError("gone")), Undone("drop", 0, Unknown(FULL))])
+        raise_cleanup_errors([CleanupResult("close", 0, OSError("gone")), CleanupResult("drop", 0, Unknown(FULL))])
     assert raised.value.explanation.texts(REMEDY) == ["Wait."]
     assert raised.value.explanation.advice == FULL.advice

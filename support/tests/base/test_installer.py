@@ -32,10 +32,12 @@ def test_each_installation_method_gets_its_own_command(tmp_path, monkeypatch, fo
     monkeypatch.setattr(installer.importlib.util, "find_spec", lambda _: pip)
     monkeypatch.setattr(installer, "shipped_dir", lambda: tmp_path)
     monkeypatch.setenv("UV", "uv")
-    told = installer.how_to_add(WANTED)
+    told = installer.install_instructions(WANTED)
     assert told.endswith(f": {command.format(env=env, clone=tmp_path)}")
     assert re.findall(r"`(\w+)`", told) == ["rabbitmq", "mysql"]
 
 
 def test_a_plugins_client_is_in_no_extra():
-    assert re.fullmatch(r"Install it there: .*pip install 'client'.*", installer.how_to_add([Requirement("client")]))
+    assert re.fullmatch(
+        r"Install it there: .*pip install 'client'.*", installer.install_instructions([Requirement("client")])
+    )

@@ -28,7 +28,7 @@ def _hears_ctrl_c() -> Iterator[None]:
 def test_a_signal_is_deferred_until_the_cleanup_has_finished(number: signal.Signals) -> None:
     told: list[str] = []
     before = signal.getsignal(number)
-    with interrupts.put_off(told.append):
+    with interrupts.defer_signals(told.append):
         os.kill(os.getpid(), number)
         told.append("cleaned up")
     assert told == ["cleaned up", number.name]
@@ -39,7 +39,7 @@ def test_a_deferred_signal_is_handled_even_if_the_cleanup_fails() -> None:
     told: list[str] = []
 
     def clean_up() -> None:
-        with interrupts.put_off(told.append):
+        with interrupts.defer_signals(told.append):
             os.kill(os.getpid(), signal.SIGTERM)
             raise ValueError("left behind")
 
@@ -50,7 +50,7 @@ def test_a_deferred_signal_is_handled_even_if_the_cleanup_fails() -> None:
 
 def test_the_callback_is_not_called_without_a_signal() -> None:
     told: list[str] = []
-    with interrupts.put_off(told.append):
+    with interrupts.defer_signals(told.append):
         pass
     assert told == []
 
@@ -58,7 +58,7 @@ def test_the_callback_is_not_called_without_a_signal() -> None:
 def test_a_second_signal_aborts_the_cleanup_but_a_duplicate_does_not(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(interrupts, "time", SimpleNamespace(monotonic=iter((0.0, 0.02, 2.0)).__next__))
     told: list[str] = []
-    with interrupts.put_off(told.append):
+    with interrupts.defer_signals(told.append):
         os.kill(os.getpid(), signal.SIGTERM)
         os.kill(os.getpid(), signal.SIGINT)
         assert interrupts.is_stopping()
@@ -71,7 +71,7 @@ def test_an_ignored_signal_stays_ignored_in_a_clean_up() -> None:
     before = signal.signal(signal.SIGINT, signal.SIG_IGN)
     try:
         told: list[str] = []
-        with interrupts.put_off(told.append):
+        with interrupts.defer_signals(told.append):
             os.kill(os.getpid(), signal.SIGINT)
         assert told == []
     finally:
@@ -103,13 +103,16 @@ def test_a_signal_to_the_parent_stops_the_child_gracefully(number: signal.Signal
 
     sender = threading.Thread(target=send)
     sender.start()
-    assert interrupts.wait_for(child) == (5, True)
+    assert interrupts.wait_forwarding_signals(child) == (5, True)
     sender.join()
 
 
 @pytest.mark.process
 def test_a_child_that_is_left_alone_ends_by_itself() -> None:
-    assert interrupts.wait_for(subprocess.Popen([sys.executable, "-c", "raise SystemExit(3)"])) == (3, False)
+    assert interrupts.wait_forwarding_signals(subprocess.Popen([sys.executable, "-c", "raise SystemExit(3)"])) == (
+        3,
+        False,
+    )
 
 
 @pytest.mark.process

@@ -6,7 +6,7 @@ import os
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-from holdfast.base.locks import alone
+from holdfast.base.locks import exclusive_lock
 
 
 def test_the_lock_is_exclusive_although_each_holder_deletes_the_file(tmp_path: Path) -> None:
@@ -14,7 +14,7 @@ def test_the_lock_is_exclusive_although_each_holder_deletes_the_file(tmp_path: P
 
     def work(_: int) -> None:
         nonlocal inside, most
-        with alone(tmp_path / "lock"):
+        with exclusive_lock(tmp_path / "lock"):
             inside += 1
             most = max(most, inside)
             os.sched_yield()
@@ -28,7 +28,7 @@ def test_the_lock_is_exclusive_although_each_holder_deletes_the_file(tmp_path: P
 
 def test_a_lock_file_that_another_process_recreated_is_not_deleted(tmp_path: Path) -> None:
     path = tmp_path / "lock"
-    with alone(path):
+    with exclusive_lock(path):
         path.unlink()  # as `down` does
         path.write_text("of somebody else")
     assert path.read_text() == "of somebody else"

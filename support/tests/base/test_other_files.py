@@ -72,7 +72,7 @@ def test_a_catalogue_is_text_and_may_have_notes(tmp_path: Path) -> None:
 )
 def test_a_kubeconfig_is_read_however_it_was_saved(tmp_path: Path, content: bytes, context: str) -> None:
     (tmp_path / "config").write_bytes(content)
-    access = read([tmp_path / "config"]).access()
+    access = read([tmp_path / "config"]).resolve_context()
     assert (access.context, access.user) == (context, {"token": "01234"})
     assert access.cluster["insecure-skip-tls-verify"] is False
 
@@ -94,4 +94,4 @@ def test_a_kubeconfig_error_shows_no_credential(tmp_path: Path, token: str, told
 def test_an_empty_kubeconfig_is_skipped_if_there_is_another(tmp_path: Path) -> None:
     (tmp_path / "empty").touch()
     (tmp_path / "config").write_text(KUBECONFIG.replace("verify: no", "verify: true"))
-    assert read([tmp_path / "empty", tmp_path / "config"]).access().cluster["insecure-skip-tls-verify"] is True
+    assert read([tmp_path / "empty", tmp_path / "config"]).resolve_context().cluster["insecure-skip-tls-verify"] is True

@@ -8,12 +8,12 @@ import pytest
 from hamcrest import equal_to
 
 from holdfast.base.english import format_value, the
-from holdfast.base.errors import Broken, Unknown, explanation_of, whole_of
+from holdfast.base.errors import Broken, Unknown, explanation_of, full_messages_of
 from holdfast.base.expect import expect
 from holdfast.base.explanation import PROMISED
 from holdfast.base.matchers import without_complaints
-from holdfast.base.shortening import MORE
-from holdfast.base.timeline import Sight
+from holdfast.base.shortening import TRUNCATION_NOTE
+from holdfast.base.timeline import TimelineEntry
 from holdfast.base.waiting import eventually
 from support.tests.base.test_waiting import FakeClock
 
@@ -55,14 +55,14 @@ def test_observations_do_not_repeat_the_headline() -> None:
 def test_a_long_line_is_truncated_and_the_full_message_is_kept() -> None:
     complaints = [f"complaint number {number} about the system" for number in range(50)]
     error = broken(*complaints)
-    assert shown(*complaints) == [*complaints[:9], MORE]
+    assert shown(*complaints) == [*complaints[:9], TRUNCATION_NOTE]
     assert len(str(error).splitlines()[1]) < 375
     assert "; ".join(complaints) in error.whole
     assert str(Broken(str(error))) == str(error)
     passed_on = Unknown(str(error))
     passed_on.__cause__ = error
-    assert whole_of(passed_on) == error.whole
-    assert whole_of(broken("one complaint")) == ""
+    assert full_messages_of(passed_on) == error.whole
+    assert full_messages_of(broken("one complaint")) == ""
 
 
 @dataclass
@@ -70,7 +70,7 @@ class View:
     missing: int
 
 
-def waited(*missing: int) -> list[Sight]:
+def waited(*missing: int) -> list[TimelineEntry]:
     views = iter(missing)
     matcher = without_complaints("all", lambda seen: [f"{seen[0].missing} replicas are missing"])
     with pytest.raises(Broken) as raised:
@@ -79,7 +79,7 @@ def waited(*missing: int) -> list[Sight]:
 
 
 def test_a_timeline_has_words_and_no_repr() -> None:
-    assert waited(2, 1) == [Sight(0.0, "2 replicas are missing"), Sight(0.25, "as above")]
+    assert waited(2, 1) == [TimelineEntry(0.0, "2 replicas are missing"), TimelineEntry(0.25, "as above")]
     assert [sight.after_gap for sight in waited(6, 5, 4, 3, 2, 1)] == [False, True, False]
     assert waited(1) == []
 

@@ -10,7 +10,14 @@ from hamcrest import equal_to, greater_than
 from holdfast.base.errors import Broken, Unknown, explanation_of
 from holdfast.base.explanation import LAST_ERROR
 from holdfast.base.matchers import Final, without_complaints
-from holdfast.base.waiting import Deadline, OwnTrouble, api_call, eventually, not_counted, throughout
+from holdfast.base.waiting import (
+    ClusterConnectionError,
+    Deadline,
+    eventually,
+    excluded_from_timeouts,
+    throughout,
+    timed_api_call,
+)
 from support.tests.explained import raises_explained
 
 
@@ -42,7 +49,7 @@ def test_installing_the_observer_in_the_first_poll_is_not_charged_to_the_wait() 
 
     def look(_: Deadline) -> str:
         if installing:
-            with not_counted(clock):
+            with excluded_from_timeouts(clock):
                 clock.sleep(installing.pop())
         return "one primary"
 
@@ -193,7 +200,8 @@ def test_a_final_complaint_fails_immediately() -> None:
 
 
 @pytest.mark.parametrize(
-    ("cause", "fails_from", "verdict"), [(OwnTrouble(), 2, Unknown), (OwnTrouble(), 28, Broken), (None, 2, Broken)]
+    ("cause", "fails_from", "verdict"),
+    [(ClusterConnectionError(), 2, Unknown), (ClusterConnectionError(), 28, Broken), (None, 2, Broken)],
 )
 def test_an_old_mismatch_is_inconclusive_if_the_api_server_has_been_down_since(
     cause: Exception | None, fails_from: float, verdict: type[Exception]
@@ -214,7 +222,7 @@ def test_a_poll_delayed_far_beyond_the_deadline_is_inconclusive() -> None:
     clock = FakeClock()
 
     def throttled(_: Deadline) -> bool:
-        with api_call(clock):
+        with timed_api_call(clock):
             clock.sleep(14 if clock.time > 108 else 0)
         return clock.time > 120
 
@@ -227,7 +235,7 @@ def test_a_poll_that_is_slow_because_of_its_own_work_is_not_late() -> None:
 
     def reads_back(_: Deadline) -> str:
         for _record in range(300):
-            with api_call(clock):
+            with timed_api_call(clock):
                 clock.sleep(0.4)
         return "all there"
 
@@ -242,8 +250,8 @@ def test_a_connection_error_during_a_matching_streak_breaks_no_promise(
 
     def observe(_: Deadline) -> bool:
         if 102 < clock.time < 107.5:
-            raise OwnTrouble("the API server is throttling")
+            raise ClusterConnectionError("the API server is throttling")
         return clock.time > wrong_until
 
     with pytest.raises(outcome):
-        eventually(observe, equal_to(True), 10, "calm", lasting=5, retrying=(OwnTrouble,), clock=clock)
+        eventually(observe, equal_to(True), 10, "calm", lasting=5, retrying=(ClusterConnectionError,), clock=clock)

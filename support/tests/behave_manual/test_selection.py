@@ -27,7 +27,7 @@ def _workspace(tmp_path, monkeypatch):
     ids=str,
 )
 def test_an_expression_selects_what_it_does_in_behave(expressions):
-    ours = selection.settings_of([f"--tags={expression}" for expression in expressions]).tag_expression
+    ours = selection.parse_behave_config([f"--tags={expression}" for expression in expressions]).tag_expression
     theirs = make_tag_expression(expressions)
     for size in range(4):
         for tags in combinations("abc", size):
@@ -35,16 +35,16 @@ def test_an_expression_selects_what_it_does_in_behave(expressions):
 
 
 def test_an_unused_tag_is_accepted_unless_faults_would_run(tmp_path):
-    selection.refuse_mistakes(["--tags=~@chaos"])
+    selection.validate_arguments(["--tags=~@chaos"])
     (tmp_path / "features/till.feature").write_text(f"@disruptive\n{FEATURE}")
     with pytest.raises(Refusal, match=r"@chaos.*pyproject\.toml"):
-        selection.refuse_mistakes(["--tags=~@chaos"])
+        selection.validate_arguments(["--tags=~@chaos"])
 
 
 @pytest.mark.parametrize("expression", ["@smoke,@evning", "not @disruptiv", "@smoke or @XY-999", "@unheard-of"])
 def test_a_typo_and_an_empty_selection_are_rejected(expression):
     with pytest.raises(Refusal) as raised:
-        selection.refuse_mistakes([f"--tags={expression}"])
+        selection.validate_arguments([f"--tags={expression}"])
     assert raised.value.exit_code == ExitCode.UNKNOWN_TAG
 
 

@@ -9,7 +9,7 @@ from collections import Counter
 from collections.abc import Callable, Iterator, Sequence
 from statistics import median
 
-from holdfast.base.progress import Steps
+from holdfast.base.progress import ProgressReporter
 from holdfast.profiles.systems import SYSTEMS
 from holdfast_lab import commands, delivery, kubectl, systems
 from support.tests.bench.rival import chaos_toolkit, incomplete_for
@@ -40,13 +40,13 @@ def up(*arguments: str) -> None:
 def warm(name: str) -> None:
     """Deploy a fixture and the observer. Scale the examples down, or each run would scale them down and up again."""
     timed(HOLDFAST, "test", "--tags", "@smoke", profile=name)
-    delivery.put_to_sleep(systems.named(systems.ALL), commands.own_platform(), Steps())
+    delivery.scale_to_zero(systems.named(systems.ALL), commands.local_platform(), ProgressReporter())
 
 
 def killed() -> Iterator[str]:
     """Time the scenario that kills the PostgreSQL primary, compare it with Chaos Toolkit, and yield table rows."""
     warm("patroni")
-    platform = commands.own_platform()
+    platform = commands.local_platform()
     command = f"{kubectl.program(platform)} --kubeconfig {platform.kubeconfig}"
     runs, away, rival = [], [], []
     for _ in range(_ROUNDS):

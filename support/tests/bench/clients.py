@@ -20,7 +20,7 @@ from tempfile import TemporaryDirectory
 
 from holdfast.observer.plan import HttpProbe, JourneyProbe, ProbePlan, StoreProbe
 from holdfast.verdicts.attempts import Journal
-from holdfast.verdicts.gaps import gaps, longest
+from holdfast.verdicts.gaps import find_success_gaps, longest_success_gap
 
 _ROUNDS, _HEALTHY_S, _FROZEN_S = 5, 1.5, 1.0
 _AGENT = """
@@ -121,7 +121,10 @@ def measure(checkout, patch, probes, frozen):
     failed = sum(not attempt.ok for attempts in by_probe for attempt in attempts)
     assert failed < sum(map(len, by_probe)), f"Every attempt failed, so there is nothing to measure: {by_probe[0][0]}"
     delays = [attempt.start - attempt.planned for attempts in by_probe for attempt in attempts]
-    width = max(gap.upper - gap.lower for gap in (longest(gaps(attempts, journal.begin)) for attempts in by_probe))
+    width = max(
+        gap.upper - gap.lower
+        for gap in (longest_success_gap(find_success_gaps(attempts, journal.begin)) for attempts in by_probe)
+    )
     times = (cpu / len(delays), median(delays), quantiles(delays, n=20)[-1], width)
     return [*(1000 * seconds for seconds in times), failed]
 

@@ -14,9 +14,9 @@ import time
 from collections.abc import Iterator
 from pathlib import Path
 
-from holdfast.observer.agent.ledger_ids import note
+from holdfast.observer.agent.ledger_ids import make_ledger_id
 from holdfast.verdicts.attempts import Attempt
-from holdfast.verdicts.ledger import StoredRow, compare
+from holdfast.verdicts.ledger import StoredRow, compare_writes
 from holdfast_examples.common.binding.rows import row_of_item
 
 WRITES = 1_000_000
@@ -34,7 +34,7 @@ def write_files(folder: Path, count: int) -> tuple[Path, Path]:
         for number in range(count):
             client, seq = f"c{number % CLIENTS}", number // CLIENTS
             outcome = "info" if number % UNKNOWN == 0 else "ok"
-            proof, facts = note(LEDGER, client, seq, "ring", "1"), facts_of(number)
+            proof, facts = make_ledger_id(LEDGER, client, seq, "ring", "1"), facts_of(number)
             attempts_file.write(
                 "\t".join((client, str(seq), f"{number / 50:.3f}", outcome, proof.checksum, *facts)) + "\n"
             )
@@ -82,7 +82,7 @@ def main(count: int = WRITES) -> int:
     with tempfile.TemporaryDirectory() as folder:
         attempts_path, stored = write_files(Path(folder), count)
         begin, began = time.perf_counter(), time.process_time()
-        verdict = compare(attempts(attempts_path), rows(stored), "the leader", fault=count / 100)
+        verdict = compare_writes(attempts(attempts_path), rows(stored), "the leader", fault=count / 100)
         wall, seconds, megabytes = time.perf_counter() - begin, time.process_time() - began, peak()
     found = {"lost": len(verdict.lost), "doubled": len(verdict.duplicates), "altered": len(verdict.altered)}
     acknowledged = [number for number in range(count) if number % UNKNOWN]

@@ -69,7 +69,7 @@ def incomplete_for() -> Iterator[list[float]]:
     """Yield a list that, after the block, holds one value: the seconds for which any member was missing or
     not Ready.
     """
-    cluster, ended, missing = choice.settle(lambda _: None).connect(), threading.Event(), list[float]()
+    cluster, ended, missing = choice.choose_and_export(lambda _: None).connect(), threading.Event(), list[float]()
 
     def ready() -> int:
         return sum(map(is_ready, cluster.list("pods", _NAMESPACE)))

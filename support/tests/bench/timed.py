@@ -14,8 +14,8 @@ from pathlib import Path
 
 from holdfast.base.paths import workspace_dir
 from holdfast.report.folders import RUN_DIR_VARIABLE
-from holdfast.report.outages import Failure, read_failures
-from holdfast.report.verdict import last_told
+from holdfast.report.outages import FaultOutage, read_fault_outages
+from holdfast.report.verdict import read_raw_results
 
 HOLDFAST, BEHAVE = (str(Path(sys.executable).with_name(name)) for name in ("holdfast", "behave"))
 
@@ -28,7 +28,7 @@ class Timed:
     scenarios: int  # that ran
     red: list[str]
     phases: Counter[str]  # seconds by sentence, and around the steps; scenarios that overlap count twice
-    failures: list[Failure]
+    failures: list[FaultOutage]
 
 
 def timed(*command: str, profile: str = "") -> Timed:
@@ -49,7 +49,7 @@ def timed(*command: str, profile: str = "") -> Timed:
                 verdict_at = time.time()
     finished = time.time()
     busy = 1 - (_idle_s() - idle) / (finished - started)
-    ran = [result for result in last_told(results) if result["status"] != "skipped" and "steps" in result]
+    ran = [result for result in read_raw_results(results) if result["status"] != "skipped" and "steps" in result]
     if not ran:
         sys.exit(f"{' '.join(command)} ran no scenario: see {log}")
     phases = Counter({"start": min(result["start"] for result in ran) / 1000 - started})
@@ -65,7 +65,13 @@ def timed(*command: str, profile: str = "") -> Timed:
         if result["status"] != "passed"
     ]
     return Timed(
-        finished - started, (verdict_at or finished) - started, busy, len(ran), failed, phases, read_failures(results)
+        finished - started,
+        (verdict_at or finished) - started,
+        busy,
+        len(ran),
+        failed,
+        phases,
+        read_fault_outages(results),
     )
 
 

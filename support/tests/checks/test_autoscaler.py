@@ -14,15 +14,15 @@ from holdfast.base.errors import Unknown
 from holdfast.base.matchers import ComplaintMatcher
 from holdfast.base.matchers.base import mismatch
 from holdfast.checks import nodes
-from holdfast.checks.autoscaler import autoscaler, latency, load_peak, samples, sizes
+from holdfast.checks.autoscaler import autoscaler, latency, load_peak, manual_scaling, samples
 from holdfast.checks.autoscaler.autoscaler import PodMetrics
 from holdfast.checks.autoscaler.samples import ScalingSample
 from holdfast.checks.autoscaler.scaling import ScalingSettings
 from holdfast.kube import control_plane
-from holdfast.observer.load import LoadPlan, LoadResult, read_lines
+from holdfast.observer.load import LoadPlan, LoadResult, parse_load_log
 from holdfast.report.charts import FAIL, OK, ChartPoint, ChartSeries
-from holdfast.report.growth_chart import GrowthChart, SizePoint, growth_chart
-from holdfast.scenario.platform.workloads import PartState, Pod
+from holdfast.report.growth_chart import GrowthChart, ReplicaPoint, growth_chart
+from holdfast.scenario.platform.workloads import Pod, WorkloadState
 from holdfast.verdicts.attempts import Attempt
 from support.tests.fakes.shop_profile import SHOP
 
@@ -41,7 +41,7 @@ def line(seq: int, status: int = 200, late: float = 0.0) -> str:
 
 
 def load_of(*lines: str) -> LoadResult:
-    return read_lines("\n".join(lines), PLAN)
+    return parse_load_log("\n".join(lines), PLAN)
 
 
 def test_requests_of_the_load_are_attempts_like_those_of_a_probe() -> None:
@@ -84,7 +84,7 @@ def test_required_replicas_stay_within_the_profiles_bounds(
     cores: float, mebibytes: float, slack: float, instances: int
 ) -> None:
     use = {"cpu": cores, "memory": mebibytes * 2**20}
-    assert autoscaler.needed(use, 0.05, AGREED, slack) == instances
+    assert autoscaler.required_replicas(use, 0.05, AGREED, slack) == instances
 
 
 @pytest.mark.parametrize(
@@ -95,7 +95,7 @@ def test_the_autoscaler_must_grow_when_the_use_is_more_than_a_tenth_above_its_ta
     cores: float, size: int, after: int
 ) -> None:
     use = {"cpu": cores, "memory": 2.0**28}
-    assert autoscaler.must_have(use, 0.05, AGREED, size) == after
+    assert autoscaler.expected_replicas(use, 0.05, AGREED, size) == after
 
 
 HPA: dict[str, Any] = {
@@ -121,13 +121,13 @@ HPA: dict[str, Any] = {
     },
 }
 FRESH = PodMetrics({"cpu": 0.1}, {"a": 8.0, "b": 9.0})
-VIEW = autoscaler.view_of(HPA, FRESH, ["a", "b"])
+VIEW = autoscaler.parse_autoscaler(HPA, FRESH, ["a", "b"])
 STRICTER = {"type": "Resource", "resource": {"name": "cpu", "target": {"averageUtilization": 30}}}
 EXTERNAL = {"type": "External", "external": {"metric": {"name": "queue"}, "target": {"averageValue": "1"}}}
 
 
 def aiming_also_at(target: dict[str, Any]) -> autoscaler.AutoscalerView:
-    return autoscaler.view_of(
+    return autoscaler.parse_autoscaler(
         {**HPA, "spec": {**HPA["spec"], "metrics": [target, *HPA["spec"]["metrics"]]}}, FRESH, ["a"]
     )
 
@@ -156,13 +156,13 @@ REST = [replace(SAMPLE, at=200.0 + at) for at in range(30)]
 FALLING = story(samples=[GROWN, replace(GROWN, desired=4), *REST])
 AGAIN = story(samples=[GROWN, replace(GROWN, desired=4), GROWN, *REST])
 BELOW = story(samples=[GROWN, *REST, replace(SAMPLE, at=231.0, desired=2, living=["a", "b"])])
-BUSIER = replace(SAMPLE, use={"cpu": 0.52, "memory": 2.0**28}, need=4)  # as much to do as for four
-GROWTH = load_peak.Growth(STORY, 5, 35.0, [])
-QUOTA = replace(GROWN, ready=list("abcd"), trouble=["quota forbids further pods: exceeded quota"])
-BLIND = replace(SAMPLE, use={}, need=0, trouble=[f"{autoscaler.NO_METRICS} (503)"])
-SILENT = replace(GROWN, silent=["e"])
+BUSIER = replace(SAMPLE, use={"cpu": 0.52, "memory": 2.0**28}, required=4)  # as much to do as for four
+GROWTH = load_peak.ScaleUp(STORY, 5, 35.0, [])
+QUOTA = replace(GROWN, ready=list("abcd"), obstacles=["quota forbids further pods: exceeded quota"])
+BLIND = replace(SAMPLE, use={}, required=0, obstacles=[f"{autoscaler.NO_METRICS} (503)"])
+SILENT = replace(GROWN, unresponsive=["e"])
 POD = Pod("a", "u", "ip", "holdfast-1", True, "r", {}, 0, False, "")
-PART = PartState("application", "django", True, 2, 2, True, "r", [POD, replace(POD, name="b")], None)
+PART = WorkloadState("application", "django", True, 2, 2, True, "r", [POD, replace(POD, name="b")], None)
 MOVED = nodes.Rescheduling([PART], "holdfast-3", [], ["redis-2"])
 AWAY = replace(PART, pods=[POD, replace(POD, name="b", node="holdfast-3")])
 
@@ -176,22 +176,25 @@ class Case:
 
 CASES: dict[str, Callable[[], Case]] = {
     "sees fresh figures": lambda: Case(
-        autoscaler.sees_fresh_metrics(60),
+        autoscaler.has_fresh_metrics(60),
         VIEW,
         (autoscaler.AutoscalerView(exists=False), "there is no HPA"),
-        (replace(VIEW, figures=PodMetrics(error="503")), "autoscaler has no metrics: metrics API not available (503)"),
-        (replace(VIEW, sees={"cpu": "20 %"}), "sees no memory use"),
+        (
+            replace(VIEW, pod_metrics=PodMetrics(error="503")),
+            "autoscaler has no metrics: metrics API not available (503)",
+        ),
+        (replace(VIEW, current_metrics={"cpu": "20 %"}), "sees no memory use"),
         (replace(VIEW, conditions={"ScalingActive": "FailedGet: x"}), "not ScalingActive: FailedGet: x"),
-        (replace(VIEW, figures=PodMetrics({}, {"a": 8.0, "b": 75.0})), "the metrics of b are 75 s old"),
-        (replace(VIEW, instances=["a", "b", "c"]), "there are no metrics of c"),
-        (replace(VIEW, instances=[]), "no pod is ready"),
+        (replace(VIEW, pod_metrics=PodMetrics({}, {"a": 8.0, "b": 75.0})), "the metrics of b are 75 s old"),
+        (replace(VIEW, ready_pods=["a", "b", "c"]), "there are no metrics of c"),
+        (replace(VIEW, ready_pods=[]), "no pod is ready"),
     ),
     "holds what was agreed": lambda: Case(
         autoscaler.matches_profile(AGREED, "Deployment django"),
         VIEW,
         (replace(VIEW, minimum=2), "minReplicas is 2 instead of 3"),
         (replace(VIEW, maximum=50), "maxReplicas is 50 instead of 5"),
-        (replace(VIEW, steers="Deployment nginx"), "scaleTargetRef is Deployment nginx"),
+        (replace(VIEW, scale_target="Deployment nginx"), "scaleTargetRef is Deployment nginx"),
         (replace(VIEW, targets={"cpu": "30 %", "memory": "280Mi"}), "target of CPU is 30 % instead of 300 %"),
         (replace(VIEW, targets={"cpu": "300 %"}), "target of memory is not set instead of 280Mi"),
         (aiming_also_at(STRICTER), "an extra target for CPU is not in the profile"),
@@ -199,7 +202,7 @@ CASES: dict[str, Callable[[], Case]] = {
         (autoscaler.AutoscalerView(exists=False), "there is no HPA"),
     ),
     "size corrected": lambda: Case(
-        sizes.is_within(AGREED),
+        manual_scaling.is_within_bounds(AGREED),
         SAMPLE,
         (replace(SAMPLE, desired=2), "2 replicas are desired, but the profile allows 3 to 5"),
         (replace(SAMPLE, desired=6), "6 replicas are desired"),
@@ -207,41 +210,44 @@ CASES: dict[str, Callable[[], Case]] = {
         (replace(SAMPLE, living=[*"abcdef"]), "3 of 6 replicas are ready, 3 are desired"),
     ),
     "smallest size": lambda: Case(
-        load_peak.is_of_size(3),
+        load_peak.has_replica_count(3),
         SAMPLE,
         (GROWN, "the extra replicas were not removed: 5 are desired"),
-        (replace(GROWN, trouble=[autoscaler.NO_METRICS]), autoscaler.NO_METRICS),
+        (replace(GROWN, obstacles=[autoscaler.NO_METRICS]), autoscaler.NO_METRICS),
         (replace(SAMPLE, living=["a", "b"], ready=["a", "b"]), "2 alive"),
         (replace(SAMPLE, desired=2), "only 2 replicas are desired, the profile's minimum is 3"),
     ),
     "has grown": lambda: Case(
-        load_peak.has_grown_within(120),
+        load_peak.scaled_up_within(120),
         GROWTH,
-        (replace(GROWTH, story=story(peak=4)), "4 replicas were desired, usage and target require 5: 800m"),
-        (replace(GROWTH, grown_after=None, story=story(during=[SAMPLE, QUOTA])), "quota forbids further pods"),
-        (replace(GROWTH, grown_after=None, story=story(during=[SAMPLE, QUOTA])), "only 4 of 5 replicas became ready"),
-        (replace(GROWTH, story=story(peak=3, settings=replace(SETTINGS, exists=False))), "there is no HPA"),
-        (replace(GROWTH, due=0, story=story(during=[BLIND], peak=3)), "metrics API not available"),
+        (replace(GROWTH, load_peak=story(peak=4)), "4 replicas were desired, usage and target require 5: 800m"),
+        (replace(GROWTH, grown_after=None, load_peak=story(during=[SAMPLE, QUOTA])), "quota forbids further pods"),
+        (
+            replace(GROWTH, grown_after=None, load_peak=story(during=[SAMPLE, QUOTA])),
+            "only 4 of 5 replicas became ready",
+        ),
+        (replace(GROWTH, load_peak=story(peak=3, settings=replace(SETTINGS, exists=False))), "there is no HPA"),
+        (replace(GROWTH, required=0, load_peak=story(during=[BLIND], peak=3)), "metrics API not available"),
         (replace(GROWTH, grown_after=130.0), "130 s passed"),
         (replace(GROWTH, idle=["e"]), "the new pod e was ready and served no request"),
-        (replace(GROWTH, story=story(peak=7)), "there were 7 replicas, the profile's maximum is 5"),
+        (replace(GROWTH, load_peak=story(peak=7)), "there were 7 replicas, the profile's maximum is 5"),
         (
             replace(
                 GROWTH,
-                story=story(result=load_of(*(line(seq, 503) for seq in range(4))), during=[SILENT]),
+                load_peak=story(result=load_of(*(line(seq, 503) for seq in range(4))), during=[SILENT]),
             ),
             "pods receive requests although they do not answer: e",
         ),
     ),
     "stays small": lambda: Case(
-        load_peak.stays_small(),
-        load_peak.Shrinking(FALLING),
-        (load_peak.Shrinking(AGAIN), "the replicas rose again from 4 to 5 after a scale-down"),
-        (load_peak.Shrinking(BELOW), "there were only 2 replicas, the profile's minimum is 3"),
-        (load_peak.Shrinking(BELOW), "minReplicas did not hold: 2 replicas"),
+        load_peak.stays_at_min_replicas(),
+        load_peak.ScaleDown(FALLING),
+        (load_peak.ScaleDown(AGAIN), "the replicas rose again from 4 to 5 after a scale-down"),
+        (load_peak.ScaleDown(BELOW), "there were only 2 replicas, the profile's minimum is 3"),
+        (load_peak.ScaleDown(BELOW), "minReplicas did not hold: 2 replicas"),
     ),
     "parts elsewhere": lambda: Case(
-        nodes.are_elsewhere(),
+        nodes.are_rescheduled(),
         MOVED,
         (replace(MOVED, states=[AWAY]), "application django has 1 of 2 replicas on other nodes"),
         (replace(MOVED, states=[AWAY], staying=["b tolerates"]), "stay assigned to the lost node: b tolerates"),
@@ -268,17 +274,17 @@ def test_a_matcher_refuses_what_is_broken_and_says_why(name: str, number: int) -
 
 UNKNOWN: dict[str, tuple[Callable[[], ComplaintMatcher[Any]], Any]] = {
     "a load without end": (
-        lambda: load_peak.has_grown_within(120),
-        replace(GROWTH, story=story(result=replace(STORY.result, planned=5))),
+        lambda: load_peak.scaled_up_within(120),
+        replace(GROWTH, load_peak=story(result=replace(STORY.result, planned=5))),
     ),
-    "no load": (lambda: load_peak.has_grown_within(120), replace(GROWTH, story=story(result=None))),
-    "too little load": (lambda: load_peak.has_grown_within(120), replace(GROWTH, due=3)),
-    "nobody looked": (lambda: load_peak.has_grown_within(120), replace(GROWTH, story=story(pause=16.0))),
+    "no load": (lambda: load_peak.scaled_up_within(120), replace(GROWTH, load_peak=story(result=None))),
+    "too little load": (lambda: load_peak.scaled_up_within(120), replace(GROWTH, required=3)),
+    "nobody looked": (lambda: load_peak.scaled_up_within(120), replace(GROWTH, load_peak=story(pause=16.0))),
     "nobody looked while it shrank": (
-        load_peak.stays_small,
-        load_peak.Shrinking(story(samples=FALLING.samples, pause=16.0)),
+        load_peak.stays_at_min_replicas,
+        load_peak.ScaleDown(story(samples=FALLING.samples, pause=16.0)),
     ),
-    "never small again": (load_peak.stays_small, load_peak.Shrinking(story(reached=None))),
+    "never small again": (load_peak.stays_at_min_replicas, load_peak.ScaleDown(story(reached=None))),
 }  # fmt: skip
 
 
@@ -290,7 +296,7 @@ def test_missing_evidence_is_inconclusive(name: str) -> None:
 
 
 def test_each_scaling_problem_is_reported_once() -> None:
-    assert samples.troubles([QUOTA, QUOTA, SILENT]) == [
+    assert samples.scaling_problems([QUOTA, QUOTA, SILENT]) == [
         "quota forbids further pods: exceeded quota",
         "pods receive requests although they do not answer: e",
     ]
@@ -299,16 +305,16 @@ def test_each_scaling_problem_is_reported_once() -> None:
 
 
 def test_time_budgets_follow_the_live_settings() -> None:
-    assert SETTINGS.growth().seconds == 60
-    assert SETTINGS.shrinking(5, 3).seconds == 30 + 15 + 10 + 15 + 30
-    half = replace(SETTINGS, down=[{"type": "Percent", "value": 50, "periodSeconds": 60}])
+    assert SETTINGS.scale_up_budget().seconds == 60
+    assert SETTINGS.scale_down_budget(5, 3).seconds == 30 + 15 + 10 + 15 + 30
+    half = replace(SETTINGS, scale_down_policies=[{"type": "Percent", "value": 50, "periodSeconds": 60}])
     assert half.steps(10, 3) == 2  # 10, 5, 3: whole instances only
-    assert replace(SETTINGS, disabled=True).blame()
+    assert replace(SETTINGS, disabled=True).scale_down_blockers()
 
 
 @pytest.mark.parametrize(("text", "seconds"), [("16s", 16), ("1m30s", 90), ("500ms", 0.5)])
 def test_control_plane_durations_are_parsed(text: str, seconds: float) -> None:
-    assert control_plane.span(text) == seconds
+    assert control_plane.parse_go_duration(text) == seconds
 
 
 def test_control_plane_settings_are_read_with_kubernetes_defaults() -> None:
@@ -331,14 +337,14 @@ def attempt(at: float, *, good: bool = True, by: str = "", late: float = 0.0) ->
 
 
 def test_latency_counts_from_the_scheduled_start_and_failures_name_pods() -> None:
-    seen = latency.latency_of(
+    seen = latency.summarize_latency(
         [
             attempt(9, late=3.0),
             attempt(20, good=False),
             attempt(39, good=False, by="django-z"),
             attempt(41, good=False),
         ],
-        [SAMPLE, replace(GROWN, at=40), replace(SILENT, at=42, absent=["e"])],
+        [SAMPLE, replace(GROWN, at=40), replace(SILENT, at=42, not_listening=["e"])],
         5.0,
         lambda moment: moment,
     )
@@ -349,14 +355,14 @@ def test_latency_counts_from_the_scheduled_start_and_failures_name_pods() -> Non
         "not responding: e",
     ]
     assert seen.failures[0].at == 15.0
-    assert seen.absent == ["e"]
+    assert seen.not_listening == ["e"]
 
 
 def test_the_chart_shows_load_replicas_and_latency() -> None:
     points = [ChartPoint(at / 2, OK if at % 9 else FAIL, 0.02) for at in range(-10, 100)]
     chart = GrowthChart(
         "A rush <of> customers", [ChartSeries("customers", points), ChartSeries("the rush", points[20:80])],
-        [SizePoint(0, 3, 3), SizePoint(20, 5, 4, 5), SizePoint(40, 3, 3, 3)], 3, 5, 30, 2, {40: "smallest size again"},
+        [ReplicaPoint(0, 3, 3), ReplicaPoint(20, 5, 4, 5), ReplicaPoint(40, 3, 3, 3)], 3, 5, 30, 2, {40: "smallest size again"},
     )  # fmt: skip
     svg = growth_chart(chart)
     for text in ("A rush &lt;of&gt; customers", "desired", "serving", "not answered", "smallest size again"):
@@ -368,5 +374,7 @@ def test_the_chart_shows_load_replicas_and_latency() -> None:
 @pytest.mark.parametrize("way", ["scaleUp", "scaleDown"])
 def test_disabled_scaling_differs_from_the_profile(way: str) -> None:
     body = {**HPA, "spec": {**HPA["spec"], "behavior": {way: {"selectPolicy": "Disabled"}}}}
-    told = autoscaler.matches_profile(AGREED, "Deployment django").complaints(autoscaler.view_of(body, FRESH, []))
+    told = autoscaler.matches_profile(AGREED, "Deployment django").complaints(
+        autoscaler.parse_autoscaler(body, FRESH, [])
+    )
     assert told == [f"{way} is switched off (selectPolicy: Disabled)"]

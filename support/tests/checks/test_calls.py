@@ -15,10 +15,10 @@ from hamcrest import equal_to, has_property
 from holdfast.base.errors import Unknown
 from holdfast.base.waiting import eventually
 from holdfast.checks.calls import proxy_faults
-from holdfast.checks.calls.call_counts import called, count
-from holdfast.checks.calls.order import called_sequentially, held_up
-from holdfast.checks.calls.proxy import proxy_of
-from holdfast.checks.calls.traces import TraceSpan, read_spans, show_each_service
+from holdfast.checks.calls.call_counts import count_calls, was_called
+from holdfast.checks.calls.order import describe_blocked_requests, describe_sequential_calls
+from holdfast.checks.calls.proxy import find_proxy
+from holdfast.checks.calls.traces import TraceSpan, is_complete_trace, read_spans
 from holdfast.clients.http import trace_id, traceparent
 from holdfast.faults.base import FaultRunner
 from holdfast.faults.guards import Guards
@@ -65,7 +65,7 @@ def scene(running: ProxyCluster, monkeypatch: pytest.MonkeyPatch) -> Iterator[An
         made.aftermath = aftermath
         made.runner.inject(fault, alongside=bool(made.runner.open))
 
-    monkeypatch.setattr(incident, "let_happen", let_happen)
+    monkeypatch.setattr(incident, "inject_workload_fault", let_happen)
     monkeypatch.setattr(proxy_faults, "injector", lambda _: made.runner)
     yield made
     made.runner.end_all()
@@ -82,7 +82,7 @@ def scene(running: ProxyCluster, monkeypatch: pytest.MonkeyPatch) -> Iterator[An
     ],
 )
 def test_calls_fail_until_the_fault_ends(running: ProxyCluster, scene: Any, trouble: str, status: int) -> None:
-    VICTIMS[f"the {PRICE}"].suffer(scene, trouble, 20)
+    VICTIMS[f"the {PRICE}"].inject_timed(scene, trouble, 20)
     running.asked.clear()
     within = 0.5 if status == NOTHING else HUNG_S
     assert [running.call(PRICE, "/price", within=within), running.call(STOCK, "/stock")] == [status, 200]
@@ -92,7 +92,7 @@ def test_calls_fail_until_the_fault_ends(running: ProxyCluster, scene: Any, trou
 
 
 def test_a_repaired_service_that_nobody_calls_is_the_cause(running: ProxyCluster, scene: Any) -> None:
-    VICTIMS[f"the {PRICE}"].suffer(scene, "fails", 20)
+    VICTIMS[f"the {PRICE}"].inject_timed(scene, "fails", 20)
     assert running.call(PRICE) == 500
     scene.clean_ups[0]()  # content: the log has the call
     scene.runner.end_all()
@@ -113,7 +113,7 @@ def test_a_repaired_service_that_nobody_calls_is_the_cause(running: ProxyCluster
 def test_only_the_next_call_is_hit(
     running: ProxyCluster, scene: Any, what: str, loss: str, status: int, reached: bool
 ) -> None:
-    VICTIMS[f"the next {what} the {PRICE}"].lose(scene, loss)
+    VICTIMS[f"the next {what} the {PRICE}"].inject_one_off(scene, loss)
     running.asked.clear()
     assert [running.call(PRICE, "/first"), running.call(PRICE, "/second")] == [status, 200]
     assert ("/first" in running.asked) == reached
@@ -122,7 +122,7 @@ def test_only_the_next_call_is_hit(
 
 def test_two_services_are_disturbed_at_once_and_the_janitor_can_end_both(running: ProxyCluster, scene: Any) -> None:
     proxy_faults.delay(scene, STOCK, 0.2, 20)
-    proxy_faults.disturb(scene, PRICE, "kind=status,arg=500,match=/one", 20)
+    proxy_faults.inject_call_fault(scene, PRICE, "kind=status,arg=500,match=/one", 20)
     started = time.monotonic()
     assert running.call(STOCK) == 200
     assert time.monotonic() - started >= 0.2
@@ -134,33 +134,33 @@ def test_two_services_are_disturbed_at_once_and_the_janitor_can_end_both(running
 
 
 def test_a_second_fault_for_a_service_replaces_the_first(running: ProxyCluster, scene: Any) -> None:
-    VICTIMS[f"the {PRICE}"].suffer(scene, "fails", 20)
-    VICTIMS[f"the {PRICE}"].suffer(scene, "cannot be reached", 20)
+    VICTIMS[f"the {PRICE}"].inject_timed(scene, "fails", 20)
+    VICTIMS[f"the {PRICE}"].inject_timed(scene, "cannot be reached", 20)
     assert (running.call(PRICE), len(scene.runner.open)) == (503, 1)
 
 
 def test_a_fault_that_affected_no_call_is_inconclusive(scene: Any) -> None:
-    VICTIMS[f"the {PRICE}"].suffer(scene, "fails", 20)
+    VICTIMS[f"the {PRICE}"].inject_timed(scene, "fails", 20)
     with raises_explained(Unknown, context=f"the {PRICE} was not called.*fault was active"):
         scene.clean_ups[0]()
 
 
 def test_a_proxy_that_knows_no_such_service_is_noticed(running: ProxyCluster, scene: Any) -> None:
-    proxy = proxy_of(running.installation)
+    proxy = find_proxy(running.installation)
     with raises_explained(Unknown, headline="no route.*gateway.*stock service and"):
         proxy.route("gateway")
-    fault = replace(proxy, routes={"gateway": "unknown"}).disturbance("gateway", "kind=cut", 20)
+    fault = replace(proxy, routes={"gateway": "unknown"}).build_fault("gateway", "kind=cut", 20)
     with pytest.raises(FaultFailed, match="must apply the fault"):
         scene.runner.inject(fault, within=0.1)
 
 
 def test_a_service_that_had_to_wait_for_another_one_is_named(running: ProxyCluster, scene: Any) -> None:
-    proxy, told = proxy_of(running.installation), [f"the {PRICE} was only called when the {STOCK} had answered"]
+    proxy, told = find_proxy(running.installation), [f"the {PRICE} was only called when the {STOCK} had answered"]
     proxy_faults.delay(scene, STOCK, 0.2, 20)
     running.call(STOCK, request="in-turn")
     running.call(PRICE, request="in-turn")
     eventually(
-        lambda _: called_sequentially(proxy, ["in-turn"]), equal_to(told), HUNG_S, "The calls must be in the log"
+        lambda _: describe_sequential_calls(proxy, ["in-turn"]), equal_to(told), HUNG_S, "The calls must be in the log"
     )
     proxy_faults.delay(scene, STOCK, 2.0, 20)
     with ThreadPoolExecutor() as pool:
@@ -168,7 +168,7 @@ def test_a_service_that_had_to_wait_for_another_one_is_named(running: ProxyClust
     scene.runner.end_all()
     running.call(STOCK, request="last")
     eventually(lambda _: proxy.calls(STOCK)[-1]["request_id"], equal_to("last"), HUNG_S, "The calls must be in the log")
-    assert called_sequentially(proxy, ["at-once"]) == []
+    assert describe_sequential_calls(proxy, ["at-once"]) == []
 
 
 @pytest.mark.parametrize(("calls", "waited", "named"), [(1, 3.0, True), (10, 3.0, False), (1, 0.1, False)])
@@ -178,26 +178,28 @@ def test_a_service_that_blocks_unrelated_requests_is_named(
     attempts = [Attempt("looks", at, at, at, at + (waited if at >= 10 else 0.1), "ok") for at in range(15)]
     hung: Any = SimpleNamespace(
         fault=10.0,
-        injection=SimpleNamespace(fault=proxy_of(running.installation).disturbance(PRICE, "kind=hang", 20)),
+        injection=SimpleNamespace(fault=find_proxy(running.installation).build_fault(PRICE, "kind=hang", 20)),
         traffic=SimpleNamespace(leading="looks", attempts=lambda _: attempts),
     )
     proxy: Any = SimpleNamespace(calls=lambda *_: [{"fault": "-"}] * calls)
-    assert held_up(proxy, hung, 2.0) == ([f"3 requests that do not need the {PRICE} waited for it"] if named else [])
+    assert describe_blocked_requests(proxy, hung, 2.0) == (
+        [f"3 requests that do not need the {PRICE} waited for it"] if named else []
+    )
 
 
 def test_calls_are_counted_for_each_request(running: ProxyCluster) -> None:
     for request in ("counted-1", "counted-2", "counted-2"):
         running.call(STOCK, request=request)
-    proxy, requests = proxy_of(running.installation), ["counted-1", "counted-2"]
+    proxy, requests = find_proxy(running.installation), ["counted-1", "counted-2"]
     all_of_them: Any = has_property("by_request", {"counted-1": 1, "counted-2": 2})
-    counted = eventually(lambda _: count(proxy, STOCK, requests), all_of_them, HUNG_S, "Calls must be in the log")
-    assert called(1).complaints(counted) == [f"more than 1 calls to the {STOCK} for counted-2: 2"]
-    assert called(0).matches(count(proxy, PRICE, requests))
+    counted = eventually(lambda _: count_calls(proxy, STOCK, requests), all_of_them, HUNG_S, "Calls must be in the log")
+    assert was_called(1).complaints(counted) == [f"more than 1 calls to the {STOCK} for counted-2: 2"]
+    assert was_called(0).matches(count_calls(proxy, PRICE, requests))
     with raises_explained(Unknown, headline="no request.*ID.*answered"):
-        count(proxy, STOCK, [])
+        count_calls(proxy, STOCK, [])
     running.call(PRICE, request="")
     with raises_explained(Unknown, headline="call.*no request ID"):
-        eventually(lambda _: count(proxy, PRICE, requests), called(1), HUNG_S, "The call must be in the log")
+        eventually(lambda _: count_calls(proxy, PRICE, requests), was_called(1), HUNG_S, "The call must be in the log")
 
 
 def span(name: str, parent: str, service: str, start: int, duration: int, **tags: str) -> dict[str, Any]:
@@ -239,7 +241,7 @@ QUERY = span("query", "look", "stock", 13, 30, span_kind="client", db_system="po
     ],
 )
 def test_a_trace_shows_each_service_that_was_called(spans: list[dict[str, Any]], complaint: str) -> None:
-    found = "; ".join(show_each_service().complaints(trace(*spans)))
+    found = "; ".join(is_complete_trace().complaints(trace(*spans)))
     assert complaint in found
     assert bool(complaint) == bool(found)
 

@@ -11,7 +11,7 @@ import pytest
 from holdfast.base.errors import Unknown
 from holdfast.base.matchers.base import mismatch
 from holdfast.checks.configuration import configuration, in_use
-from holdfast.scenario.inspections.results import is_as_agreed
+from holdfast.scenario.inspections.results import conforms_to_profile
 from holdfast.scenario.platform.installation import Versions
 from support.tests.fakes.shop_profile import SHOP as PROFILE
 
@@ -63,32 +63,32 @@ def _without_none(table: Any) -> Any:
     ],
 )
 def test_missing_and_placeholder_values_are_reported(seen: Any, words: str) -> None:
-    assert is_as_agreed().matches(KEPT), mismatch(is_as_agreed(), KEPT)
-    assert is_as_agreed().matches(kept(settings={"app-config": {"SHOP_SWITCH": ""}}))
-    assert words in mismatch(is_as_agreed(), seen)
+    assert conforms_to_profile().matches(KEPT), mismatch(conforms_to_profile(), KEPT)
+    assert conforms_to_profile().matches(kept(settings={"app-config": {"SHOP_SWITCH": ""}}))
+    assert words in mismatch(conforms_to_profile(), seen)
 
 
 @pytest.mark.parametrize(
     "value", ["changeme", "CHANGE_ME", "my-secret-1", "xxx", "xxxxxxxx", "aaaaaaaaaaaaaaaa", "TODO"]
 )
 def test_a_placeholder_is_not_a_secret(value: str) -> None:
-    assert configuration.is_dummy(value)
+    assert configuration.is_placeholder(value)
 
 
 @pytest.mark.parametrize("value", [LONG, "a8Xxx3Kd9-Qw_Zr5Tn", "Kd9xxxQwZr5Tn"])
 def test_random_text_is_a_secret(value: str) -> None:
-    assert not configuration.is_dummy(value)
+    assert not configuration.is_placeholder(value)
 
 
 def test_a_short_signing_key_is_named() -> None:
     short = kept(secrets={"app-secrets": {"DJANGO_SECRET_KEY": LONG[:47]}})
     told = "DJANGO_SECRET_KEY can be guessed: it has 47 characters instead of 50"
-    assert mismatch(is_as_agreed(), short) == told
+    assert mismatch(conforms_to_profile(), short) == told
 
 
-@pytest.mark.parametrize("encode", [lambda text: text, lambda text: f"url://u:{text}@h", configuration.encoded])
+@pytest.mark.parametrize("encode", [lambda text: text, lambda text: f"url://u:{text}@h", configuration.to_base64])
 def test_a_secret_in_a_setting_is_named_but_not_shown(encode: Callable[[str], str]) -> None:
-    matcher = configuration.keeps_secrets_apart()
+    matcher = configuration.has_no_secret_in_config_maps()
     assert matcher.matches(KEPT)
     told = mismatch(matcher, kept(settings={"app-config": {"LOG_LEVEL": encode(SECRETS["redis-secrets"]["password"])}}))
     assert "setting LOG_LEVEL of app-config holds the secret redis-secrets/password" in told
@@ -97,7 +97,7 @@ def test_a_secret_in_a_setting_is_named_but_not_shown(encode: Callable[[str], st
 
 def test_no_secrets_at_all_prove_nothing() -> None:
     with pytest.raises(Unknown):
-        configuration.keeps_secrets_apart().matches(replace(KEPT, secrets={}))
+        configuration.has_no_secret_in_config_maps().matches(replace(KEPT, secrets={}))
 
 
 def variable(name: str, secret: str, key: str) -> dict[str, Any]:
@@ -127,13 +127,13 @@ ONE = in_use.PodEnvironment("cache", "redis-0", SPEC, ENVIRONMENT)
 SLIM = PROFILE.model_copy(
     update={"configuration": AGREED.model_copy(update={"secrets": {"redis-secrets": {"password": ["cache"]}}})}
 )
-USED = in_use.InUse(SLIM, [ONE], SETTINGS, SECRETS, Versions("1.0.0", {"django-a": "1.0.0"}))
+USED = in_use.RunningConfiguration(SLIM, [ONE], SETTINGS, SECRETS, Versions("1.0.0", {"django-a": "1.0.0"}))
 
 
-def changed(*, environment: Any = None, env: Any = None) -> in_use.InUse:
+def changed(*, environment: Any = None, env: Any = None) -> in_use.RunningConfiguration:
     container = {**SPEC["containers"][0], **({"env": env} if env is not None else {})}
     pod = replace(ONE, environment={**ENVIRONMENT, **(environment or {})}, spec={**SPEC, "containers": [container]})
-    return replace(USED, instances=[pod])
+    return replace(USED, pods=[pod])
 
 
 @pytest.mark.parametrize(
@@ -155,7 +155,7 @@ def changed(*, environment: Any = None, env: Any = None) -> in_use.InUse:
     ],
 )
 def test_a_secret_from_elsewhere_is_named_but_not_shown(seen: Any, words: str) -> None:
-    matcher = in_use.take_secrets_from_where_they_are_kept()
+    matcher = in_use.use_current_secrets()
     assert matcher.matches(USED), mismatch(matcher, USED)
     assert words in mismatch(matcher, seen)
     assert LONG not in mismatch(matcher, seen)
@@ -173,13 +173,13 @@ def test_a_secret_from_elsewhere_is_named_but_not_shown(seen: Any, words: str) -
     ],
 )
 def test_a_setting_that_is_not_in_use_is_named(seen: Any, words: str) -> None:
-    matcher = in_use.work_with_present_settings()
+    matcher = in_use.use_current_config_maps()
     assert matcher.matches(USED), mismatch(matcher, USED)
     assert words in mismatch(matcher, seen)
 
 
 def test_another_version_is_named() -> None:
-    matcher = in_use.tell_the_configured_version()
+    matcher = in_use.report_configured_version()
     assert matcher.matches(USED)
     assert "django-a reports version 0.9.0" in mismatch(
         matcher, replace(USED, versions=Versions("1.0.0", {"django-a": "0.9.0"}))

@@ -16,13 +16,13 @@ from holdfast.base.matchers.base import mismatch
 from holdfast.checks import diagnosis
 from holdfast.checks.diagnosis import AreaDiagnosis
 from holdfast.kube.errors import NotFound, error_for
-from holdfast.report.outcome import BROKEN, FAILED, PASSED, Outcome, explained
-from holdfast.scenario.platform.installation import Clients
-from holdfast.scenario.platform.services import Addresses
-from holdfast.scenario.platform.workloads import Parts
+from holdfast.report.outcome import BROKEN, FAILED, PASSED, AllureOutcome, with_diagnosis
+from holdfast.scenario.platform.installation import ClientTimeouts
+from holdfast.scenario.platform.services import ServiceReader
+from holdfast.scenario.platform.workloads import WorkloadReader
 from holdfast.stores.postgres.kind import PostgresStore
 from holdfast.stores.postgres.settings import failover_settings
-from holdfast_examples.jewelry_shop.binding.settings import Own
+from holdfast_examples.jewelry_shop.binding.settings import JewelryShopSettings
 from holdfast_examples.jewelry_shop.binding.shop import JewelryShop
 from support.tests import diagnoses
 from support.tests.explained import raises_explained
@@ -96,18 +96,18 @@ def shop(
     )
     live = {"ttl": 20, "loop_wait": 2} if settings is None else settings
     database = MagicMock(spec=PostgresStore)
-    database.entry, database.system = profile.postgres["database"], SimpleNamespace(clients=Clients)
+    database.entry, database.system = profile.postgres["database"], SimpleNamespace(clients=ClientTimeouts)
     database.failover_report = lambda limit: PostgresStore.failover_report(database, limit)
     database.settings.return_value = live
     database.manager.timing = failover_settings
     database.history.return_value = [[1, 2, "no recovery target", "now", "db-0"]]
-    parts = Parts(cast(Any, cluster), profile)
+    parts = WorkloadReader(cast(Any, cluster), profile)
     made = SimpleNamespace(
-        cluster=cluster, profile=profile, namespace=NS, components=[database], parts=parts, clients=Clients
+        cluster=cluster, profile=profile, namespace=NS, components=[database], parts=parts, clients=ClientTimeouts
     )
-    made.own = Own(**profile.own)
+    made.own = JewelryShopSettings(**profile.own)
     made.observer = SimpleNamespace(refusing=lambda places: {(ip, port) for ip, port in places if port != 8080})
-    made.addresses = Addresses(cast(Any, cluster), profile, parts)
+    made.addresses = ServiceReader(cast(Any, cluster), profile, parts)
     return cast(JewelryShop, made)
 
 
@@ -115,7 +115,7 @@ def shop(
 def test_a_healthy_platform_has_no_cause(area: str) -> None:
     finding = diagnosis.diagnose(shop(), area)
     assert diagnoses.names_no_cause().matches(finding)
-    assert diagnoses.tells_how_it_is().matches(finding)
+    assert diagnoses.has_observations_and_causes_first().matches(finding)
 
 
 def test_a_long_lease_is_not_blamed_for_unrelated_failures() -> None:
@@ -138,7 +138,7 @@ def test_missing_metrics_are_a_cause_once_overdue(age_s: float, named: bool) -> 
 
 def test_a_profile_without_workloads_is_no_cause() -> None:
     system: Any = shop()
-    system.parts, system.addresses = SimpleNamespace(states=list), SimpleNamespace(read=list)
+    system.parts, system.service_reader = SimpleNamespace(states=list), SimpleNamespace(read=list)
     assert diagnosis.diagnose(system, "parts").causes == []
 
 
@@ -231,7 +231,7 @@ def test_a_missing_metrics_api_is_named_too() -> None:
 def test_a_pod_without_a_policy_is_listed_but_not_a_cause(selector: dict[str, Any], told: str) -> None:
     policy = {"metadata": {"name": "x"}, "spec": {"podSelector": selector}}
     found = diagnosis.diagnose(shop(policies=[policy]), "fences")
-    assert (found.seen[-1], found.causes) == (told, [])
+    assert (found.observations[-1], found.causes) == (told, [])
 
 
 def test_unreadable_settings_are_inconclusive() -> None:
@@ -240,9 +240,9 @@ def test_unreadable_settings_are_inconclusive() -> None:
 
 
 def test_a_diagnosis_that_says_nothing_or_too_late_does_not_match() -> None:
-    assert "says nothing" in mismatch(diagnoses.tells_how_it_is(), AreaDiagnosis("parts", [" "]))
+    assert "says nothing" in mismatch(diagnoses.has_observations_and_causes_first(), AreaDiagnosis("parts", [" "]))
     late = AreaDiagnosis("parts", ["x"], [f"cause {number}" for number in range(12)])
-    assert "not within the first 10 lines: cause 11" in mismatch(diagnoses.tells_how_it_is(), late)
+    assert "not within the first 10 lines: cause 11" in mismatch(diagnoses.has_observations_and_causes_first(), late)
 
 
 def test_a_failing_check_does_not_hide_other_causes() -> None:
@@ -252,19 +252,19 @@ def test_a_failing_check_does_not_hide_other_causes() -> None:
 
 
 def test_what_the_run_has_broken_itself_is_not_called_the_cause() -> None:
-    red = Outcome(FAILED, Explanation("It stayed in service.", observations=["it is ready"], details=["more"]))
-    explanation = explained(red, [], meanwhile=["database has 0 of 1 replicas"]).explanation
+    red = AllureOutcome(FAILED, Explanation("It stayed in service.", observations=["it is ready"], details=["more"]))
+    explanation = with_diagnosis(red, [], meanwhile=["database has 0 of 1 replicas"]).explanation
     assert explanation.causes == ()
     assert [entry.text for entry in explanation.entries()] == ["it is ready", "database has 0 of 1 replicas", "more"]
 
 
 def test_causes_follow_the_headline_of_every_failed_result() -> None:
-    red = Outcome(FAILED, Explanation("A sale is missing.", observations=["9 sales"]))
+    red = AllureOutcome(FAILED, Explanation("A sale is missing.", observations=["9 sales"]))
     cause = "scheduler celery-beat has 0 of 1 replicas"
-    assert [entry.text for entry in explained(red, [cause, cause]).explanation.entries()] == [cause, "9 sales"]
-    assert explained(Outcome(BROKEN, ""), ["a"]).explanation.causes == ("a",)
-    assert explained(Outcome(PASSED), ["a"]) == Outcome(PASSED)
-    many = explained(red, [str(number) for number in range(20)])
+    assert [entry.text for entry in with_diagnosis(red, [cause, cause]).explanation.entries()] == [cause, "9 sales"]
+    assert with_diagnosis(AllureOutcome(BROKEN, ""), ["a"]).explanation.causes == ("a",)
+    assert with_diagnosis(AllureOutcome(PASSED), ["a"]) == AllureOutcome(PASSED)
+    many = with_diagnosis(red, [str(number) for number in range(20)])
     assert len(many.message.splitlines()) <= 10
 
 

@@ -9,8 +9,8 @@ import pytest
 
 from holdfast.base.errors import Broken, Skipped, Unknown
 from holdfast.checks import maintenance, silence
-from holdfast.checks.silence import Silent
-from holdfast.checks.web.visitors import Visitors
+from holdfast.checks.silence import UnreachableDependency
+from holdfast.checks.web.visitors import PageTraffic
 from holdfast.failover import isolated_member
 from holdfast.kube import ApiError
 from holdfast.scenario.traffic import DIRECT, MINORITY
@@ -44,25 +44,25 @@ def with_(*things: Any) -> Any:
 )
 def test_drain_obstacles_are_reported(error: ApiError | None, verdict: type[Exception], told: str) -> None:
     with pytest.raises(verdict, match=told):
-        maintenance.demand_empty(with_(drain({OWN: error})), 300)
+        maintenance.assert_node_drained(with_(drain({OWN: error})), 300)
 
 
 def test_a_drain_is_judged_by_when_it_was_done_not_by_when_that_is_asked() -> None:
-    maintenance.demand_empty(with_(drain({}, ago=400, took=59)), 60)
+    maintenance.assert_node_drained(with_(drain({}, ago=400, took=59)), 60)
     with raises_explained(Broken, observation="was empty after 61 s"):
-        maintenance.demand_empty(with_(drain({}, ago=400, took=61)), 60)
+        maintenance.assert_node_drained(with_(drain({}, ago=400, took=61)), 60)
     with raises_explained(Unknown, headline="abandons a drain"):
-        maintenance.demand_empty(with_(drain({})), 3600)
+        maintenance.assert_node_drained(with_(drain({})), 3600)
 
 
 def test_the_budget_of_another_team_is_only_a_caveat(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(maintenance, "attach_caveat", (caveats := list[str]()).append)
-    maintenance.demand_empty(with_(drain({("team", "site-0"): BUDGET, ("team", "leaving"): None})), 300)
+    maintenance.assert_node_drained(with_(drain({("team", "site-0"): BUDGET, ("team", "leaving"): None})), 300)
     assert caveats == ["Pods of other teams could not be evicted from two: team/site-0."]
 
 
 def stops(incident: Any, limit: float = 45, beside: Any = BESIDE, noun: str = "database") -> None:
-    isolated_member.demand_stopped(with_(incident, beside), noun, limit)
+    isolated_member.require_confirmations_stop(with_(incident, beside), noun, limit)
 
 
 def test_writes_of_a_cut_off_primary_that_no_ledger_has_are_a_caveat(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -89,7 +89,7 @@ def test_a_cut_off_primary_is_kept_by_the_upper_bound_and_broken_by_the_lower() 
 def test_writes_that_are_confirmed_after_the_cut_has_healed_do_not_count() -> None:
     stops(failover(attempts(DIRECT), beside=attempts(MINORITY, 60.0, IN_EFFECT)))
     early = failover(attempts(DIRECT), beside=attempts(MINORITY, 52.0, IN_EFFECT))
-    early.cut_short = IN_EFFECT + 52.0
+    early.ended_early_at = IN_EFFECT + 52.0
     stops(early)
 
 
@@ -118,7 +118,7 @@ def test_a_partition_without_evidence_never_passes() -> None:
     with raises_explained(Unknown, headline="more than 61 s"):
         stops(cut_off(1), 56)
     with raises_explained(Unknown, headline="the writer is connected to db-9"):
-        stops(cut_off(1), beside=replace(BESIDE, leader="db-9"))
+        stops(cut_off(1), beside=replace(BESIDE, member_name="db-9"))
     with raises_explained(Unknown, headline="the fault hit"):
         stops(cut_off(1), noun="cache")
 
@@ -127,7 +127,7 @@ def answered(incident: Any, noun: str = "database", address: str = "") -> list[s
     """Its caveats."""
     with pytest.MonkeyPatch.context() as patch:
         patch.setattr(silence, "attach_caveat", (caveats := list[str]()).append)
-        silence.demand_answers(with_(incident, Silent(noun, address)), 10)
+        silence.assert_responses_within(with_(incident, UnreachableDependency(noun, address)), 10)
     return caveats
 
 
@@ -162,7 +162,7 @@ def test_a_page_that_never_needed_the_store_is_skipped_not_green() -> None:
     assert answered(incident) == ["No request needed the database while it was unreachable, so no timeout was tested."]
     with pytest.raises(Skipped, match="no request needed orders:5432"):
         answered(incident, address="orders:5432")
-    incident.traffic = Visitors(incident.traffic.run, "", SALES, incident.traffic.run.journal, patience=20)
+    incident.traffic = PageTraffic(incident.traffic.run, "", SALES, incident.traffic.run.journal, patience=20)
     with pytest.raises(Skipped, match="does not need the database: name a `journey`"):
         answered(incident)
     assert answered(incident, "name service")

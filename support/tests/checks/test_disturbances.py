@@ -9,7 +9,7 @@ from typing import Any
 import pytest
 
 from holdfast.base.errors import Refusal, Skipped, Unknown
-from holdfast.checks import budgets, maintenance, places
+from holdfast.checks import budgets, failure_domains, maintenance
 from holdfast.faults import drain, intents, means
 from holdfast.faults.base import FaultRunner
 from holdfast.faults.guards import Guards
@@ -31,9 +31,9 @@ from support.tests.checks.web.test_any_website import SPACE, VICTIMS, Home, watc
 from support.tests.controls.control import fake
 from support.tests.explained import raises_explained
 from support.tests.fakes.faults_fakes import ready_pod
-from support.tests.fakes.jobs_fake import BUDGET, WithJobs
+from support.tests.fakes.jobs_fake import BUDGET, FakeJobCluster
 from support.tests.profiles.test_settings import written
-from support.tests.stores.test_one_database import over
+from support.tests.stores.test_one_database import build_world
 
 AGENT = "allow: {node_agent: a test cluster}\n"
 CORDON = "allow: {cordon: a test cluster}\n"
@@ -62,7 +62,7 @@ OBSERVERS = {"observer-two": "10.0.9.2", "observer-three": "10.0.9.3"}
 EVERYBODY = {**PODS, **SERVICES, **OBSERVERS, "operator": "10.0.7.7"}
 
 
-class Cloud(WithJobs, Home):
+class Cloud(FakeJobCluster, Home):
     """Home in two zones, with readiness probes, addresses of Services and observers."""
 
     def __init__(self) -> None:
@@ -77,7 +77,7 @@ class Cloud(WithJobs, Home):
             pod["metadata"]["labels"], pod["status"]["podIP"] = {"holdfast.dev/role": "observer"}, address
             self.put("pods", pod, "holdfast")
         for node, zone in {"one": "a", "two": "a", "three": "b"}.items():
-            self.objects["nodes", None, node]["metadata"]["labels"][places.ZONE] = zone
+            self.objects["nodes", None, node]["metadata"]["labels"][failure_domains.ZONE] = zone
             self.objects["nodes", None, node]["spec"] = {}
 
     def pod(self, name: str) -> Json:
@@ -107,7 +107,7 @@ def scenario(tmp_path: Path, cloud: Cloud) -> Any:
 
 @pytest.fixture
 def store(tmp_path: Path, cloud: Cloud) -> Any:
-    return over(cloud, None, written(tmp_path, STORE + AGENT)).the(RedisStore, "cache")
+    return build_world(cloud, None, written(tmp_path, STORE + AGENT)).the(RedisStore, "cache")
 
 
 def share_lost(rules: list[Json], way: str, address: str, own: int = 40000, other: int = 40001) -> float:
@@ -138,7 +138,7 @@ def rules_of(fault: Any, cloud: Cloud) -> list[Json]:
     ],
 )
 def test_who_is_cut_off_from_whom(scenario: Any, cloud: Cloud, victim: str, whom: str, hit: Any, lost: Any) -> None:
-    VICTIMS[victim].suffer(scenario(), f"is cut off from the {whom}", 30)
+    VICTIMS[victim].inject_timed(scenario(), f"is cut off from the {whom}", 30)
     assert sorted(cloud.plans()) == hit
     rules = cloud.plans()[hit[0]]["rules"]
     assert cut_from(rules) == lost
@@ -168,7 +168,7 @@ def test_a_client_loses_only_the_port_of_a_store_outside(tmp_path: Path, cloud: 
         "endpointslices", {"metadata": metadata, "ports": ports, "endpoints": [{"addresses": ["203.0.113.7"]}]}, SPACE
     )
     addresses = [resolved]
-    world = over(cloud, fake(ask_dns=lambda _: addresses), written(tmp_path, SITE + OUTSIDE + AGENT))
+    world = build_world(cloud, fake(ask_dns=lambda _: addresses), written(tmp_path, SITE + OUTSIDE + AGENT))
     client = world.the(Workload, "server")
     rules = rules_of(fault := disturbances.cut_off("cache", 30)(client, client.ready_pods()), cloud)
     lost = {
@@ -186,7 +186,7 @@ def test_a_client_loses_only_the_port_of_a_store_outside(tmp_path: Path, cloud: 
 
 
 def test_dns_is_blocked_for_every_pod_of_the_website(scenario: Any, cloud: Cloud) -> None:
-    VICTIMS["the name service"].suffer(scenario(), "is silent", 30)
+    VICTIMS["the name service"].inject_timed(scenario(), "is silent", 30)
     assert sorted(cloud.plans()) == ["front-0", "front-1", "notes-0", "notes-1"]
     rules = cloud.plans()["front-0"]["rules"]
     assert [share_lost(rules, way, "10.96.0.10", other=53) for way in ("in", "out")] == [1, 0]
@@ -194,25 +194,25 @@ def test_dns_is_blocked_for_every_pod_of_the_website(scenario: Any, cloud: Cloud
 
 
 def test_a_percentage_becomes_a_share_of_the_incoming_packets(scenario: Any, cloud: Cloud) -> None:
-    VICTIMS["an instance of the website"].disturb(scenario(), disturbances.losing(30, 9))
+    VICTIMS["an instance of the website"].inject_network_fault(scenario(), disturbances.packet_loss(30, 9))
     assert [share_lost(cloud.plans()["notes-0"]["rules"], way, "10.0.7.7") for way in ("in", "out")] == [0.3, 0]
 
 
 def test_a_fault_without_effect_is_rejected(scenario: Any, cloud: Cloud) -> None:
     with raises_explained(Unknown, headline="0 % has no effect"):
-        disturbances.losing(0, 9)
+        disturbances.packet_loss(0, 9)
     with raises_explained(Unknown, headline="at most 5 seconds"):
-        disturbances.delayed(6, 9)
+        disturbances.packet_delay(6, 9)
     with raises_explained(Unknown, headline="no other ready pod"):
-        VICTIMS["every instance of the website"].suffer(scenario(), "is cut off from the others", 9)
+        VICTIMS["every instance of the website"].inject_timed(scenario(), "is cut off from the others", 9)
     with raises_explained(Unknown, headline="Use.*is silent"):
-        VICTIMS["the name service"].disturb(scenario(), disturbances.losing(5, 9))
+        VICTIMS["the name service"].inject_network_fault(scenario(), disturbances.packet_loss(5, 9))
     assert cloud.jobs == {}
 
 
 def test_without_opt_in_the_fault_is_skipped_and_nothing_changes(scenario: Any, cloud: Cloud) -> None:
     with pytest.raises(Skipped, match="which the profile does not allow"):
-        VICTIMS["an instance of the website"].suffer(scenario(SITE), "is cut off from the network", 9)
+        VICTIMS["an instance of the website"].inject_timed(scenario(SITE), "is cut off from the network", 9)
     assert cloud.mutations == []
 
 
@@ -228,7 +228,7 @@ def test_without_opt_in_the_fault_is_skipped_and_nothing_changes(scenario: Any, 
 def test_the_agent_freezes_only_what_no_shell_can(
     scenario: Any, monkeypatch: pytest.MonkeyPatch, more: str, hindrance: str, kind: type
 ) -> None:
-    monkeypatch.setattr(workloads, "unstoppable", lambda *_: hindrance)
+    monkeypatch.setattr(workloads, "why_cannot_freeze", lambda *_: hindrance)
     server = scenario(SITE + more).the(Workload, "server")
     assert type(server.frozen(server.ready_pods(), 9)) is kind
 
@@ -240,21 +240,23 @@ def test_the_only_claim_of_a_container_is_filled_and_none_is_guessed(
     server, spec = scenario(SITE + more).the(Workload, "server"), cloud.pod("notes-0")["spec"]
     spec["volumes"] = [{"name": "tmp", "emptyDir": {}}, {"name": "data", "persistentVolumeClaim": {"claimName": "a"}}]
     spec["containers"][0]["volumeMounts"] = [{"name": name, "mountPath": f"/{name}"} for name in ("tmp", "data")]
-    fault: Any = disturbances.full(9)(server, server.ready_pods())
+    fault: Any = disturbances.full_volume(9)(server, server.ready_pods())
     assert (type(fault), fault.folder) == (kind, "/data")
     spec["volumes"][0] = {"name": "tmp", "persistentVolumeClaim": {"claimName": "b"}}
     with raises_explained(Unknown, headline="set `volume`"):
-        disturbances.full(9)(server, server.ready_pods())
+        disturbances.full_volume(9)(server, server.ready_pods())
 
 
 def test_node_loss_uses_the_platform_or_else_isolates_the_pods(scenario: Any, cloud: Cloud) -> None:
     world = scenario()
-    fault: Any = lost_nodes.node_lost(world, "two", 60, "power-off")
+    fault: Any = lost_nodes.node_loss_fault(world, "two", 60, "power-off")
     assert (fault.pods, cut_from(rules_of(fault, cloud))) == (["front-0", "notes-0"], {*EVERYBODY})
     world.suite.platform = fake(node_faults=object())
-    assert isinstance(lost_nodes.node_lost(world, "two", 60, "power-off"), NodeFault)
+    assert isinstance(lost_nodes.node_loss_fault(world, "two", 60, "power-off"), NodeFault)
     with pytest.raises(Skipped, match="it is shared"):
-        lost_nodes.node_lost(scenario(SITE + AGENT + "lacks: {destructive: it is shared}"), "two", 60, "power-off")
+        lost_nodes.node_loss_fault(
+            scenario(SITE + AGENT + "lacks: {destructive: it is shared}"), "two", 60, "power-off"
+        )
 
 
 def test_pods_that_a_lost_node_spares_are_named(scenario: Any, cloud: Cloud, monkeypatch: pytest.MonkeyPatch) -> None:
@@ -272,7 +274,7 @@ def test_on_a_node_that_is_only_cut_off_its_pods_still_reach_each_other(
 ) -> None:
     world = scenario()
     world.traffic = fake(running_probes=fake(required_writers=writers))
-    rules = rules_of(lost_nodes.node_lost(world, "two", 60, "cut-off"), cloud)
+    rules = rules_of(lost_nodes.node_loss_fault(world, "two", 60, "cut-off"), cloud)
     assert EVERYBODY.keys() - cut_from(rules) == {"front-0", "notes-0", *more}
 
 
@@ -284,7 +286,7 @@ def test_a_pod_that_would_stay_in_its_service_cannot_stand_for_a_lost_node(
 ) -> None:
     cloud.pod("notes-0")["spec"]["containers"][0]["readinessProbe"] = probe
     with pytest.raises(Skipped, match="cutting notes-0 off would not simulate the loss of its node"):
-        lost_nodes.node_lost(scenario(), "two", 60, "power-off")
+        lost_nodes.node_loss_fault(scenario(), "two", 60, "power-off")
 
 
 def test_the_zone_with_most_of_the_website_is_lost_and_what_only_it_had_is_the_cause(
@@ -292,7 +294,7 @@ def test_the_zone_with_most_of_the_website_is_lost_and_what_only_it_had_is_the_c
 ) -> None:
     cloud.move("one", "notes-1")
     watch(world := scenario())
-    assert places.lose_zone(world, 60).causes == ["every pod was in the lost zone a: server"]
+    assert failure_domains.lose_zone(world, 60).causes == ["every pod was in the lost zone a: server"]
     assert sorted(cloud.plans()) == ["front-0", "notes-0", "notes-1"]
 
 
@@ -301,10 +303,13 @@ def test_a_failure_domain_with_a_primary_is_chosen_last() -> None:
     cache.name, cache.leading_pod = "cache", lambda: fake(node="two")
     pods = [fake(node=node) for node in ("two", "two", "three")]
     system = fake(serving=["site"], workloads=[cache], parts=fake(ready_pods=lambda _: pods))
-    assert places.node_with_website(system) == ("three", [])
-    assert places.choose(system, {"a": ["two", "three"], "b": ["one"]}) == ("a", ["site", "the primary of cache"])
+    assert failure_domains.node_with_website(system) == ("three", [])
+    assert failure_domains.choose_domain(system, {"a": ["two", "three"], "b": ["one"]}) == (
+        "a",
+        ["site", "the primary of cache"],
+    )
     with raises_explained(Unknown, headline="no ready pod.*website.* in b"):
-        places.choose(system, {"b": ["one"]})
+        failure_domains.choose_domain(system, {"b": ["one"]})
 
 
 def drainable(scenario: Any) -> Any:
@@ -320,9 +325,9 @@ def test_the_traffic_of_a_drain_comes_from_another_node(scenario: Any, cloud: Cl
     world = drainable(scenario)
     world.suite.observer = Lazy(lambda: world.installation.observer)
     (machine,) = maintenance.victims([])
-    maintenance.observe_from_elsewhere(world, machine.losses[maintenance.EMPTIED].hits)
+    maintenance.avoid_drained_observers(world, machine.losses[maintenance.EMPTIED].hits)
     assert world.suite.observer().avoided == ["two"]
-    maintenance.observe_from_elsewhere(world, [Hit(means.DELETE, Whom.ONE, website)])
+    maintenance.avoid_drained_observers(world, [Hit(means.DELETE, Whom.ONE, website)])
     assert not world.suite.observer().avoided
 
 
@@ -332,18 +337,18 @@ def test_the_traffic_of_a_drain_comes_from_another_node(scenario: Any, cloud: Cl
 def test_a_drain_whose_node_vanishes_is_inconclusive(
     scenario: Any, cloud: Cloud, monkeypatch: pytest.MonkeyPatch, when: str, red: bool, judged: bool
 ) -> None:
-    monkeypatch.setattr(drain, "_AGAIN_S", 0.02)
+    monkeypatch.setattr(drain, "_EVICTION_RETRY_S", 0.02)
     cloud.move("two", "notes-1")
     watch(world := drainable(scenario))
     world.traffic.run.to_suite_time = lambda _: drain.SYSTEM_CLOCK.now()
-    maintenance.empty_websites_node(world)
-    maintenance.demand_node(world, red=True)
+    maintenance.drain_website_node(world)
+    maintenance.require_drained_node_exists(world, scenario_failed=True)
     if when == "during":
         cloud.delete("nodes", "two")
     injector(world).end_all()
     cloud.objects.pop(("nodes", None, "two"), None)
     with nullcontext() if judged else pytest.raises(Refusal, match="Inconclusive: somebody else has removed the node"):
-        maintenance.demand_node(world, red=red)
+        maintenance.require_drained_node_exists(world, scenario_failed=red)
     assert (cloud.list("jobs"), intents.read_all(cloud)) == ([], [])
 
 
@@ -357,9 +362,9 @@ def test_a_drain_names_the_budget_that_lets_all_pods_go(
     budget = {"spec": {"selector": {"matchLabels": {"app": app}}}, "status": {"disruptionsAllowed": allowed}}
     system = drainable(scenario).installation
     cloud.put("poddisruptionbudgets", {"metadata": {"name": "spare"}, **budget}, system.namespace)
-    assert budgets.unprotected(system, "server", "two") == [], "a pod on another node serves on"
+    assert budgets.find_drain_risks(system, "server", "two") == [], "a pod on another node serves on"
     cloud.move("two", "notes-1")
-    found = budgets.unprotected(system, "server", "two")
+    found = budgets.find_drain_risks(system, "server", "two")
     assert (
         [finding.rule.code for finding in found if "spare" in finding]
         == codes
@@ -371,14 +376,14 @@ def test_a_drain_names_the_budget_that_lets_all_pods_go(
 def test_the_step_of_a_drain_returns_when_the_node_is_empty_or_held_up(
     scenario: Any, cloud: Cloud, monkeypatch: pytest.MonkeyPatch, refused: bool
 ) -> None:
-    monkeypatch.setattr(drain, "_AGAIN_S", 0.02)
+    monkeypatch.setattr(drain, "_EVICTION_RETRY_S", 0.02)
     monkeypatch.setattr(maintenance, "_REFUSED_EVICTION_WAIT_S", 0.0)
     cloud.move("two", "notes-1")
-    cloud.refusing = {"notes-1": BUDGET} if refused else {}
+    cloud.eviction_errors = {"notes-1": BUDGET} if refused else {}
     watch(world := drainable(scenario))
     world.traffic.thin_out, world.traffic.run.to_suite_time = lambda: None, lambda _: drain.SYSTEM_CLOCK.now() - 1
     try:
-        assert maintenance.empty_websites_node(world).causes == [
+        assert maintenance.drain_website_node(world).causes == [
             "no PodDisruptionBudget selects the server, and all 2 pods of the server were on two"
         ]
     finally:

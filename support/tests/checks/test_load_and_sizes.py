@@ -17,7 +17,7 @@ from unittest.mock import MagicMock
 import pytest
 
 from holdfast.base.errors import Refusal, Unknown
-from holdfast.base.progress import Steps
+from holdfast.base.progress import ProgressReporter
 from holdfast.checks import load_ramp
 from holdfast.checks.autoscaler import load_calibration, load_peak, samples
 from holdfast.checks.autoscaler.autoscaler import read_pod_metrics
@@ -28,15 +28,15 @@ from holdfast.faults.intents import ByPatch
 from holdfast.faults.proof import FaultFailed
 from holdfast.faults.sizes import ReplicasSet
 from holdfast.observer import load as loading
-from holdfast.observer.load import Generator, LoadPlan, LoadResult, LoadRun, together
+from holdfast.observer.load import Generator, LoadPlan, LoadResult, LoadRun, merge_load_results
 from holdfast.profiles import load_profile
-from holdfast.profiles.observer import Source
+from holdfast.profiles.observer import ObserverSection
 from holdfast.programs import go_build
 from holdfast.scenario.platform.workloads import Workload, read_pod
 from support.tests.checks.test_autoscaler import BUSIER, GROWN, SAMPLE, attempt
 from support.tests.controls.table_growth import every_second, story
 from support.tests.explained import raises_explained
-from support.tests.fakes.faults_fakes import FakeCluster, machine
+from support.tests.fakes.faults_fakes import FakeCluster, node_object
 from support.tests.fakes.shop_profile import SHOP
 
 PLAN = LoadPlan("http://x/", 2, 2, {"Authorization": "Bearer x"})
@@ -70,7 +70,7 @@ def test_a_stopped_workload_has_no_pods_and_gets_its_replicas_back() -> None:
     fake.put("deployments", sized(2, 1), "shop")
     fake.put("pods", pod("django-a", "10.0.0.1"), "shop")
     system: Any = SimpleNamespace(namespace="shop", profile=SHOP)
-    fault = Workload(system, "application").stopped(pods, 20.0)
+    fault = Workload(system, "application").scale_down_fault(pods, 20.0)
     assert (fault.precheck(fake.as_cluster()), fault.seconds) == ("2 replicas", 20.0)
     fault.inject(fake.as_cluster())
     with pytest.raises(FaultFailed, match="must be gone"):
@@ -78,7 +78,7 @@ def test_a_stopped_workload_has_no_pods_and_gets_its_replicas_back() -> None:
     fake.delete("pods", "django-a", "shop")
     assert fault.verify_injected(fake.as_cluster(), 1) == "django has no replicas"
     with pytest.raises(Refusal, match="already scaled down"):
-        Workload(system, "application").stopped(pods, 20.0).precheck(fake.as_cluster())
+        Workload(system, "application").scale_down_fault(pods, 20.0).precheck(fake.as_cluster())
     (remedy,) = fault.remedies()
     assert isinstance(remedy, ByPatch)
     assert remedy.patch == [{"op": "replace", "path": "/spec/replicas", "value": 2}]
@@ -96,7 +96,9 @@ class FakeJobs(FakeCluster):
         return self.get(kind, body["metadata"]["name"], namespace)
 
 
-GENERATOR = Generator(Source(image="python:3.11", pull_secret="key"), {"kubernetes.io/arch": "arm64"}, ["one", "two"])
+GENERATOR = Generator(
+    ObserverSection(image="python:3.11", pull_secret="key"), {"kubernetes.io/arch": "arm64"}, ["one", "two"]
+)
 
 
 def test_the_load_ends_by_itself_and_its_token_is_in_the_secret_only() -> None:
@@ -112,9 +114,9 @@ def test_the_load_ends_by_itself_and_its_token_is_in_the_secret_only() -> None:
     # It goes with the Job from its first moment on, also when the suite dies at once.
     assert secret["metadata"]["ownerReferences"][0]["uid"] == job["metadata"]["uid"]
     assert fake.mutations == ["create jobs", "create secrets"]
-    assert not load.over()
+    assert not load.has_finished()
     fake.put("jobs", {**job, "status": {"conditions": [{"type": "Complete", "status": "True"}]}}, "holdfast")
-    assert load.over()
+    assert load.has_finished()
     load.remove()
     assert not fake.objects
 
@@ -136,15 +138,17 @@ def test_a_machine_without_a_registry_puts_the_generator_together_and_runs_it(
 
     monkeypatch.setattr(cluster, "apply", apply, raising=False)
     monkeypatch.setattr(go_build, "build", lambda *_: program)
-    monkeypatch.setattr(load_generator, "_PART", 1000)
-    cluster.put("nodes", machine("off", ready=False))
+    monkeypatch.setattr(load_generator, "_CHUNK_SIZE", 1000)
+    cluster.put("nodes", node_object("off", ready=False))
     with pytest.raises(Refusal, match="No node can run"):
-        load_generator.built_for(cluster.as_cluster(), Steps())
+        load_generator.build_for_cluster(cluster.as_cluster(), ProgressReporter())
     for name, architecture, taints in (("virtual", "amd64", [{"effect": "NoSchedule"}]), ("one", "arm64", [])):
         metadata = {"name": name, "labels": {"kubernetes.io/arch": architecture}}
-        cluster.put("nodes", machine(name) | {"metadata": metadata, "spec": {"taints": taints}})
-    made = load_generator.provide(cluster.as_cluster(), Source(image="python:3.11"), Steps())
-    assert (len(made.parts), made.machines) == (len(list(given.iterdir())), {"kubernetes.io/arch": "arm64"})
+        cluster.put("nodes", node_object(name) | {"metadata": metadata, "spec": {"taints": taints}})
+    made = load_generator.install_load_generator(
+        cluster.as_cluster(), ObserverSection(image="python:3.11"), ProgressReporter()
+    )
+    assert (len(made.parts), made.node_selector) == (len(list(given.iterdir())), {"kubernetes.io/arch": "arm64"})
     assert len(made.parts) > 3
     start = loading._START.replace(loading._PARTS, str(given)).replace(loading._PROGRAM, str(tmp_path))
     plans = {"LOAD_PLAN_0": "none", "LOAD_PLAN_1": "all", "JOB_COMPLETION_INDEX": "1"}
@@ -157,7 +161,7 @@ def test_a_machine_without_a_registry_puts_the_generator_together_and_runs_it(
     ("rate", "seconds", "shares"), [(500, 60, [500]), (1001, 60, [333, 334, 334]), (200, 240, [100, 100])]
 )
 def test_a_load_too_large_for_one_pod_is_split(rate: int, seconds: int, shares: list[int]) -> None:
-    assert replace(PLAN, rate=rate, seconds=seconds).shares(500) == shares
+    assert replace(PLAN, rate=rate, seconds=seconds).rates_per_pod(500) == shares
 
 
 @pytest.mark.parametrize(
@@ -173,13 +177,13 @@ def test_the_requests_of_all_pods_are_judged_together(
 
     fake = FakeJobs()
     monkeypatch.setattr(fake, "logs", logs, raising=False)
-    load = LoadRun(fake.as_cluster(), PLAN, replace(GENERATOR, source=Source(load_per_pod=1)), "r1")
+    load = LoadRun(fake.as_cluster(), PLAN, replace(GENERATOR, source=ObserverSection(load_per_pod=1)), "r1")
     load.start()
     for start_time in begun:
         metadata = {"name": str(start_time), "labels": {"job-name": load.name}}
         fake.put("pods", {"metadata": metadata, "status": {"phase": "Running"}}, "holdfast")
     assert said in load.read().judge().reason
-    assert bool(load.held_up()) == (len(begun) == 1)
+    assert bool(load.start_delay_reason()) == (len(begun) == 1)
 
 
 @pytest.mark.parametrize(("sidecar", "own"), [("running", "terminated"), ("terminated", "running")])
@@ -190,7 +194,7 @@ def test_the_load_is_over_when_its_own_container_has_ended(sidecar: str, own: st
     statuses = [{"name": "istio-proxy", "state": {sidecar: {}}}, {"name": "load", "state": {own: {}}}]
     metadata = {"name": "pod", "labels": {"job-name": load.name}}
     fake.put("pods", {"metadata": metadata, "status": {"containerStatuses": statuses}}, "holdfast")
-    assert load.over() == (own == "terminated")
+    assert load.has_finished() == (own == "terminated")
 
 
 def test_a_load_that_finds_no_room_says_so() -> None:
@@ -199,16 +203,16 @@ def test_a_load_that_finds_no_room_says_so() -> None:
     full = {"type": "PodScheduled", "status": "False", "message": "0/3 nodes are available: 3 Insufficient cpu"}
     body = {"metadata": {"name": "l", "labels": {"job-name": load.name}}, "status": {"phase": "Pending"}}
     fake.put("pods", {**body, "status": {"phase": "Pending", "conditions": [full]}}, "holdfast")
-    assert load.held_up() == "cannot be scheduled: 0/3 nodes are available: 3 Insufficient cpu"
+    assert load.start_delay_reason() == "cannot be scheduled: 0/3 nodes are available: 3 Insufficient cpu"
 
 
 def test_a_rejected_load_pod_reports_the_api_error() -> None:
     fake = FakeJobs()
     load = LoadRun(fake.as_cluster(), PLAN, GENERATOR, "r1")
     load.start()
-    assert load.held_up() == "no request has been made yet"
+    assert load.start_delay_reason() == "no request has been made yet"
     fake.put("events", {"metadata": {"name": "e"}, "message": "Error creating: exceeded quota"}, "holdfast")
-    assert load.held_up() == "exceeded quota"
+    assert load.start_delay_reason() == "exceeded quota"
 
 
 def test_every_request_of_a_load_is_counted() -> None:
@@ -218,17 +222,17 @@ def test_every_request_of_a_load_is_counted() -> None:
 
 def test_load_latency_counts_from_each_scheduled_start() -> None:
     served = [replace(attempt(at / 10), planned=at / 10 - 0.2, end=at / 10 + 0.4) for at in range(100)]
-    got = load_ramp.served_under(
+    got = load_ramp.summarize_load(
         LoadResult((*served[:95], *(replace(request, outcome="fail") for request in served[95:])), 100), 10
     )
     assert (got.requests, got.failed, round(got.p95, 3)) == (100, 5, 0.6)
     with raises_explained(Unknown, headline="schedule.* 100 of 200"):
-        load_ramp.served_under(LoadResult(tuple(served), 200), 10)
+        load_ramp.summarize_load(LoadResult(tuple(served), 200), 10)
 
 
 def test_a_quiet_beginning_does_not_hide_a_slow_peak() -> None:
     served = tuple(replace(attempt(at / 10), end=at / 10 + (0.9 if at >= 97 else 0.1)) for at in range(100))
-    waited = [load_ramp.served_under(LoadResult(served, 100), 10, grows).p95 for grows in (0, 8)]
+    waited = [load_ramp.summarize_load(LoadResult(served, 100), 10, grows).p95 for grows in (0, 8)]
     assert waited == pytest.approx([0.1, 0.9])
 
 
@@ -262,14 +266,14 @@ def test_an_endpoint_that_is_not_listening_differs_from_a_busy_one() -> None:
         namespace="shop",
         cluster=Seen(),
         application="application",
-        exchanges={"application": exchange},
+        health_checks={"application": exchange},
         parts=SimpleNamespace(pods=lambda _: [read_pod(pod(name, ip)) for name, ip in ("a1", "b2", "c3")]),
     )
     sampler = samples.Sampler(system, 0.1)
-    seen = sampler.look()
-    assert (seen.silent, seen.absent) == (["b", "c"], ["b"])
+    seen = sampler.take_sample()
+    assert (seen.unresponsive, seen.not_listening) == (["b", "c"], ["b"])
     told["2"] = ""
-    assert (sampler.look().silent, sampler.look().absent) == (["c"], [])
+    assert (sampler.take_sample().unresponsive, sampler.take_sample().not_listening) == (["c"], [])
     assert asked == ["1", "2", "3", "2", "3", "3"]
     assert sampler.answered == {"a", "b"}
 
@@ -311,8 +315,8 @@ def test_the_load_is_raised_according_to_the_latest_metrics(use: float, more: in
     starts = [SimpleNamespace(start=at / 20) for at in range(1200)]  # 20 a second for a minute
     run = SimpleNamespace(attempts=lambda _: starts, to_suite_time=lambda moment: moment)
     traffic: Any = SimpleNamespace(run=run, leading="goods")
-    assert load_calibration.missing(seen, traffic, 12, 0.05, agreed) == more
-    assert load_calibration.missing([*seen, replace(seen[-1], desired=4)], traffic, 12, 0.05, agreed) == 0
+    assert load_calibration.additional_rate(seen, traffic, 12, 0.05, agreed) == more
+    assert load_calibration.additional_rate([*seen, replace(seen[-1], desired=4)], traffic, 12, 0.05, agreed) == 0
 
 
 def test_the_load_starts_within_the_capacity_of_min_replicas() -> None:
@@ -334,7 +338,7 @@ def test_the_load_starts_within_the_capacity_of_min_replicas() -> None:
     ids=["not long enough", "long enough", "replaced", "given back", "a figure that asks for more", "starting"],
 )
 def test_replicas_are_stable_when_no_recent_sample_requires_more(seen: list[ScalingSample], calm: bool) -> None:
-    assert samples.is_calm(seen, 25.0) == calm
+    assert samples.is_stable_for(seen, 25.0) == calm
 
 
 @pytest.mark.parametrize(
@@ -374,7 +378,7 @@ def test_at_the_edge_of_its_tolerance_the_hpa_may_scale_up_and_need_not(desired:
 
 def test_two_loads_of_the_same_time_are_judged_as_one() -> None:
     first, other = (LoadResult((attempt(at),), planned) for at, planned in ((0.0, 4), (1.0, 3)))
-    assert together([first, other]) == LoadResult((*first.attempts, *other.attempts), 7)
+    assert merge_load_results([first, other]) == LoadResult((*first.attempts, *other.attempts), 7)
 
 
 def test_the_age_of_metrics_uses_the_clusters_clock() -> None:
@@ -383,4 +387,4 @@ def test_the_age_of_metrics_uses_the_clusters_clock() -> None:
     figure = {"metadata": {"name": "web-0"}, "timestamp": "2001-01-01T10:00:00Z"}
     system.cluster.list = lambda kind, *_: [figure] if kind == "podmetrics" else []
     assert read_pod_metrics(system).ages == {"web-0": 20}
-    assert [pod_usage.age for pod_usage in usage.read(system).figures] == [20]
+    assert [pod_usage.age for pod_usage in usage.read(system).pod_metrics] == [20]

@@ -18,7 +18,7 @@ from holdfast.checks.web import logs, metrics, secrets_in_logs
 from holdfast.clients.http import HttpResponse
 from holdfast.kube import ApiError
 from holdfast_examples.common.binding import counter_checks, log_checks
-from holdfast_examples.jewelry_shop.binding import counters, health_pages, logged_day
+from holdfast_examples.jewelry_shop.binding import counters, health_pages, logged_requests
 from support.tests.controls.control import fake
 from support.tests.explained import raises_explained
 from support.tests.fakes.faults_fakes import FakeCluster, ready_pod
@@ -46,7 +46,9 @@ def pages(*changes: tuple[str, int, Mapping[str, Any]], seconds: float = 0.1) ->
         path: HttpResponse("GET", path, status, json.dumps(body), seconds=seconds)
         for path, (status, body) in told.items()
     }
-    return health_pages.HealthPages([health_pages.Pages("django-a", answers)], "1.0.0", ["worker-a", "worker-b"])
+    return health_pages.HealthPages(
+        [health_pages.PodHealthPages("django-a", answers)], "1.0.0", ["worker-a", "worker-b"]
+    )
 
 
 def checks(**changes: Any) -> dict[str, Any]:
@@ -67,7 +69,7 @@ NOT_READY = (READY, 503, {"status": "not_ready", "database": AWAY})
     ],
 )
 def test_accurate_health_pages_are_accepted(missing: str, seen: health_pages.HealthPages) -> None:
-    matcher = health_pages.tells_the_truth(3, missing)
+    matcher = health_pages.reports_health_correctly(3, missing)
     assert matcher.matches(seen), mismatch(matcher, seen)
 
 
@@ -103,7 +105,7 @@ def test_accurate_health_pages_are_accepted(missing: str, seen: health_pages.Hea
     ],
 )
 def test_inaccurate_health_pages_are_rejected(missing: str, seen: health_pages.HealthPages, words: str) -> None:
-    matcher = health_pages.tells_the_truth(3, missing)
+    matcher = health_pages.reports_health_correctly(3, missing)
     assert not matcher.matches(seen)
     assert words in mismatch(matcher, seen)
 
@@ -121,18 +123,18 @@ shop_db_pool_connections{state="free"} 3
 
 
 def readings(*figures: tuple[int, int, int, int]) -> Sequence[metrics.Reading]:
-    return [metrics.read_text(METRICS % values) for values in figures]
+    return [metrics.parse_counters(METRICS % values) for values in figures]
 
 
 COUNTED = counter_checks.CounterReadings(
-    counters.served(200, 20),
+    counters.expected_counter_increases(200, 20),
     {"a": readings((5, 1, 0, 0), (105, 9, 8, 8)), "b": readings((0, 1, 1, 1), (100, 4, 13, 13))},
 )
 
 
 def test_counters_are_compared_without_probes() -> None:
     assert counter_checks.match_the_traffic().matches(COUNTED)
-    assert counter_checks.never_go_back().matches(COUNTED)
+    assert counter_checks.never_decrease().matches(COUNTED)
 
 
 @pytest.mark.parametrize(
@@ -150,15 +152,15 @@ def test_counters_that_differ_are_named(change: tuple[int, int, int, int], words
 
 def test_counters_that_go_back_are_named() -> None:
     counted = replace(COUNTED, readings={"a": readings((5, 5, 5, 5), (6, 4, 5, 5), (7, 4, 5, 5))})
-    assert "counters of a decreased 1 times" in mismatch(counter_checks.never_go_back(), counted)
+    assert "counters of a decreased 1 times" in mismatch(counter_checks.never_decrease(), counted)
     gone = replace(COUNTED, readings={"a": [*readings((5, 5, 5, 5)), {}]})
-    assert not counter_checks.never_go_back().matches(gone)
+    assert not counter_checks.never_decrease().matches(gone)
 
 
 def test_counters_without_readings_are_inconclusive() -> None:
     for none in ({}, {"a": readings((1, 1, 1, 1))}):
         with pytest.raises(Unknown):
-            counter_checks.never_go_back().matches(replace(COUNTED, readings=none))
+            counter_checks.never_decrease().matches(replace(COUNTED, readings=none))
     with pytest.raises(Unknown):
         counter_checks.match_the_traffic().matches(replace(COUNTED, readings={}))
 
@@ -168,29 +170,29 @@ USAGE = usage.Usage({"a": frozenset({"django"})}, [FIGURE], "")
 
 
 def test_metrics_of_exactly_the_running_pods_are_accepted() -> None:
-    assert usage.is_known(60).matches(USAGE)
+    assert usage.is_fresh_and_complete(60).matches(USAGE)
 
 
 @pytest.mark.parametrize(
     ("seen", "words"),
     [
-        (replace(USAGE, announced="MissingEndpoints"), "autoscaler has no metrics: metrics API not available"),
+        (replace(USAGE, api_service_error="MissingEndpoints"), "autoscaler has no metrics: metrics API not available"),
         (replace(USAGE, error="503"), "metrics API not available (503)"),
-        (replace(USAGE, figures=[]), "there are no metrics of a"),
+        (replace(USAGE, pod_metrics=[]), "there are no metrics of a"),
         (replace(USAGE, running={}), "no pod is running"),
         (replace(USAGE, running={}), "a has metrics and does not run"),
-        (replace(USAGE, figures=[replace(FIGURE, age=61.0)]), "the metrics of a are 61 s old"),
-        (replace(USAGE, figures=[replace(FIGURE, age=-9.0)]), "are -9 s old"),
-        (replace(USAGE, figures=[replace(FIGURE, containers={})]), "django is missing"),
+        (replace(USAGE, pod_metrics=[replace(FIGURE, age=61.0)]), "the metrics of a are 61 s old"),
+        (replace(USAGE, pod_metrics=[replace(FIGURE, age=-9.0)]), "are -9 s old"),
+        (replace(USAGE, pod_metrics=[replace(FIGURE, containers={})]), "django is missing"),
         (
-            replace(USAGE, figures=[replace(FIGURE, containers={"django": (Decimal(0), Decimal(9))})]),
+            replace(USAGE, pod_metrics=[replace(FIGURE, containers={"django": (Decimal(0), Decimal(9))})]),
             "uses 0 cores",
         ),
     ],
 )
 def test_missing_or_invalid_metrics_are_rejected(seen: usage.Usage, words: str) -> None:
-    assert not usage.is_known(60).matches(seen)
-    assert words in mismatch(usage.is_known(60), seen)
+    assert not usage.is_fresh_and_complete(60).matches(seen)
+    assert words in mismatch(usage.is_fresh_and_complete(60), seen)
 
 
 def with_guests(cluster: FakeCluster) -> Any:
@@ -209,9 +211,9 @@ def test_metrics_of_foreign_pods_are_ignored() -> None:
     used = [{"name": "django", "usage": {"cpu": "5m", "memory": "1Ki"}}]
     cluster.put("podmetrics", {"metadata": {"name": "a"}, "containers": used, **fresh}, "shop")
     cluster.put("podmetrics", {"metadata": {"name": "guest"}, "timestamp": "2020-01-01T00:00:00Z"}, "shop")
-    assert usage.is_known(60).matches(usage.read(system))
+    assert usage.is_fresh_and_complete(60).matches(usage.read(system))
     cluster.put("podmetrics", {"metadata": {"name": "gone"}, **fresh}, "shop")
-    assert "gone has metrics and does not run" in mismatch(usage.is_known(60), usage.read(system))
+    assert "gone has metrics and does not run" in mismatch(usage.is_fresh_and_complete(60), usage.read(system))
 
 
 def test_only_the_logs_of_the_system_must_be_readable(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -236,7 +238,7 @@ def test_pod_metrics_are_parsed() -> None:
     assert [usage.quantity(text) for text in ("5m", "2", "0")] == [Decimal("0.005"), Decimal(2), Decimal(0)]
     used = {"name": "django", "usage": {"cpu": "5m", "memory": "1Ki"}}
     body = {"metadata": {"name": "a"}, "timestamp": "2026-01-01T00:00:00Z", "containers": [used]}
-    figure = usage.pod_usage_of(body, datetime(2026, 1, 1, 0, 0, 30, tzinfo=UTC))
+    figure = usage.parse_pod_metrics(body, datetime(2026, 1, 1, 0, 0, 30, tzinfo=UTC))
     assert (figure.age, figure.containers) == (30.0, {"django": (Decimal("0.005"), Decimal(1024))})
 
 
@@ -251,12 +253,14 @@ LINE: dict[str, Any] = {
 }
 ASKED = {"event": "request", "request_id": "r", "method": "GET", "path": "/", "status": 200}
 SERVICES = {"application": "django"}
-FIELDS = log_checks.have_the_agreed_fields(log_checks.ExpectedLogs(logged_day.FORMAT, {}, "", {}, SERVICES, "1.0.0"))
+FIELDS = log_checks.have_the_required_fields(
+    log_checks.ExpectedLogs(logged_requests.FORMAT, {}, "", {}, SERVICES, "1.0.0")
+)
 
 
 def journal(*lines: Any, word: str = "application") -> logs.ContainerLog:
     text = "\n".join(line if isinstance(line, str) else json.dumps({**LINE, **line}) for line in lines)
-    title, own = logged_day.FORMAT.titles.get(word, word), word in logged_day.FORMAT.own
+    title, own = logged_requests.FORMAT.titles.get(word, word), word in logged_requests.FORMAT.workloads
     return logs.ContainerLog(word, title, "django-a", own, text)
 
 
@@ -300,7 +304,7 @@ SECRETS = {"correct-horse": "password", TOKEN: "token"}
 
 
 def test_logs_without_secrets_are_accepted() -> None:
-    assert secrets_in_logs.keep_secrets(SECRETS).matches([journal({}, "horse")])
+    assert secrets_in_logs.contain_no_secret(SECRETS).matches([journal({}, "horse")])
 
 
 @pytest.mark.parametrize(
@@ -316,7 +320,7 @@ def test_logs_without_secrets_are_accepted() -> None:
     ],
 )
 def test_a_secret_in_any_spelling_is_found_and_not_shown(text: Any, words: str) -> None:
-    matcher = secrets_in_logs.keep_secrets(SECRETS)
+    matcher = secrets_in_logs.contain_no_secret(SECRETS)
     said = mismatch(matcher, [journal({}, text)])
     assert words in said
     assert "correct-horse" not in said
@@ -325,11 +329,16 @@ def test_a_secret_in_any_spelling_is_found_and_not_shown(text: Any, words: str) 
 def test_missing_logs_or_secrets_are_inconclusive() -> None:
     for written, secrets in (([], SECRETS), ([journal({})], {})):
         with pytest.raises(Unknown):
-            secrets_in_logs.keep_secrets(secrets).matches(written)
+            secrets_in_logs.contain_no_secret(secrets).matches(written)
 
 
 DAY = log_checks.ExpectedLogs(
-    logged_day.FORMAT, logged_day.requests({"a sale": "r1"}, "r2"), "t1", SECRETS, SERVICES, "1.0.0"
+    logged_requests.FORMAT,
+    logged_requests.expected_request_logs({"a sale": "r1"}, "r2"),
+    "t1",
+    SECRETS,
+    SERVICES,
+    "1.0.0",
 )
 
 
@@ -341,8 +350,14 @@ def test_requests_are_followed_from_the_proxy_to_the_worker() -> None:
     half = {**both, "background worker": {"job_started"}}
     for found, words in (
         (replace(good, traced=False), "the trace ID sent with the request"),
-        (replace(good, known={**known, "a sale": {"front": {"request"}}}), "a sale cannot be found in the log of Dj"),
-        (replace(good, known={"a sale": both}), "an order for a valuation cannot be found"),
-        (replace(good, known={**known, order: half}), "did not log job_finished with the request ID of an order"),
+        (
+            replace(good, events_by_request={**known, "a sale": {"front": {"request"}}}),
+            "a sale cannot be found in the log of Dj",
+        ),
+        (replace(good, events_by_request={"a sale": both}), "an order for a valuation cannot be found"),
+        (
+            replace(good, events_by_request={**known, order: half}),
+            "did not log job_finished with the request ID of an order",
+        ),
     ):
         assert words in mismatch(matcher, found)

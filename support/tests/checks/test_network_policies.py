@@ -12,7 +12,14 @@ import pytest
 from holdfast.base.errors import Skipped, Unknown
 from holdfast.base.matchers.base import mismatch
 from holdfast.checks import network_policies
-from holdfast.clients.reachability import ConnectionTarget, Outcome, Tried, judge, knock, try_targets
+from holdfast.clients.reachability import (
+    ConnectionOutcome,
+    ConnectionResult,
+    ConnectionTarget,
+    classify_connection,
+    try_targets,
+    try_tcp_connects,
+)
 from holdfast.kube import Cluster
 from holdfast.kube.execution import ExecResult
 from support.tests.checks.test_views import POD
@@ -27,22 +34,22 @@ WAY = ConnectionTarget("redis-0:6379", "10.0.0.1", 6379, "resp")
 @pytest.mark.parametrize(
     ("code", "said", "outcome"),
     [
-        (0, "+PONG", Outcome.ANSWERED),
-        (0, "", Outcome.BLOCKED),
-        (124, "", Outcome.BLOCKED),
-        (28, "Connection timed out after 3001 milliseconds", Outcome.BLOCKED),
-        (28, "Resolving timed out after 3001 milliseconds", Outcome.INVALID),
-        (1, "connect: Connection refused", Outcome.BLOCKED),
-        (1, "connect: No route to host", Outcome.BLOCKED),
-        (7, "Failed to connect", Outcome.BLOCKED),
-        (1, "redis: Temporary failure in name resolution", Outcome.INVALID),
-        (6, "Could not resolve host: redis", Outcome.INVALID),
-        (127, "timeout: command not found", Outcome.INVALID),
-        (9, "", Outcome.INVALID),
+        (0, "+PONG", ConnectionOutcome.ANSWERED),
+        (0, "", ConnectionOutcome.BLOCKED),
+        (124, "", ConnectionOutcome.BLOCKED),
+        (28, "Connection timed out after 3001 milliseconds", ConnectionOutcome.BLOCKED),
+        (28, "Resolving timed out after 3001 milliseconds", ConnectionOutcome.INVALID),
+        (1, "connect: Connection refused", ConnectionOutcome.BLOCKED),
+        (1, "connect: No route to host", ConnectionOutcome.BLOCKED),
+        (7, "Failed to connect", ConnectionOutcome.BLOCKED),
+        (1, "redis: Temporary failure in name resolution", ConnectionOutcome.INVALID),
+        (6, "Could not resolve host: redis", ConnectionOutcome.INVALID),
+        (127, "timeout: command not found", ConnectionOutcome.INVALID),
+        (9, "", ConnectionOutcome.INVALID),
     ],
 )
-def test_only_timeouts_and_refusals_count_as_blocked(code: int, said: str, outcome: Outcome) -> None:
-    assert judge(code, said)[0] is outcome
+def test_only_timeouts_and_refusals_count_as_blocked(code: int, said: str, outcome: ConnectionOutcome) -> None:
+    assert classify_connection(code, said)[0] is outcome
 
 
 def container(stdout: str, stderr: str = "") -> Cluster:
@@ -61,9 +68,14 @@ def test_results_are_matched_to_targets_in_any_order() -> None:
         ConnectionTarget("d", "h", 4),
     ]
     tried = try_targets(container("1 20000 0 N\n0 3000000 124 \n2 1 2 \n", "bash: broken"), "n", "p", None, ways, 3.0)
-    assert [result.outcome for result in tried] == [Outcome.BLOCKED, Outcome.ANSWERED, Outcome.BLOCKED, Outcome.INVALID]
+    assert [result.outcome for result in tried] == [
+        ConnectionOutcome.BLOCKED,
+        ConnectionOutcome.ANSWERED,
+        ConnectionOutcome.BLOCKED,
+        ConnectionOutcome.INVALID,
+    ]
     assert [result.seconds for result in tried[:2]] == [3.0, 0.02]
-    assert "bash: broken" in tried[3].said
+    assert "bash: broken" in tried[3].output
 
 
 def test_a_connection_counts_as_open_in_any_protocol() -> None:
@@ -74,14 +86,14 @@ def test_a_connection_counts_as_open_in_any_protocol() -> None:
         ConnectionTarget("d", "h", 4),
     ]
     text = "0 0.001 0.002 1 Received HTTP/0.9\n1 0.000000 5.0 28 Connection timed out\n2 0.0 0.1 7 Failed\n"
-    tried = knock(container(text), "n", "p", None, ways, 5.0)
+    tried = try_tcp_connects(container(text), "n", "p", None, ways, 5.0)
     assert [result.outcome for result in tried] == [
-        Outcome.ANSWERED, Outcome.BLOCKED, Outcome.BLOCKED, Outcome.INVALID,
+        ConnectionOutcome.ANSWERED, ConnectionOutcome.BLOCKED, ConnectionOutcome.BLOCKED, ConnectionOutcome.INVALID,
     ]  # fmt: skip
 
 
 def attempt(
-    outcome: Outcome,
+    outcome: ConnectionOutcome,
     said: str = "+PONG",
     seconds: float = 0.1,
     caller: network_policies.CallingContainer | None = None,
@@ -89,14 +101,14 @@ def attempt(
 ) -> network_policies.ConnectionAttempt:
     by = caller or network_policies.CallingContainer("the application", "application", "shop", "django-a")
     return network_policies.ConnectionAttempt(
-        by, network_policies.Destination(part, WAY, "redis-0"), Tried(WAY, outcome, said, seconds)
+        by, network_policies.Destination(part, WAY, "redis-0"), ConnectionResult(WAY, outcome, said, seconds)
     )
 
 
 WATCHER = network_policies.CallingContainer("the watcher", "cache watcher", "shop", "redis-sentinel-0")
 OUTSIDER = network_policies.CallingContainer("a probe pod", "", "elsewhere", "stranger-1")
 INSIDER = network_policies.CallingContainer("a probe pod inside the namespace", "", "shop", "stranger-2")
-OK, SILENT, UNTRIED = Outcome.ANSWERED, Outcome.BLOCKED, Outcome.INVALID
+OK, SILENT, UNTRIED = ConnectionOutcome.ANSWERED, ConnectionOutcome.BLOCKED, ConnectionOutcome.INVALID
 
 
 @pytest.mark.parametrize(
@@ -137,7 +149,7 @@ def test_required_connections_must_succeed(attempts: Sequence[network_policies.C
 def test_forbidden_connections_must_be_blocked(
     attempts: Sequence[network_policies.ConnectionAttempt], words: str
 ) -> None:
-    matcher = network_policies.are_closed()
+    matcher = network_policies.are_all_blocked()
     assert matcher.matches(network_policies.ConnectionAttempts([attempt(SILENT)]))
     assert words in mismatch(matcher, network_policies.ConnectionAttempts(attempts))
 
@@ -147,7 +159,7 @@ def test_a_connection_that_was_not_attempted_is_inconclusive() -> None:
     with raises_explained(Unknown, headline="nothing is known"):
         network_policies.ConnectionAttempts([attempt(OK), untried]).late_or_failed(3.0)
     with raises_explained(Unknown, headline="nothing is known"):
-        network_policies.are_closed().matches(network_policies.ConnectionAttempts([attempt(SILENT), untried]))
+        network_policies.are_all_blocked().matches(network_policies.ConnectionAttempts([attempt(SILENT), untried]))
 
 
 @pytest.mark.parametrize(
@@ -174,17 +186,17 @@ def test_each_workloads_connections_follow_from_the_profile() -> None:
         part: {destination.part for destination in network_policies._required_destinations(system, part, {})}
         for part in SHOP.entries
     }
-    assert needed["application"] == {network_policies.NAMES, "database", "cache", "cache watcher"}
-    assert needed["front"] == {network_policies.NAMES, "application"}
+    assert needed["application"] == {network_policies.DNS_SERVICE, "database", "cache", "cache watcher"}
+    assert needed["front"] == {network_policies.DNS_SERVICE, "application"}
     assert needed["database"] == {
-        network_policies.NAMES,
-        network_policies.PLATFORM,
+        network_policies.DNS_SERVICE,
+        network_policies.KUBERNETES_API,
         network_policies.SUPERVISOR,
         "database",
     }
     closed = {destination.part for destination in network_policies._store_targets(system)}
     assert closed == {"database", network_policies.SUPERVISOR, "cache", "cache watcher"}
-    assert {destination.way.name for destination in network_policies._application_targets(system)} >= {
+    assert {destination.endpoint.name for destination in network_policies._application_targets(system)} >= {
         "django-service.shop:80",
         "django-service.shop:8000",
     }

@@ -14,9 +14,9 @@ from holdfast.base.errors import Unknown
 from holdfast.base.matchers.base import mismatch
 from holdfast.checks import volumes
 from holdfast.checks.quota import capacity, quota
-from holdfast.scenario.inspections.refusals import TOO_MUCH
-from holdfast.scenario.inspections.results import is_as_agreed
-from holdfast_examples.common.binding.rejections import is_refused_because
+from holdfast.scenario.inspections.refusals import QUOTA_EXCEEDED
+from holdfast.scenario.inspections.results import conforms_to_profile
+from holdfast_examples.common.binding.rejections import is_rejected_because
 from support.tests.explained import raises_explained
 from support.tests.fakes.api_fake import FakeApi
 from support.tests.fakes.shop_profile import SHOP
@@ -60,7 +60,7 @@ BUDGETS: list[tuple[Callable[[], quota.ResourceQuota], str]] = [
 
 
 def test_a_matching_quota_is_accepted_in_any_notation() -> None:
-    matcher = is_as_agreed()
+    matcher = conforms_to_profile()
     assert matcher.matches(budget_of(seen_quota())), mismatch(matcher, budget_of(seen_quota()))
     assert matcher.matches(budget_of(seen_quota(**{"requests.cpu": "1.2", "limits.memory": "6Gi"})))
 
@@ -71,7 +71,7 @@ def test_a_scoped_quota_does_not_limit_other_pods() -> None:
 
 @pytest.mark.parametrize(("seen", "words"), BUDGETS)
 def test_a_limit_that_differs_is_reported(seen: Callable[[], quota.ResourceQuota], words: str) -> None:
-    assert words in mismatch(is_as_agreed(), seen())
+    assert words in mismatch(conforms_to_profile(), seen())
 
 
 def test_an_additional_stricter_rule_is_reported() -> None:
@@ -79,8 +79,8 @@ def test_an_additional_stricter_rule_is_reported() -> None:
     stricter = {"spec": {"limits": [{"type": "Container", "max": {"memory": "512Mi"}}]}}
     both = replace(agreed, ranges=[stricter, *agreed.ranges])
     said = "the max of a container has memory 536870912 and 1073741824 in different LimitRanges"
-    assert said in mismatch(is_as_agreed(), both)
-    assert is_as_agreed().matches(replace(agreed, ranges=[*agreed.ranges] * 2))
+    assert said in mismatch(conforms_to_profile(), both)
+    assert conforms_to_profile().matches(replace(agreed, ranges=[*agreed.ranges] * 2))
 
 
 MEMORY = "needs more memory than one instance may have"
@@ -100,8 +100,8 @@ def newcomer(demand: str = MEMORY, created: Any = None, refusal: str = RULE, lef
     ],
 )
 def test_a_quota_that_is_not_enforced_is_reported(seen: quota.AdmissionAttempt, words: str) -> None:
-    assert is_refused_because(TOO_MUCH).matches(newcomer())
-    assert words in mismatch(is_refused_because(TOO_MUCH), seen)
+    assert is_rejected_because(QUOTA_EXCEEDED).matches(newcomer())
+    assert words in mismatch(is_rejected_because(QUOTA_EXCEEDED), seen)
 
 
 def test_leftovers_of_a_rejected_pod_are_reported() -> None:
@@ -115,7 +115,7 @@ def without_sizes(**resources: Any) -> quota.AdmissionAttempt:
 
 
 def test_a_pod_without_resources_gets_the_defaults() -> None:
-    matcher = quota.has_the_agreed_sizes(PROFILE)
+    matcher = quota.has_default_resources(PROFILE)
     assert matcher.matches(without_sizes())
     assert "its limit has cpu nothing" in mismatch(matcher, without_sizes(limits={"memory": "128Mi"}))
     assert "request has memory 33554432 instead of" not in mismatch(matcher, without_sizes(requests=None))
@@ -125,7 +125,7 @@ def test_a_pod_without_resources_gets_the_defaults() -> None:
 
 def test_a_profile_without_sizes_proves_nothing() -> None:
     with raises_explained(Unknown, headline="sizes"):
-        quota.agreed_sizes(PROFILE.model_copy(update={"container_sizes": None}))
+        quota.expected_container_sizes(PROFILE.model_copy(update={"container_sizes": None}))
 
 
 @pytest.mark.parametrize(
@@ -144,7 +144,7 @@ def test_surge_pods_during_a_rollout(strategy: Any, size: int, further: int) -> 
 def test_effective_resources_of_one_pod() -> None:
     small = {"resources": {"requests": {"cpu": "50m"}, "limits": {"cpu": "1", "memory": "320Mi"}}}
     first = {"resources": {"limits": {"cpu": "2", "memory": "64Mi"}}}
-    found = capacity.each_of({"containers": [small, {}], "initContainers": [first]}, budget_of(seen_quota()))
+    found = capacity.pod_resources({"containers": [small, {}], "initContainers": [first]}, budget_of(seen_quota()))
     assert found["requests.cpu"] == Decimal("2")  # the first step has a limit only
     assert found["requests.memory"] == (320 + 32) * 1024**2
     assert found["limits.cpu"] == Decimal("2")
@@ -153,26 +153,28 @@ def test_effective_resources_of_one_pod() -> None:
 
 def test_every_quota_resource_is_compared_with_its_need() -> None:
     each = {"requests.memory": quota.amount("100Mi"), "limits.memory": quota.amount("1Gi")}
-    lines = capacity.lines_of([capacity.Demand("a", 20, each), capacity.Demand("b", 3, {})], budget_of(seen_quota()))
+    lines = capacity.compare_with_quota(
+        [capacity.WorkloadDemand("a", 20, each), capacity.WorkloadDemand("b", 3, {})], budget_of(seen_quota())
+    )
     known = {line.name: line for line in lines}
     assert known["pods"].need == 23
     assert known["requests.memory"].need == quota.amount("2000Mi")
-    assert known["limits.memory"].left < 0
+    assert known["limits.memory"].percent_free < 0
     assert known["services"].need == 10
 
 
 @pytest.mark.parametrize(
     ("lines", "words"),
     [
-        ([capacity.Line("pods", Decimal(23), Decimal(18))], "quota forbids further pods: pods: 23 of 18 needed"),
-        ([capacity.Line("pods", Decimal(28), Decimal(30))], "pods: 28 of 30 needed, 6.7 % left"),
-        ([capacity.Line("limits.cpu", Decimal(19), Decimal(20))], "limits.cpu: 19 of 20 needed, 5.0 % left"),
+        ([capacity.QuotaLine("pods", Decimal(23), Decimal(18))], "quota forbids further pods: pods: 23 of 18 needed"),
+        ([capacity.QuotaLine("pods", Decimal(28), Decimal(30))], "pods: 28 of 30 needed, 6.7 % left"),
+        ([capacity.QuotaLine("limits.cpu", Decimal(19), Decimal(20))], "limits.cpu: 19 of 20 needed, 5.0 % left"),
         ([], "no ResourceQuota"),
     ],
 )
 def test_a_resource_without_headroom_is_reported(lines: Any, words: str) -> None:
-    matcher = capacity.leaves(Decimal(10))
-    assert matcher.matches(capacity.ResourceNeed([capacity.Line("pods", Decimal(27), Decimal(30))]))
+    matcher = capacity.leaves_headroom(Decimal(10))
+    assert matcher.matches(capacity.ResourceNeed([capacity.QuotaLine("pods", Decimal(27), Decimal(30))]))
     assert words in mismatch(matcher, capacity.ResourceNeed(lines))
 
 
@@ -190,16 +192,16 @@ def test_of_a_cronjob_one_run_takes_room_however_many_have_finished() -> None:
     api.put("limitranges", "l", place, spec={"limits": [RANGE]})
     api.put("resourcequotas", "q", place, **seen_quota())
     system: Any = SimpleNamespace(cluster=api.cluster(), namespace=place, profile=PROFILE)
-    (pods,) = [line for line in capacity.add_up(system).lines if line.name == "pods"]
+    (pods,) = [line for line in capacity.compute_peak_need(system).lines if line.name == "pods"]
     assert pods.need == len(PROFILE.entries) + 2
 
 
 def test_the_profile_expects_nine_claims() -> None:
-    names = [name for _, name, _ in volumes.agreed_claims(PROFILE)]
+    names = [name for _, name, _ in volumes.expected_claims(PROFILE)]
     assert len(names) == 9
     assert {"pgdata-jewelry-shop-db-0", "data-redis-2", "data-redis-sentinel-1"} <= set(names)
     with raises_explained(Unknown, headline="names no volume"):
-        volumes.agreed_claims(PROFILE.model_copy(update={"postgres": {}, "redis": {}}))
+        volumes.expected_claims(PROFILE.model_copy(update={"postgres": {}, "redis": {}}))
 
 
 GOING = {"deletionTimestamp": "2026-01-01T00:00:00Z"}
@@ -209,7 +211,7 @@ BODY: dict[str, Any] = {
     "status": {"phase": "Bound", "capacity": {"storage": "1024Mi"}},
 }
 USER = volumes.ClaimMount("db-0", True, ["/data"], [volumes.DataFolder("/data/pgroot", "/data")])
-CLAIM = volumes.Claim("database", "pgdata-db-0", "1Gi", "/data", BODY, [USER])
+CLAIM = volumes.ExpectedClaim("database", "pgdata-db-0", "1Gi", "/data", BODY, [USER])
 LOST = "database data is not on a persistent volume"
 
 
@@ -232,17 +234,19 @@ LOST = "database data is not on a persistent volume"
     ],
 )
 def test_data_that_would_not_survive_is_named(change: dict[str, Any], words: str) -> None:
-    matcher = volumes.hold_the_data()
-    assert matcher.matches(volumes.Claims([CLAIM], [])), mismatch(matcher, volumes.Claims([CLAIM], []))
-    assert words in mismatch(matcher, volumes.Claims([replace(CLAIM, **change)], []))
+    matcher = volumes.persist_all_data()
+    assert matcher.matches(volumes.ClaimInventory([CLAIM], [])), mismatch(matcher, volumes.ClaimInventory([CLAIM], []))
+    assert words in mismatch(matcher, volumes.ClaimInventory([replace(CLAIM, **change)], []))
 
 
 def test_shared_unused_and_missing_volumes_are_named() -> None:
-    matcher = volumes.hold_the_data()
-    twice = volumes.Claims([CLAIM, replace(CLAIM, name="pgdata-db-1")], ["old"])
+    matcher = volumes.persist_all_data()
+    twice = volumes.ClaimInventory([CLAIM, replace(CLAIM, name="pgdata-db-1")], ["old"])
     assert "several claims are bound to pv-1" in mismatch(matcher, twice)
     assert "claim old is mounted by no pod" in mismatch(matcher, twice)
-    assert "the profile names no volume for the cache" in mismatch(matcher, volumes.Claims([CLAIM], [], ["cache"]))
+    assert "the profile names no volume for the cache" in mismatch(
+        matcher, volumes.ClaimInventory([CLAIM], [], ["cache"])
+    )
 
 
 @pytest.mark.parametrize(
@@ -264,6 +268,6 @@ def test_a_quota_without_room_for_more_pods_is_reported(
     hard: dict[str, str], used: dict[str, str], more: int, found: list[str]
 ) -> None:
     body = {"metadata": {"name": "q"}, "spec": {"hard": hard}, "status": {"hard": hard, "used": used}}
-    seen = quota.forbids_pods(budget_of(body), more)
+    seen = quota.pod_quota_shortfalls(budget_of(body), more)
     assert len(seen) == len(found)
     assert all(message.startswith(begin) for message, begin in zip(seen, found, strict=True))

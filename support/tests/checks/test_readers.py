@@ -18,11 +18,11 @@ from holdfast.checks.workloads import restarts
 from holdfast.kube import ApiError, Json, NotFound
 from holdfast.kube.errors import error_for
 from holdfast.kube.execution import ExecResult
-from holdfast.scenario.inspections.refusals import TOO_MUCH
-from holdfast.scenario.platform.installation import Versions, component_of
-from holdfast.scenario.platform.workloads import Parts
-from holdfast_examples.common.binding.rejections import is_refused_because
-from holdfast_examples.jewelry_shop.binding.settings import Own
+from holdfast.scenario.inspections.refusals import QUOTA_EXCEEDED
+from holdfast.scenario.platform.installation import Versions, workload_class_for
+from holdfast.scenario.platform.workloads import WorkloadReader
+from holdfast_examples.common.binding.rejections import is_rejected_because
+from holdfast_examples.jewelry_shop.binding.settings import JewelryShopSettings
 from support.tests.explained import raises_explained
 from support.tests.fakes.shop_profile import SHOP
 
@@ -109,22 +109,22 @@ def system_of(memory: Memory) -> Any:
     system = SimpleNamespace(
         cluster=cluster,
         profile=PROFILE,
-        effects={},
+        missing_secret_effects={},
         secret_lengths={},
-        own=Own(**PROFILE.own),
+        own=JewelryShopSettings(**PROFILE.own),
         namespace="shop",
         subject="",
-        parts=Parts(cluster, PROFILE),
+        parts=WorkloadReader(cluster, PROFILE),
         configured=lambda _: "1.0.0",
         versions=lambda: VERSIONS,
-        instance=lambda _: SimpleNamespace(send=lambda *_: SimpleNamespace(status=200, told=lambda _: "1.0.0")),
-        reader=None,
+        pod_client=lambda _: SimpleNamespace(send=lambda *_: SimpleNamespace(status=200, told=lambda _: "1.0.0")),
+        reader_account=None,
         secret=str,
         observer=SimpleNamespace(ask_redis=lambda *asked, **_: [_TOLD[asked[3][0][0]]]),
     )
 
     def the(_: type, name: str) -> Any:
-        made: Any = component_of(PROFILE, name)(system, name)
+        made: Any = workload_class_for(PROFILE, name)(system, name)
         vars(made)["sql"] = SimpleNamespace(value=lambda *_: "/var/lib/postgresql/data/pgroot")
         return made
 
@@ -136,9 +136,9 @@ _TOLD = {"CONFIG": ["dir", "/var/lib/redis"], "INFO": "# Server\r\nconfig_file:/
 
 
 def test_the_environment_is_read_from_the_running_pod(memory: Memory) -> None:
-    seen = in_use.ask_instances(system_of(memory))
-    assert len(seen.instances) == len(PROFILE.entries)
-    assert seen.instances[0].environment == {"REDIS_PASSWORD": "hidden-value-1", "LOG_LEVEL": "INFO", "EMPTY": ""}
+    seen = in_use.read_running_configuration(system_of(memory))
+    assert len(seen.pods) == len(PROFILE.entries)
+    assert seen.pods[0].environment == {"REDIS_PASSWORD": "hidden-value-1", "LOG_LEVEL": "INFO", "EMPTY": ""}
     assert seen.versions is VERSIONS
     assert "hidden-value-1" not in repr(seen)
 
@@ -146,10 +146,10 @@ def test_the_environment_is_read_from_the_running_pod(memory: Memory) -> None:
 def test_an_unreadable_environment_is_inconclusive(memory: Memory) -> None:
     memory.told = ExecResult("", "no such file", 1)
     with raises_explained(Unknown, headline="cannot be read"):
-        in_use.ask_instances(system_of(memory))
+        in_use.read_running_configuration(system_of(memory))
     memory.objects["pods"] = []
     with raises_explained(Unknown, headline="no ready pod"):
-        in_use.ask_instances(system_of(memory))
+        in_use.read_running_configuration(system_of(memory))
 
 
 def test_secrets_are_read_but_never_printed(memory: Memory) -> None:
@@ -167,7 +167,7 @@ def world_of(memory: Memory) -> Any:
 
 def test_the_quota_test_pod_never_runs_and_is_always_deleted(memory: Memory) -> None:
     world = world_of(memory)
-    seen = quota.start_newcomer(world, "does not say what it needs")
+    seen = quota.try_to_create_pod(world, "does not say what it needs")
     assert seen.created
     assert seen.created["spec"]["nodeSelector"]
     assert seen.left_behind == [seen.created["metadata"]["name"]]
@@ -184,28 +184,28 @@ def test_the_quota_test_pod_never_runs_and_is_always_deleted(memory: Memory) -> 
     ],
 )
 def test_the_quota_test_pod_exceeds_the_limit(memory: Memory, demand: str, containers: list[Json]) -> None:
-    seen = quota.start_newcomer(world_of(memory), demand)
+    seen = quota.try_to_create_pod(world_of(memory), demand)
     assert seen.created
     assert [container["resources"]["limits"] for container in seen.created["spec"]["containers"]] == containers
 
 
 def test_a_rejected_quota_test_pod_leaves_nothing(memory: Memory) -> None:
     memory.refusal = ApiError(403, "Forbidden", "maximum memory usage per Container is 1Gi")
-    seen = quota.start_newcomer(world_of(memory), "needs more memory than one instance may have")
-    assert is_refused_because(TOO_MUCH).matches(seen), mismatch(is_refused_because(TOO_MUCH), seen)
+    seen = quota.try_to_create_pod(world_of(memory), "needs more memory than one instance may have")
+    assert is_rejected_because(QUOTA_EXCEEDED).matches(seen), mismatch(is_rejected_because(QUOTA_EXCEEDED), seen)
 
 
 @pytest.mark.parametrize("status", [429, 504])
 def test_a_busy_api_server_is_not_a_quota_rejection(memory: Memory, status: int) -> None:
     memory.refusal = error_for(status, "busy", "try again later")
     with raises_explained(Unknown, headline="try again later"):
-        quota.start_newcomer(world_of(memory), "does not say what it needs")
+        quota.try_to_create_pod(world_of(memory), "does not say what it needs")
 
 
 def test_without_permission_to_create_pods_the_quota_test_is_inconclusive(memory: Memory) -> None:
     memory.may = False
     with pytest.raises(Unknown):
-        quota.start_newcomer(world_of(memory), "does not say what it needs")
+        quota.try_to_create_pod(world_of(memory), "does not say what it needs")
 
 
 def test_a_claim_is_seen_with_its_users_and_their_folders(memory: Memory) -> None:
@@ -247,10 +247,10 @@ def test_every_store_reports_its_data_directory(memory: Memory, part: str, folde
 
 
 def test_container_statuses_of_all_workloads_are_read(memory: Memory) -> None:
-    lives = restarts.read_lives(system_of(memory))
-    assert len(lives.lives) == len(PROFILE.entries)
+    lives = restarts.read_container_snapshot(system_of(memory))
+    assert len(lives.containers) == len(PROFILE.entries)
     assert lives.desired["redis"] == 1
-    assert restarts.go_on_undisturbed(lives).matches(lives)
+    assert restarts.kept_running_since(lives).matches(lives)
     memory.objects["pods"] = [body for body in memory.objects["pods"] if body["metadata"]["name"] != "nginx-0"]
     with raises_explained(Unknown, headline="nginx has no pod"):
-        restarts.read_lives(system_of(memory))
+        restarts.read_container_snapshot(system_of(memory))

@@ -14,25 +14,25 @@ from holdfast.checks.workloads import restarts
 from holdfast.faults import history
 from holdfast.kube import Json, NotFound
 from holdfast.profiles.workload import WorkloadSection
-from holdfast.scenario.platform.workloads import Parts
+from holdfast.scenario.platform.workloads import WorkloadReader
 from support.tests.controls.control import fake
 from support.tests.fakes.faults_fakes import FakeCluster, ready_pod
 
 NOON = datetime(2026, 1, 1, 12, tzinfo=UTC)
 LIFE = restarts.ContainerRestarts("redis", "redis-0", "u0", "redis", 1, "", None)
-KILLED = restarts.End("Error", 137, NOON + timedelta(minutes=5))
+KILLED = restarts.Termination("Error", 137, NOON + timedelta(minutes=5))
 
 
-def lives(*found: restarts.ContainerRestarts, desired: int = 1, faults: Any = ()) -> restarts.Lives:
-    return restarts.Lives(found, {"redis": desired}, {"redis": NOON}, faults)
+def lives(*found: restarts.ContainerRestarts, desired: int = 1, faults: Any = ()) -> restarts.ContainerSnapshot:
+    return restarts.ContainerSnapshot(found, {"redis": desired}, {"redis": NOON}, faults)
 
 
 @pytest.mark.parametrize(
     ("life", "words"),
     [
-        (replace(LIFE, last=KILLED), "redis of redis-0 ended with Error (137) at 2026-01-01 12:05"),
-        (replace(LIFE, last=restarts.End("OOMKilled", 0, KILLED.at)), "ended with OOMKilled"),
-        (replace(LIFE, last=restarts.End("Error", 1, None)), "at an unknown time"),
+        (replace(LIFE, last_termination=KILLED), "redis of redis-0 ended with Error (137) at 2026-01-01 12:05"),
+        (replace(LIFE, last_termination=restarts.Termination("OOMKilled", 0, KILLED.at)), "ended with OOMKilled"),
+        (replace(LIFE, last_termination=restarts.Termination("Error", 1, None)), "at an unknown time"),
         (replace(LIFE, waiting="CrashLoopBackOff"), "is stuck waiting: CrashLoopBackOff"),
         (replace(LIFE, waiting="ImagePullBackOff"), "is stuck waiting: ImagePullBackOff"),
     ],
@@ -46,9 +46,11 @@ def test_a_crashed_container_is_reported(life: restarts.ContainerRestarts, words
     [
         LIFE,
         replace(LIFE, waiting="ContainerCreating"),
-        replace(LIFE, last=restarts.End("Completed", 0, KILLED.at)),
-        replace(LIFE, last=restarts.End("Error", 1, NOON - timedelta(seconds=1))),  # before delivery
-        replace(LIFE, last=restarts.End("Unknown", 255, KILLED.at)),  # away with its machine
+        replace(LIFE, last_termination=restarts.Termination("Completed", 0, KILLED.at)),
+        replace(
+            LIFE, last_termination=restarts.Termination("Error", 1, NOON - timedelta(seconds=1))
+        ),  # before delivery
+        replace(LIFE, last_termination=restarts.Termination("Unknown", 255, KILLED.at)),  # away with its machine
     ],
 )
 def test_a_harmless_termination_is_not_reported(life: restarts.ContainerRestarts) -> None:
@@ -56,9 +58,9 @@ def test_a_harmless_termination_is_not_reported(life: restarts.ContainerRestarts
 
 
 def test_a_termination_during_an_injected_fault_is_not_reported() -> None:
-    span = history.Span(KILLED.at.timestamp() - 20, KILLED.at.timestamp() - 10) if KILLED.at else None
+    span = history.FaultSpan(KILLED.at.timestamp() - 20, KILLED.at.timestamp() - 10) if KILLED.at else None
     assert span
-    killed = replace(LIFE, last=KILLED)
+    killed = replace(LIFE, last_termination=KILLED)
     assert restarts.have_not_failed().matches(lives(killed, faults=[span]))
     assert not restarts.have_not_failed().matches(lives(killed, faults=[replace(span, end=span.end - 600)]))
 
@@ -66,22 +68,25 @@ def test_a_termination_during_an_injected_fault_is_not_reported() -> None:
 @pytest.mark.parametrize(
     ("now", "words"),
     [
-        (lives(replace(LIFE, restarts=2, last=KILLED)), "redis of redis-0 was restarted during the observation"),
+        (
+            lives(replace(LIFE, restarts=2, last_termination=KILLED)),
+            "redis of redis-0 was restarted during the observation",
+        ),
         (lives(LIFE, replace(LIFE, uid="u1", pod="redis-1", restarts=1)), "redis of redis-1 was restarted"),
         (lives(replace(LIFE, waiting="CrashLoopBackOff")), "is stuck waiting"),
         (lives(replace(LIFE, uid="u9", restarts=0)), "redis-0 is gone and was replaced"),
     ],
 )
-def test_a_container_that_does_not_keep_running_is_reported(now: restarts.Lives, words: str) -> None:
-    matcher = restarts.go_on_undisturbed(lives(LIFE))
+def test_a_container_that_does_not_keep_running_is_reported(now: restarts.ContainerSnapshot, words: str) -> None:
+    matcher = restarts.kept_running_since(lives(LIFE))
     assert matcher.matches(lives(LIFE))
     assert words in mismatch(matcher, now)
 
 
 def test_a_scale_down_is_not_a_failure() -> None:
     before = lives(LIFE, replace(LIFE, uid="u1", pod="redis-1"), desired=2)
-    assert restarts.go_on_undisturbed(before).matches(lives(LIFE, desired=1))
-    assert not restarts.go_on_undisturbed(before).matches(lives(LIFE, desired=2))
+    assert restarts.kept_running_since(before).matches(lives(LIFE, desired=1))
+    assert not restarts.kept_running_since(before).matches(lives(LIFE, desired=2))
 
 
 def test_a_container_is_read() -> None:
@@ -89,7 +94,7 @@ def test_a_container_is_read() -> None:
     entry = {"name": "c", "restartCount": 2, "state": {"running": {}}, "lastState": {"terminated": ended}}
     life = restarts.read_container("redis", {"name": "p", "uid": "u"}, entry)
     assert (life.restarts, life.waiting) == (2, "")
-    assert life.last == restarts.End("OOMKilled", 137, KILLED.at)
+    assert life.last_termination == restarts.Termination("OOMKilled", 137, KILLED.at)
     waiting = {"name": "c", "restartCount": 0, "state": {"waiting": {"reason": "ImagePullBackOff"}}}
     assert restarts.read_container("redis", {"name": "p", "uid": "u"}, waiting).waiting == "ImagePullBackOff"
 
@@ -120,7 +125,7 @@ def seen_at_noon(restarted: int, lasted: float, since: float, sidecar: str = "si
     cluster.put("statefulsets", {"metadata": {"name": "db"}, "spec": {"replicas": 1}}, "shop")
     entry = WorkloadSection.model_validate({"statefulset": "db"})
     profile: Any = fake(cluster=fake(namespace="shop"), entries={"till": entry}, entry=lambda _: entry)
-    return Parts(cluster.as_cluster(), profile).state("till").complaints()
+    return WorkloadReader(cluster.as_cluster(), profile).state("till").complaints()
 
 
 @pytest.mark.parametrize("since", [0, 7, 14.9])
@@ -139,7 +144,9 @@ def test_a_restart_that_is_over_is_forgiven(restarted: int, lasted: float, since
 
 
 def test_restarts_caused_by_injected_faults_are_ignored(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(history, "spans", lambda _: [history.Span(NOON.timestamp() - 60, NOON.timestamp() - 50)])
+    monkeypatch.setattr(
+        history, "recent_fault_spans", lambda _: [history.FaultSpan(NOON.timestamp() - 60, NOON.timestamp() - 50)]
+    )
     assert seen_at_noon(restarted=5, lasted=15, since=5) == []
 
 
@@ -164,9 +171,9 @@ class Notes:
 
 def test_faults_are_remembered_for_a_day() -> None:
     notes: Any = Notes()
-    assert history.spans(notes) == []
-    history.remember(notes, "a", 10, clock=lambda: 1000.0)
-    history.remember(notes, "b", 0, clock=lambda: 2000.0)
-    assert history.spans(notes) == [history.Span(1000.0, 1010.0), history.Span(2000.0, 2000.0)]
-    history.remember(notes, "c", 5, clock=lambda: 88_000.0)
-    assert [span.begin for span in history.spans(notes)] == [2000.0, 88_000.0]
+    assert history.recent_fault_spans(notes) == []
+    history.log_fault(notes, "a", 10, clock=lambda: 1000.0)
+    history.log_fault(notes, "b", 0, clock=lambda: 2000.0)
+    assert history.recent_fault_spans(notes) == [history.FaultSpan(1000.0, 1010.0), history.FaultSpan(2000.0, 2000.0)]
+    history.log_fault(notes, "c", 5, clock=lambda: 88_000.0)
+    assert [span.begin for span in history.recent_fault_spans(notes)] == [2000.0, 88_000.0]

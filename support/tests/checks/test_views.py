@@ -10,17 +10,17 @@ import pytest
 
 from holdfast.base.matchers.base import mismatch
 from holdfast.kube import Json, NotFound
-from holdfast.kube.workloads import not_started
-from holdfast.scenario.platform.installation import Clients
-from holdfast.scenario.platform.services import Address, ServiceEndpoint, have_ready_endpoints
-from holdfast.scenario.platform.workloads import Parts, PartState, Pod, are_complete, read_pod
+from holdfast.kube.workloads import why_not_started
+from holdfast.scenario.platform.installation import ClientTimeouts
+from holdfast.scenario.platform.services import ServiceEndpoint, ServiceState, have_ready_endpoints
+from holdfast.scenario.platform.workloads import Pod, WorkloadReader, WorkloadState, have_all_pods_ready, read_pod
 from holdfast.stores.postgres.settings import failover_settings
-from holdfast.stores.postgres.view import ClusterView, Member, agrees_on_one_leader
-from holdfast.stores.redis.view import CacheView, SentinelView, Server, agrees_on_one_master
+from holdfast.stores.postgres.view import ClusterView, PostgresMember, agrees_on_one_leader
+from holdfast.stores.redis.view import CacheView, RedisServerState, SentinelView, agrees_on_one_master
 from support.tests.fakes.shop_profile import SHOP
 
 POD = Pod("db-0", "u0", "10.0.0.1", "n1", True, "r1", {"spilo-role": "master"}, 0, False, "")
-STATE = PartState("scheduler", "celery-beat", True, 1, 1, True, "r1", [POD], None)
+STATE = WorkloadState("scheduler", "celery-beat", True, 1, 1, True, "r1", [POD], None)
 
 PART_CASES: list[tuple[dict[str, Any], str]] = [
     ({"exists": False}, "scheduler celery-beat is missing"),
@@ -35,18 +35,18 @@ PART_CASES: list[tuple[dict[str, Any], str]] = [
 
 
 def test_a_healthy_workload_is_accepted() -> None:
-    assert are_complete().matches([STATE])
+    assert have_all_pods_ready().matches([STATE])
 
 
 @pytest.mark.parametrize(("change", "words"), PART_CASES)
 def test_an_unhealthy_workload_is_reported(change: dict[str, Any], words: str) -> None:
     states = [replace(STATE, **change)]
-    assert not are_complete().matches(states)
-    assert words in mismatch(are_complete(), states)
+    assert not have_all_pods_ready().matches(states)
+    assert words in mismatch(have_all_pods_ready(), states)
 
 
 def test_a_system_without_workloads_is_not_healthy() -> None:
-    assert "no workload was found" in mismatch(are_complete(), [])
+    assert "no workload was found" in mismatch(have_all_pods_ready(), [])
 
 
 def waiting(reason: str, message: str) -> dict[str, Any]:
@@ -56,8 +56,10 @@ def waiting(reason: str, message: str) -> dict[str, Any]:
 def test_a_missing_key_is_explained() -> None:
     told = "couldn't find key app-password in Secret jewelry-shop/postgres-secrets"
     wanted = "cannot start: key app-password missing in Secret postgres-secrets"
-    assert not_started(waiting("CreateContainerConfigError", told)) == wanted
-    assert not_started(waiting("ImagePullBackOff", "no such image")) == "cannot start: ImagePullBackOff no such image"
+    assert why_not_started(waiting("CreateContainerConfigError", told)) == wanted
+    assert (
+        why_not_started(waiting("ImagePullBackOff", "no such image")) == "cannot start: ImagePullBackOff no such image"
+    )
 
 
 def body(name: str, **status: Any) -> Json:
@@ -103,8 +105,8 @@ class FakeCluster:
         return self.objects.get(kind, [])
 
 
-def parts(objects: Mapping[str, list[Json]]) -> Parts:
-    return Parts(FakeCluster(objects), SHOP)  # type: ignore[arg-type]
+def parts(objects: Mapping[str, list[Json]]) -> WorkloadReader:
+    return WorkloadReader(FakeCluster(objects), SHOP)  # type: ignore[arg-type]
 
 
 def deployment(name: str, replicas: int) -> Json:
@@ -144,7 +146,7 @@ def test_an_entry_without_a_workload_is_missing() -> None:
 
 
 ARRIVAL = ServiceEndpoint("redis", 6379, "a", 6379)
-ADDRESS = Address(
+ADDRESS = ServiceState(
     "redis", True, frozenset({6379}), frozenset({6379}), frozenset({"a"}), frozenset({"a"}), "cache", [ARRIVAL]
 )
 
@@ -169,11 +171,11 @@ def test_a_wrong_address_is_named(change: dict[str, Any], words: str) -> None:
     assert words in mismatch(have_ready_endpoints(), [replace(ADDRESS, **change)])
 
 
-def member(number: int, role: str, **others: Any) -> Member:
+def member(number: int, role: str, **others: Any) -> PostgresMember:
     pod = replace(POD, name=f"db-{number}", uid=f"u{number}", ip=f"10.0.0.{number}")
     given: dict[str, Any] = {"follows": number != 0, "receiver": "streaming" if number else ""}
     given |= {"names": ["db-0"], "timeline": 4}
-    return Member(pod, role, **{**given, **others})
+    return PostgresMember(pod, role, **{**given, **others})
 
 
 def replication(**others: Any) -> list[dict[str, Any]]:
@@ -199,9 +201,9 @@ def with_member(number: int, **change: Any) -> ClusterView:
 
 
 DATABASE_CASES: list[tuple[Callable[[], ClusterView], str]] = [
-    (lambda: replace(DATABASE, record_address=""), "no member has the IP address"),
+    (lambda: replace(DATABASE, primary_ip=""), "no member has the IP address"),
     (
-        lambda: replace(DATABASE, record_address="", behind=["10.0.0.0", "10.0.0.2"]),
+        lambda: replace(DATABASE, primary_ip="", write_addresses=["10.0.0.0", "10.0.0.2"]),
         "the address for writes leads to a replica, too: db-2",
     ),
     (lambda: replace(DATABASE, record_leader="db-2"), "the leader record names db-2"),
@@ -233,11 +235,11 @@ def test_database_members_that_disagree_are_reported(view: Callable[[], ClusterV
     assert words in mismatch(agrees_on_one_leader(2), view())
 
 
-def server(number: int, role: str, **others: Any) -> Server:
+def server(number: int, role: str, **others: Any) -> RedisServerState:
     pod = replace(POD, name=f"redis-{number}", ip=f"10.0.1.{number}")
     followers = ["ip=a,state=online,lag=0", "ip=b,state=online,lag=1"] if role == "master" else []
     given: dict[str, Any] = {"followers": followers, "link": "" if role == "master" else "up"}
-    return Server(pod, role, **{**given, **others})
+    return RedisServerState(pod, role, **{**given, **others})
 
 
 def watcher(number: int, **others: Any) -> SentinelView:
@@ -260,7 +262,7 @@ CACHE = CacheView(
 
 
 def watched(**others: Any) -> CacheView:
-    return replace(CACHE, watchers=[watcher(number, **others) for number in range(3)])
+    return replace(CACHE, sentinels=[watcher(number, **others) for number in range(3)])
 
 
 CACHE_CASES: list[tuple[Callable[[], CacheView], str]] = [
@@ -276,8 +278,8 @@ CACHE_CASES: list[tuple[Callable[[], CacheView], str]] = [
     (lambda: watched(tilted=True), "TILT mode"),
     (lambda: watched(master="10.0.1.1"), "the Sentinels report a different master"),
     (lambda: watched(error="does not answer"), "does not answer"),
-    (lambda: replace(CACHE, watchers=CACHE.watchers[:2]), "2 Sentinels instead of 3"),
-    (lambda: replace(CACHE, watchers=[watcher(0), watcher(1), watcher(2, master="redis-1.x")]), "the Sentinels name"),
+    (lambda: replace(CACHE, sentinels=CACHE.sentinels[:2]), "2 Sentinels instead of 3"),
+    (lambda: replace(CACHE, sentinels=[watcher(0), watcher(1), watcher(2, master="redis-1.x")]), "the Sentinels name"),
     (lambda: replace(CACHE, servers=[server(0, "master"), server(1, "master")]), "2 servers claim to be the master"),
     (
         lambda: replace(CACHE, servers=[server(1, "master"), server(0, "slave")]),
@@ -304,16 +306,16 @@ def test_cache_members_that_disagree_are_reported(view: Callable[[], CacheView],
 
 
 def test_a_lease_that_is_too_long_is_named() -> None:
-    settings = failover_settings({"ttl": 80, "loop_wait": 2, "synchronous_mode": True}, Clients())
+    settings = failover_settings({"ttl": 80, "loop_wait": 2, "synchronous_mode": True}, ClientTimeouts())
     assert settings.blame(30) == ["lease of 80 s makes takeover slower than 30 s"]
-    assert failover_settings({}, Clients()).blame(1) == [], "settings that were not read are not the defaults"
-    assert failover_settings({"ttl": 20, "loop_wait": 2}, Clients()).blame(30) == []
+    assert failover_settings({}, ClientTimeouts()).blame(1) == [], "settings that were not read are not the defaults"
+    assert failover_settings({"ttl": 20, "loop_wait": 2}, ClientTimeouts()).blame(30) == []
 
 
 def test_a_lease_below_the_minimum_counts_as_the_minimum() -> None:
-    assert failover_settings({"ttl": 15, "loop_wait": 2}, Clients()).lease == 20
+    assert failover_settings({"ttl": 15, "loop_wait": 2}, ClientTimeouts()).lease == 20
 
 
 @pytest.mark.parametrize(("value", "mode"), [(True, True), ("on", True), (False, False), ("off", False)])
 def test_the_synchronous_mode_is_read_however_it_is_written(value: Any, mode: bool) -> None:
-    assert failover_settings({"synchronous_mode": value}, Clients()).synchronous_mode is mode
+    assert failover_settings({"synchronous_mode": value}, ClientTimeouts()).synchronous_mode is mode

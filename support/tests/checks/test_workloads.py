@@ -9,8 +9,8 @@ import pytest
 
 from holdfast.base.errors import Broken, Unknown
 from holdfast.base.matchers.base import mismatch
-from holdfast.checks.budgets import covering
-from holdfast.checks.workloads import hung_instance, replacement, rollout
+from holdfast.checks.budgets import budgets_selecting
+from holdfast.checks.workloads import hung_pod, replacement, rollout
 from holdfast.clients.http import HttpResponse
 from holdfast.scenario.platform.workloads import Pod
 from holdfast.verdicts.verdict import ServiceStatistics
@@ -26,29 +26,29 @@ SERVED = ServiceStatistics(200, 0, 0.1, 0.2, 0.3, 0.5, {})
 # ---------------------------------------------------------------- hanging
 
 
-def hung(last_in: float, first_out: float) -> hung_instance.Hanging:
+def hung(last_in: float, first_out: float) -> hung_pod.HungPod:
     nothing: Any = None
-    return hung_instance.Hanging(nothing, POD, nothing, 100.0, 101.0, last_in, first_out)
+    return hung_pod.HungPod(nothing, POD, nothing, 100.0, 101.0, last_in, first_out)
 
 
 def test_a_hung_pod_that_left_the_endpoints_in_time_is_accepted() -> None:
-    hung_instance._assert_removal_time(hung(106.0, 107.0), 8, "late")
+    hung_pod._assert_removal_time(hung(106.0, 107.0), 8, "late")
 
 
 def test_a_hung_pod_that_stayed_in_service_too_long_is_reported() -> None:
     with raises_explained(Broken, headline=r"at least 9\.0 s"):
-        hung_instance._assert_removal_time(hung(110.0, 110.2), 8, "late")
+        hung_pod._assert_removal_time(hung(110.0, 110.2), 8, "late")
     with raises_explained(Unknown, headline="too close.* 8 s"):
-        hung_instance._assert_removal_time(hung(107.0, 109.0), 8, "late")
+        hung_pod._assert_removal_time(hung(107.0, 109.0), 8, "late")
 
 
 def test_every_other_pod_must_have_served() -> None:
-    assert hung_instance.all_served().matches(hung_instance.Others({"django-2": SERVED}))
-    bad = hung_instance.Others({"django-2": replace(SERVED, failed=2, errors={"time is over": 2})})
-    assert mismatch(hung_instance.all_served(), bad) == "django-2: 2 of 200 requests failed: 2 x time is over"
+    assert hung_pod.all_served().matches(hung_pod.OtherPodsResults({"django-2": SERVED}))
+    bad = hung_pod.OtherPodsResults({"django-2": replace(SERVED, failed=2, errors={"time is over": 2})})
+    assert mismatch(hung_pod.all_served(), bad) == "django-2: 2 of 200 requests failed: 2 x time is over"
     for nothing in ({}, {"django-2": replace(SERVED, attempts=10)}):
         with pytest.raises(Unknown):
-            hung_instance.all_served().matches(hung_instance.Others(nothing))
+            hung_pod.all_served().matches(hung_pod.OtherPodsResults(nothing))
 
 
 # ---------------------------------------------------------------- maintenance
@@ -58,7 +58,7 @@ ASKED = [replacement.Evictions(part, "a", "b", "", "the budget needs it", 1) for
 
 
 def test_one_eviction_per_workload_is_accepted() -> None:
-    assert replacement.one_at_a_time().matches(replacement.Maintenance(ASKED, PARTS))
+    assert replacement.allows_one_eviction_at_a_time().matches(replacement.EvictionResults(ASKED, PARTS))
 
 
 @pytest.mark.parametrize(
@@ -73,13 +73,13 @@ def test_one_eviction_per_workload_is_accepted() -> None:
     ],
 )
 def test_too_many_or_too_few_evictions_are_reported(change: dict[str, Any], words: str) -> None:
-    seen = replacement.Maintenance([replace(ASKED[0], **change), *ASKED[1:]], PARTS)
-    assert words in mismatch(replacement.one_at_a_time(), seen)
+    seen = replacement.EvictionResults([replace(ASKED[0], **change), *ASKED[1:]], PARTS)
+    assert words in mismatch(replacement.allows_one_eviction_at_a_time(), seen)
 
 
 def test_an_untested_workload_is_inconclusive() -> None:
     with raises_explained(Unknown, headline="database"):
-        replacement.one_at_a_time().matches(replacement.Maintenance(ASKED[:-1], PARTS))
+        replacement.allows_one_eviction_at_a_time().matches(replacement.EvictionResults(ASKED[:-1], PARTS))
 
 
 # ---------------------------------------------------------------- releases
@@ -117,10 +117,10 @@ def test_a_replacement_that_cannot_start_is_reported_with_its_cause() -> None:
 
 
 def test_every_instance_must_report_the_version() -> None:
-    matcher, told = rollout.all_report("2.0.0"), rollout.PodVersions({"a": "2.0.0", "b": "2.0.0"}, 2, [])
+    matcher, told = rollout.all_report_version("2.0.0"), rollout.PodVersions({"a": "2.0.0", "b": "2.0.0"}, 2, [])
     assert matcher.matches(told)
-    assert "b reports 1.0.0" in mismatch(matcher, replace(told, told={"a": "2.0.0", "b": "1.0.0"}))
-    assert "1 of 2 pods" in mismatch(matcher, replace(told, told={"a": "2.0.0"}))
+    assert "b reports 1.0.0" in mismatch(matcher, replace(told, reported={"a": "2.0.0", "b": "1.0.0"}))
+    assert "1 of 2 pods" in mismatch(matcher, replace(told, reported={"a": "2.0.0"}))
     assert "a of the former version still serves" in mismatch(matcher, replace(told, old=["a"]))
 
 
@@ -128,7 +128,7 @@ LONG = HttpResponse("GET", "/export", 200, "sku\nRING\n# end 20\n", {}, 8.0)
 
 
 def test_long_requests_that_end_well_are_accepted() -> None:
-    assert exports.end_well().matches(exports.Ended({"a": [LONG, LONG], "b": [LONG]}, 20))
+    assert exports.all_exports_complete().matches(exports.ExportResults({"a": [LONG, LONG], "b": [LONG]}, 20))
 
 
 @pytest.mark.parametrize(
@@ -144,7 +144,7 @@ def test_long_requests_that_end_well_are_accepted() -> None:
     ],
 )
 def test_a_long_request_that_was_cut_is_named(answer: HttpResponse, words: str) -> None:
-    text = mismatch(exports.end_well(), exports.Ended({"a": [LONG], "b": [LONG, answer]}, 20))
+    text = mismatch(exports.all_exports_complete(), exports.ExportResults({"a": [LONG], "b": [LONG, answer]}, 20))
     assert text.startswith("pods were stopped in the middle of requests: b: ")
     assert words in text
 
@@ -160,13 +160,13 @@ def test_a_long_request_that_was_cut_is_named(answer: HttpResponse, words: str) 
     ],
 )
 def test_a_request_that_nobody_began_to_answer_cannot_be_cut_off(answer: HttpResponse, begun: bool) -> None:
-    assert exports._has_begun(answer) is begun
+    assert exports._was_started(answer) is begun
 
 
 @pytest.mark.parametrize("answers", [{}, {"a": [LONG], "b": []}])
 def test_an_instance_without_a_long_request_proves_nothing(answers: dict[str, list[HttpResponse]]) -> None:
     with pytest.raises(Unknown):
-        exports.end_well().matches(exports.Ended(answers, 20))
+        exports.all_exports_complete().matches(exports.ExportResults(answers, 20))
 
 
 # ---------------------------------------------------------------- what is read from the cluster
@@ -197,7 +197,7 @@ def test_only_ready_addresses_are_in_service() -> None:
         {"endpoints": [{"addresses": ["10.0.0.2"], "conditions": {"ready": False}}, {"addresses": ["10.0.0.3"]}]},
         {"endpoints": None},
     ]
-    assert hung_instance.in_service(system_of(endpointslices=slices)) == {"10.0.0.1"}
+    assert hung_pod.ready_endpoint_ips(system_of(endpointslices=slices)) == {"10.0.0.1"}
 
 
 def test_budgets_are_counted_by_the_pods_that_they_cover() -> None:
@@ -205,8 +205,8 @@ def test_budgets_are_counted_by_the_pods_that_they_cover() -> None:
         return {"spec": {"selector": {"matchLabels": labels}}}
 
     own, everybody, nobody = budget(component="django"), budget(), {"spec": {}}
-    assert covering([own, budget(component="nginx"), everybody, nobody], [POD]) == [own, everybody]
-    assert covering([], [POD]) == []
+    assert budgets_selecting([own, budget(component="nginx"), everybody, nobody], [POD]) == [own, everybody]
+    assert budgets_selecting([], [POD]) == []
 
 
 class Leaving:
@@ -231,7 +231,7 @@ def test_long_requests_follow_each_other_until_the_instance_leaves() -> None:
     made = requests(3, LONG)
     made.start()
     made._running[0].result()
-    assert made.answers == {"django-1": [LONG] * 3}
+    assert made.responses == {"django-1": [LONG] * 3}
     made.stop()
     made.stop()
 

@@ -13,7 +13,7 @@ import pytest
 
 from holdfast.clients.answers import cause_of
 from holdfast.clients.http import HttpRequest
-from holdfast.observer.agent.queries import ask
+from holdfast.observer.agent.queries import run_query
 from holdfast.observer.observer import Observer
 from holdfast.scenario.platform import grpc_health
 from holdfast_examples.svetu.binding import api
@@ -25,13 +25,13 @@ class Here(Observer):
 
     def __init__(self) -> None:
         """Needs no cluster."""
-        self._lately = None
+        self._cached_agent = None
 
     def _agent(self, node: str | None) -> Any:
         return self
 
     def call(self, _: str, __: str, body: Any, ___: float) -> Any:
-        return asyncio.run(ask(body))
+        return asyncio.run(run_query(body))
 
 
 class Listings(grpc.GenericRpcHandler):
@@ -73,23 +73,23 @@ def calls(*numbers: int) -> Sequence[HttpRequest]:
 
 
 def test_grpc_responses_are_mapped_to_http_responses(address: str, closed_address: str) -> None:
-    service = GrpcService(Here(), f"http://{address}", api.DESCRIPTIONS, api.SERVICE, "run")
+    service = GrpcService(Here(), f"http://{address}", api.DESCRIPTOR_SET, api.SERVICE, "run")
     found, missing = service.send_all(calls(5, 6))
     assert (found.status, found.json_field("listing.title"), found.json_field("listing.price")) == (200, "Lamp", 0.0)
     assert found.request_id == found.sent_id
     assert missing.status == 404
     assert cause_of(missing) == 'NOT_FOUND (with the message "There is no such listing.")'
-    nobody = GrpcService(Here(), f"http://{closed_address}", api.DESCRIPTIONS, api.SERVICE, "run")
+    nobody = GrpcService(Here(), f"http://{closed_address}", api.DESCRIPTOR_SET, api.SERVICE, "run")
     assert "not connected" in nobody.ask(calls(5)[0]).error
 
 
 def test_a_server_that_reports_every_service_as_ready_is_not_trusted(address: str, closed_address: str) -> None:
-    assert grpc_health.say(Here(), address, 5) == "SERVING"
-    assert "reports SERVING even for a service that does not exist" in grpc_health.trouble(Here(), address, 5)
-    assert "not connected" in grpc_health.trouble(Here(), closed_address, 5)
+    assert grpc_health.query_status(Here(), address, 5) == "SERVING"
+    assert "reports SERVING even for a service that does not exist" in grpc_health.check_health(Here(), address, 5)
+    assert "not connected" in grpc_health.check_health(Here(), closed_address, 5)
 
 
 def test_an_unresponsive_server_is_reported_as_a_timeout() -> None:
     with socket.create_server(("127.0.0.1", 0)) as silent:
-        trouble = grpc_health.trouble(Here(), f"127.0.0.1:{silent.getsockname()[1]}", 0.05)
+        trouble = grpc_health.check_health(Here(), f"127.0.0.1:{silent.getsockname()[1]}", 0.05)
     assert trouble == "the gRPC health check did not respond within 0.05 s"

@@ -11,7 +11,7 @@ from types import SimpleNamespace
 
 import pytest
 
-from holdfast.clients.reachability import ConnectionTarget, Outcome, try_targets
+from holdfast.clients.reachability import ConnectionOutcome, ConnectionTarget, try_targets
 from holdfast.kube.execution import ExecResult
 
 pytestmark = pytest.mark.servers
@@ -52,20 +52,24 @@ def test_each_protocol_reports_its_response_and_latency(server):
     server.delay = 0.2
     attempts = tried(server.port, *["resp", "sql", "http"] * 3)
     assert [attempt.said for attempt in attempts] == ["+PONG", "N", "200"] * 3
-    assert all(attempt.outcome is Outcome.ANSWERED and 0.2 <= attempt.seconds < 10 for attempt in attempts)
+    assert all(attempt.outcome is ConnectionOutcome.ANSWERED and 0.2 <= attempt.seconds < 10 for attempt in attempts)
 
 
 def test_a_store_of_another_protocol_is_only_connected_to(server):
-    assert tried(server.port, "tcp")[0].outcome is Outcome.ANSWERED
+    assert tried(server.port, "tcp")[0].outcome is ConnectionOutcome.ANSWERED
 
 
 def test_a_dns_lookup_returns_the_address():
-    assert tried(53, "name")[0].said.startswith(HOME)
+    assert tried(53, "name")[0].output.startswith(HOME)
 
 
 def test_store_protocols_need_no_external_program(server, tmp_path):
     attempts = tried(server.port, "resp", "sql", "http", path=str(tmp_path))
-    assert [attempt.outcome for attempt in attempts] == [Outcome.ANSWERED, Outcome.ANSWERED, Outcome.INVALID]
+    assert [attempt.outcome for attempt in attempts] == [
+        ConnectionOutcome.ANSWERED,
+        ConnectionOutcome.ANSWERED,
+        ConnectionOutcome.INVALID,
+    ]
 
 
 def test_the_start_of_curl_is_not_the_delay_of_the_target(server, tmp_path):
@@ -81,19 +85,19 @@ def test_a_closed_port_is_refused():
     with socket.socket() as bound:
         bound.bind((HOME, 0))
         attempts = tried(bound.getsockname()[1], "resp", "sql", "http", "tcp")
-    assert {(attempt.outcome, attempt.said) for attempt in attempts} == {(Outcome.BLOCKED, "refused")}
+    assert {(attempt.outcome, attempt.said) for attempt in attempts} == {(ConnectionOutcome.BLOCKED, "refused")}
 
 
 def test_the_timeout_applies_before_and_after_connecting():
     """The listener has room for one connection; the packets of the others vanish."""
     with socket.create_server((HOME, 0), backlog=0) as silent:
         attempts = tried(silent.getsockname()[1], "resp", "sql", "resp", "http", "sql", within=0.3)
-    assert {(attempt.outcome, attempt.said) for attempt in attempts} == {(Outcome.BLOCKED, "timed out")}
+    assert {(attempt.outcome, attempt.said) for attempt in attempts} == {(ConnectionOutcome.BLOCKED, "timed out")}
 
 
 def test_no_result_is_lost_among_many_quick_attempts(server):
     """bash now and then loses the exit status of a process substitution."""
     server.socket.listen(64)
     assert {(attempt.outcome, attempt.said) for attempt in tried(server.port, *["resp"] * 1000)} == {
-        (Outcome.ANSWERED, "+PONG")
+        (ConnectionOutcome.ANSWERED, "+PONG")
     }

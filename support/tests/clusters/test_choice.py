@@ -24,7 +24,7 @@ from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.ownership import MANAGED
 from holdfast.base.paths import project_dir
 from holdfast.clusters import choice
-from holdfast.clusters.base import Need
+from holdfast.clusters.base import HostPrerequisite
 from holdfast.commands.test import run
 from holdfast.kube.kubeconfig import read
 from holdfast.profiles import files, load_profile
@@ -103,7 +103,10 @@ def home(tmp_path: Path, own: Stub, far: Stub) -> Iterator[Path]:
     before, terminated = Path.cwd(), signal.getsignal(signal.SIGTERM)
     own.asked.clear()
     far.asked.clear()
-    with patch.dict(os.environ), patch.object(DockerProvider, "doctor", lambda _: [Need("docker", False, "")]):
+    with (
+        patch.dict(os.environ),
+        patch.object(DockerProvider, "doctor", lambda _: [HostPrerequisite("docker", False, "")]),
+    ):
         for name in [name for name in os.environ if name.startswith(("HOLDFAST_", "KUBE"))]:
             del os.environ[name]
         os.environ |= {"HOME": str(tmp_path), "HOLDFAST_STATE": str(tmp_path / "state")}
@@ -142,12 +145,12 @@ WAYS = {
 
 _READ_ONCE = cache(files.read)  # a profile is long
 # These parse every shipped feature anew in each working directory.
-_CHECKED_ONCE, _FOLDERS_ONCE = cache(selection.refuse_mistakes), cache(hooks._folders)
+_CHECKED_ONCE, _FOLDERS_ONCE = cache(selection.validate_arguments), cache(hooks._selected_feature_folders)
 
 
 def _behave() -> int:
     try:
-        lifecycle.start([], None)
+        lifecycle.start_run([], None)
     except Refusal as refusal:  # the stubs have no shop
         sys.stderr.write(f"{refusal}\n")
         return refusal.exit_code
@@ -157,14 +160,14 @@ def _behave() -> int:
 def _child(arguments: Any, environment: dict[str, str]) -> int:
     """Stands in for the child of `test` and `prove`: it runs in another folder."""
     os.chdir(project_dir())
-    sys.stdout.write(f"{choice.chosen()}\n")
+    sys.stdout.write(f"{choice.choose_cluster()}\n")
     return ExitCode.NOTHING_RUN
 
 
 def _become(program: Path, words: list[str], environment: dict[str, str]) -> int:
     """Stands in for kubectl: says which cluster it would ask."""
     files = [Path(file) for file in environment["KUBECONFIG"].split(":")]
-    access = read(files).access(words[words.index("--context") + 1])
+    access = read(files).resolve_context(words[words.index("--context") + 1])
     sys.stdout.write(f"context {access.context} at {access.cluster['server']}\n")
     return 0
 
@@ -190,13 +193,13 @@ def test_every_command_uses_and_names_the_chosen_cluster(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     monkeypatch.setattr(profiles, "read", _READ_ONCE)
-    monkeypatch.setattr(selection, "refuse_mistakes", lambda words: _CHECKED_ONCE(tuple(words)))
-    monkeypatch.setattr(hooks, "_folders", lambda words: _FOLDERS_ONCE(tuple(words)))
+    monkeypatch.setattr(selection, "validate_arguments", lambda words: _CHECKED_ONCE(tuple(words)))
+    monkeypatch.setattr(hooks, "_selected_feature_folders", lambda words: _FOLDERS_ONCE(tuple(words)))
     monkeypatch.setattr(run, "behave", _child)
     monkeypatch.setattr(run.report, "install", lambda: None)
     monkeypatch.setattr(folders, "new_run_dir", lambda _: home)
     monkeypatch.setattr(EmbeddedProvider, "up", lambda *_: None)
-    monkeypatch.setattr(delivery, "deliver", lambda *_: None)
+    monkeypatch.setattr(delivery, "deploy", lambda *_: None)
     monkeypatch.setattr(provision, "add_programs", lambda *_: None)
     monkeypatch.setattr(kubectl, "program", lambda _: Path("kubectl"))
     monkeypatch.setattr(os, "execve", _become)
@@ -224,21 +227,21 @@ def test_only_the_nodes_of_a_lab_cluster_can_be_powered_off(home: Path, own: Stu
     own.write(home / "copy")
     for file, platform in {"far": "existing", "copy": "embedded", "state/kubeconfig": "embedded"}.items():
         os.environ["KUBECONFIG"] = str(home / file)
-        found = choice.chosen().platform
+        found = choice.choose_cluster().platform
         assert (found.name, found.node_faults is None) == (platform, platform == "existing")
     os.environ["HOLDFAST_PLATFORM"] = "existing"
-    assert choice.chosen().platform.node_faults is None, "whoever says so wants them left alone"
-    assert choice.chosen().why == "it is the current context of KUBECONFIG", "that variable names no context"
+    assert choice.choose_cluster().platform.node_faults is None, "whoever says so wants them left alone"
+    assert choice.choose_cluster().reason == "it is the current context of KUBECONFIG", "that variable names no context"
 
 
 def test_the_choice_survives_a_change_of_the_current_context(home: Path, own: Stub, far: Stub) -> None:
     said: list[str] = []
     os.environ["KUBECONFIG"] = str(home / "mine")
     far.write(home / "mine")
-    first = choice.settle(said.append)
+    first = choice.choose_and_export(said.append)
     mine = yaml.safe_load((home / "mine").read_text())
     (home / "mine").write_text(yaml.safe_dump({**mine, "current-context": "other"}))
-    assert str(choice.settle(said.append)) == str(first)
+    assert str(choice.choose_and_export(said.append)) == str(first)
     assert said == [
         f"Cluster: context far at {far.server}, because KUBECONFIG says so; the example systems deployed there"
     ]
@@ -255,14 +258,14 @@ def test_the_choice_survives_a_change_of_the_current_context(home: Path, own: St
 def test_the_deployed_examples_are_tested_unless_a_profile_is_named(
     home: Path, monkeypatch: pytest.MonkeyPatch, named: str, living: dict[str, str], tested: list[str]
 ) -> None:
-    monkeypatch.setattr(systems, "delivered", lambda _: living)
+    monkeypatch.setattr(systems, "deployed_namespaces", lambda _: living)
     monkeypatch.setattr(choice, "known_profiles", lambda: ["hello-dd", "jewelry-shop"])
     monkeypatch.setattr(choice, "load_profile", lambda _: load_profile("jewelry-shop"))
-    monkeypatch.setattr(choice.Choice, "connect", lambda *_: None)
+    monkeypatch.setattr(choice.ClusterChoice, "connect", lambda *_: None)
     monkeypatch.setenv("HOLDFAST_PROFILE", named)
-    found = choice.settle_profiles(choice.chosen())
+    found = choice.choose_profiles(choice.choose_cluster())
     assert [Path(name).name for name in found] == tested
-    assert list(choice.settle_profiles(choice.chosen())) == list(found), "for children, too"
+    assert list(choice.choose_profiles(choice.choose_cluster())) == list(found), "for children, too"
 
 
 def test_profiles_of_several_clusters_are_refused(home: Path) -> None:
@@ -270,7 +273,7 @@ def test_profiles_of_several_clusters_are_refused(home: Path) -> None:
     (home / "other.yaml").write_text(text.replace("context: far", "context: holdfast"))
     os.environ["HOLDFAST_PROFILE"] = "../shop.yaml,../other.yaml"
     with pytest.raises(Refusal, match="several clusters"):
-        choice.chosen()
+        choice.choose_cluster()
 
 
 _SOMEBODY_SWITCHES = """
@@ -327,55 +330,55 @@ def test_options_choose_as_variables_do(
 def test_an_invalid_choice_is_rejected(variables: dict[str, str], code: ExitCode, told: str, home: Path) -> None:
     os.environ |= variables
     with pytest.raises(Refusal, match=told) as refusal:
-        choice.chosen()
+        choice.choose_cluster()
     assert refusal.value.exit_code == code
 
 
 def test_without_a_current_context_the_lab_cluster_is_used_or_one_must_be_named(home: Path, far: Stub) -> None:
     far.write(home / ".kube/config", current=False)
-    assert choice.chosen().context == "holdfast"
+    assert choice.choose_cluster().context == "holdfast"
     (home / "state/kubeconfig").unlink()
     with pytest.raises(Refusal, match=r"No context is current .* HOLDFAST_CONTEXT: far"):
-        choice.chosen()
+        choice.choose_cluster()
     os.environ["HOLDFAST_CONTEXT"] = "far"
-    assert choice.chosen().server == far.server
+    assert choice.choose_cluster().server == far.server
 
 
 def test_without_any_cluster_the_one_that_up_creates_is_chosen(home: Path) -> None:
     (home / "state/kubeconfig").unlink()
-    where = choice.chosen()
+    where = choice.choose_cluster()
     assert (where.platform.name, where.server) == ("embedded", "")
     os.environ |= where.variables
-    assert str(choice.chosen()) == str(where)
+    assert str(choice.choose_cluster()) == str(where)
 
 
 def test_the_pods_service_account_is_used_only_on_request(home: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(choice, "_POD_ACCOUNT", home / "far")
     os.environ["KUBERNETES_SERVICE_HOST"] = "192.0.2.1"
-    assert choice.chosen().context == "holdfast"
+    assert choice.choose_cluster().context == "holdfast"
     os.environ["HOLDFAST_PLATFORM"] = "existing"
-    assert (choice.chosen().files, choice.chosen().server) == ([], "https://192.0.2.1")
+    assert (choice.choose_cluster().files, choice.choose_cluster().server) == ([], "https://192.0.2.1")
     os.environ["HOLDFAST_KUBECONFIG"] = str(home / "none")
     with pytest.raises(Refusal, match="no Kubernetes configuration"):
-        choice.chosen()
+        choice.choose_cluster()
 
 
 def test_up_and_down_use_the_lab_cluster_and_up_names_the_one_for_other_commands(home: Path, far: Stub) -> None:
     far.write(home / ".kube/config")
-    own = commands.own_platform()
+    own = commands.local_platform()
     assert own.name == "embedded"
-    assert commands.elsewhere(own) == (
+    assert commands.other_cluster_warning(own) == (
         f"Other commands use another cluster (context far at {far.server}, because ~/.kube/config says so). "
         "Set HOLDFAST_PLATFORM=embedded to use this one."
     )
     far.write(home / ".kube/config", current=False)
     (home / "state/kubeconfig").unlink()
-    assert commands.elsewhere(own) == "", "it is the one that is about to be made"
+    assert commands.other_cluster_warning(own) == "", "it is the one that is about to be made"
     os.environ["HOLDFAST_PLATFORM"] = "embedded"
-    assert commands.elsewhere(own) == ""
+    assert commands.other_cluster_warning(own) == ""
     os.environ["HOLDFAST_PLATFORM"] = "existing"
     with pytest.raises(Refusal, match="only creates and removes its own local clusters"):
-        commands.own_platform()
+        commands.local_platform()
 
 
 def test_doctor_exits_with_the_code_of_the_missing_prerequisite(home: Path, capsys: pytest.CaptureFixture[str]) -> None:

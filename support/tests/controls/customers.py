@@ -8,7 +8,7 @@ from typing import Any, TypeVar
 
 from holdfast.faults.base import Injection
 from holdfast.scenario.incident import Incident
-from holdfast.scenario.platform.installation import Clients
+from holdfast.scenario.platform.installation import ClientTimeouts
 from holdfast.scenario.platform.workloads import Pod
 from holdfast.scenario.traffic import Traffic
 from holdfast.stores.postgres.budgets import takeover
@@ -27,7 +27,7 @@ BAR = takeover(20, 2)
 _LASTS_S = 120.0
 NO_WORLD: Any = None  # the control sets its own
 Kind = TypeVar("Kind", bound=Incident)
-SETTINGS = failover_settings({"ttl": 20, "loop_wait": 2}, Clients())
+SETTINGS = failover_settings({"ttl": 20, "loop_wait": 2}, ClientTimeouts())
 
 
 def attempts(probe: str, away: float = 0.0, since: float = FAULT, lasts: float = _LASTS_S, **bad: Any) -> list[Attempt]:
@@ -72,7 +72,11 @@ def happened(incident: Kind, instances: Sequence[Pod] = (), injection: Injection
     """Mark the incident's fault as injected, and return it. `instances` are the application's pods before
     the fault.
     """
-    incident.injection, incident.bar, incident.instances = injection, BAR, {"application": instances}
+    incident.injection, incident.recovery_budget, incident.ready_pods_before = (
+        injection,
+        BAR,
+        {"application": instances},
+    )
     return incident
 
 

@@ -10,7 +10,7 @@ from support.tests.controls.table_actions import PROFILE
 from support.tests.controls.world import ControlWorld
 
 vocabulary.register()
-vocabulary.register(replace(vocabulary.registered(), profiles=[*vocabulary.registered().profiles, PROFILE]))
+vocabulary.register(replace(vocabulary.registered_scope(), profiles=[*vocabulary.registered_scope().profiles, PROFILE]))
 
 
 def before_scenario(context: Any, _: Any) -> None:

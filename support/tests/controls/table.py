@@ -53,11 +53,11 @@ CONTROLS: dict[str, Control] = {
     **table_queues.CONTROLS,
     **persys_cloud.CONTROLS,
     **table_svetu.CONTROLS,
-    "parked basket": case("basket", "baskets.find_on_master", index=1),
-    "copies of a sale": case("copies", "selling.copies_of"),
-    "followers": case("read-only followers", "replication_at_rest.try_to_write_to_followers"),
-    "instances that follow": case("following", "following.read"),
-    "service of the instances": case("taken out", "served.taken_out"),
+    "parked basket": case("basket", "baskets.find_on_primary", index=1),
+    "copies of a sale": case("copies", "selling.find_sale_on_replicas"),
+    "followers": case("read-only followers", "replica_checks.try_to_write_to_followers"),
+    "instances that follow": case("following", "reconnection.measure_reconnections"),
+    "service of the instances": case("taken out", "served.find_pods_out_of_service"),
 }
 
 for _table in (

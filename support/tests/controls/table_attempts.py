@@ -8,12 +8,12 @@ from typing import Any
 
 from holdfast.clients.http import HttpResponse
 from holdfast_examples.common.binding.rejections import InvalidRequests
-from holdfast_examples.jewelry_shop.binding.sales.refused_sales import try_impossible_sales
+from holdfast_examples.jewelry_shop.binding.sales.refused_sales import try_invalid_sales
 from holdfast_examples.jewelry_shop.binding.sign_in.authentication import sign_in_with
-from holdfast_examples.jewelry_shop.binding.store import Store
-from holdfast_examples.jewelry_shop.binding.tenants.attaching import attach
-from holdfast_examples.jewelry_shop.binding.tenants.isolation import intrude
-from holdfast_examples.jewelry_shop.binding.tenants.suspension import try_everything
+from holdfast_examples.jewelry_shop.binding.store import TenantShop
+from holdfast_examples.jewelry_shop.binding.tenants.attaching import add_cross_tenant_item
+from holdfast_examples.jewelry_shop.binding.tenants.isolation import access_foreign_item
+from holdfast_examples.jewelry_shop.binding.tenants.suspension import try_every_endpoint
 from holdfast_examples.jewelry_shop.tests.test_shop_admission import SALE
 from holdfast_examples.jewelry_shop.tests.test_shop_matchers import PIECE, SHOP
 from support.tests.controls.control import THING, Control, fake
@@ -58,14 +58,14 @@ class Answering:
         return lambda *_, **__: HttpResponse("POST", "/x", self._status, '{"id": "b"}')
 
 
-def shop(status: int) -> Store:
+def shop(status: int) -> TenantShop:
     """Return a shop whose owner's requests succeed, and whose till's requests get `status`."""
-    return Store(SHOP, Answering(201), Answering(status), [PIECE], _category="c")  # type: ignore[arg-type]
+    return TenantShop(SHOP, Answering(201), Answering(status), [PIECE], _category="c")  # type: ignore[arg-type]
 
 
-def strange(status: int) -> Store:
+def strange(status: int) -> TenantShop:
     """Return a shop in which every user's requests get `status`."""
-    return Store(SHOP, Answering(status), Answering(status), [PIECE], _category="c")  # type: ignore[arg-type]
+    return TenantShop(SHOP, Answering(status), Answering(status), [PIECE], _category="c")  # type: ignore[arg-type]
 
 
 def system(status: int, looks: Sequence[Mapping[str, Any]]) -> Any:
@@ -83,17 +83,17 @@ def sign_in(status: int, looks: Sequence[Mapping[str, Any]]) -> InvalidRequests:
 
 def reach(status: int, looks: Sequence[Mapping[str, Any]]) -> InvalidRequests:
     """Somebody reads the ring of another shop."""
-    return intrude(system(status, looks), strange(status), shop(201), "read")
+    return access_foreign_item(system(status, looks), strange(status), shop(201), "read")
 
 
 def add(status: int, looks: Sequence[Mapping[str, Any]]) -> InvalidRequests:
     """Somebody adds a ring to the branch of another shop."""
-    return attach(system(status, looks), strange(status), shop(201), "branch", shop(201))
+    return add_cross_tenant_item(system(status, looks), strange(status), shop(201), "branch", shop(201))
 
 
 def sell(status: int, looks: Sequence[Mapping[str, Any]]) -> InvalidRequests:
     """Somebody sells with a mistake."""
-    return try_impossible_sales(system(status, looks), shop(status), ["no goods at all"])
+    return try_invalid_sales(system(status, looks), shop(status), ["no goods at all"])
 
 
 def answered(attempt: Try, status: int) -> Control:
@@ -103,7 +103,7 @@ def answered(attempt: Try, status: int) -> Control:
 
 def traced(attempt: Try, *looks: Mapping[str, Any]) -> Control:
     """Return a control that fails if a rejected request changes the stored ring through the states in `looks`."""
-    soon = {"refused_sales._SWEPT_S": 0.05}
+    soon = {"refused_sales._RECEIPT_DELAY_S": 0.05}
     return Control(THING, lambda: attempt(400, [RING]), lambda: attempt(400, looks), (), soon)
 
 
@@ -111,7 +111,7 @@ def suspended(served: Callable[[str], bool]) -> Control:
     """Return a control that fails if a suspended shop can still use the paths that `served` accepts."""
 
     def work(by: Callable[[str], bool]) -> InvalidRequests:
-        return try_everything(system(403, [RING]), store(people(by)))
+        return try_every_endpoint(system(403, [RING]), store(people(by)))
 
     return Control(THING, lambda: work(lambda _: False), lambda: work(served))
 

@@ -15,12 +15,12 @@ from holdfast.checks.workloads.replacement import Deletion
 from holdfast.clients.http import HttpResponse
 from holdfast.faults.processes import ContainerState
 from holdfast.stores.redis.failover import MasterFailover
-from holdfast_examples.jewelry_shop.binding.background.gold_price import Watched
-from holdfast_examples.jewelry_shop.binding.background.queued_work import MomentBefore
+from holdfast_examples.jewelry_shop.binding.background.gold_price import PriceWatchStart
+from holdfast_examples.jewelry_shop.binding.background.queued_work import TimeBeforeFault
 from holdfast_examples.jewelry_shop.binding.background.valuations import LostWorker, Valuation
 from holdfast_examples.jewelry_shop.binding.customers import JOBS, SALES
-from holdfast_examples.jewelry_shop.binding.sales.receipts import Round
-from holdfast_examples.jewelry_shop.binding.store import Piece, Store
+from holdfast_examples.jewelry_shop.binding.sales.receipts import SalesBatch
+from holdfast_examples.jewelry_shop.binding.store import StockItem, TenantShop
 from holdfast_examples.jewelry_shop.tests.test_shop_background import LOST, RUNNING, SLIPS, START, slips
 from holdfast_examples.jewelry_shop.tests.test_shop_matchers import SHOP, STORE
 from support.tests.checks.test_views import CACHE, POD
@@ -29,7 +29,9 @@ from support.tests.controls.customers import FAULT, NO_WORLD, attempts, customer
 
 # ---------------------------------------------------------------- valuations
 
-RINGS = [Piece(name, name, {"cost_price": cost, "quantity": 2}, {}) for name, cost in (("a", "5.00"), ("b", "10.00"))]
+RINGS = [
+    StockItem(name, name, {"cost_price": cost, "quantity": 2}, {}) for name, cost in (("a", "5.00"), ("b", "10.00"))
+]
 ACCEPTED = HttpResponse("POST", "/api/jobs/valuations/", 202, '{"id": "j1"}')
 LOSS = LostWorker("worker", LOST, 0.0, RUNNING)
 OTHER = replace(LOST, name="worker-b", uid="v")
@@ -46,7 +48,7 @@ def valued(
     done = {"steps_done": 2 if status == "DONE" else 1, "steps_total": 2}
     told = {"status": status, "worker": worker, "deliveries": deliveries, "total": total, **done}
     owner = fake(job=lambda _: HttpResponse("GET", "/j", 200, json.dumps(told)))
-    return Valuation(Store(SHOP, owner, owner, RINGS), ACCEPTED, 0.0, lost)
+    return Valuation(TenantShop(SHOP, owner, owner, RINGS), ACCEPTED, 0.0, lost)
 
 
 def told(job: str) -> str:
@@ -67,12 +69,12 @@ def finished(well: Valuation, broken: Valuation) -> Control:
 
 # ---------------------------------------------------------------- receipts
 
-ROUND = Round(STORE, {"s": Decimal("825.00")}, 0.0)
+ROUND = SalesBatch(STORE, {"s": Decimal("825.00")}, 0.0)
 
 
 def receipts(broken: Any, **beside: Any) -> Control:
     """A control of what is stored of sales and receipts."""
-    return Control("receipts.read", lambda: SLIPS, lambda: broken, (ROUND,), beside)
+    return Control("receipts.read_receipts", lambda: SLIPS, lambda: broken, (ROUND,), beside)
 
 
 # ---------------------------------------------------------------- the gold price
@@ -88,9 +90,9 @@ def price(age: float, period: float = 50) -> HttpResponse:
     return HttpResponse("GET", "/g", 200, json.dumps({"age_s": age, "period_start": at(period)}))
 
 
-def priced(*told: HttpResponse) -> Store:
+def priced(*told: HttpResponse) -> TenantShop:
     """Return a shop that responds with the first gold price once, and with the last from then on."""
-    return Store(SHOP, fake(gold_price=Later(told[0], told[-1])), fake())
+    return TenantShop(SHOP, fake(gold_price=Later(told[0], told[-1])), fake())
 
 
 def periods(*counts: int) -> list[dict[str, Any]]:
@@ -126,7 +128,7 @@ def ordered(well: list[dict[str, Any]], broken: list[dict[str, Any]]) -> Control
     """A control of the valuations that were ordered meanwhile."""
     hung = hang()
     clock = fake(monotonic=lambda: hung.at + 50)  # stands still: a slow start of the tests is no gap in the work
-    seen = {"stored_jobs.now": at(50), "hung_worker.time": clock}
+    seen = {"stored_jobs.database_time": at(50), "hung_worker.time": clock}
     return Control(
         "installation.truth.ask", lambda: well, lambda: broken, (hung, customers(ORDERED, store=STORE)), seen
     )
@@ -165,7 +167,7 @@ def stored(asked: Sequence[Any], lines: int = 5) -> list[dict[str, Any]]:
 
 def accepted(broken: list[dict[str, Any]]) -> Control:
     """A control of what is stored of the accepted jobs."""
-    things = (INCIDENT, customers(ASKED, store=STORE), MomentBefore(at(0)))
+    things = (INCIDENT, customers(ASKED, store=STORE), TimeBeforeFault(at(0)))
     cache = {"installation.cache.view": CACHE, "installation.cache.down_after": 5.0, "queued_work.cache_causes": []}
     return Control("installation.truth.ask", lambda: stored(ASKED), lambda: broken, things, cache)
 
@@ -177,7 +179,7 @@ CONTROLS: dict[str, Control] = {
         lambda: told("j1"),
         lambda: told("j2"),
         (valued("worker-b"),),
-        {"installation.parts.pods": [OTHER], "finished._WRITTEN_S": 0.05},
+        {"installation.parts.pods": [OTHER], "valuation_checks._LOG_DELAY_S": 0.05},
     ),
     "work that was taken up": finished(valued(lost=LOSS), valued("worker-a", 1, "RUNNING", lost=LOSS)),
     "worker that took it up": finished(valued(lost=LOSS), valued(LOST.name, lost=LOSS)),
@@ -186,7 +188,7 @@ CONTROLS: dict[str, Control] = {
     ),
     "receipts": receipts(slips(receipts=2)),
     "total of the day": receipts(slips(total="825.01")),
-    "receipts afterwards": receipts(Later(SLIPS, slips(receipts=2)), **{"receipts._SWEPT_S": 0.05}),
+    "receipts afterwards": receipts(Later(SLIPS, slips(receipts=2)), **{"receipts._WATCH_S": 0.05}),
     "age of the gold price": Control(
         THING,
         lambda: priced(price(12)),
@@ -198,7 +200,7 @@ CONTROLS: dict[str, Control] = {
         "installation.truth.ask",
         lambda: periods(1, 1, 1, 1),
         lambda: periods(1, 2, 1, 1),
-        (Watched(datetime(2026, 1, 1, tzinfo=UTC)),),
+        (PriceWatchStart(datetime(2026, 1, 1, tzinfo=UTC)),),
         ONE_SCHEDULER,
     ),
     "refreshed gold price": thing(priced(price(5)), priced(price(5, 0)), DELETED),
@@ -209,9 +211,9 @@ CONTROLS: dict[str, Control] = {
         (DELETED,),
         ONE_SCHEDULER,
     ),
-    "restart of a worker": revived("liveness.restarts_of", AGAIN, NEVER, **{"installation.is_idle": ""}),
+    "restart of a worker": revived("liveness.read_container_state", AGAIN, NEVER, **{"installation.is_idle": ""}),
     "answer of a worker": revived(
-        "installation.is_idle", "", "is not among the workers", **{"liveness.restarts_of": AGAIN}
+        "installation.is_idle", "", "is not among the workers", **{"liveness.read_container_state": AGAIN}
     ),
     "work of the others": ordered(jobs(5, 15, 25, 35, 45), jobs(5, 15, 16, 35, 45)),
     "valuations meanwhile": ordered(jobs(5, 15, 25, 35, 45, 49), jobs(5, 15, 25, 35, 45, 49, last="QUEUED")),

@@ -25,12 +25,15 @@ _UNREAD: Any = None  # what no step of these sentences looks at
 def _with_changed_server(**change: Any) -> list[ServerLoss]:
     """Return the passing server losses, with the final value on one server changed."""
     last = GOOD[-1]
-    return [*GOOD[:-1], replace(last, on_servers=[replace(last.on_servers[0], **change), *last.on_servers[1:]])]
+    return [
+        *GOOD[:-1],
+        replace(last, server_readings=[replace(last.server_readings[0], **change), *last.server_readings[1:]]),
+    ]
 
 
 def _with_changed_response(**change: Any) -> list[ServerLoss]:
     """Return the passing server losses, with the final value that the shop returns changed."""
-    return [*GOOD[:-1], replace(GOOD[-1], shown=replace(GOOD[-1].shown, **change))]
+    return [*GOOD[:-1], replace(GOOD[-1], client_reading=replace(GOOD[-1].client_reading, **change))]
 
 
 def _frozen_replicas_incident(outcome: Any, error: str = "") -> MasterFailover:
@@ -70,12 +73,12 @@ CONTROLS: dict[str, Control] = {
     ),
     "lost cache servers": thing(LOSSES, replace(LOSSES, losses=_with_changed_server(content=None)), **_AT_REST),
     "return of cache servers": thing(
-        LOSSES, replace(LOSSES, losses=[*GOOD[:-1], replace(GOOD[-1], back=61.0)]), **_AT_REST
+        LOSSES, replace(LOSSES, losses=[*GOOD[:-1], replace(GOOD[-1], recovery_s=61.0)]), **_AT_REST
     ),
     "basket in the shop": thing(LOSSES, replace(LOSSES, losses=_with_changed_response(content="one ring"))),
     "value in a cache": thing(LOSSES, replace(LOSSES, losses=_with_changed_response(content="another"))),
     "lifetime of the basket": thing(
-        LOSSES, replace(LOSSES, losses=_with_changed_response(left=GOOD[-2].shown.left + 1))
+        LOSSES, replace(LOSSES, losses=_with_changed_response(left=GOOD[-2].client_reading.ttl_s + 1))
     ),
     "refused writes": Control(
         THING, lambda: _REFUSED, lambda: _ACCEPTED, (), _BESIDE | {"redis/failover.read_at": STORED}
@@ -87,5 +90,5 @@ CONTROLS: dict[str, Control] = {
         (_REFUSED,),
         _BESIDE,
     ),
-    "writes after the refusals": thing(REFUSALS, replace(REFUSALS, back=None), _REFUSED),
+    "writes after the refusals": thing(REFUSALS, replace(REFUSALS, recovery_s=None), _REFUSED),
 }

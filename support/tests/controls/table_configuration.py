@@ -5,13 +5,13 @@ from __future__ import annotations
 from dataclasses import replace
 from decimal import Decimal
 
-from holdfast.checks.quota.capacity import Line, ResourceNeed
+from holdfast.checks.quota.capacity import QuotaLine, ResourceNeed
 from holdfast.scenario.platform.installation import Versions
 from support.tests.checks.test_configuration import KEPT, SECRETS, USED, changed, kept
 from support.tests.checks.test_quota_and_volumes import newcomer, without_sizes
 from support.tests.controls.control import Control, thing
 
-_ROOM, _NO_ROOM = (ResourceNeed([Line("pods", Decimal(need), Decimal(30))]) for need in (27, 28))
+_ROOM, _NO_ROOM = (ResourceNeed([QuotaLine("pods", Decimal(need), Decimal(30))]) for need in (27, 28))
 
 CONTROLS: dict[str, Control] = {
     "refused program": thing(newcomer(), newcomer(created={"spec": {}}, refusal="")),

@@ -6,15 +6,15 @@ from dataclasses import replace
 from datetime import UTC, datetime
 from typing import Any
 
-from holdfast.checks.web.certificates import Certificates, Shown
-from holdfast.checks.web.ingress_nodes import Visits
-from holdfast.checks.workloads.replacement import Taken
+from holdfast.checks.web.certificates import Certificates, Handshake
+from holdfast.checks.web.ingress_nodes import PageResponses
+from holdfast.checks.workloads.replacement import SampleStart
 from holdfast.clients.http import HttpResponse
 from holdfast.profiles.website import Web
-from holdfast.scenario.judging.judgement import Judged
+from holdfast.scenario.judging.judgement import ExplainedVerdict
 from holdfast.verdicts.history import ReadBack
 from holdfast.verdicts.verdict import Verdict
-from holdfast_examples.jewelry_shop.binding.customers import LOOKS, SALES
+from holdfast_examples.jewelry_shop.binding.customers import ITEM_READS, SALES
 from holdfast_examples.jewelry_shop.tests.test_shop_matchers import LEDGER, LOST, SERVED
 from support.tests.checks.test_endurance import memory
 from support.tests.controls.control import THING, Control, thing
@@ -23,7 +23,7 @@ from support.tests.fakes.certificates import issue
 
 # ---------------------------------------------------------------- interruptions
 
-_KEPT, _BROKEN = Judged(Verdict("kept", "away for 2 s")), Judged(Verdict("broken", "away for 44 s"))
+_KEPT, _BROKEN = ExplainedVerdict(Verdict("kept", "away for 2 s")), ExplainedVerdict(Verdict("broken", "away for 44 s"))
 
 
 def interrupted() -> Control:
@@ -36,7 +36,7 @@ def interrupted() -> Control:
 
 def looks(away: float = 0.0) -> Any:
     """Return read traffic that failed for `away` seconds."""
-    return customers(attempts(LOOKS, away, lasts=400.0))  # seconds: more than 3000 of them after the fault
+    return customers(attempts(ITEM_READS, away, lasts=400.0))  # seconds: more than 3000 of them after the fault
 
 
 # ---------------------------------------------------------------- sales that are found again
@@ -46,7 +46,7 @@ _READ: dict[str, Any] = {
     "failover/ledger.read_everywhere": _ALL,
     "failover/ledger.read_at": ReadBack([LEDGER]),
     "installation.damage": (),
-    "customers._listed": [],
+    "customers._list_sales_from_api": [],
 }
 
 
@@ -59,15 +59,15 @@ def sales(where: str, well: Any, broken: Any, *things: Any) -> Control:
 # ---------------------------------------------------------------- any website
 
 
-def visited(status: int = 200, seconds: float = 0.1) -> Visits:
+def visited(status: int = 200, seconds: float = 0.1) -> PageResponses:
     """Return one request for the home page through an ingress node, with this status and latency."""
     page = HttpResponse("GET", "/", status, "<h1>Notes</h1>", seconds=seconds)
-    return Visits(Web(url="http://notes.example.org", contains="Notes"), {"one": page}, list)
+    return PageResponses(Web(url="http://notes.example.org", contains="Notes"), {"one": page}, list)
 
 
 def certified(days: int, distrust: str = "") -> Certificates:
     """Return a certificate that expires in `days` days. `distrust` is its verification error, if any."""
-    shown = Shown("one", [issue("notes", names=["notes.example.org"], days=days).certificate], distrust)
+    shown = Handshake("one", [issue("notes", names=["notes.example.org"], days=days).certificate], distrust)
     return Certificates([shown], datetime.now(UTC))
 
 
@@ -84,12 +84,12 @@ CONTROLS: dict[str, Control] = {
     "interruption of the cache": interrupted(),
     "interruption of the database": interrupted(),
     "writes in every database": sales("failover/ledger.read_everywhere", _ALL, _ONE_LACKS),
-    "customers turned away": thing(SERVED, replace(SERVED, failed=1, told=["1 x no answer"])),
-    "help of another instance": thing(SERVED, replace(SERVED, hidden=["django-9 was in service too early"])),
+    "customers turned away": thing(SERVED, replace(SERVED, failed=1, errors=["1 x no answer"])),
+    "help of another instance": thing(SERVED, replace(SERVED, masked_problems=["django-9 was in service too early"])),
     "customers during a failure": Control(
         THING, lambda: failover(attempts(SALES)), lambda: failover(attempts(SALES, 0.1))
     ),
-    "customers of a lost instance": Control(THING, looks, lambda: looks(0.1), (Taken(FAULT),)),
+    "customers of a lost instance": Control(THING, looks, lambda: looks(0.1), (SampleStart(FAULT),)),
     "share of customers turned away": thing(replace(SERVED, failed=30), replace(SERVED, failed=31)),
     "speed of the answers": thing(SERVED, replace(SERVED, p95=2.5)),
     "longest time without an answer": thing(SERVED, replace(SERVED, gap=1.2)),

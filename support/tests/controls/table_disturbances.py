@@ -11,7 +11,7 @@ from holdfast.failover.isolated_member import MemberWriter
 from holdfast.faults.drain import NodeDrained
 from holdfast.faults.node_agent.fault import JobSettings
 from holdfast.kube import ApiError
-from holdfast.profiles.observer import Source
+from holdfast.profiles.observer import ObserverSection
 from holdfast.scenario.incident import Incident
 from holdfast.scenario.traffic import DIRECT, MINORITY
 from holdfast.stores.postgres.failover import PostgresFailover
@@ -27,10 +27,13 @@ BESIDE = MemberWriter(MINORITY, POD.name, ["no synchronous replica"])
 
 def drain(staying: dict[tuple[str, str], ApiError | None], ago: float = 20.0, took: float = 10.0) -> Drain:
     """Return a drain that started `ago` seconds ago. `staying` maps the remaining pods to their eviction errors."""
-    fault, at = NodeDrained(JobSettings("run", Source()), "two", "shop", ["site-0"], 480), SYSTEM_CLOCK.now() - ago
-    fault._left = dict.fromkeys(staying, "uid")
+    fault, at = (
+        NodeDrained(JobSettings("run", ObserverSection()), "two", "shop", ["site-0"], 480),
+        SYSTEM_CLOCK.now() - ago,
+    )
+    fault._remaining_uids = dict.fromkeys(staying, "uid")
     fault.refused = {pod: error for pod, error in staying.items() if error}
-    fault.emptied = 0.0 if any(map(fault.is_own, staying)) else at + took
+    fault.emptied_at = 0.0 if any(map(fault.is_system_pod, staying)) else at + took
     return Drain(fault, at)
 
 

@@ -9,11 +9,11 @@ from typing import Any
 
 from holdfast.checks.autoscaler.autoscaler import HpaRules
 from holdfast.checks.autoscaler.load_peak import LoadPeak
+from holdfast.checks.autoscaler.manual_scaling import ManualScale
 from holdfast.checks.autoscaler.samples import ScalingSample
-from holdfast.checks.autoscaler.sizes import ManualScale
 from holdfast.faults.base import Injection
-from holdfast_examples.jewelry_shop.binding.customers import LOOKS
-from holdfast_examples.jewelry_shop.binding.settings import Own
+from holdfast_examples.jewelry_shop.binding.customers import ITEM_READS
+from holdfast_examples.jewelry_shop.binding.settings import JewelryShopSettings
 from support.tests.checks.test_autoscaler import FRESH, GROWN, HPA, PLAN, POD, SAMPLE, SETTINGS, STORY, VIEW, attempt
 from support.tests.controls.control import Control, looked_at, thing
 from support.tests.fakes.shop_profile import SHOP
@@ -27,11 +27,13 @@ def _system(pods: str = "30") -> Any:
     """Return a fake system with a quota of `pods` pods, of which 19 are in use."""
     figures = {"spec": {"hard": {"pods": pods}}, "status": {"used": {"pods": "19"}}}
     cluster = SimpleNamespace(list=lambda kind, _: [figures] if kind == "resourcequotas" else [])
-    return SimpleNamespace(profile=SHOP, own=Own(**SHOP.own), cluster=cluster, namespace="shop", names_instances=True)
+    return SimpleNamespace(
+        profile=SHOP, own=JewelryShopSettings(**SHOP.own), cluster=cluster, namespace="shop", responses_name_pod=True
+    )
 
 
 _SYSTEM = _system()
-_BUSY = replace(SAMPLE, use=GROWN.use, need=5)  # as much to do as for five
+_BUSY = replace(SAMPLE, use=GROWN.use, required=5)  # as much to do as for five
 _CROWDED = replace(GROWN, living=list("abcdef"))
 _ROOMY = replace(GROWN, desired=6, living=list("abcdef"), ready=list("abcdef"))
 
@@ -62,17 +64,17 @@ def story(
     found = list(looks) or customers()
     journal = SimpleNamespace(
         marks={"before": 0.0},
-        rates={LOOKS: 10.0},
-        planned_rates={LOOKS: 10.0},
+        rates={ITEM_READS: 10.0},
+        planned_rates={ITEM_READS: 10.0},
         attempts=lambda _: found,
         interrupted=False,
         end_reason="over",
     )
     run = SimpleNamespace(attempts=lambda: found, to_suite_time=lambda moment: moment)
-    traffic: Any = SimpleNamespace(run=run, stop=lambda: journal, leading=LOOKS)
+    traffic: Any = SimpleNamespace(run=run, stop=lambda: journal, leading=ITEM_READS)
     before, loads = frozenset("abc"), [_LOAD]
     rush = LoadPeak(_SYSTEM, traffic, SETTINGS, 0.05, sampler(samples, now), before, loads, 10.0, 80.0)
-    rush.result, rush.injection, rush.reached = STORY.result, _INJECTION, reached
+    rush.result, rush.injection, rush.scaled_down_at = STORY.result, _INJECTION, reached
     return rush
 
 

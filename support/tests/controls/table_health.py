@@ -7,7 +7,7 @@ import json
 from dataclasses import replace
 
 from holdfast.checks.web.logs import ContainerLog
-from holdfast_examples.jewelry_shop.binding.counters import served
+from holdfast_examples.jewelry_shop.binding.counters import expected_counter_increases
 from support.tests.checks.test_monitoring import (
     ASKED,
     AWAY,
@@ -30,7 +30,7 @@ _WITHOUT_CACHE = pages((DETAILED, 503, checks(cache=AWAY)), (READY, 200, {"cache
 _WITHOUT_WORKERS = pages((DETAILED, 503, checks(celery=AWAY)))
 _OVERDONE = pages((DETAILED, 503, checks(database=AWAY, celery=AWAY)), NOT_READY)
 _SLOW = [
-    replace(page, answers={path: replace(answer, seconds=3.1) for path, answer in page.answers.items()})
+    replace(page, responses={path: replace(answer, seconds=3.1) for path, answer in page.responses.items()})
     for page in _WITHOUT_DATABASE.pages
 ]
 _KEY = "k9-only-the-shop-knows-it"
@@ -47,18 +47,20 @@ def followed(number_of_worker: str) -> list[ContainerLog]:
 CONTROLS: dict[str, Control] = {
     "status pages": thing(pages(), pages(("/health/", 200, {"version": "0.9.0"}))),
     "fields of the status pages": thing(pages(), pages(("/health/live/", 200, {"more": 1}))),
-    "missing database": looked_at("health_pages.ask_all", _WITHOUT_DATABASE, pages()),
-    "missing cache": looked_at("health_pages.ask_all", _WITHOUT_CACHE, pages()),
-    "missing background worker": looked_at("health_pages.ask_all", _WITHOUT_WORKERS, pages()),
-    "nothing else missing": looked_at("health_pages.ask_all", _WITHOUT_DATABASE, _OVERDONE),
-    "speed of the news": looked_at("health_pages.ask_all", _WITHOUT_DATABASE, replace(_WITHOUT_DATABASE, pages=_SLOW)),
-    "status pages afterwards": looked_at("health_pages.ask_all", pages(), _WITHOUT_DATABASE),
-    "counters of the traffic": thing(COUNTED, replace(COUNTED, served=served(201, 20))),
+    "missing database": looked_at("health_pages.fetch_health_pages", _WITHOUT_DATABASE, pages()),
+    "missing cache": looked_at("health_pages.fetch_health_pages", _WITHOUT_CACHE, pages()),
+    "missing background worker": looked_at("health_pages.fetch_health_pages", _WITHOUT_WORKERS, pages()),
+    "nothing else missing": looked_at("health_pages.fetch_health_pages", _WITHOUT_DATABASE, _OVERDONE),
+    "speed of the news": looked_at(
+        "health_pages.fetch_health_pages", _WITHOUT_DATABASE, replace(_WITHOUT_DATABASE, pages=_SLOW)
+    ),
+    "status pages afterwards": looked_at("health_pages.fetch_health_pages", pages(), _WITHOUT_DATABASE),
+    "counters of the traffic": thing(COUNTED, replace(COUNTED, expected_rises=expected_counter_increases(201, 20))),
     "counters that only rise": thing(
         COUNTED, replace(COUNTED, readings={"a": readings((5, 5, 5, 5), (6, 4, 5, 5), (7, 4, 5, 5))})
     ),
-    "known use": looked_at("usage.read", USAGE, replace(USAGE, figures=[])),
-    "age of the known use": looked_at("usage.read", USAGE, replace(USAGE, figures=[replace(FIGURE, age=61.0)])),
+    "known use": looked_at("usage.read", USAGE, replace(USAGE, pod_metrics=[])),
+    "age of the known use": looked_at("usage.read", USAGE, replace(USAGE, pod_metrics=[replace(FIGURE, age=61.0)])),
     "requests in the logs": looked_at("log_checks.read_logs", followed("r2"), followed("r9"), DAY),
     "lines in the logs": looked_at(
         "log_checks.read_logs",

@@ -8,9 +8,9 @@ from types import SimpleNamespace
 from typing import Any
 
 from holdfast.clients.http import HttpResponse
-from holdfast_examples.jewelry_shop.binding.store import Store
-from holdfast_examples.jewelry_shop.binding.tenants.answers import SideBySide
-from holdfast_examples.jewelry_shop.tests.test_shop_admission import OTHER, OWN, SALE, SUSPENDED, heard
+from holdfast_examples.jewelry_shop.binding.store import TenantShop
+from holdfast_examples.jewelry_shop.binding.tenants.leaks import AllTenantResponses
+from holdfast_examples.jewelry_shop.tests.test_shop_admission import OTHER, OWN, SALE, SUSPENDED, tenant_responses_with
 from holdfast_examples.jewelry_shop.tests.test_shop_matchers import CASES, PIECE, SHOP, SOLD
 from support.tests.checks.test_views import POD
 from support.tests.controls.control import Control, looked_at, thing
@@ -25,15 +25,15 @@ def people(served: Callable[[str], bool]) -> Any:
     return SimpleNamespace(send=send)
 
 
-def store(session: Any) -> Store:
+def store(session: Any) -> TenantShop:
     """A shop whose people have sold, and now use this session at the entrance."""
-    return Store(SHOP, session, session, [PIECE], [SOLD], _category="c")
+    return TenantShop(SHOP, session, session, [PIECE], [SOLD], _category="c")
 
 
 _SERVED, _REFUSED = people(lambda _: True), people(lambda _: False)
 _WITHOUT_SALE = people(lambda path: path != SALE.path)
 _PODS: dict[str, Any] = {"installation.parts.ready_pods": [POD], "installation.parts.pods": [POD]}
-_FEW: dict[str, Any] = {"side_by_side.NEEDED": 3}  # answers that a verdict needs
+_FEW: dict[str, Any] = {"side_by_side.MIN_RESPONSES": 3}  # answers that a verdict needs
 
 
 def at_instance(well: Any, broken: Any) -> Control:
@@ -43,11 +43,11 @@ def at_instance(well: Any, broken: Any) -> Control:
     return looked_at("installation.at_instance", well, broken, store(well), **_PODS)
 
 
-def _heard_also(item_id: str) -> SideBySide:
+def _heard_also(item_id: str) -> AllTenantResponses:
     """Return a tenant's responses, plus a 400 response that mentions `item_id`."""
-    (tenant,) = heard(f'{{"id": "{OWN}"}}').tenants
-    refusal = replace(tenant.answers[0], status=400, text=f'{{"item": "{item_id}"}}')
-    return SideBySide([replace(tenant, answers=[*tenant.answers, refusal])])
+    (tenant,) = tenant_responses_with(f'{{"id": "{OWN}"}}').tenants
+    refusal = replace(tenant.responses[0], status=400, text=f'{{"item": "{item_id}"}}')
+    return AllTenantResponses([replace(tenant, responses=[*tenant.responses, refusal])])
 
 
 CONTROLS: dict[str, Control] = {
@@ -57,6 +57,8 @@ CONTROLS: dict[str, Control] = {
     "sales of the people at work": at_instance(_SERVED, _WITHOUT_SALE),
     "refusals of two shops": thing(_heard_also(OWN), _heard_also(OTHER), **_FEW),
     "answers of two shops": thing(
-        heard(f'{{"id": "{OWN}", "employee": 1}}'), heard(f'{{"id": "{OWN}", "customer": "{OTHER}"}}'), **_FEW
+        tenant_responses_with(f'{{"id": "{OWN}", "employee": 1}}'),
+        tenant_responses_with(f'{{"id": "{OWN}", "customer": "{OTHER}"}}'),
+        **_FEW,
     ),
 }

@@ -8,7 +8,7 @@ from types import SimpleNamespace
 from typing import Any
 
 from holdfast.faults.base import Injection
-from holdfast.scenario.judging.judgement import Judged
+from holdfast.scenario.judging.judgement import ExplainedVerdict
 from holdfast.scenario.traffic import DIRECT
 from holdfast.stores.postgres.failover import PostgresFailover
 from holdfast.stores.postgres.rejoin import Divergence
@@ -47,8 +47,8 @@ def succession(by: str = "db-1", *, planned: bool = False) -> PostgresFailover:
 
 def led_by_next(timeline: int) -> ClusterView:
     """Return a view in which db-1 is the primary on this timeline."""
-    members = [replace(member, names=["db-1"], timeline=timeline) for member in DATABASE.members]
-    return replace(DATABASE, members=members, record_leader="db-1", record_address=_SYNCHRONOUS.ip)
+    members = [replace(member, reported_primaries=["db-1"], timeline=timeline) for member in DATABASE.members]
+    return replace(DATABASE, members=members, record_leader="db-1", primary_ip=_SYNCHRONOUS.ip)
 
 
 _HISTORY: dict[str, Any] = {"installation.database.history": [[4, 0, "no recovery target", "2026-01-01", "db-1"]]}
@@ -61,10 +61,13 @@ def handed_over(well: ClusterView, broken: ClusterView) -> Control:
 
 # ---------------------------------------------------------------- never two
 
-_ONE, _TWO = Judged(Verdict("kept", "one at a time")), Judged(Verdict("broken", "db-0 and db-1 for 3 s"))
+_ONE, _TWO = (
+    ExplainedVerdict(Verdict("kept", "one at a time")),
+    ExplainedVerdict(Verdict("broken", "db-0 and db-1 for 3 s")),
+)
 _CALM: dict[str, Any] = {
     "split_brain.judge_one_at_a_time": _ONE,
-    "split_brain.turns": [],
+    "split_brain.check_single_successor": [],
     "installation.database.await_rejoin": None,
     "split_brain._WATCH_S": 0.05,
     "installation.database.view": DATABASE,
@@ -86,7 +89,7 @@ _MINE: Sequence[Any] = (_ALONE,)
 _ROLES = replace(
     CACHE,
     servers=[server(0, "slave"), server(1, "master"), server(2, "slave")],
-    watchers=[watcher(number, master="redis-1.x") for number in range(3)],
+    sentinels=[watcher(number, master="redis-1.x") for number in range(3)],
 )
 
 
@@ -115,7 +118,7 @@ CONTROLS: dict[str, Control] = {
         **{"rejoin.injector": SimpleNamespace(open=[_INJECTION])},
     ),
     "leaders at the same time": single("split_brain.judge_one_at_a_time", _ONE, _TWO),
-    "leaders one after the other": single("split_brain.turns", [], ["more than one member confirmed"]),
+    "leaders one after the other": single("split_brain.check_single_successor", [], ["more than one member confirmed"]),
     "second leader": single("installation.database.view", DATABASE, with_member(2, label="master")),
     "leaders of the cache": thing(
         RESTARTED, replace(RESTARTED, samples=[*SAMPLES[:10], sample(2.0, "master"), *SAMPLES[11:]])
@@ -123,13 +126,13 @@ CONTROLS: dict[str, Control] = {
     "copies of the database": looked_at("installation.database.view", DATABASE, with_member(2, receiver="")),
     "single leader of the database": looked_at("installation.database.view", DATABASE, with_member(2, follows=False)),
     "return of a former leader": looked_at(
-        "rejoin.look", RETURN, replace(RETURN, view=with_member(1, receiver="")), *_MINE
+        "rejoin.read_rejoin_state", RETURN, replace(RETURN, view=with_member(1, receiver="")), *_MINE
     ),
     "end of what it stored alone": looked_at(
-        "rejoin.look", RETURN, replace(RETURN, rows={"db-0": 0, "db-1": 10, "db-2": 0}), *_MINE
+        "rejoin.read_rejoin_state", RETURN, replace(RETURN, rows={"db-0": 0, "db-1": 10, "db-2": 0}), *_MINE
     ),
     "remains of a former leader": looked_at(
-        "rejoin.look", RETURN, replace(RETURN, rows={"db-0": 0, "db-1": 10, "db-2": 0}), *_MINE
+        "rejoin.read_rejoin_state", RETURN, replace(RETURN, rows={"db-0": 0, "db-1": 10, "db-2": 0}), *_MINE
     ),
     "copies of the cache": looked_at("installation.cache.view", CACHE, watched(followers=0)),
     "former leader of the cache": looked_at("installation.cache.view", _ROLES, _BACK_AS_MASTER, replaced_master()),

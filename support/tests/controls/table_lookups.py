@@ -13,16 +13,16 @@ from holdfast.checks.network_policies import ConnectionAttempts
 from holdfast.checks.web.request_logs import CustomerRequests
 from holdfast.checks.workloads.readiness import InternalAddresses
 from holdfast.failover.external.store import Identity, OutsideStore
-from holdfast.failover.health_checks import Leader
+from holdfast.failover.health_checks import InspectedPrimary
 from holdfast.findings import rules
 from holdfast.findings.finding import as_findings
 from holdfast.stores.postgres.backup import LatestBackup
 from holdfast.stores.postgres.kind import PostgresStore
-from holdfast.stores.postgres.slots import KeptWal
+from holdfast.stores.postgres.slots import WalRetention
 from holdfast.stores.postgres.view import ClusterView
+from holdfast.stores.redis.external import ExternalRedis
 from holdfast.stores.redis.kind import RedisStore
-from holdfast.stores.redis.memory import Memory
-from holdfast.stores.redis.outside import OutsideRedis
+from holdfast.stores.redis.memory import RedisMemory
 from holdfast.stores.redis.view import CacheView, agrees_on_one_master
 from holdfast_examples.jewelry_shop.tests.test_shop_matchers import OK as ANSWER
 from support.tests.checks.test_autoscaler import STRICTER, VIEW, aiming_also_at
@@ -39,45 +39,45 @@ _WITH_PODS = fake(has_pods=True)
 _SERVERS: dict[str, Any] = {"entry": _ENTRY, "is_watched": True, "_watching": 3}
 
 
-def _database(view: ClusterView) -> Leader:
+def _database(view: ClusterView) -> InspectedPrimary:
     store: Any = fake(view=lambda _: view, _losses=lambda _leader, _replicas, known: known, **_SERVERS)
     asked = {name: partial(getattr(PostgresStore, name), store) for name in ("leadership", "unsettled", "risks")}
-    return _assessed(labelled=PostgresStore.labelled, **asked)
+    return _assessed(labelled=PostgresStore.has_primary_label, **asked)
 
 
-def _assessed(risks: Any, **has: Any) -> Leader:
+def _assessed(risks: Any, **has: Any) -> InspectedPrimary:
     system = fake(parts=fake(state=lambda _: fake(findings=list)), profile=SHOP)
 
     def findings(deadline: Any, _: Any = None) -> Any:
         return as_findings(risks(deadline), rules.UNSAFE_SETTING)
 
-    return Leader(fake(name="store", entry=_WITH_PODS, system=system, findings=findings, risks=risks, **has))
+    return InspectedPrimary(fake(name="store", entry=_WITH_PODS, system=system, findings=findings, risks=risks, **has))
 
 
-def _cache(view: CacheView) -> Leader:
+def _cache(view: CacheView) -> InspectedPrimary:
     store: Any = fake(view=lambda: view, whole=lambda: agrees_on_one_master(2, 3), _ways={}, **_SERVERS)
     store.disputes = partial(RedisStore.disputes, store)
     asked = {name: partial(getattr(RedisStore, name), store) for name in ("leadership", "unsettled")}
-    return Leader(fake(entry=_WITH_PODS, labelled=RedisStore.labelled, **asked))
+    return InspectedPrimary(fake(entry=_WITH_PODS, labelled=RedisStore.has_primary_label, **asked))
 
 
-def _kept(*places: bool) -> Leader:
+def _kept(*places: bool) -> InspectedPrimary:
     """Return the assessment of a cache with one server per argument, which says whether it persists its data."""
     return _assessed(lambda _: [f"redis-{number} keeps nothing" for number, kept in enumerate(places) if not kept])
 
 
-def _rented(state: str) -> Leader:
+def _rented(state: str) -> InspectedPrimary:
     """A cache outside the cluster with one replica, and no append-only file."""
     facts = {"connected_slaves": "1", "slave0": f"ip=a,state={state}", "aof_enabled": "0"}
-    return _assessed(partial(OutsideRedis.risks, fake(address="cache", _of_primary=lambda *_: facts)))
+    return _assessed(partial(ExternalRedis.risks, fake(address="cache", _of_primary=lambda *_: facts)))
 
 
-def _addressed(*primaries: bool) -> Leader:
+def _addressed(*primaries: bool) -> InspectedPrimary:
     """A database outside the cluster, at whose address such servers answer in turn."""
     found = [Identity(f"db-{number}", primary) for number, primary in enumerate(primaries)]
     store = MagicMock(spec=OutsideStore, entry=SHOP.postgres["database"], address="db")
-    store.astray = partial(OutsideStore._routing_problems, store, found)
-    return Leader(store)
+    store.check_routing = partial(OutsideStore._routing_problems, store, found)
+    return InspectedPrimary(store)
 
 
 def _behind(trouble: str) -> InternalAddresses:
@@ -87,9 +87,9 @@ def _behind(trouble: str) -> InternalAddresses:
 _AGREED = budget_of(seen_quota())
 _STRICTER = {"spec": {"limits": [{"type": "Container", "max": {"memory": "512Mi"}}]}}
 _RULES = HpaRules(VIEW, SHOP)
-_ROOMY = Memory("redis-0", 0, "allkeys-lru", 32_000_000, 2_000_000)
+_ROOMY = RedisMemory("redis-0", 0, "allkeys-lru", 32_000_000, 2_000_000)
 _BACKUP = LatestBackup("nightly", timedelta(hours=24), timedelta(hours=25))
-_KEPT_WAL = KeptWal([("db_1", False)], limit=512, always=128, volume=1024)
+_KEPT_WAL = WalRetention([("db_1", False)], limit=512, wal_keep_size=128, volume=1024)
 _NEEDED = [attempt(OK), attempt(OK, caller=WATCHER, part="cache watcher")]
 _TWO_MASTERS = replace(CACHE, servers=[server(0, "master"), server(1, "master"), server(2, "slave")])
 _NO_COPY_WAITED_FOR = replace(DATABASE, replication=replication(sync_state="async"))
@@ -107,13 +107,13 @@ CONTROLS: dict[str, Control] = {
     "second place of a cache": thing(_rented("online"), _rented("wait_bgsave")),
     "address of a database": thing(_addressed(True), _addressed(True, False)),
     "copies of a new write": looked_at(
-        "replication_at_rest.behind",
+        "replica_checks.describe_lagging_replicas",
         [],
         ["db-2 is 60 s behind, as it is set"],
-        **{"replication_at_rest.newest_write": None},
+        **{"replica_checks.newest_write": None},
     ),
     "memory of a cache": looked_at("memory.read_memory", [_ROOMY], [replace(_ROOMY, evicted=1)]),
-    "changes kept for a copy": looked_at("slots.read", _KEPT_WAL, replace(_KEPT_WAL, limit=-1)),
+    "changes kept for a copy": looked_at("slots.read_wal_retention", _KEPT_WAL, replace(_KEPT_WAL, limit=-1)),
     "latest backup": thing(_BACKUP, replace(_BACKUP, age=timedelta(hours=26))),
     "resource limits": thing(_AGREED, budget_of(seen_quota(pods="31"))),
     "second rule of sizes": thing(_AGREED, replace(_AGREED, ranges=[_STRICTER, *_AGREED.ranges])),

@@ -5,10 +5,10 @@ from __future__ import annotations
 from dataclasses import replace
 
 from holdfast.checks.network_policies import ConnectionAttempts
-from holdfast.checks.volumes import Claims, DataFolder
+from holdfast.checks.volumes import ClaimInventory, DataFolder
 from holdfast.checks.web.request_logs import CustomerRequests
 from holdfast.checks.workloads.readiness import InternalAddresses, WorkloadsReadiness
-from holdfast.checks.workloads.restarts import End
+from holdfast.checks.workloads.restarts import Termination
 from holdfast.scenario.platform.installation import Versions
 from holdfast_examples.jewelry_shop.tests.test_shop_matchers import CASES, OK
 from support.tests.checks.test_network_policies import OK as CONNECTED
@@ -27,16 +27,21 @@ _OPEN = attempt(CONNECTED, caller=OUTSIDER, part="database")
 
 CONTROLS: dict[str, Control] = {
     "blocked attempts": thing(ConnectionAttempts(_CLOSED), ConnectionAttempts([*_CLOSED, _OPEN])),
-    "parts": looked_at("readiness.observer_of", lambda _: [STATE], lambda _: [_HALTED], WorkloadsReadiness([STATE], 0)),
-    "crashes": thing(lives(LIFE), lives(replace(LIFE, last=End("OOMKilled", 137, KILLED.at)))),
+    "parts": looked_at(
+        "readiness.state_poller", lambda _: [STATE], lambda _: [_HALTED], WorkloadsReadiness([STATE], 0)
+    ),
+    "crashes": thing(lives(LIFE), lives(replace(LIFE, last_termination=Termination("OOMKilled", 137, KILLED.at)))),
     "restarts": looked_at(
-        "restarts.read_lives", lives(LIFE), Later(lives(LIFE), lives(replace(LIFE, restarts=2))), lives(LIFE)
+        "restarts.read_container_snapshot",
+        lives(LIFE),
+        Later(lives(LIFE), lives(replace(LIFE, restarts=2))),
+        lives(LIFE),
     ),
     "addresses": thing(
         InternalAddresses([ADDRESS], lambda _: []),
-        InternalAddresses([replace(ADDRESS, leads_to=frozenset())], lambda _: []),
+        InternalAddresses([replace(ADDRESS, endpoint_ips=frozenset())], lambda _: []),
     ),
-    "disks": thing(Claims([CLAIM], []), Claims([replace(CLAIM, users=[_ELSEWHERE])], [])),
+    "disks": thing(ClaimInventory([CLAIM], []), ClaimInventory([replace(CLAIM, users=[_ELSEWHERE])], [])),
     "version of the answers": thing(
         _ASKED,
         CustomerRequests([replace(OK, text=OK.text.replace("1.0.0", "0.9.0"))]),

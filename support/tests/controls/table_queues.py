@@ -6,8 +6,8 @@ from collections.abc import Sequence
 from dataclasses import replace
 from typing import Any
 
-from holdfast.failover.health_checks import Servers
-from holdfast.observer.agent.ledger_ids import note
+from holdfast.failover.health_checks import InspectedMembers
+from holdfast.observer.agent.ledger_ids import make_ledger_id
 from holdfast.observer.agent.result import Consumed
 from holdfast.scenario.traffic import DIRECT
 from holdfast.stores.postgres.failover import PostgresFailover
@@ -26,7 +26,7 @@ READER = "reader"
 def sent(away: float = 5.0) -> list[Attempt]:
     """Return ten writes per second, which fail for `away` seconds after the fault."""
     return [
-        replace(attempt, checksum=note("ledger", DIRECT, attempt.seq, "").checksum)
+        replace(attempt, checksum=make_ledger_id("ledger", DIRECT, attempt.seq, "").checksum)
         for attempt in attempts(DIRECT, away)
     ]
 
@@ -35,7 +35,7 @@ def polls(writes: Sequence[Attempt], silent: float = 0.0, since: float = FAULT) 
     """Return a consumer's poll after each write. It receives nothing for `silent` seconds, and then the backlog."""
     found, waiting = [], list[Consumed]()
     for attempt in writes:
-        text, at = str(note("ledger", DIRECT, attempt.seq, "")), attempt.end + 0.01
+        text, at = str(make_ledger_id("ledger", DIRECT, attempt.seq, "")), attempt.end + 0.01
         waiting += [Consumed("deliver", text, "ok", attempt.key, attempt.seq)] if attempt.ok else []
         got, waiting = ([], waiting) if since <= at < since + silent else (waiting, [])
         found.append(Attempt(READER, attempt.seq, at, at, at + 0.01, "ok", consumed=got))
@@ -56,10 +56,10 @@ def stored(writes: Sequence[Attempt], kept: Sequence[Attempt], reads: Sequence[A
     return ReadBack.of(history, [Reading(f"db-{number}", rows) for number in range(3)])
 
 
-def servers(*wrong: str) -> Servers:
+def servers(*wrong: str) -> InspectedMembers:
     """Return the servers of a fake store that reports the given texts as both problems and findings."""
     store: Any = fake(entry=fake(noun="queue"), problems=lambda _: [*wrong], findings=lambda *_: [*wrong])
-    return Servers(store)
+    return InspectedMembers(store)
 
 
 _SENT = sent()

@@ -8,18 +8,18 @@ from typing import Any
 
 from holdfast.base import waiting
 from holdfast.checks.cold_start import ColdStart
-from holdfast.checks.nodes import DoomedNode, LostNode
+from holdfast.checks.nodes import LostNode, TargetNode
 from holdfast.checks.workloads.replacement import Deletion
 from holdfast.clients.http import HttpResponse
 from holdfast.failover.failover import SecondFailure
 from holdfast.scenario.cleanup.recovery import Restarts, SystemHealth
 from holdfast.scenario.injection.injector import Injector
 from holdfast.scenario.traffic import DIRECT, THROUGH
-from holdfast.stores.redis.durability import Value
+from holdfast.stores.redis.durability import CacheValue
 from holdfast.verdicts.attempts import Attempt
 from holdfast.verdicts.downtime import Moment
 from holdfast_examples.jewelry_shop.binding.customers import ALIVE, READY, SALES
-from holdfast_examples.jewelry_shop.binding.sign_in.kept_session import Keepsakes
+from holdfast_examples.jewelry_shop.binding.sign_in.kept_session import SavedSessionData
 from holdfast_examples.jewelry_shop.tests.test_shop_matchers import OK, SHOP
 from support.tests.checks.test_views import POD, STATE
 from support.tests.controls.control import THING, Control, fake, looked_at, thing
@@ -46,7 +46,7 @@ _MOVABLE = {"metadata": {"name": "django-1"}, "spec": {"nodeName": "n1"}}
 def lost_node(away: float = 5.0) -> LostNode:
     """Return the loss of node "n9", during which requests through ingress node "n1" failed for `away` seconds."""
     traffic = customers(attempts(SALES, 5.0), beside=attempts(f"{THROUGH}-n1", away))
-    return happened(LostNode(NO_WORLD, traffic, POD, DoomedNode("n9", {}), entrances=["n1"]))
+    return happened(LostNode(NO_WORLD, traffic, POD, TargetNode("n9", {}), ingress_nodes=["n1"]))
 
 
 ON_THE_LOST_ONE = replace(STATE, pods=[replace(POD, node="n9")])
@@ -69,7 +69,9 @@ def breaker_over(pod: Any) -> Injector:
         return waiting.eventually(observe, matcher, 0.05, reason)
 
     world: Any = fake(installation=system, eventually=eventually, invariants={})
-    return Injector(world, fake(), Restarts({POD.uid: ("database", POD.name, 0)}), {}, {}, calm=0.0, struck=True)
+    return Injector(
+        world, fake(), Restarts({POD.uid: ("database", POD.name, 0)}), {}, {}, stable_period_s=0.0, has_injected=True
+    )
 
 
 def strong(where: str, well: Any, broken: Any, **beside: Any) -> Control:
@@ -119,10 +121,10 @@ AT_REST: dict[str, Any] = {"cold_start.read_system_health": WHOLE, "installation
 BASKET = HttpResponse("GET", "/d", 200, '{"content": "two rings"}')
 
 
-def kept(basket: HttpResponse = BASKET) -> Keepsakes:
+def kept(basket: HttpResponse = BASKET) -> SavedSessionData:
     """A sign-in, and a basket that the shop shows so."""
     store = fake(shop=SHOP, till=fake(send=lambda *_: basket))
-    return Keepsakes(store, "e", "c", Value("b", "two rings"))
+    return SavedSessionData(store, "e", "c", CacheValue("b", "two rings"))
 
 
 PAGE, SIGN_IN_PAGE = replace(OK, text="dashboard of e"), HttpResponse("GET", "/dashboard/", 302, "")

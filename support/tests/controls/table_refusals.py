@@ -10,10 +10,10 @@ from holdfast.scenario.inspections.comparison import Comparison
 from holdfast.scenario.inspections.refusals import RejectionReason
 from holdfast_examples.common.binding.rejections import InvalidRequest, InvalidRequests
 from holdfast_examples.jewelry_shop.binding.reasons import REASONS
-from holdfast_examples.jewelry_shop.binding.sales.goods import Adding
-from holdfast_examples.jewelry_shop.binding.sales.opening import Opening
-from holdfast_examples.jewelry_shop.binding.sales.selling import Selling
-from holdfast_examples.jewelry_shop.binding.sign_in.people import SignIn
+from holdfast_examples.jewelry_shop.binding.sales.goods import ItemCreation
+from holdfast_examples.jewelry_shop.binding.sales.opening import ShopCreation
+from holdfast_examples.jewelry_shop.binding.sales.selling import SaleAttempt
+from holdfast_examples.jewelry_shop.binding.sign_in.people import SignInAttempt
 from holdfast_examples.jewelry_shop.tests.test_shop_matchers import OK, PIECE, SHOP, SOLD, STORE
 from support.tests.controls.control import Control, Later, thing
 
@@ -38,17 +38,17 @@ def same(where: str, *things: Any) -> Control:
     return Control(where, lambda: Comparison("x", []), lambda: Comparison("x", ["a differs"]), things)
 
 
-OPENING = Opening(SOLD, SHOP)
-SIGN_IN = SignIn("t", SHOP.owner, "", OK)
-SALE = Selling(STORE, PIECE, 1, SOLD)
+OPENING = ShopCreation(SOLD, SHOP)
+SIGN_IN = SignInAttempt("t", SHOP.owner, "", OK)
+SALE = SaleAttempt(STORE, PIECE, 1, SOLD)
 CHANGE = ["a refused sale left 1 rows of sales"]
 
 CONTROLS: dict[str, Control] = {
     **{f"refusal because {text}": refusal(reason) for text, reason in REASONS.items()},
     "traces of a refusal": watched(list, lambda: CHANGE),
     "late traces of a refusal": watched(list, Later([], CHANGE)),
-    "stored shop": same("opening.stored_shop", OPENING),
-    "stored person": same("people.stored_person", SIGN_IN),
-    "stored ring": same("goods.stored_piece", Adding(STORE, {}, SOLD)),
-    "stored sale": same("selling.same_everywhere", SALE),
+    "stored shop": same("opening.compare_stored_shop", OPENING),
+    "stored person": same("people.compare_stored_user", SIGN_IN),
+    "stored ring": same("goods.compare_stored_item", ItemCreation(STORE, {}, SOLD)),
+    "stored sale": same("selling.compare_sale_everywhere", SALE),
 }

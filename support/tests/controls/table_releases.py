@@ -7,12 +7,12 @@ from dataclasses import replace
 from typing import Any
 
 from holdfast.base.waiting import SYSTEM_CLOCK
-from holdfast.checks.workloads.hung_instance import Hanging
-from holdfast.checks.workloads.replacement import Maintenance
+from holdfast.checks.workloads.hung_pod import HungPod
+from holdfast.checks.workloads.replacement import EvictionResults
 from holdfast.checks.workloads.rollout import Release, Rollout
 from holdfast.clients.http import HttpResponse
 from holdfast.scenario.platform.workloads import Pod
-from holdfast_examples.jewelry_shop.binding.customers import LOOKS
+from holdfast_examples.jewelry_shop.binding.customers import ITEM_READS
 from holdfast_examples.jewelry_shop.binding.sales.exports import LongRequests
 from support.tests.checks.test_workloads import ASKED, LONG, OTHER, PARTS, POD, system_of
 from support.tests.controls.control import THING, Control, fake, thing
@@ -48,24 +48,24 @@ RELEASED: dict[str, Any] = {
 
 def looked(well: Rollout, broken: Rollout, **beside: Any) -> Control:
     """Return a control that replaces the observed state of a rollout."""
-    return Control("rollout.look_at", lambda: well, lambda: broken, (STORY,), beside)
+    return Control("rollout.read_rollout", lambda: well, lambda: broken, (STORY,), beside)
 
 
 def long_requests(last: HttpResponse) -> LongRequests:
     """Return two long requests to one pod. The second got the response `last`."""
     made = LongRequests(fake(), fake(pieces=[None] * 20), [POD])
-    made.answers = {POD.name: [LONG, last]}
+    made.responses = {POD.name: [LONG, last]}
     return made
 
 
 # ---------------------------------------------------------------- an instance that hangs
 
 
-def hanging(*serving: str) -> Hanging:
+def hanging(*serving: str) -> HungPod:
     """An instance that hangs since a moment ago; requests go to these addresses."""
     ready = [{"addresses": [address], "conditions": {"ready": True}} for address in serving]
     now = SYSTEM_CLOCK.now()
-    return Hanging(system_of(endpointslices=[{"endpoints": ready}]), POD, INJECTION, now, now)
+    return HungPod(system_of(endpointslices=[{"endpoints": ready}]), POD, INJECTION, now, now)
 
 
 def back(restarts: int) -> list[Pod]:
@@ -75,9 +75,9 @@ def back(restarts: int) -> list[Pod]:
 
 def looks(away: float) -> Any:
     """Return reads that failed for a minute on the hung pod, and for `away` seconds on the other pod."""
-    found = [*attempts(f"{LOOKS}-0", 60.0), *attempts(f"{LOOKS}-1", away)]
+    found = [*attempts(f"{ITEM_READS}-0", 60.0), *attempts(f"{ITEM_READS}-1", away)]
     made = customers(found, instances=[POD.name, OTHER.name])
-    made.leading = f"{LOOKS}-0"
+    made.leading = f"{ITEM_READS}-0"
     return made
 
 
@@ -90,7 +90,7 @@ CONTROLS: dict[str, Control] = {
         lambda: instance("2.0.0"),
         lambda: instance("1.0.0"),
         (STORY,),
-        {**RELEASED, "rollout.look_at": rollout(COMPLETE, NEW)},
+        {**RELEASED, "rollout.read_rollout": rollout(COMPLETE, NEW)},
     ),
     "long requests": thing(long_requests(LONG), long_requests(replace(LONG, text="sku\nRING\n"))),
     "report of a stuck release": looked(rollout(STUCK, [*OLD, NEW[0]], OLD), rollout(GOING_ON, [*OLD, NEW[0]], OLD)),
@@ -107,17 +107,17 @@ CONTROLS: dict[str, Control] = {
         lambda: back(1),
         lambda: back(2),
         (hanging(),),
-        {"hung_instance.in_service": {POD.ip, OTHER.ip}, "installation.exchanges.__getitem__": lambda *_: ""},
+        {"hung_pod.ready_endpoint_ips": {POD.ip, OTHER.ip}, "installation.exchanges.__getitem__": lambda *_: ""},
     ),
     "return of an instance of a website": Control(
         "installation.parts.pods",
         lambda: back(1),
         lambda: back(2),
         (hanging(),),
-        {"hung_instance.in_service": {POD.ip, OTHER.ip}, "installation.exchanges.__getitem__": lambda *_: ""},
+        {"hung_pod.ready_endpoint_ips": {POD.ip, OTHER.ip}, "installation.exchanges.__getitem__": lambda *_: ""},
     ),
     "looks at the other instances": thing(looks(0.0), looks(1.0), hanging()),
     "maintenance of each part": thing(
-        Maintenance(ASKED, PARTS), Maintenance([replace(ASKED[0], second_refused=""), *ASKED[1:]], PARTS)
+        EvictionResults(ASKED, PARTS), EvictionResults([replace(ASKED[0], second_refused=""), *ASKED[1:]], PARTS)
     ),
 }

@@ -12,7 +12,7 @@ from support.tests.controls.customers import NO_WORLD, attempts, customers, happ
 from support.tests.stores.test_cache_promises import BEFORE as SIGNED_IN
 from support.tests.stores.test_cache_promises import VISITS
 
-STRANGER = replace(BOTH[1], answer=NO, recognised=False)
+STRANGER = replace(BOTH[1], response=NO, recognised=False)
 PAGE = "page-0"
 INCIDENT = happened(MasterFailover(NO_WORLD, customers([]), POD, CACHE))
 
@@ -23,7 +23,7 @@ CONTROLS: dict[str, Control] = {
         lambda: customers(attempts(PAGE, 5.0, status=302), instances=["django-1"]),
         lambda: customers(attempts(PAGE, 20.0, status=302), instances=["django-1"]),
         (INCIDENT, SIGNED_IN),
-        {"web_session.cache_causes": [], "web_session._stored": ("jewelry:c", "content")},
+        {"web_session.cache_connection_problems": [], "web_session._read_stored_session": ("jewelry:c", "content")},
     ),
     "stored sign-in": thing(VISITS, replace(VISITS, after=("jewelry:c", "other")), SIGNED_IN),
 }

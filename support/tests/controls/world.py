@@ -16,7 +16,7 @@ from holdfast.base.limits import Limits
 from holdfast.base.paths import project_dir
 from holdfast.base.waiting import Deadline
 from holdfast.kube import ApiError
-from holdfast.scenario.cleanup.comeback import Comeback
+from holdfast.scenario.cleanup.recovery_tracker import RecoveryTracker
 from holdfast.scenario.incident import Incident
 from holdfast.scenario.injection.injector import Injector
 from holdfast.scenario.traffic import Traffic
@@ -26,10 +26,10 @@ from holdfast.stores.postgres.kind import PostgresStore
 from holdfast.stores.redis.kind import RedisStore
 from holdfast.stores.redis.view import agrees_on_one_master
 from holdfast.verdicts.checkers import EXACTLY_ONCE
-from holdfast.verdicts.verdict import NEEDED
+from holdfast.verdicts.verdict import MIN_SUCCESSES
 from holdfast_examples.bud_stack.tests.fake_platform import FakePlatform
 from holdfast_examples.jewelry_shop.binding.installation import JewelryShop
-from holdfast_examples.jewelry_shop.binding.settings import Own
+from holdfast_examples.jewelry_shop.binding.settings import JewelryShopSettings
 from support.tests.controls.control import THING, Later
 from support.tests.controls.table import CONTROLS
 from support.tests.fakes.shop_profile import SHOP
@@ -55,7 +55,7 @@ class ControlThings:
 
     def get(self, kind: type, _: str = "") -> Any:
         """Return the recorded object of this type, or a mock if the control provides none."""
-        real = {"comeback": Comeback(MagicMock(suite=MagicMock(limits=Limits())))} if kind is Injector else {}
+        real = {"comeback": RecoveryTracker(MagicMock(suite=MagicMock(limits=Limits())))} if kind is Injector else {}
         return self.known.setdefault(kind, MagicMock(name=kind.__name__, **real))
 
     def latest(self, kind: type) -> Any:
@@ -78,17 +78,17 @@ class ControlWorld:
         self.things, self.ending = ControlThings(), False
         self.installation = cast(Any, MagicMock(name="installation"))
         self.installation.__class__ = JewelryShop
-        self.installation.profile, self.installation.own = SHOP, Own(**SHOP.own)
-        self.installation.every_instance = partial(JewelryShop.every_instance, self.installation)
+        self.installation.profile, self.installation.own = SHOP, JewelryShopSettings(**SHOP.own)
+        self.installation.query_every_pod = partial(JewelryShop.query_every_pod, self.installation)
         self.installation.reason = JewelryShop.reasons.__getitem__
-        self.installation.application, self.installation.refused_write.return_value = "application", ""
-        self.installation.serving = ["application"]
+        self.installation.application, self.installation.try_write.return_value = "application", ""
+        self.installation.website_workloads = ["application"]
         self._make_store(self.installation.database, PostgresStore, SHOP.postgres["database"])
         self._make_store(self.installation.cache, RedisStore, SHOP.redis["cache"])
-        self.installation.cache.whole.return_value = agrees_on_one_master(followers=2, watchers=3)
+        self.installation.cache.whole.return_value = agrees_on_one_master(replica_count=2, sentinel_count=3)
         self.suite: Any = MagicMock(name="suite", limits=Limits(at_rest=_SHORT_S), profile=self.installation.profile)
         self.traffic: Any = MagicMock(name="traffic")
-        self.incident = cast(Any, MagicMock(name="incident", traffic=MagicMock(needed_writes=NEEDED)))
+        self.incident = cast(Any, MagicMock(name="incident", traffic=MagicMock(needed_writes=MIN_SUCCESSES)))
         self.incident.traffic.specification = TrafficSpec()
         self.incident.__class__, self.incident.system = PostgresFailover, self.installation
         self.incident.store, self.incident.world = self.installation.database, self
@@ -100,7 +100,7 @@ class ControlWorld:
     def _make_store(self, dummy: Any, kind: type, entry: Any) -> None:
         """Give the mock `dummy` the real assertions of the store class `kind`. Its observations stay mocked."""
         dummy.__class__, dummy.entry, dummy.system = kind, entry, self.installation
-        dummy.holding = entry.least
+        dummy.holding = entry.min_pods
         dummy.checkers, dummy.read_places = EXACTLY_ONCE, lambda _: ()
         for name in _JUDGING:
             setattr(dummy, name, partial(getattr(kind, name), dummy))

@@ -17,7 +17,7 @@ Json = dict[str, Any]
 Change = Callable[[FakeApi], object]
 
 
-def run(api: FakeApi, kind: str, name: str, container: Json, size: int = 3, **spec: Any) -> Json:
+def add_workload(api: FakeApi, kind: str, name: str, container: Json, size: int = 3, **spec: Any) -> Json:
     """Add a workload with a PodDisruptionBudget and one ready pod per node, and return it. `spec` extends
     the pod spec.
     """
@@ -48,7 +48,7 @@ def claim(name: str = "data", size: str = "1Gi") -> list[Json]:
     return [{"metadata": {"name": name}, "spec": {"resources": {"requests": {"storage": size}}}}]
 
 
-def lead(api: FakeApi, name: str, port: int, **selector: str) -> Json:
+def add_service(api: FakeApi, name: str, port: int, **selector: str) -> Json:
     """Add a Service and return it. Without a selector, its endpoints are managed by something else."""
     spec = {"clusterIP": "10.0.0.1", "ports": [{"port": port, "targetPort": port}], "type": "ClusterIP"}
     return api.put("services", name, NS, spec={**spec, **({"selector": selector} if selector else {})})
@@ -73,15 +73,15 @@ def under_patroni(**settings: Any) -> FakeApi:
     mounts = [{"name": "data", "mountPath": "/home/postgres/pgdata"}]
     ports = [{"containerPort": 8008, "name": "patroni"}, {"containerPort": 5432, "name": "postgresql"}]
     server = {"image": "ghcr.io/zalando/spilo-17:4.0-p3", "env": variables, "volumeMounts": mounts, "ports": ports}
-    body = run(api, "StatefulSet", "orders-db", server)
+    body = add_workload(api, "StatefulSet", "orders-db", server)
     body["spec"]["volumeClaimTemplates"] = claim()
     for number in range(3):
         role = "primary" if number == 1 else "replica"
         api.get("pods", f"orders-db-{number}", NS)["metadata"]["labels"]["role"] = role
     annotations = {"config": json.dumps(SAFE | settings), "initialize": "7722156898435756069"}
     api.put("configmaps", "orders-db-config", NS, metadata={"labels": {"app": "orders-db"}, "annotations": annotations})
-    lead(api, "orders-db", 5432, app="orders-db", role="primary")
-    lead(api, "orders-db-repl", 5432, app="orders-db", role="replica")
+    add_service(api, "orders-db", 5432, app="orders-db", role="primary")
+    add_service(api, "orders-db-repl", 5432, app="orders-db", role="replica")
     return api
 
 
@@ -111,27 +111,27 @@ def under_cnpg(**spec: Any) -> FakeApi:
     return api
 
 
-def as_usual(api: FakeApi) -> None:
+def use_default_cnpg_probes(api: FakeApi) -> None:
     """Reset the readiness probes of the CloudNativePG pods to the operator's slower defaults."""
     for number in range(1, 4):
         check = api.get("pods", f"orders-{number}", NS)["spec"]["containers"][0]["readinessProbe"]
         check.update(periodSeconds=10, failureThreshold=3, timeoutSeconds=5)
 
 
-def watched_redis(quorum: int = 2, sentinels: int = 3, more: str = "") -> FakeApi:
+def redis_with_sentinels(quorum: int = 2, sentinels: int = 3, more: str = "") -> FakeApi:
     """Return a fake cluster with three Redis servers and their Sentinels. `more` is appended to sentinel.conf."""
     api = FakeApi()
     variables = [{"name": "REDIS_PASSWORD", **secret("sessions", "password")}]
     mounts = [{"name": "data", "mountPath": "/data"}]
     server = {"image": "redis:7.4", "ports": [{"containerPort": 6379}], "env": variables, "volumeMounts": mounts}
-    run(api, "StatefulSet", "sessions", server)["spec"]["volumeClaimTemplates"] = claim()
-    lead(api, "sessions", 6379, app="sessions")
+    add_workload(api, "StatefulSet", "sessions", server)["spec"]["volumeClaimTemplates"] = claim()
+    add_service(api, "sessions", 6379, app="sessions")
     text = f"sentinel monitor mymaster sessions-0.sessions 6379 {quorum}\nsentinel resolve-hostnames yes\n{more}"
     api.put("configmaps", "watching", NS, data={"sentinel.conf": text})
     sentinel: Json = {"image": "redis:7.4", "command": ["redis-sentinel", "/etc/sentinel.conf"]}
     sentinel |= {"volumeMounts": [{"name": "conf", "mountPath": "/etc/sentinel.conf", "subPath": "sentinel.conf"}]}
     volumes = [{"name": "conf", "configMap": {"name": "watching"}}]
-    run(api, "Deployment", "sessions-sentinel", sentinel, sentinels, volumes=volumes)
+    add_workload(api, "Deployment", "sessions-sentinel", sentinel, sentinels, volumes=volumes)
     return api
 
 
@@ -145,8 +145,8 @@ def website(**container: Any) -> FakeApi:
     server = {"image": "example.org/site:2", "ports": [{"containerPort": 8080, "name": "http"}]}
     server |= {"readinessProbe": page | {"periodSeconds": 2}, "livenessProbe": page | {"periodSeconds": 5}}
     server |= {"lifecycle": {"preStop": {"sleep": {"seconds": 5}}}}
-    run(api, "Deployment", "site", {**server, **container}, 2)
-    lead(api, "site", 80, app="site")["spec"]["ports"][0] |= {"name": "http", "targetPort": "http"}
+    add_workload(api, "Deployment", "site", {**server, **container}, 2)
+    add_service(api, "site", 80, app="site")["spec"]["ports"][0] |= {"name": "http", "targetPort": "http"}
     path = {"path": "/", "pathType": "Prefix", "backend": {"service": {"name": "site", "port": {"number": 80}}}}
     spec = {"tls": [{"hosts": ["www.example.org"]}], "rules": [{"host": "www.example.org", "http": {"paths": [path]}}]}
     balancer = {"loadBalancer": {"ingress": [{"ip": "203.0.113.7"}]}}
@@ -154,7 +154,7 @@ def website(**container: Any) -> FakeApi:
     return api
 
 
-def on_one_machine(name: str) -> Change:
+def on_one_node(name: str) -> Change:
     """Return a function that moves all pods of the workload `name` to one node."""
 
     def change(api: FakeApi) -> None:

@@ -12,9 +12,9 @@ from holdfast.base.errors import Refusal
 from holdfast.findings.finding import Finding, Stops
 from support.tests.discovery import brokers
 from support.tests.discovery.arrangements import Json
-from support.tests.discovery.trial import Trial
+from support.tests.discovery.trial import DiscoveryRun
 
-Try = Callable[[list[Json]], Trial]
+Try = Callable[[list[Json]], DiscoveryRun]
 COMBINED, APART = {"all": "broker,controller"}, {"a": "broker", "b": "broker", "c": "controller"}
 SAFE = {"default.replication.factor": 3, "min.insync.replicas": 2}
 SCRAM = {"listener.name.apps-9095.sasl.enabled.mechanisms": "SCRAM-SHA-512"}
@@ -22,16 +22,16 @@ SCRAM = {"listener.name.apps-9095.sasl.enabled.mechanisms": "SCRAM-SHA-512"}
 
 @pytest.fixture
 def tried(tmp_path: Path) -> Try:
-    return lambda documents: Trial(documents, tmp_path)
+    return lambda documents: DiscoveryRun(documents, tmp_path)
 
 
-def _entry(trial: Trial, *keys: str) -> list[object]:
-    (found,) = (entry for entry in trial.seen.found if entry.section)
+def _entry(trial: DiscoveryRun, *keys: str) -> list[object]:
+    (found,) = (entry for entry in trial.discovery.components if entry.section)
     return [found.entry.get(key) for key in keys]
 
 
-def _risks(trial: Trial) -> dict[str, Finding]:
-    return {risk.rule.code: risk for component in trial.seen.found for risk in component.findings}
+def _risks(trial: DiscoveryRun) -> dict[str, Finding]:
+    return {risk.rule.code: risk for component in trial.discovery.components for risk in component.findings}
 
 
 def _values(finding: Finding) -> object:
@@ -55,9 +55,9 @@ def _server(documents: list[Json]) -> Json:
 def test_the_check_finds_what_discover_wrote(tried: Try, documents: list[Json]) -> None:
     trial = tried(documents)
     assert (trial.checked.differences, trial.checked.refusals, trial.api.mutating) == ([], [], [])
-    assert trial.checked.present == list(trial.profile.entries)
+    assert trial.checked.matching_entries == list(trial.profile.entries)
     assert trial.profile.promises == ["queue"]
-    assert "hunter2" not in trial.told + trial.seen.profile()
+    assert "hunter2" not in trial.output + trial.discovery.profile()
 
 
 def test_pods_that_start_one_by_one_are_not_all_deleted(tried: Try) -> None:
@@ -80,7 +80,7 @@ def test_replicas_that_do_not_find_each_other(tried: Try) -> None:
     trial = tried(documents)
     assert _entry(trial, "user", "password") == ["admin", "mq/password"]
     comment = "# the administrator; it is safer to create a user that cannot touch your queues"
-    assert f"{comment}: see RabbitMQ in stores.md\n    user: admin\n" in trial.seen.profile()
+    assert f"{comment}: see RabbitMQ in stores.md\n    user: admin\n" in trial.discovery.profile()
     assert _values(_risks(trial)["rabbitmq-no-peer-discovery"]) == {"peerDiscoveryK8sPlugin": {"enabled": True}}
     documents[-1]["data"]["settings"] += "cluster_formation.peer_discovery_backend = k8s\n"
     assert list(_risks(tried(documents))) == ["no-disruption-budget"]
@@ -108,7 +108,7 @@ def test_the_operators_account_and_ports(tried: Try, ports: tuple[int, ...], tol
 def test_an_undiscoverable_account_is_reported(tried: Try) -> None:
     documents = brokers.cloudpirates_rabbitmq()
     _server(documents)["env"] = []
-    assert "an account: create the user and the Secret" in tried(documents).told
+    assert "an account: create the user and the Secret" in tried(documents).output
 
 
 @pytest.mark.parametrize(
@@ -150,12 +150,12 @@ def test_without_a_volume_no_values_are_offered_that_would_empty_it(
 
 def test_two_releases_are_two_kafkas_each_with_its_controllers(tried: Try) -> None:
     trial = tried([*brokers.bitnami_kafka("a", 1, 3, "controller"), *brokers.bitnami_kafka("b", 3, 2)])
-    apart, mixed = sorted(trial.seen.found, key=lambda component: component.name)
+    apart, mixed = sorted(trial.discovery.components, key=lambda component: component.name)
     assert (apart.entry["statefulset"], apart.entry["controllers"]) == ("a-broker", {"statefulset": "a-controller"})
     assert (sorted(mixed.entry["statefulset"]), mixed.entry["replicas"]) == (["b-broker", "b-controller"], 5)
     lacking = [
         component
-        for component in trial.seen.found
+        for component in trial.discovery.components
         if "kafka-controller-quorum" in [finding.rule.code for finding in component.findings]
     ]
     assert lacking == [apart]
@@ -170,8 +170,8 @@ def test_strimzi_pools_are_one_kafka_without_kafka_connect(tried: Try) -> None:
         9095,
     ]
     assert _entry(trial, "controllers", "tls") == [{"owner": "StrimziPodSet/ev-c", "replicas": 3}, None]
-    assert (trial.seen.not_understood, _risks(trial)) == ([], {})
-    assert "ev-connect: an auxiliary workload" in trial.told
+    assert (trial.discovery.unrecognised, _risks(trial)) == ([], {})
+    assert "ev-connect: an auxiliary workload" in trial.output
 
 
 def test_a_fix_targets_the_strimzi_kafka_resource(tried: Try) -> None:
@@ -190,12 +190,12 @@ def test_strimzis_only_user_signs_in_and_among_several_none_is_guessed(tried: Tr
     assert _entry(tried(documents), *keys) == [True, "SCRAM-SHA-512", "shop", "shop/password"]
     trial = tried([*documents, brokers.secret("other", "password", "sasl.jaas.config")])
     assert _entry(trial, *keys) == [True, "SCRAM-SHA-512", None, None]
-    assert "an account: add `user`" in trial.told
+    assert "an account: add `user`" in trial.output
 
 
 def test_a_listener_that_wants_a_client_certificate(tried: Try) -> None:
     documents = brokers.strimzi(COMBINED, "SSL", **{"listener.name.apps-9095.ssl.client.auth": "required"})
-    assert "a client certificate: add" in tried(documents).told
+    assert "a client certificate: add" in tried(documents).output
     trial = tried([*documents, brokers.secret("shop", "user.crt", "user.key")])
     assert _entry(trial, "tls") == [{"certificate": "shop/user.crt", "key": "shop/user.key"}]
 
@@ -206,5 +206,6 @@ def test_what_is_scaled_to_zero_is_named(tried: Try) -> None:
     with pytest.raises(Refusal, match="Scaled to 0, and so left out: mq"):
         tried(idle)
     assert (
-        "workloads that are scaled to 0, and so not in the profile: mq" in tried([*idle, *brokers.strimzi(APART)]).told
+        "workloads that are scaled to 0, and so not in the profile: mq"
+        in tried([*idle, *brokers.strimzi(APART)]).output
     )

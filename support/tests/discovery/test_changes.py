@@ -31,7 +31,7 @@ def _chosen(monkeypatch):
 def changes(api, code):
     (finding,) = (
         finding
-        for found in discover(api.cluster(), NS, "").found
+        for found in discover(api.cluster(), NS, "").components
         for finding in found.findings
         if finding.rule.code == code
     )
@@ -50,7 +50,9 @@ def kept(kind, name, **metadata):
 
 
 def redis(**container):
-    return spoilt(made.watched_redis(more=QUICK), lambda api: server(api, "statefulsets", "sessions").update(container))
+    return spoilt(
+        made.redis_with_sentinels(more=QUICK), lambda api: server(api, "statefulsets", "sessions").update(container)
+    )
 
 
 def test_a_patch_names_context_workload_and_container_and_waits_for_the_rollout():
@@ -133,7 +135,7 @@ def test_an_operators_object_gets_no_values_of_a_chart():
     ],
 )
 def test_a_spread_constraint_is_patched_only_where_that_works(rules, patched):
-    api = spoilt(made.website(), made.on_one_machine("site"))
+    api = spoilt(made.website(), made.on_one_node("site"))
     api.get("deployments", "site", NS)["spec"]["template"]["spec"]["topologySpreadConstraints"] = [
         {"topologyKey": "kubernetes.io/hostname", "whenUnsatisfiable": when, "maxSkew": skew} for when, skew in rules
     ]
@@ -192,7 +194,7 @@ def test_a_script_is_changed_without_being_shown():
 
 
 def test_sentinels_are_reconfigured_live_and_in_their_file():
-    (change,) = changes(made.watched_redis(more=QUICK.replace("5000", "60000")), "slow-failover")
+    (change,) = changes(made.redis_with_sentinels(more=QUICK.replace("5000", "60000")), "slow-failover")
     assert change.copy.count("SENTINEL SET mymaster down-after-milliseconds 5000") == 3
     assert "configmap/watching -o json | sed 's|down-after-milliseconds mymaster 60000|" in change.copy
 
@@ -207,7 +209,7 @@ def test_each_manager_is_changed_in_its_own_way():
     target, body = patch_of(*changes(made.under_cnpg(postgresql={}), "postgres-async-replicas"))
     assert target == "clusters.postgresql.cnpg.io/orders"
     assert not [
-        risk for found in discover(made.under_cnpg(**body["spec"]).cluster(), NS, "").found for risk in found.risks
+        risk for found in discover(made.under_cnpg(**body["spec"]).cluster(), NS, "").components for risk in found.risks
     ]
 
 
@@ -228,12 +230,12 @@ def test_discover_prints_the_command_below_its_description():
 )
 def test_haproxy_failover_detection_delay(options, seconds):
     text = f"listen primary\n  bind :5432\n  default-server {options}\n  server one db-0:5432\n"
-    assert bound_ports([text], [5432], pattern("postgres.checks"))[5432].notices_s == seconds
+    assert bound_ports([text], [5432], pattern("postgres.checks"))[5432].detection_delay_s == seconds
 
 
 def test_commands_printed_in_cluster_use_the_callers_context(monkeypatch):
     monkeypatch.setenv("HOLDFAST_PROFILE", "/teams/a b.yaml,/teams/c.yaml")
-    monkeypatch.setenv(commands.STARTED_WITH, json.dumps(commands.choice()))
+    monkeypatch.setenv(commands.STARTED_WITH, json.dumps(commands.selected_options()))
     monkeypatch.setenv("HOLDFAST_KUBECONFIG", "/pod/kubeconfig")
     told = commands.holdfast_test(profile="/pod/profiles/teams/a b.yaml")
     assert told == "holdfast test --context staging --profile '/teams/a b.yaml' --in-cluster"
@@ -244,7 +246,7 @@ def test_a_stores_finding_is_proved_by_a_promise_of_that_store():
         made.under_patroni(),
         lambda api: api.get("poddisruptionbudgets", "orders-db", NS)["spec"].update(maxUnavailable=0),
     )
-    (found,) = discover(api.cluster(), NS, "").found
+    (found,) = discover(api.cluster(), NS, "").components
     assert "--tags @PG-114`" in "".join(fixes(found.findings))
     assert "--tags @PG-114`" in "".join(fixes(found.findings, {"PG-114"}))
     assert "To prove it" not in "".join(fixes(found.findings, {"PG-101"}))

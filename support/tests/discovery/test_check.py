@@ -11,7 +11,7 @@ from behave.parser import parse_feature
 from holdfast.base.errors import ExitCode, Refusal
 from holdfast.clusters.existing import ExistingProvider
 from holdfast.commands.profile_check import check as checking
-from holdfast.commands.profile_check.check import Checked, check
+from holdfast.commands.profile_check.check import ProfileCheckResult, check
 from holdfast.profiles import Profile
 from support.tests.discovery import arrangements as made
 from support.tests.discovery.arrangements import NS
@@ -57,7 +57,7 @@ def databases() -> FakeApi:
     return api
 
 
-def checked(api: FakeApi, **database: Any) -> Checked:
+def checked(api: FakeApi, **database: Any) -> ProfileCheckResult:
     body: Mapping[str, Any] = {"orders": DATABASE | database}
     profile = Profile.model_validate({"promises": ["postgres"], "cluster": {"namespace": NS}, "postgres": body})
     found = check(api.cluster(), ExistingProvider([], ""), "orders.yaml", profile)
@@ -67,10 +67,10 @@ def checked(api: FakeApi, **database: Any) -> Checked:
 
 def test_a_profile_that_matches_the_cluster() -> None:
     found = checked(databases())
-    assert (found.present, found.differences, found.refusals) == (["orders"], [], [])
-    assert [tags & {"PG-101", "PG-102"} for _, tags in found.chosen] == [{"PG-101"}, {"PG-102"}]
+    assert (found.matching_entries, found.differences, found.refusals) == (["orders"], [], [])
+    assert [tags & {"PG-101", "PG-102"} for _, tags in found.runnable] == [{"PG-101"}, {"PG-102"}]
     assert list(found.skipped) == ["the platform existing cannot make nodes fail"]
-    assert found.hit == ["orders: pods of orders-db"]
+    assert found.disruption_lines == ["orders: pods of orders-db"]
     assert found.exit_code == ExitCode.OK
     assert "2 scenarios would run:" in found.lines()
 
@@ -89,23 +89,23 @@ def test_all_differences_are_reported_together() -> None:
 def test_a_workload_that_is_not_there() -> None:
     found = checked(databases(), statefulset="order-db")
     assert "orders order-db is missing" in found.differences
-    assert found.hit == []
+    assert found.disruption_lines == []
 
 
 def test_a_database_under_cloudnativepg() -> None:
     api = made.under_cnpg()
     api.put("namespaces", NS)
     found = checked(api, statefulset="", cnpg={"cluster": "orders"}, patroni=None, service="")
-    assert found.present == ["orders"]
+    assert found.matching_entries == ["orders"]
 
 
 def test_a_cache_that_no_scenario_disrupts_is_not_listed_as_a_target() -> None:
     api = databases()
-    made.run(api, "StatefulSet", "sessions", {}, 1)
+    made.add_workload(api, "StatefulSet", "sessions", {}, 1)
     stores = {"postgres": {"orders": DATABASE}, "redis": {"sessions": {"statefulset": "sessions"}}}
     profile = Profile.model_validate({"promises": ["postgres", "redis"], "cluster": {"namespace": NS}, **stores})
     found = check(api.cluster(), ExistingProvider([], ""), "orders.yaml", profile)
-    assert (found.present, found.hit) == (["orders", "sessions"], ["orders: pods of orders-db"])
+    assert (found.matching_entries, found.disruption_lines) == (["orders", "sessions"], ["orders: pods of orders-db"])
 
 
 def test_a_system_scaled_to_zero_has_no_differences() -> None:
@@ -115,7 +115,7 @@ def test_a_system_scaled_to_zero_has_no_differences() -> None:
     for number in range(3):
         api.drop("pods", f"orders-db-{number}", NS)
     found = checked(api)
-    assert (found.asleep, found.differences) == ("holdfast up --with patroni", [])
+    assert (found.wake_command, found.differences) == ("holdfast up --with patroni", [])
 
 
 def test_a_namespace_without_the_fault_label() -> None:
@@ -136,7 +136,7 @@ def test_missing_rbac_permissions_are_reported() -> None:
 
 
 def test_partitioning_a_nodes_pods_needs_no_janitor_permission(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(checking.rbac, "demand", lambda _, __, uses: asked.extend(uses))
+    monkeypatch.setattr(checking.rbac, "require_permissions", lambda _, __, uses: asked.extend(uses))
     asked: list[str] = []
     profile = Profile.model_validate({"promises": ["postgres"], "cluster": {"namespace": NS}})
     chosen = [("Outages", {"destructive", "needs.node_power", "needs.node_loss"})]
@@ -145,12 +145,12 @@ def test_partitioning_a_nodes_pods_needs_no_janitor_permission(monkeypatch: pyte
 
 
 def test_an_account_with_all_permissions_gets_no_caveats() -> None:
-    assert checked(databases()).open == []
+    assert checked(databases()).caveats == []
 
 
 def test_a_profile_of_which_nothing_would_run() -> None:
     api = databases()
-    made.run(api, "StatefulSet", "sessions", {}, 1)
+    made.add_workload(api, "StatefulSet", "sessions", {}, 1)
     body = {"promises": ["redis"], "cluster": {"namespace": NS}, "redis": {"sessions": {"statefulset": "sessions"}}}
     found = check(api.cluster(), ExistingProvider([], ""), "sessions.yaml", Profile.model_validate(body))
     assert (found.differences, found.exit_code) == ([], 19)

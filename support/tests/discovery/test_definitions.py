@@ -17,10 +17,10 @@ from holdfast.discovery.workload import workloads
 from holdfast.findings import tried
 from holdfast.plugin.discovery import PromisesAtRisk, Rule, Stops, at_source, rolled_out, rules, target_of
 from holdfast.scenario.judging.blame import is_cited
-from holdfast.stores.kafka.settings import MIN_ISR, OFFSETS, UNCLEAN, Settings, Topic
+from holdfast.stores.kafka.settings import MIN_ISR, OFFSETS, UNCLEAN, KafkaSettings, Topic
 from holdfast.stores.mongodb.durability import Durability
 from holdfast.stores.rabbitmq.queues import Queue
-from holdfast.stores.redis.configuration import Configuration
+from holdfast.stores.redis.configuration import RedisStartupConfig
 from support.tests.discovery import arrangements as made
 from support.tests.discovery import test_changes
 from support.tests.discovery.test_changes import HELM, _chosen, kept  # noqa: F401 (a fixture)
@@ -55,7 +55,9 @@ def test_a_new_fix_is_pasteable_only_once_it_is_recorded(monkeypatch):
     (suggestion,) = steps(api, "example")
     assert (suggestion.codes, suggestion.copy) == (("example",), "")
 
-    monkeypatch.setattr(tried, "recorded_evidence", lambda: [tried.Evidence(["example"], ["application Deployment"])])
+    monkeypatch.setattr(
+        tried, "recorded_evidence", lambda: [tried.FixEvidence(["example"], ["application Deployment"])]
+    )
     (suggestion,) = steps(api, "example")
     assert "patch deployment/site" in suggestion.copy
 
@@ -83,7 +85,7 @@ def test_a_plugin_assesses_and_fixes_a_workload_as_released():
     api = made.website(lifecycle={})
     kept("deployments", "site", **HELM)(api)
     api.get("deployments", "site", made.NS)["spec"]["replicas"] = 1
-    (site,) = workloads(namespace.read(api.cluster(), made.NS))
+    (site,) = workloads(namespace.read_namespace(api.cluster(), made.NS))
 
     (finding,) = site.risks(site.containers[0], endangered=PromisesAtRisk("A, B", "", "", ""))
     assert (finding.rule, finding.promises) == (rules.SINGLE_REPLICA, ("A", "B"))
@@ -122,7 +124,7 @@ def codes(*groups):
 
 
 def test_kafka_settings_keep_their_released_methods():
-    settings = Settings([Topic("jobs", [1], {MIN_ISR: "1", UNCLEAN: "false"})], "0", {}, {OFFSETS: 1}, [], 1, [1])
+    settings = KafkaSettings([Topic("jobs", [1], {MIN_ISR: "1", UNCLEAN: "false"})], "0", {}, {OFFSETS: 1}, [], 1, [1])
     assert codes(settings.risks(), settings.no_copy()) == ["one-replica", "acks", "one-replica"]
     assert codes(settings.stops_writes(), settings.stops_readers()) == ["controller-quorum", "offsets-replicas"]
     assert codes(settings.unseen()) == ["not-visible"]
@@ -143,7 +145,7 @@ def test_a_rabbitmq_queue_keeps_its_released_methods():
 
 def test_a_redis_configuration_keeps_its_released_methods():
     api = made.website(command=["redis-server", "--maxmemory", "1gb", "--maxmemory-policy", "allkeys-lru"])
-    (workload,) = workloads(namespace.read(api.cluster(), made.NS))
-    configuration = Configuration(workload, workload.containers[0])
+    (workload,) = workloads(namespace.read_namespace(api.cluster(), made.NS))
+    configuration = RedisStartupConfig(workload, workload.containers[0])
     assert codes(configuration.risks(endangered="A, B")) == ["no-aof", "evicts"]
     assert codes(configuration.split_risks()) == ["writes-without-replica"]

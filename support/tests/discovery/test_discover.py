@@ -15,7 +15,7 @@ from holdfast import cli
 from holdfast.base.errors import ExitCode, Refusal
 from holdfast.clusters import choice
 from holdfast.discovery.discover import Discovery, discover, save
-from holdfast.discovery.namespace import at_once
+from holdfast.discovery.namespace import call_concurrently
 from holdfast.kube import Forbidden, Unreachable
 from holdfast.profiles import Profile, load_profile
 from support.tests.discovery import arrangements as made
@@ -65,7 +65,7 @@ def test_patroni_before_version_4_with_endpoints_and_labels_of_its_own(tmp_path:
         labels = api.get("pods", f"orders-db-{number}", NS)["metadata"]["labels"]
         labels["spilo-role"] = {"primary": "master"}.get(labels.pop("role"), "replica")
     api.drop("services", "orders-db", NS)
-    made.lead(api, "orders", 5432)  # whose endpoints are the leader record
+    made.add_service(api, "orders", 5432)  # whose endpoints are the leader record
     database = profile(api, tmp_path).postgres["orders-db"]
     assert database.patroni
     assert (database.service, database.patroni.scope) == ("orders", "orders")
@@ -81,7 +81,7 @@ def test_the_primary_label_is_unknown_during_a_failover() -> None:
 
 def test_a_database_under_cloudnativepg(tmp_path: Path) -> None:
     api = made.under_cnpg()
-    made.lead(api, "orders-ro", 5432, **{"cnpg.io/cluster": "orders", "cnpg.io/instanceRole": "replica"})
+    made.add_service(api, "orders-ro", 5432, **{"cnpg.io/cluster": "orders", "cnpg.io/instanceRole": "replica"})
     database = profile(api, tmp_path).postgres["orders"]
     assert (database.kind, database.name, database.replicas) == ("Cluster", "orders", 3)
     assert (database.service, database.followers) == ("orders-rw", "orders-ro")
@@ -91,7 +91,7 @@ def test_a_database_under_cloudnativepg(tmp_path: Path) -> None:
 
 def test_a_plain_database_without_a_discoverable_password(tmp_path: Path) -> None:
     api = FakeApi()
-    made.run(api, "Deployment", "postgres", {"envFrom": [{"secretRef": {"name": "credentials"}}]}, 1)
+    made.add_workload(api, "Deployment", "postgres", {"envFrom": [{"secretRef": {"name": "credentials"}}]}, 1)
     found = profile(api, tmp_path).postgres["postgres"]
     assert (found.account.secret, found.patroni) == ("credentials/POSTGRES_PASSWORD", None)
     assert "  postgres: the Secret with an account's password" in seen(api).lines()
@@ -115,12 +115,12 @@ def test_a_password_in_a_file(tmp_path: Path) -> None:
     }
     items = [{"key": "key", "path": "redis-password"}]
     volumes = [{"name": "password", "secret": {"secretName": "redis", "items": items}}]
-    made.run(api, "StatefulSet", "redis-master", container, 1, volumes=volumes)
+    made.add_workload(api, "StatefulSet", "redis-master", container, 1, volumes=volumes)
     assert profile(api, tmp_path).redis["redis-master"].password == "redis/key"
 
 
 def test_a_redis_with_its_sentinels(tmp_path: Path) -> None:
-    redis = profile(made.watched_redis(), tmp_path).redis["sessions"]
+    redis = profile(made.redis_with_sentinels(), tmp_path).redis["sessions"]
     assert (redis.name, redis.replicas, redis.password) == ("sessions", 3, "sessions/password")
     assert redis.sentinel
     assert (redis.sentinel.kind, redis.sentinel.name, redis.sentinel.replicas) == ("Deployment", "sessions-sentinel", 3)
@@ -128,7 +128,7 @@ def test_a_redis_with_its_sentinels(tmp_path: Path) -> None:
 
 def test_sentinels_in_the_pods_of_their_servers(tmp_path: Path) -> None:
     api = FakeApi()
-    body = made.run(api, "StatefulSet", "redis-node", {"name": "redis", "ports": [{"containerPort": 6379}]})
+    body = made.add_workload(api, "StatefulSet", "redis-node", {"name": "redis", "ports": [{"containerPort": 6379}]})
     sentinel = {"name": "sentinel", "image": "redis-sentinel:7", "ports": [{"containerPort": 26379}]}
     body["spec"]["template"]["spec"]["containers"].append(sentinel)
     redis = profile(api, tmp_path).redis["redis-node"]
@@ -137,10 +137,10 @@ def test_sentinels_in_the_pods_of_their_servers(tmp_path: Path) -> None:
 
 
 def test_a_server_that_queries_sentinels_at_startup_is_not_a_sentinel() -> None:
-    api = made.watched_redis()
+    api = made.redis_with_sentinels()
     containers = api.get("statefulsets", "sessions", NS)["spec"]["template"]["spec"]["containers"]
     containers[0]["command"] = ["sh", "-c", "redis-cli -h sentinel ping\nexec redis-server"]
-    assert [component.name for component in seen(api).found] == ["sessions"]
+    assert [component.name for component in seen(api).components] == ["sessions"]
 
 
 def test_a_website_behind_an_ingress(tmp_path: Path) -> None:
@@ -162,8 +162,8 @@ def test_an_ingress_without_a_known_address(tmp_path: Path) -> None:
 
 def test_two_ingresses_that_share_a_name(tmp_path: Path) -> None:
     api = made.website()
-    made.run(api, "Deployment", "api", {"ports": [{"containerPort": 9000}]}, 2)
-    made.lead(api, "api", 9000, app="api")
+    made.add_workload(api, "Deployment", "api", {"ports": [{"containerPort": 9000}]}, 2)
+    made.add_service(api, "api", 9000, app="api")
     path = {"path": "/api", "backend": {"service": {"name": "api", "port": {"number": 9000}}}}
     first = api.get("ingresses", "site", NS)
     rules = [{"host": "www.example.org", "http": {"paths": [path]}}]
@@ -188,15 +188,15 @@ def test_an_autoscaler(memory: list[Any], tmp_path: Path) -> None:
     spec = {"minReplicas": 2, "maxReplicas": 5, "scaleTargetRef": aim, "metrics": [cpu, *memory]}
     api.put("horizontalpodautoscalers", "site", NS, spec=spec)
     server = profile(api, tmp_path).workloads["site"]
-    assert server.least == 2
+    assert server.min_pods == 2
     assert server.autoscaler or not memory  # a profile may demand both figures
 
 
 def test_a_whole_namespace_in_which_names_are_used_twice(tmp_path: Path) -> None:
-    api = put_all(made.under_patroni(), made.under_cnpg(), made.watched_redis(), made.website())
+    api = put_all(made.under_patroni(), made.under_cnpg(), made.redis_with_sentinels(), made.website())
     api.drop("ingresses", "site", NS)
-    made.run(api, "Deployment", "orders", {"image": "orders-app", "ports": [{"containerPort": 8000}]}, 1)
-    made.lead(api, "orders", 8000, app="orders")
+    made.add_workload(api, "Deployment", "orders", {"image": "orders-app", "ports": [{"containerPort": 8000}]}, 1)
+    made.add_service(api, "orders", 8000, app="orders")
     found = profile(api, tmp_path)
     assert found.promises == ["postgres", "redis", "web"]
     assert sorted(found.postgres) == ["orders database", "orders-db"]
@@ -205,11 +205,13 @@ def test_a_whole_namespace_in_which_names_are_used_twice(tmp_path: Path) -> None
 
 def test_helpers_and_replicas_are_not_drafted_as_databases() -> None:
     api = made.under_patroni()
-    made.run(api, "Deployment", "pgbouncer", {"ports": [{"containerPort": 5432}]}, 1)
-    made.run(api, "Deployment", "metrics", {"image": "prom/redis_exporter", "ports": [{"containerPort": 9121}]}, 1)
+    made.add_workload(api, "Deployment", "pgbouncer", {"ports": [{"containerPort": 5432}]}, 1)
+    made.add_workload(
+        api, "Deployment", "metrics", {"image": "prom/redis_exporter", "ports": [{"containerPort": 9121}]}, 1
+    )
     mode = {"name": "POSTGRES_REPLICATION_MODE", "value": "slave"}
-    made.run(api, "StatefulSet", "read", {"ports": [{"containerPort": 5432}], "env": [mode]}, 1)
-    assert [(component.name, component.section) for component in seen(api).found] == [
+    made.add_workload(api, "StatefulSet", "read", {"ports": [{"containerPort": 5432}], "env": [mode]}, 1)
+    assert [(component.name, component.section) for component in seen(api).components] == [
         ("orders-db", "postgres"),
         ("read", ""),
     ]
@@ -217,7 +219,7 @@ def test_helpers_and_replicas_are_not_drafted_as_databases() -> None:
 
 def test_members_that_are_workloads_of_their_own_are_one_database(tmp_path: Path) -> None:
     api = made.under_patroni()
-    second = made.run(api, "StatefulSet", "orders-db-b", {"image": "postgres:17"}, 1)
+    second = made.add_workload(api, "StatefulSet", "orders-db-b", {"image": "postgres:17"}, 1)
     second["spec"]["template"]["metadata"]["labels"] = {"app": "orders-db"}
     (database,) = profile(api, tmp_path).postgres.values()
     assert (database.names, database.replicas) == (["orders-db", "orders-db-b"], 4)
@@ -267,7 +269,7 @@ def test_forbidden_kinds_are_reported() -> None:
 def test_a_list_that_is_missing_is_named_as_the_cause(error: Unreachable | Forbidden, code: ExitCode) -> None:
     api = made.website()
     api.failing = {"/poddisruptionbudgets": error}
-    assert [risk for component in seen(api).found for risk in component.risks] == []
+    assert [risk for component in seen(api).components for risk in component.risks] == []
     api.failing = {"/services": error}
     with pytest.raises(Refusal, match=f"services: {error.reason}") as refused:
         seen(api)
@@ -276,7 +278,7 @@ def test_a_list_that_is_missing_is_named_as_the_cause(error: Unreachable | Forbi
 
 def test_slow_requests_are_abandoned_at_the_timeout() -> None:
     over = threading.Event()
-    answers = at_once({"quick": lambda: None, "slow": lambda: over.wait(HUNG_S)}, within=0.2)
+    answers = call_concurrently({"quick": lambda: None, "slow": lambda: over.wait(HUNG_S)}, within=0.2)
     over.set()
     assert answers["quick"] is None
     assert "no response within 0.2 s" in str(answers["slow"])
@@ -289,7 +291,7 @@ def test_standard_output_is_the_profile_and_nothing_else(
     where.variables = {"HOLDFAST_PLATFORM": "existing", "HOLDFAST_KUBECONFIG": "/k", "HOLDFAST_CONTEXT": "staging"}
     for name in where.variables:
         monkeypatch.setenv(name, "")
-    monkeypatch.setattr(choice, "chosen", lambda: where)
+    monkeypatch.setattr(choice, "choose_cluster", lambda: where)
     monkeypatch.setenv("HOLDFAST_PROFILE", "not-yet-written.yaml")
     assert cli.main(["discover", "--namespace", NS]) == ExitCode.OK
     told = capsys.readouterr()
@@ -310,5 +312,5 @@ def test_an_existing_output_file_is_not_overwritten(tmp_path: Path) -> None:
 def test_a_long_name_is_written_as_valid_yaml(tmp_path: Path, length: int) -> None:
     name = "a" * length
     found = seen(made.under_patroni())
-    save(replace(found, found=[replace(found.found[0], name=name)]).profile(), tmp_path / "found.yaml")
+    save(replace(found, components=[replace(found.components[0], name=name)]).profile(), tmp_path / "found.yaml")
     assert list(load_profile(str(tmp_path / "found.yaml")).postgres) == [name]

@@ -28,5 +28,5 @@ def test_a_budget_for_three_replicas(spec, other_pods, expected):
     selector = {"matchExpressions": [{"key": "app", "operator": "In", "values": ["site", "other"]}]}
     api.put("poddisruptionbudgets", "site", NS, spec={"selector": selector, **spec})
 
-    codes = [finding.rule.code for found in discover(api.cluster(), NS, "").found for finding in found.findings]
+    codes = [finding.rule.code for found in discover(api.cluster(), NS, "").components for finding in found.findings]
     assert [code for code in codes if "budget" in code] == expected

@@ -14,7 +14,7 @@ from behave.parser import parse_feature
 from holdfast.base.paths import workspace_dir
 from holdfast.clusters.existing import ExistingProvider
 from holdfast.commands.profile_check import check as profile_check
-from holdfast.commands.profile_check.fault_plan.listing import with_faults
+from holdfast.commands.profile_check.fault_plan.listing import add_fault_list
 from holdfast.faults import scripts
 from holdfast.findings import rules
 from holdfast.findings.finding import Rule
@@ -22,7 +22,7 @@ from holdfast.kube import Cluster
 from holdfast.kube.execution import ExecResult
 from holdfast.kube.workloads import ZONE
 from holdfast.profiles import Profile
-from holdfast.runner import subjects
+from holdfast.runner import feature_targets
 from support.tests.discovery import arrangements as made
 from support.tests.discovery.arrangements import NS
 from support.tests.discovery.test_check import DATABASE, databases
@@ -75,7 +75,7 @@ def listed(api: FakeApi, body: dict[str, Any], *, powered: bool = False, full: b
     platform: Any = mock.Mock() if powered else ExistingProvider([], "")
     profile = Profile.model_validate({"cluster": {"namespace": NS}, **body})
     checked = replace(profile_check.check(api.cluster(), platform, "mine.yaml", profile), **known)
-    found = with_faults(checked, platform, "no observer", full=full)
+    found = add_fault_list(checked, platform, "no observer", full=full)
     assert api.mutating == []
     assert set(found.faults) <= set(found.lines())
     return [line.strip() for line in found.faults]
@@ -187,7 +187,7 @@ def test_a_cordon_needs_an_opt_in_and_lists_other_teams_primaries(allowed: bool)
 def test_what_the_node_agent_does_to_a_website(monkeypatch: pytest.MonkeyPatch) -> None:
     answer(monkeypatch, scripts.PROCESS_1)
     api = made.website()
-    made.run(api, "Deployment", "mailer", {}, 1)
+    made.add_workload(api, "Deployment", "mailer", {}, 1)
     workloads = {"site": {"deployment": "site", "replicas": 2}, "mailer": {"deployment": "mailer"}}
     web = {"notes": {"url": "http://site", "workloads": ["site"]}}
     profile = {"promises": ["web"], "workloads": workloads, "web": web, "allow": {"node_agent": "tests"}}
@@ -213,7 +213,7 @@ def test_a_teams_own_steps_are_never_left_out(monkeypatch: pytest.MonkeyPatch) -
     monkeypatch.setattr(
         profile_check, "features_that_may_run", lambda: [(file, parse_feature(OWN, filename=str(file)))]
     )
-    monkeypatch.setattr(subjects, "is_own", lambda _: True)
+    monkeypatch.setattr(feature_targets, "is_user_feature", lambda _: True)
     lines = listed(made.website(), {"promises": [], "workloads": {"site": {"deployment": "site", "replicas": 2}}})
     stopped = row(lines, "every instance of the site is stopped for 20s.")
     assert stopped == ["20 s", "API (scale down)", "all pods of site: site-0, site-1"]
@@ -226,7 +226,7 @@ def test_a_teams_own_steps_are_never_left_out(monkeypatch: pytest.MonkeyPatch) -
 def test_pods_that_two_entries_share_are_listed_once() -> None:
     cache = {"statefulset": "sessions", "replicas": 3}
     body = {"promises": ["redis"], "redis": {"sessions": cache | {"sentinel": cache}}}
-    lines = listed(made.watched_redis(), body)
+    lines = listed(made.redis_with_sentinels(), body)
     assert sum(line.startswith("pods of sessions:") for line in lines) == 1
     assert sum("all pods of sessions:" in line for line in lines) == 1
 
@@ -234,7 +234,7 @@ def test_pods_that_two_entries_share_are_listed_once() -> None:
 def test_a_large_profile_is_listed_in_part_and_says_so(monkeypatch: pytest.MonkeyPatch) -> None:
     api, asked = FakeApi(), answer(monkeypatch, 0)
     for number in range(12):
-        made.run(api, "StatefulSet", f"cache{number}", {}, 30)
+        made.add_workload(api, "StatefulSet", f"cache{number}", {}, 30)
     caches = {f"cache{number}": {"statefulset": f"cache{number}", "replicas": 30} for number in range(12)}
     body = {"promises": ["redis"], "redis": caches}
     short = listed(api, body)

@@ -9,17 +9,17 @@ import pytest
 
 from holdfast.base.catalogue import promises
 from holdfast.base.errors import ExitCode, Refusal
-from holdfast.discovery.declared import declared_of
 from holdfast.discovery.discover import discover
 from holdfast.discovery.namespace import read_stores
+from holdfast.discovery.profile_findings import store_findings
 from holdfast.findings.keepers import known_charts
 from holdfast.scenario.guards import preconditions
 from holdfast.scenario.injection.injector import injector
-from holdfast.scenario.traffic.watch import FULL_STRENGTH_S
+from holdfast.scenario.traffic.watch import FULL_RECOVERY_S
 from support.tests.controls.control import fake
 from support.tests.discovery.arrangements import NS, under_cnpg, under_patroni
 from support.tests.discovery.controllers import installed, manifests
-from support.tests.discovery.trial import Trial
+from support.tests.discovery.trial import DiscoveryRun
 from support.tests.explained import raises_explained
 from support.tests.findings_reference import PAGE, all_rules, render_page
 from support.tests.stores.test_one_database import world  # noqa: F401
@@ -40,10 +40,10 @@ def test_every_rule_is_complete_and_names_real_promises_and_charts() -> None:
 
 
 def test_discover_and_profile_check_report_the_same_findings(tmp_path: Path) -> None:
-    trial = Trial(manifests("redis-spotahome"), tmp_path)
+    trial = DiscoveryRun(manifests("redis-spotahome"), tmp_path)
     for body in (stored for (kind, *_), stored in trial.api.objects.items() if kind.endswith("/statefulsets")):
         body["status"]["updateRevision"] = "new"
-    discovered = {finding.rule.code for found in trial.seen.found for finding in found.findings}
+    discovered = {finding.rule.code for found in trial.discovery.components for finding in found.findings}
     checked = {finding.rule.code for findings in trial.checked.findings.values() for finding in findings}
     assert discovered >= {"redis-no-aof", "redis-writes-without-replica"}
     assert checked == discovered | {"outdated-pods"}
@@ -64,10 +64,10 @@ def test_pods_of_an_older_revision_are_refused_and_not_blamed_on_a_fault(world) 
 def test_a_scenario_reads_what_discover_reads_of_a_failover_manager(api) -> None:
     cluster = api().cluster()
     seen = discover(cluster, NS, "test")
-    (found,) = (component for component in seen.found if component.section == "postgres")
+    (found,) = (component for component in seen.components if component.section == "postgres")
     around, store = read_stores(cluster, NS), fake(name=found.covers[0].name)
     assert "slow-failover" in [finding.rule.code for finding in found.findings]
-    assert declared_of(around, "postgres", store) == found.findings
+    assert store_findings(around, "postgres", store) == found.findings
 
 
 def test_discovery_is_cached_and_the_profiles_failover_overrides_it(monkeypatch) -> None:
@@ -75,10 +75,10 @@ def test_discovery_is_cached_and_the_profiles_failover_overrides_it(monkeypatch)
     (name, *_) = sorted(body["metadata"]["name"] for body in around.all("statefulsets"))
 
     def codes(failover: str) -> list[str]:
-        return [finding.rule.code for finding in declared_of(around, "redis", fake(name=name, failover=failover))]
+        return [finding.rule.code for finding in store_findings(around, "redis", fake(name=name, failover=failover))]
 
     assert "no-failover" in codes("")
-    monkeypatch.setattr("holdfast.discovery.declared.workloads", None)
+    monkeypatch.setattr("holdfast.discovery.profile_findings.workloads", None)
     assert "no-failover" not in codes("an operator")
 
 
@@ -88,4 +88,4 @@ def test_pods_that_an_autoscaler_has_just_added_are_waited_for(world, monkeypatc
     for autoscaler in (None, "an HPA"):
         system.profile = fake(entries={"web": fake(autoscaler=autoscaler)})
         preconditions.require_all_replicas(world)
-    assert waits == [world.suite.limits.at_rest, FULL_STRENGTH_S]
+    assert waits == [world.suite.limits.at_rest, FULL_RECOVERY_S]

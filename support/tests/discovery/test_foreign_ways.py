@@ -9,7 +9,7 @@ import pytest
 
 from support.tests.discovery.controllers import manifests
 from support.tests.discovery.test_ways import POD, running, service
-from support.tests.discovery.trial import Trial
+from support.tests.discovery.trial import DiscoveryRun
 
 MEMBERS = "    server a 192.0.2.1:5432 check\n    server b 192.0.2.2:5432 check"
 
@@ -17,7 +17,7 @@ MEMBERS = "    server a 192.0.2.1:5432 check\n    server b 192.0.2.2:5432 check"
 def named(documents: list[Any], folder: Path) -> dict[str, list[str]]:
     return {
         name: [endpoint.word for endpoint in store.ways]
-        for name, store in Trial(documents, folder).profile.stores.items()
+        for name, store in DiscoveryRun(documents, folder).profile.stores.items()
     }
 
 

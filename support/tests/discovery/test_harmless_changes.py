@@ -7,7 +7,7 @@ import shlex
 
 import pytest
 
-from holdfast.discovery.changes import mended
+from holdfast.discovery.changes import with_fixes
 from holdfast.discovery.discover import discover
 from holdfast.findings import commands, rules
 from holdfast.stores.postgres import rules as postgres
@@ -22,8 +22,8 @@ NO_AOF = ["redis-server", "--appendonly", "no"]
 
 def blamed(api, section, finding):
     """The changes of a finding that a check has made."""
-    found = next(component for component in discover(api.cluster(), NS, "").found if component.section == section)
-    return mended(found, [finding])[0].changes
+    found = next(component for component in discover(api.cluster(), NS, "").components if component.section == section)
+    return with_fixes(found, [finding])[0].changes
 
 
 def copied(told):
@@ -99,7 +99,7 @@ def test_a_file_that_another_redis_starts_from_is_left_alone():
     finding = redis_rules.NO_AOF.found("seen")
     assert "configmap/shared" in copied(blamed(api, "redis", finding))
     other = copy.deepcopy(server(api, "statefulsets", "sessions"))
-    made.run(api, "StatefulSet", "tasks", other, 1, volumes=spec["template"]["spec"]["volumes"])
+    made.add_workload(api, "StatefulSet", "tasks", other, 1, volumes=spec["template"]["spec"]["volumes"])
     api.get("statefulsets", "tasks", NS)["spec"]["volumeClaimTemplates"] = spec["volumeClaimTemplates"]
     told = blamed(api, "redis", finding)
     assert "configmap/shared" not in copied(told)
@@ -114,7 +114,7 @@ def test_one_patch_of_a_command_line_does_not_undo_another():
 
 
 def test_sentinels_that_are_quick_are_not_slowed_down():
-    api = made.watched_redis(more=made.QUICK.replace("5000", "2000"))
+    api = made.redis_with_sentinels(more=made.QUICK.replace("5000", "2000"))
     assert not copied(blamed(api, "redis", rules.SLOW_FAILOVER.found("seen")))
 
 

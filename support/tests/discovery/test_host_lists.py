@@ -8,13 +8,13 @@ from typing import Any
 import pytest
 from pydantic import ValidationError
 
-from holdfast.commands.profile_check.endpoints import wrong_ways
+from holdfast.commands.profile_check.endpoints import find_endpoint_problems
 from holdfast.stores.postgres import rules
 from holdfast.stores.postgres.section import PostgresSection
 from holdfast.stores.redis.section import RedisSection
 from support.tests.discovery.arrangements import NS
 from support.tests.discovery.controllers import manifests
-from support.tests.discovery.trial import Trial
+from support.tests.discovery.trial import DiscoveryRun
 
 HOSTS = "node-0.node,node-1.node"
 
@@ -35,12 +35,12 @@ def section(writes_to: str, **keys: Any) -> PostgresSection:
 
 
 def test_pg_auto_failover_is_one_database_with_a_host_list(tmp_path: Path) -> None:
-    trial = Trial(auto_failover(), tmp_path)
+    trial = DiscoveryRun(auto_failover(), tmp_path)
     assert list(trial.profile.entries) == ["node"]
     assert trial.profile.postgres["node"].writes_to == HOSTS
-    assert "the monitor of pg_auto_failover" in trial.told
+    assert "the monitor of pg_auto_failover" in trial.output
     for wrong in ("asynchronous", "synchronous_mode", "leads to replicas", "no automatic failover"):
-        assert wrong not in trial.told
+        assert wrong not in trial.output
 
 
 def test_the_monitor_is_recognised_in_a_script_that_all_pods_share(tmp_path: Path) -> None:
@@ -48,27 +48,27 @@ def test_the_monitor_is_recognised_in_a_script_that_all_pods_share(tmp_path: Pat
     script = "if [ $MONITOR ]; then pg_autoctl create monitor; else pg_autoctl create postgres; fi"
     for statefulset in documents[-2:]:
         statefulset["spec"]["template"]["spec"]["containers"][0]["command"] = ["sh", "-c", script]
-    assert list(Trial(documents, tmp_path).profile.postgres) == ["node"]
+    assert list(DiscoveryRun(documents, tmp_path).profile.postgres) == ["node"]
 
 
 def test_no_host_list_is_drafted_if_a_service_follows_the_primary(tmp_path: Path) -> None:
-    trial = Trial([*auto_failover(), service("primary", role="primary")], tmp_path)
+    trial = DiscoveryRun([*auto_failover(), service("primary", role="primary")], tmp_path)
     assert trial.profile.postgres["node"].primary_endpoint.name == "primary"
 
 
 def test_a_service_for_all_members_is_a_finding_only_if_an_application_names_it(tmp_path: Path) -> None:
     documents = [*auto_failover(), service("everyone")]
-    assert Trial(documents, tmp_path).profile.postgres["node"].writes_to == HOSTS
+    assert DiscoveryRun(documents, tmp_path).profile.postgres["node"].writes_to == HOSTS
     container = {"name": "shop", "image": "shop", "env": [{"name": "PGHOST", "value": "everyone"}]}
     template = {"metadata": {"labels": {"app": "shop"}}, "spec": {"containers": [container]}}
     spec = {"replicas": 1, "selector": {"matchLabels": {"app": "shop"}}, "template": template}
     shop = {"apiVersion": "apps/v1", "kind": "Deployment", "metadata": {"name": "shop"}, "spec": spec}
-    assert rules.WRITES_REACH_REPLICAS.code in Trial([*documents, shop], tmp_path).told
+    assert rules.WRITES_REACH_REPLICAS.code in DiscoveryRun([*documents, shop], tmp_path).output
 
 
 def test_profile_check_names_a_host_that_does_not_exist(tmp_path: Path) -> None:
-    cluster = Trial(auto_failover(), tmp_path).api.cluster()
-    (problem,) = wrong_ways(cluster, NS, section("node-7.node,node-1.node"), asleep=False)
+    cluster = DiscoveryRun(auto_failover(), tmp_path).api.cluster()
+    (problem,) = find_endpoint_problems(cluster, NS, section("node-7.node,node-1.node"), asleep=False)
     assert "there is no pod node-7;" in problem
 
 

@@ -11,21 +11,21 @@ import pytest
 
 from holdfast.base.errors import ExitCode
 from support.tests.discovery.controllers import manifests, names
-from support.tests.discovery.trial import Trial
+from support.tests.discovery.trial import DiscoveryRun
 
-Try = Callable[[str], Trial]
+Try = Callable[[str], DiscoveryRun]
 
 
 @pytest.fixture
 def tried(tmp_path: Path) -> Try:
-    return lambda name: Trial(manifests(name), tmp_path)
+    return lambda name: DiscoveryRun(manifests(name), tmp_path)
 
 
 @pytest.mark.parametrize("name", names())
 def test_the_check_accepts_what_discover_wrote(tried: Try, name: str) -> None:
     found = tried(name)
     assert (found.checked.differences, found.checked.refusals, found.api.mutating) == ([], [], [])
-    assert found.checked.present == list(found.profile.entries)
+    assert found.checked.matching_entries == list(found.profile.entries)
     assert found.checked.exit_code == (ExitCode.NOTHING_RUN if name == "not-websites" else ExitCode.OK)
 
 
@@ -60,24 +60,24 @@ def test_an_argo_rollout(tried: Try) -> None:
 def test_an_unrouted_workload_is_listed_and_not_called_safe(tried: Try) -> None:
     found = tried("httproute")
     assert list(found.profile.workloads) == ["shop"]
-    assert "Not recognised, so not in the profile and not checked: internal." in found.told
-    assert "No risks were found." not in found.told
+    assert "Not recognised, so not in the profile and not checked: internal." in found.output
+    assert "No risks were found." not in found.output
 
 
 def test_stores_brokers_and_grpc(tried: Try) -> None:
     found = tried("not-websites")
-    unknown = {component.name: component.what for component in found.seen.found if not component.section}
+    unknown = {component.name: component.what for component in found.discovery.components if not component.section}
     assert list(unknown) == ["etcd", "broker"]
     assert "holdfast does not support (NATS)" in unknown["broker"]
     assert {name: entry.grpc for name, entry in found.profile.entries.items()} == {"recommend": 8080}
-    assert (found.seen.not_understood, found.checked.hit) == (["controller"], [])
+    assert (found.discovery.unrecognised, found.checked.disruption_lines) == (["controller"], [])
 
 
 def test_one_service_in_front_of_several_deployments(tried: Try) -> None:
     found = tried("one-service-several-deployments")
     (reviews,) = found.profile.workloads.values()
     assert (reviews.names, reviews.replicas) == (["reviews-v1", "reviews-v2", "reviews-v3"], 3)
-    assert "only one" not in found.told
+    assert "only one" not in found.output
 
 
 def test_a_website_in_a_statefulset(tried: Try) -> None:
@@ -92,7 +92,7 @@ def test_cloudnativepg_behind_a_pooler(tried: Try) -> None:
     database = found.profile.postgres["pg"]
     assert (database.manager, database.replicas, database.account.secret) == ("cnpg", 3, "pg-app/password")
     assert list(database.services) == ["pg-pooler", "pg-rw", "pg-ro"]
-    assert "applications connect through pg-pooler (PgBouncer, 1 pod)" in found.told
+    assert "applications connect through pg-pooler (PgBouncer, 1 pod)" in found.output
 
 
 def test_a_primary_with_replicas(tried: Try) -> None:
@@ -100,7 +100,7 @@ def test_a_primary_with_replicas(tried: Try) -> None:
     (database,) = found.profile.postgres.values()
     assert (database.names, database.replicas, database.failover) == (["store-primary", "store-read"], 3, None)
     assert (database.service, database.followers) == ("store-primary", "store-read")
-    assert "a primary with 2 asynchronous replicas and no failover" in found.told
+    assert "a primary with 2 asynchronous replicas and no failover" in found.output
     assert {"PG-101", "PG-111"} <= set(found.would_run)
     assert "PG-103" not in found.would_run
 
@@ -128,7 +128,7 @@ def test_a_redis_that_an_operator_fails_over(tried: Try) -> None:
     found = tried("dragonfly-operator")
     cache = found.profile.redis["df"]
     assert (cache.failover_by, cache.password, cache.way_in) == ("the Dragonfly operator", "df/password", "df")
-    assert "no automatic failover" not in found.told
+    assert "no automatic failover" not in found.output
     assert "RD-102" in found.would_run
 
 
@@ -142,19 +142,19 @@ def test_redis_with_a_configuration_that_an_init_container_writes(tried: Try) ->
     (cache,) = found.profile.redis.values()
     assert cache.sentinel
     assert (cache.password, cache.sentinel.master, cache.way_in) == ("cache/auth", "argocd", "cache-haproxy")
-    assert "after 10 s" in found.told
-    assert "nothing is kept on disk" in found.told
-    assert "evicts keys" not in found.told
+    assert "after 10 s" in found.output
+    assert "nothing is kept on disk" in found.output
+    assert "evicts keys" not in found.output
 
 
 def test_the_printed_policy_lets_the_observer_in(tried: Try, tmp_path: Path) -> None:
     found = tried("redis-ha-announce")
-    assert "the NetworkPolicy cache blocks holdfast's pods from port 6379, 26379" in found.told
-    for told in (found.told, "\n".join(found.checked.lines())):
+    assert "the NetworkPolicy cache blocks holdfast's pods from port 6379, 26379" in found.output
+    for told in (found.output, "\n".join(found.checked.lines())):
         printed = [json.loads(text) for text in re.findall(r"echo '(.*)' \| kubectl apply -f -", told)]
         assert printed
-        mended = Trial([*manifests("redis-ha-announce"), *printed], tmp_path)
-        assert "NetworkPolicy" not in mended.told
+        mended = DiscoveryRun([*manifests("redis-ha-announce"), *printed], tmp_path)
+        assert "NetworkPolicy" not in mended.output
         assert mended.checked.warnings == []
 
 
@@ -162,7 +162,7 @@ def test_a_master_with_replicas(tried: Try) -> None:
     found = tried("redis-master-and-replicas")
     (cache,) = found.profile.redis.values()
     assert (cache.names, cache.replicas, cache.way_in) == (["store-master", "store-replicas"], 4, "store-master")
-    assert "a Redis master with 3 replicas and no failover" in found.told
+    assert "a Redis master with 3 replicas and no failover" in found.output
     assert "RD-108" in found.would_run
     assert "RD-102" not in found.would_run
 
@@ -172,7 +172,7 @@ def test_a_sentinel_beside_each_server(tried: Try) -> None:
     cache = found.profile.redis["cache"]
     assert cache.sentinel
     assert (cache.password, cache.sentinel.password) == ("cache/redis-password", "cache/redis-password")
-    assert "metrics" not in found.seen.profile()
+    assert "metrics" not in found.discovery.profile()
     assert "RD-106" not in found.would_run, "its Sentinel cannot be stopped here, and no server may go with it"
 
 

@@ -9,7 +9,7 @@ import yaml
 
 from support.tests.discovery.arrangements import Json
 from support.tests.discovery.parts import container, service, workload
-from support.tests.discovery.trial import Trial
+from support.tests.discovery.trial import DiscoveryRun
 
 ROOT = {"MONGODB_ROOT_USER": "root", "MONGODB_ROOT_PASSWORD": "secret:db/mongodb-root-password"}
 
@@ -26,28 +26,30 @@ def _client(name: str, uri: str) -> list[Json]:
     return workload(name, 1, container(name, name, URI=uri), kind="Deployment")
 
 
-def _codes(found: Trial) -> list[str]:
+def _codes(found: DiscoveryRun) -> list[str]:
     return [
         risk.rule.code
-        for component in found.seen.found
+        for component in found.discovery.components
         if component.section == "mongodb"
         for risk in component.findings
     ]
 
 
-def _entries(found: Trial) -> Json:
-    entries: Json = yaml.safe_load(found.seen.profile())["mongodb"]
+def _entries(found: DiscoveryRun) -> Json:
+    entries: Json = yaml.safe_load(found.discovery.profile())["mongodb"]
     return entries
 
 
 def test_two_members_and_an_arbiter(tmp_path: Path) -> None:
-    found = Trial([*_bitnami("db", 2), *_bitnami("db-arbiter", 1, "mongodb-arbiter")], tmp_path)
+    found = DiscoveryRun([*_bitnami("db", 2), *_bitnami("db-arbiter", 1, "mongodb-arbiter")], tmp_path)
     entry = _entries(found)["db"]
     assert (entry["replicas"], entry["service"], entry["arbiter"]) == (2, "db-headless", {"statefulset": "db-arbiter"})
     assert entry["account"] == {"secret": "db/mongodb-root-password", "user": "root"}
     assert _codes(found) == ["mongodb-writes-need-every-member"]
-    assert not found.seen.found[0].findings[0].changes[0].copy, "no value of the chart removes the arbiter's vote"
-    assert not found.seen.not_understood
+    assert not found.discovery.components[0].findings[0].changes[0].copy, (
+        "no value of the chart removes the arbiter's vote"
+    )
+    assert not found.discovery.unrecognised
 
 
 @pytest.mark.parametrize(
@@ -57,13 +59,15 @@ def test_two_members_and_an_arbiter(tmp_path: Path) -> None:
 def test_which_topologies_survive_the_loss_of_a_member(
     tmp_path: Path, members: int, arbiters: int, codes: list[str]
 ) -> None:
-    assert _codes(Trial([*_bitnami("db", members), *_bitnami("db-arbiter", arbiters)], tmp_path)) == codes
+    assert _codes(DiscoveryRun([*_bitnami("db", members), *_bitnami("db-arbiter", arbiters)], tmp_path)) == codes
 
 
 def test_each_set_gets_its_own_hidden_member_and_arbiter(tmp_path: Path) -> None:
     sizes = {"a-hidden": 1, "a": 3, "b": 2, "b-arbiter": 1}
     tls = {"MONGODB_EXTRA_FLAGS": "--tlsMode=requireTLS"}
-    entries = _entries(Trial([body for name, size in sizes.items() for body in _bitnami(name, size, **tls)], tmp_path))
+    entries = _entries(
+        DiscoveryRun([body for name, size in sizes.items() for body in _bitnami(name, size, **tls)], tmp_path)
+    )
     assert {name: (entry["statefulset"], entry["replicas"], "arbiter" in entry) for name, entry in entries.items()} == {
         "a": (["a", "a-hidden"], 4, False),
         "b": ("b", 2, True),
@@ -89,9 +93,9 @@ def test_the_weakest_write_concern_of_its_applications(
         *_client("shop", f"mongodb://app:hunter2@db-0.db-headless:27017,db-1.db-headless:27017/shop?{query}"),
         *_client("stranger", "mongodb://elsewhere/shop?w=1&journal=false"),
     ]
-    found = Trial([*_bitnami("db", 3), *clients], tmp_path)
+    found = DiscoveryRun([*_bitnami("db", 3), *clients], tmp_path)
     assert (_entries(found)["db"].get("write_concern"), _codes(found)) == (concern, codes)
-    assert "hunter2" not in found.told + found.seen.profile()
+    assert "hunter2" not in found.output + found.discovery.profile()
 
 
 def test_the_community_operator(tmp_path: Path) -> None:
@@ -100,12 +104,12 @@ def test_the_community_operator(tmp_path: Path) -> None:
         container("mongod", "mongodb/mongodb-community-server", args=["exec mongod -f /data/automation-mongod.conf"]),
     )
     sets = [workload(name, size, *pod, keeper="MongoDBCommunity/db") for name, size in (("db", 2), ("db-arb", 1))]
-    found = Trial([*sets[0], *sets[1], service("db-svc", "db", 27017, headless=True)], tmp_path)
+    found = DiscoveryRun([*sets[0], *sets[1], service("db-svc", "db", 27017, headless=True)], tmp_path)
     entry = _entries(found)["db"]
     assert (entry["container"], entry["service"]) == ("mongod", "db-svc")
     assert entry["arbiter"] == {"statefulset": "db-arb", "container": "mongod"}
-    assert "an account: none was found in the pods' environment variables" in found.told
-    assert "look at `spec.members`, `spec.arbiters`" in found.told
+    assert "an account: none was found in the pods' environment variables" in found.output
+    assert "look at `spec.members`, `spec.arbiters`" in found.output
 
 
 def test_perconas_operator_and_its_shards(tmp_path: Path) -> None:
@@ -117,18 +121,18 @@ def test_perconas_operator_and_its_shards(tmp_path: Path) -> None:
     keys = dict.fromkeys(("MONGODB_DATABASE_ADMIN_USER", "MONGODB_DATABASE_ADMIN_PASSWORD"), "made-up")
     users = {"apiVersion": "v1", "kind": "Secret", "metadata": {"name": "internal-db-users"}, "stringData": keys}
     router = workload("big-mongos", 2, container("mongos", "percona/percona-server-mongodb", [27017]))
-    found = Trial([users, *members("db-rs0"), *members("big-rs0", "--shardsvr"), *router], tmp_path)
+    found = DiscoveryRun([users, *members("db-rs0"), *members("big-rs0", "--shardsvr"), *router], tmp_path)
     assert {name: entry["account"] for name, entry in _entries(found).items()} == {
         "db-rs0": {
             "secret": "internal-db-users/MONGODB_DATABASE_ADMIN_PASSWORD",
             "user_from": "internal-db-users/MONGODB_DATABASE_ADMIN_USER",
         }
     }
-    assert found.told.count("a part of a sharded MongoDB") == 2
+    assert found.output.count("a part of a sharded MongoDB") == 2
 
 
 def test_a_server_without_password_or_journal(tmp_path: Path) -> None:
     server = container("db", "mongo:5", [27017], ["--nojournal"])
-    found = Trial([*workload("db", 1, server), service("db", "db", 27017)], tmp_path)
+    found = DiscoveryRun([*workload("db", 1, server), service("db", "db", 27017)], tmp_path)
     assert "account" not in _entries(found)["db"]
     assert _codes(found) == ["no-failover", "mongodb-no-journal"]

@@ -10,12 +10,12 @@ import time
 import pytest
 import yaml
 
-from holdfast.discovery.changes import mended
+from holdfast.discovery.changes import with_fixes
 from holdfast.discovery.discover import discover
 from holdfast.findings import rules
 from holdfast.findings.values import as_one
 from holdfast.report.redaction import redact
-from holdfast.scenario.judging.blame import changes_of
+from holdfast.scenario.judging.blame import suggested_fixes
 from holdfast.stores.postgres import rules as postgres
 from support.tests.discovery import arrangements as made
 from support.tests.discovery.arrangements import NS
@@ -27,15 +27,17 @@ VALKEY = {"labels": {"helm.sh/chart": "valkey-0.9.0"}, "annotations": {"meta.hel
 
 
 def steps(api, *codes):
-    found = (finding for component in discover(api.cluster(), NS, "").found for finding in component.findings)
-    return changes_of(finding for finding in found if finding.rule.code in codes)
+    found = (finding for component in discover(api.cluster(), NS, "").components for finding in component.findings)
+    return suggested_fixes(finding for finding in found if finding.rule.code in codes)
 
 
 def valkey(replicas=1, **spec):
     """As its chart installs it by default."""
     api = FakeApi()
     server = {"name": "valkey", "image": "valkey:9", "command": ["valkey-server"], "ports": [{"containerPort": 6379}]}
-    made.run(api, "Deployment", "store", server | {"args": ["/data/conf/valkey.conf", "--appendonly", "no"]}, replicas)
+    made.add_workload(
+        api, "Deployment", "store", server | {"args": ["/data/conf/valkey.conf", "--appendonly", "no"]}, replicas
+    )
     kept("deployments", "store", **VALKEY)(api)
     api.get("deployments", "store", NS)["spec"].update(spec)
     api.get("deployments", "store", NS)["spec"]["template"]["spec"]["containers"][0].pop("readinessProbe")
@@ -67,9 +69,11 @@ def test_no_command_is_offered_if_the_data_cannot_be_restored():
 
 def test_a_postgresql_is_dumped_first():
     api = FakeApi()
-    made.run(api, "Deployment", "db", {"name": "db", "image": "postgres:16", "ports": [{"containerPort": 5432}]}, 1)
-    (found,) = discover(api.cluster(), NS, "").found
-    save, _, restore = changes_of(mended(found, [postgres.NO_VOLUME.found("seen")]))
+    made.add_workload(
+        api, "Deployment", "db", {"name": "db", "image": "postgres:16", "ports": [{"containerPort": 5432}]}, 1
+    )
+    (found,) = discover(api.cluster(), NS, "").components
+    save, _, restore = suggested_fixes(with_fixes(found, [postgres.NO_VOLUME.found("seen")]))
     assert ("THIS EMPTIES db" in save.text, "pg_dumpall" in save.copy, "psql" in restore.copy) == (True, True, True)
     for change in (save, restore, *steps(valkey(), "redis-no-aof")):
         assert redact(change.copy) == change.copy

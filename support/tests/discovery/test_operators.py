@@ -11,7 +11,7 @@ from holdfast.stores.kafka.kind import KIND as KAFKA
 from support.tests.discovery.arrangements import Json
 from support.tests.discovery.brokers import strimzi
 from support.tests.discovery.parts import container, service, workload
-from support.tests.discovery.trial import Trial
+from support.tests.discovery.trial import DiscoveryRun
 
 
 def http_server(name: str, owner: str = "", *, exposed: bool = False) -> list[Json]:
@@ -49,9 +49,9 @@ PERCONA = "PerconaServerMySQL/db"
 def test_the_failover_is_found_without_a_primary_service(
     tmp_path: Path, documents: list[Json], manager: str | None
 ) -> None:
-    trial = Trial(documents, tmp_path)
-    assert trial.seen.found[0].entry.get("failover_by") == manager
-    assert ("db-0" in trial.seen.profile()) == (manager is None)
+    trial = DiscoveryRun(documents, tmp_path)
+    assert trial.discovery.components[0].entry.get("failover_by") == manager
+    assert ("db-0" in trial.discovery.profile()) == (manager is None)
     assert not trial.profile.web
 
 
@@ -71,9 +71,9 @@ def test_the_failover_is_found_without_a_primary_service(
     ],
 )
 def test_only_the_application_is_a_website(tmp_path: Path, documents: list[Json]) -> None:
-    trial = Trial([*documents, *http_server("shop")], tmp_path)
+    trial = DiscoveryRun([*documents, *http_server("shop")], tmp_path)
     assert list(trial.profile.workloads) == ["shop"]
-    assert "so not tested" in trial.told
+    assert "so not tested" in trial.output
 
 
 @pytest.mark.parametrize(
@@ -81,7 +81,7 @@ def test_only_the_application_is_a_website(tmp_path: Path, documents: list[Json]
     [("wiki", "Wiki/a", True), ("shop", "Shop/a", False), ("tour-operator", "", True), ("orchestrator", "", False)],
 )
 def test_an_application_stays_a_website(tmp_path: Path, name: str, owner: str, exposed: bool) -> None:
-    trial = Trial([*mysql("Wiki/a"), *http_server(name, owner, exposed=exposed)], tmp_path)
+    trial = DiscoveryRun([*mysql("Wiki/a"), *http_server(name, owner, exposed=exposed)], tmp_path)
     assert list(trial.profile.workloads) == [name]
 
 
@@ -94,13 +94,13 @@ def test_the_listener_that_advertises_the_pods_is_drafted(tmp_path: Path, outsid
     }
     documents = strimzi({"pool": "broker,controller"}, **settings)
     documents[0]["spec"]["ports"].append({"name": "out", "port": 9092})
-    assert Trial(documents, tmp_path).seen.found[0].entry["port"] == 9095
+    assert DiscoveryRun(documents, tmp_path).discovery.components[0].entry["port"] == 9095
 
 
 @pytest.mark.parametrize("named", [[], ["strimzi.cruisecontrol.metrics"]])
 def test_the_topics_of_cruise_control_are_judged_only_if_named(named: list[str]) -> None:
     store = mock.Mock()
     store.entry.topics = named
-    store._brokers.look.return_value.topics = ["orders", "strimzi.cruisecontrol.metrics"]
-    _, judged = KAFKA.store._look(store)
+    store._brokers.fetch_view.return_value.topics = ["orders", "strimzi.cruisecontrol.metrics"]
+    _, judged = KAFKA.store._fetch_view_and_topics(store)
     assert judged == (named or ["orders"])

@@ -15,7 +15,7 @@ from holdfast.commands.profile_check.fault_plan.mechanisms import Mechanisms
 from holdfast.faults import means
 from holdfast.faults.crashes import PodsKilled
 from holdfast.profiles import Profile, load_profile
-from holdfast.profiles.live import completed
+from holdfast.profiles.live import complete_from_cluster
 from holdfast.scenario.guards import safety
 from holdfast.scenario.injection.hits import Hit, Whom
 from holdfast.scenario.platform.installation import Installation
@@ -27,7 +27,7 @@ from support.tests.discovery import brokers
 from support.tests.discovery.arrangements import NS, Json
 from support.tests.discovery.controllers import installed
 from support.tests.discovery.parts import container, service, workload
-from support.tests.discovery.trial import Trial
+from support.tests.discovery.trial import DiscoveryRun
 from support.tests.fakes.api_fake import FakeApi
 
 ACCOUNT = {"account": {"secret": "db/password", "user": "app", "database": "shop"}}
@@ -40,7 +40,7 @@ def unavailable() -> NoReturn:
 
 @pytest.fixture(autouse=True)
 def no_findings(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(safety, "stopping", lambda *_: [])
+    monkeypatch.setattr(safety, "blocking_findings", lambda *_: [])
 
 
 class Deployed:
@@ -51,7 +51,7 @@ class Deployed:
         profile = Profile.model_validate(
             {"promises": [], "cluster": {"namespace": NS}, kind: {"db": entry}, **profile_keys}
         )
-        profile = completed(profile, api.cluster())
+        profile = complete_from_cluster(profile, api.cluster())
         platform = ExistingProvider([], "")
         suite = Suite(settings_from(), profile, api.cluster(), platform, Limits(), Lazy(unavailable), Lazy(unavailable))
         self.world = World(suite, "outage", "")
@@ -62,11 +62,11 @@ class Deployed:
         pods = self.system.parts.ready_pods("db")[: {Whom.ONE: 1, Whom.TWO: 2}.get(whom)]
         reason = ""
         try:
-            safety.demand_harmless(self.world, PodsKilled(NS, [pod.name for pod in pods]), pods, "")
+            safety.require_safe_fault(self.world, PodsKilled(NS, [pod.name for pod in pods]), pods, "")
         except Skipped as skip:
             reason = str(skip)
         plan, hit = Mechanisms(self.system), Hit(means.KILL, whom, entries=("db",))
-        plan.of(hit, "db")
+        plan.describe(hit, "db")
         assert plan.denied.get(hit, "") == reason
         return reason
 
@@ -125,16 +125,16 @@ def test_profile_check_names_the_node_that_carries_the_quorum() -> None:
     store = deploy("mysql", **GROUP)
     store.api.get("pods", "db-1", NS)["spec"]["nodeName"] = "node-1"
     plan = Mechanisms(store.system)
-    assert plan.of(Hit(means.POWER, Whom.NODE_OF_PRIMARY, entries=("db",)), "") == means.POWER.mechanism
-    (doubt,) = plan.doubts
+    assert plan.describe(Hit(means.POWER, Whom.NODE_OF_PRIMARY, entries=("db",)), "") == means.POWER.mechanism
+    (doubt,) = plan.caveats
     assert doubt.startswith("A fault of the node node-1 would be skipped")
-    assert plan.of(Hit(means.POWER, Whom.ALL_NODES, entries=("db",)), "") == "skipped: it might not start again"
+    assert plan.describe(Hit(means.POWER, Whom.ALL_NODES, entries=("db",)), "") == "skipped: it might not start again"
 
 
 def test_allowing_data_loss_does_not_allow_a_deadlocked_start(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(RabbitMq, "outage_risks", lambda _: [])
-    trial = Trial(brokers.bitnami_rabbitmq(), tmp_path)
-    store = Deployed(trial.api, "rabbitmq", dict(trial.seen.found[0].entry), allow={"data_loss": "test data"})
+    trial = DiscoveryRun(brokers.bitnami_rabbitmq(), tmp_path)
+    store = Deployed(trial.api, "rabbitmq", dict(trial.discovery.components[0].entry), allow={"data_loss": "test data"})
     assert "podManagementPolicy" in store.skip_reason()
 
 
@@ -156,9 +156,9 @@ def test_the_operators_recovery_switch_is_read(tmp_path: Path, kind: str, spec: 
     documents = workload("db", 3, container("server", "mariadb", [3306, 4567]), keeper=f"{kind}/db")
     if spec:
         documents.append({"apiVersion": api_version, "kind": kind, "metadata": {"name": "db"}, "spec": spec})
-    trial = Trial([*documents, service("db", "db", 3306)], tmp_path)
-    entry = dict(trial.seen.found[0].entry)
-    assert problem in trial.seen.profile()
+    trial = DiscoveryRun([*documents, service("db", "db", 3306)], tmp_path)
+    entry = dict(trial.discovery.components[0].entry)
+    assert problem in trial.discovery.profile()
     assert bool(Deployed(trial.api, "mysql", entry).skip_reason()) == bool(problem)
 
     reason = Deployed(trial.api, "mysql", entry | {"recovered_by": old_draft}).skip_reason()

@@ -11,7 +11,7 @@ import yaml
 from holdfast.discovery.discover import Discovery, discover
 from support.tests.discovery.arrangements import NS, Json, secret
 from support.tests.discovery.controllers import installed, manifests, named
-from support.tests.discovery.trial import Trial
+from support.tests.discovery.trial import DiscoveryRun
 
 DB, CACHE = "orders.db.example.org", "sessions.cache.example.org"
 
@@ -177,7 +177,7 @@ def test_no_password_is_copied(setting: str) -> None:
 def test_the_profile_has_the_accounts_and_can_be_read(tmp_path: Path) -> None:
     secrets = [{"name": "PW", **secret("shop", "db")}, {"name": "REDIS_PASSWORD", **secret("shop", "cache")}]
     urls = f"DATABASE_URL=postgres://app:$(PW)@{DB}/shop?sslmode=require", f"REDIS_URL=rediss://{CACHE}:6380"
-    profile = Trial(documents(*secrets, *urls), tmp_path).profile
+    profile = DiscoveryRun(documents(*secrets, *urls), tmp_path).profile
     database, cache = profile.postgres["orders"], profile.redis["sessions"]
     assert (database.account.secret, database.account.user, database.account.database) == ("shop/db", "app", "shop")
     assert (cache.password, bool(cache.tls), bool(database.tls)) == ("shop/cache", True, True)

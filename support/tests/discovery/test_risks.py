@@ -16,11 +16,11 @@ from support.tests.fakes.api_fake import FakeApi
 
 Json = dict[str, Any]
 GUARDED = ["--min-replicas-to-write", "1"]
-SAFE = [made.under_patroni(), made.under_cnpg(), made.watched_redis(more=QUICK), made.website()]
+SAFE = [made.under_patroni(), made.under_cnpg(), made.redis_with_sentinels(more=QUICK), made.website()]
 
 
 def risks(api: FakeApi) -> list[str]:
-    return [risk.line for component in discover(api.cluster(), NS, "").found for risk in component.findings]
+    return [risk.line for component in discover(api.cluster(), NS, "").components for risk in component.findings]
 
 
 def spoilt(api: FakeApi, *changes: Callable[[FakeApi], object]) -> FakeApi:
@@ -81,24 +81,24 @@ RISKY = {
         spoilt(made.under_patroni(), lambda api: api.get("services", "orders-db", NS)["spec"]["selector"].pop("role")),
         "PG-101",
     ),
-    "one machine for a database": (spoilt(made.under_patroni(), made.on_one_machine("orders-db")), "PG-108"),
+    "one machine for a database": (spoilt(made.under_patroni(), made.on_one_node("orders-db")), "PG-108"),
     "CloudNativePG's default": (made.under_cnpg(postgresql={}), "PG-104"),
-    "an operator's usual checks": (spoilt(made.under_cnpg(), made.as_usual), "PG-103"),
+    "an operator's usual checks": (spoilt(made.under_cnpg(), made.use_default_cnpg_probes), "PG-103"),
     "an operator that waits": (made.under_cnpg(failoverDelay=60), "PG-102, PG-103"),
-    "a quorum out of reach": (made.watched_redis(4, more=QUICK), "RD-102, RD-103, RD-106"),
-    "no Sentinel to spare": (made.watched_redis(2, 2, QUICK), "RD-106"),
+    "a quorum out of reach": (made.redis_with_sentinels(4, more=QUICK), "RD-102, RD-103, RD-106"),
+    "no Sentinel to spare": (made.redis_with_sentinels(2, 2, QUICK), "RD-106"),
     "Sentinels on one machine": (
-        spoilt(made.watched_redis(more=QUICK), made.on_one_machine("sessions-sentinel")),
+        spoilt(made.redis_with_sentinels(more=QUICK), made.on_one_node("sessions-sentinel")),
         "RD-106",
     ),
-    "a silent master, by default": (made.watched_redis(), "RD-102, RD-103"),
+    "a silent master, by default": (made.redis_with_sentinels(), "RD-102, RD-103"),
     "no Sentinel": (
-        spoilt(made.watched_redis(), lambda api: api.drop("deployments", "sessions-sentinel", NS)),
+        spoilt(made.redis_with_sentinels(), lambda api: api.drop("deployments", "sessions-sentinel", NS)),
         "RD-102, RD-103",
     ),
     "a forgetful Redis": (
         spoilt(
-            made.watched_redis(more=QUICK),
+            made.redis_with_sentinels(more=QUICK),
             lambda api: server(api, "statefulsets", "sessions").update(
                 args=["--appendonly", "no", "--save", '""', *GUARDED]
             ),
@@ -107,7 +107,7 @@ RISKY = {
     ),
     "evictions": (
         spoilt(
-            made.watched_redis(more=QUICK),
+            made.redis_with_sentinels(more=QUICK),
             lambda api: server(api, "statefulsets", "sessions").update(
                 args=["--appendonly", "yes", "--maxmemory", "1gb", "--maxmemory-policy", "allkeys-lru", *GUARDED]
             ),
@@ -116,7 +116,7 @@ RISKY = {
     ),
     "a master that confirms alone": (
         spoilt(
-            made.watched_redis(more=QUICK),
+            made.redis_with_sentinels(more=QUICK),
             lambda api: server(api, "statefulsets", "sessions").update(args=["--appendonly", "yes"]),
         ),
         "RD-110",
@@ -135,7 +135,7 @@ RISKY = {
     "all must be there": (spoilt(made.website(), budget(minAvailable="100%")), "WB-108"),
     "a stranger behind the Service": (spoilt(made.website(), stray), "WB-101"),
     "a check that only connects": (made.website(readinessProbe=made.PROBE), "WB-105"),
-    "one machine": (spoilt(made.website(), made.on_one_machine("site")), "WB-106"),
+    "one machine": (spoilt(made.website(), made.on_one_node("site")), "WB-106"),
     "a release that stops all": (
         spoilt(
             made.website(), lambda api: api.get("deployments", "site", NS)["spec"].update(strategy={"type": "Recreate"})
@@ -166,10 +166,10 @@ def test_a_risk_is_reported_with_the_promises_that_it_endangers(api: FakeApi, id
 def test_several_members_without_a_failover_manager() -> None:
     api = made.under_patroni()
     api.drop("configmaps", "orders-db-config", NS)
-    database = discover(api.cluster(), NS, "").found[0]
+    database = discover(api.cluster(), NS, "").components[0]
     assert "its failover settings, which are not kept in Kubernetes" in database.unseen[0]
     server(api, "statefulsets", "orders-db").update(image="postgres:17", env=[], ports=[])
-    assert "with failover by an operator" in discover(api.cluster(), NS, "").found[0].what
+    assert "with failover by an operator" in discover(api.cluster(), NS, "").components[0].what
     for name in ("orders-db", "orders-db-repl"):
         del api.get("services", name, NS)["spec"]["selector"]["role"]
     assert risks(api) == [

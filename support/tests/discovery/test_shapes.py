@@ -9,7 +9,7 @@ import pytest
 
 from support.tests.discovery.arrangements import Json, secret
 from support.tests.discovery.controllers import manifests, named
-from support.tests.discovery.trial import Trial
+from support.tests.discovery.trial import DiscoveryRun
 
 _APIS = {"Service": "v1", "Secret": "v1", "ConfigMap": "v1", "PodDisruptionBudget": "policy/v1"}
 WEB: Json = {"name": "web", "image": "site", "ports": [{"containerPort": 8080}]}
@@ -70,11 +70,11 @@ def test_a_password_is_found_wherever_the_pod_gets_it(tmp_path: Path, server: Js
     }[way]
     login = make_object("Secret", "login", stringData={"other": "x", place.partition("/")[2] or "word": "open-sesame"})
     volumes = [{"name": "login", "secret": {"secretName": "login"}}]
-    found = Trial([login, *served("StatefulSet", "store", server | settings, volumes=volumes)], tmp_path)
+    found = DiscoveryRun([login, *served("StatefulSet", "store", server | settings, volumes=volumes)], tmp_path)
     profile = found.profile
     assert (profile.redis["store"].password if profile.redis else profile.postgres["store"].account.secret) == place
     assert found.checked.differences == []
-    assert "open-sesame" not in found.told + found.seen.profile()
+    assert "open-sesame" not in found.output + found.discovery.profile()
 
 
 @pytest.mark.parametrize(
@@ -89,35 +89,35 @@ def test_a_password_is_found_wherever_the_pod_gets_it(tmp_path: Path, server: Js
     ],
 )
 def test_tls_follows_the_servers_settings(tmp_path: Path, container: Json, files: Json, tls: bool) -> None:
-    assert bool(Trial(configured(REDIS | container, files), tmp_path).profile.redis["store"].tls) is tls
+    assert bool(DiscoveryRun(configured(REDIS | container, files), tmp_path).profile.redis["store"].tls) is tls
 
 
 def test_a_variable_overrides_a_file(tmp_path: Path) -> None:
     files = {"default.conf": "appendonly no\n"}
-    assert "no append-only file" in Trial(configured(REDIS, files), tmp_path).told
+    assert "no append-only file" in DiscoveryRun(configured(REDIS, files), tmp_path).output
     appending = REDIS | {"env": variables(REDIS_AOF_ENABLED="yes")}
-    assert "append-only" not in Trial(configured(appending, files), tmp_path).told
+    assert "append-only" not in DiscoveryRun(configured(appending, files), tmp_path).output
 
 
 def test_a_cluster_without_replicas_promises_no_failover(tmp_path: Path) -> None:
     documents = manifests("redis-cluster-mode")
     server_of(documents, "StatefulSet", "cache")["args"] = ['export REDIS_CLUSTER_REPLICAS="0"']
-    assert not Trial(documents, tmp_path).profile.redis["cache"].failover
+    assert not DiscoveryRun(documents, tmp_path).profile.redis["cache"].failover
 
 
 def test_sentinels_that_have_the_password_only_to_sign_in_at_the_servers(tmp_path: Path) -> None:
     documents = manifests("redis-sentinel-sidecar")
     server_of(documents, "StatefulSet", "cache", 1)["args"] = ["sentinel auth-pass mymaster $REDIS_PASSWORD"]
-    sentinel = Trial(documents, tmp_path).profile.redis["cache"].sentinel
+    sentinel = DiscoveryRun(documents, tmp_path).profile.redis["cache"].sentinel
     assert sentinel
     assert sentinel.password == ""
 
 
 def test_a_witness_is_not_a_database(tmp_path: Path) -> None:
     witness = served("StatefulSet", "witness", POSTGRES | {"env": variables(REPMGR_NODE_TYPE="witness")})
-    found = Trial([*manifests("postgres-repmgr-pgpool"), *witness], tmp_path)
+    found = DiscoveryRun([*manifests("postgres-repmgr-pgpool"), *witness], tmp_path)
     assert list(found.profile.postgres) == ["store-postgresql"]
-    assert "witness: a witness" in found.told
+    assert "witness: a witness" in found.output
 
 
 def test_the_account_is_one_that_the_pooler_knows(tmp_path: Path) -> None:
@@ -125,62 +125,62 @@ def test_the_account_is_one_that_the_pooler_knows(tmp_path: Path) -> None:
     server_of(documents, "StatefulSet", "store-postgresql")["env"] += variables(
         POSTGRES_POSTGRES_PASSWORD="mighty", POSTGRES_USER="app", POSTGRES_DB="shop", BITNAMI_DEBUG="false"
     )
-    assert Trial(documents, tmp_path).profile.postgres["store-postgresql"].account.user == "postgres"
+    assert DiscoveryRun(documents, tmp_path).profile.postgres["store-postgresql"].account.user == "postgres"
     server_of(documents, "Deployment", "store-pgpool")["env"] = variables(PGPOOL_POSTGRES_USERNAME="app")
-    account = Trial(documents, tmp_path).profile.postgres["store-postgresql"].account
+    account = DiscoveryRun(documents, tmp_path).profile.postgres["store-postgresql"].account
     assert (account.user, account.database, account.secret) == ("app", "shop", "store/password")
 
 
 def test_a_service_for_reads_with_another_port_than_its_members(tmp_path: Path) -> None:
     documents = manifests("postgres-primary-and-read")
     named(documents, "Service", "store-read")["spec"]["ports"] = [{"port": 6432, "targetPort": 5432}]
-    assert Trial(documents, tmp_path).checked.differences == []
+    assert DiscoveryRun(documents, tmp_path).checked.differences == []
 
 
 def test_a_load_balancer(tmp_path: Path) -> None:
     documents = [*served("Deployment", "site", WEB), *served("Deployment", "inner", WEB)]
     named(documents, "Service", "site")["status"] = {"loadBalancer": {"ingress": [{"ip": "2001:db8::7"}]}}
-    found = Trial(documents, tmp_path)
+    found = DiscoveryRun(documents, tmp_path)
     assert [(site.url, site.workloads) for site in found.profile.web.values()] == [
         ("http://[2001:db8::7]:8080", ["site"])
     ]
-    assert (found.seen.not_understood, found.checked.exit_code) == (["inner"], 0)
-    (unseen,) = [text for component in found.seen.found for text in component.unseen]
+    assert (found.discovery.unrecognised, found.checked.exit_code) == (["inner"], 0)
+    (unseen,) = [text for component in found.discovery.components for text in component.unseen]
     assert "skip the load balancer 2001:db8::7 of the Service site; set `from_outside`" in unseen
 
 
 def test_a_daemonset_may_have_any_number_of_pods(tmp_path: Path) -> None:
-    found = Trial(served("DaemonSet", "site", WEB), tmp_path)
+    found = DiscoveryRun(served("DaemonSet", "site", WEB), tmp_path)
     site = found.profile.workloads["site"]
-    assert (site.daemonset, site.least, found.checked.exit_code) == ("site", 1, 0)
-    assert "only one" not in found.told
+    assert (site.daemonset, site.min_pods, found.checked.exit_code) == ("site", 1, 0)
+    assert "only one" not in found.output
 
 
 def test_a_role_that_a_template_has_tells_workloads_apart(tmp_path: Path) -> None:
     front, back = (served("Deployment", role, WEB, labels={"app": "shop", "role": role}) for role in ("front", "back"))
-    found = Trial([*front, *back, ingress({"/": "front"})], tmp_path)
-    assert (found.profile.workloads["front"].names, found.seen.not_understood) == (["front"], ["back"])
+    found = DiscoveryRun([*front, *back, ingress({"/": "front"})], tmp_path)
+    assert (found.profile.workloads["front"].names, found.discovery.unrecognised) == (["front"], ["back"])
 
 
 def test_an_application_with_a_redis_of_its_own_in_the_pod_is_a_website(tmp_path: Path) -> None:
-    profile = Trial(served("Deployment", "site", WEB, REDIS), tmp_path).profile
+    profile = DiscoveryRun(served("Deployment", "site", WEB, REDIS), tmp_path).profile
     assert (list(profile.workloads), profile.redis) == (["site"], {})
 
 
 def test_a_metrics_port_with_the_number_of_a_broker(tmp_path: Path) -> None:
     site = WEB | {"ports": [*WEB["ports"], {"name": "metrics", "containerPort": 9092}]}
-    assert list(Trial(served("Deployment", "site", site), tmp_path).profile.workloads) == ["site"]
+    assert list(DiscoveryRun(served("Deployment", "site", site), tmp_path).profile.workloads) == ["site"]
 
 
 def test_the_path_with_a_known_page_is_preferred(tmp_path: Path) -> None:
     api = WEB | {"readinessProbe": {"httpGet": {"path": "/api/ping", "port": 8080}}}
-    found = Trial([*served("Deployment", "api", api), ingress({"/v2": "api", "/api/": "api"})], tmp_path)
+    found = DiscoveryRun([*served("Deployment", "api", api), ingress({"/v2": "api", "/api/": "api"})], tmp_path)
     assert [site.page for site in found.profile.web.values()] == ["/api/ping"]
 
 
 def test_a_route_to_an_unknown_workload_is_reported(tmp_path: Path) -> None:
-    found = Trial([*served("Deployment", "site", WEB), ingress({"/": "site", "/old": "elsewhere"})], tmp_path)
-    assert "what serves the Ingress public behind the Service elsewhere" in found.told
+    found = DiscoveryRun([*served("Deployment", "site", WEB), ingress({"/": "site", "/old": "elsewhere"})], tmp_path)
+    assert "what serves the Ingress public behind the Service elsewhere" in found.output
 
 
 @pytest.mark.parametrize("public", [True, False])
@@ -190,7 +190,7 @@ def test_the_number_of_calls_does_not_grow_with_the_workloads(tmp_path: Path, pu
         for name in (f"site-{index}" for index in range(number)):
             budget = make_object("PodDisruptionBudget", name, spec={"selector": {"matchLabels": {"app": name}}})
             documents += [*served("Deployment", name, WEB, size=2), budget]
-        found = Trial(documents, tmp_path)
+        found = DiscoveryRun(documents, tmp_path)
         of_discover = len(found.api.calls)
         assert (len(found.profile.web), found.checked.exit_code) == (1 if public else number, 0)
         return of_discover, len(found.api.calls) - of_discover
@@ -201,15 +201,15 @@ def test_the_number_of_calls_does_not_grow_with_the_workloads(tmp_path: Path, pu
 def test_a_pod_with_only_client_programs_is_not_a_database(tmp_path: Path) -> None:
     toolbox = served("Deployment", "toolbox", POSTGRES | {"command": ["sleep", "infinity"]})[:1]
     del server_of(toolbox, "Deployment", "toolbox")["ports"]
-    found = Trial([*toolbox, *served("Deployment", "site", WEB)], tmp_path)
-    assert (found.profile.postgres, found.seen.not_understood) == ({}, ["toolbox"])
+    found = DiscoveryRun([*toolbox, *served("Deployment", "site", WEB)], tmp_path)
+    assert (found.profile.postgres, found.discovery.unrecognised) == ({}, ["toolbox"])
 
 
 def test_a_canary_that_the_stable_selector_matches_is_counted_once(tmp_path: Path) -> None:
     canary = served("Deployment", "canary", WEB, labels={"app": "site", "track": "canary"})[:1]
-    found = Trial([*served("Deployment", "site", WEB), *canary], tmp_path)
+    found = DiscoveryRun([*served("Deployment", "site", WEB), *canary], tmp_path)
     assert (found.profile.workloads["site"].replicas, found.checked.differences) == (2, [])
-    assert "WB-106" not in found.told
+    assert "WB-106" not in found.output
 
 
 def test_an_http_route_takes_scheme_port_and_address_from_its_gateway(tmp_path: Path) -> None:
@@ -220,5 +220,5 @@ def test_an_http_route_takes_scheme_port_and_address_from_its_gateway(tmp_path: 
     gateway = make_object(
         "Gateway", "gateway", spec={"listeners": listeners}, status={"addresses": [{"value": "192.0.2.7"}]}
     )
-    (site,) = Trial([*documents, gateway | {"apiVersion": route["apiVersion"]}], tmp_path).profile.web.values()
+    (site,) = DiscoveryRun([*documents, gateway | {"apiVersion": route["apiVersion"]}], tmp_path).profile.web.values()
     assert (site.url, site.address, site.workloads) == ("https://shop.example.org:8443", "192.0.2.7:8443", ["shop"])

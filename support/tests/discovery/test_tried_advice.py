@@ -11,14 +11,14 @@ import pytest
 
 from holdfast.base.paths import package_dir
 from holdfast.discovery import namespace
-from holdfast.discovery.declared import declared_in
+from holdfast.discovery.profile_findings import findings_by_entry
 from holdfast.findings import rules
 from holdfast.findings.keepers import known_charts
 from holdfast.findings.printing import fixes
 from holdfast.findings.tried import UNTESTED, recorded_evidence
 from holdfast.plugin.store import Change, Rule
 from holdfast.profiles import Profile
-from holdfast.scenario.judging.blame import changes_of
+from holdfast.scenario.judging.blame import suggested_fixes
 from support.tests.discovery import arrangements as made
 from support.tests.discovery.arrangements import NS
 from support.tests.discovery.test_changes import _chosen, kept, redis  # noqa: F401 (a fixture)
@@ -34,7 +34,7 @@ UNTRIED = Change("Save it:", "kubectl exec", recipe="new", installation="applica
 
 def printed(*changes):
     finding = Rule("code", "Repair it.").found("seen").changed_by(changes)
-    items = changes_of([finding])
+    items = suggested_fixes([finding])
     assert "".join(fixes([finding])).count("kubectl") == str(items).count("kubectl")
     return [(item.text.removeprefix("[code] "), item.copy) for item in items]
 
@@ -141,6 +141,6 @@ def test_a_missing_readiness_probe_gets_the_health_page_of_the_profile(health, p
         "workloads": {"server": entry},
         "web": {"shop": website},
     }
-    findings = declared_in(namespace.read(api.cluster(), NS), Profile.model_validate(profile))["server"]
-    (change,) = changes_of(finding for finding in findings if finding.rule is rules.NO_READINESS_PROBE)
+    findings = findings_by_entry(namespace.read_namespace(api.cluster(), NS), Profile.model_validate(profile))["server"]
+    (change,) = suggested_fixes(finding for finding in findings if finding.rule is rules.NO_READINESS_PROBE)
     assert ('"httpGet": {"path": "/ready", "port": 8080}' in change.copy, bool(change.copy)) == (pasteable, pasteable)

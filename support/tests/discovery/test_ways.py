@@ -12,11 +12,11 @@ import yaml
 from holdfast.base.errors import ExitCode, Refusal
 from holdfast.clusters.existing import ExistingProvider
 from holdfast.commands.profile_check.check import check
-from holdfast.commands.profile_check.trial import tried
+from holdfast.commands.profile_check.connection_tests import add_connection_results
 from holdfast.observer.observer import Observer
 from holdfast.profiles import load_profile
 from support.tests.discovery.controllers import manifests
-from support.tests.discovery.trial import Trial
+from support.tests.discovery.trial import DiscoveryRun
 
 POD = "statefulset.kubernetes.io/pod-name"
 START = 'if [ "$POD_INDEX" != 0 ]; then echo "replicaof vk-0.vk-all 6379" >>conf; fi; valkey-server conf'
@@ -63,7 +63,7 @@ def replicated(*services: Any) -> list[Any]:
 
 
 def ways(documents: list[Any], folder: Path) -> list[str]:
-    found = Trial(documents, folder)
+    found = DiscoveryRun(documents, folder)
     assert (found.checked.differences, found.checked.exit_code) == ([], ExitCode.OK)
     assert "way-not-measured" not in "\n".join(found.checked.lines())
     (store,) = found.profile.stores.values()
@@ -131,8 +131,8 @@ def test_a_proxy_without_a_readable_configuration(container: Any, port: Any, exp
     assert ways([*manifests("postgres-statefulset-per-member"), *more], tmp_path) == [*expected, "hippo-ha"]
 
 
-def profile_with(found: Trial, writes_to: Any, file: Path) -> Any:
-    written = yaml.safe_load(found.seen.profile())
+def profile_with(found: DiscoveryRun, writes_to: Any, file: Path) -> Any:
+    written = yaml.safe_load(found.discovery.profile())
     (entry,) = (written.get("redis") or written["postgres"]).values()
     entry["writes_to"] = writes_to
     file.write_text(yaml.safe_dump(written))
@@ -140,7 +140,7 @@ def profile_with(found: Trial, writes_to: Any, file: Path) -> Any:
 
 
 def test_an_endpoint_missing_from_the_profile_is_reported_but_not_added(tmp_path: Path) -> None:
-    found, file = Trial(manifests("redis-spotahome"), tmp_path), tmp_path / "old.yaml"
+    found, file = DiscoveryRun(manifests("redis-spotahome"), tmp_path), tmp_path / "old.yaml"
     profile = profile_with(found, "", file)
     assert [endpoint.title for store in profile.redis.values() for endpoint in store.ways] == ["asking the Sentinels"]
     checked = check(found.api.cluster(), ExistingProvider([], ""), str(file), profile)
@@ -166,7 +166,7 @@ def test_an_endpoint_missing_from_the_profile_is_reported_but_not_added(tmp_path
 )
 def test_an_invalid_endpoint_is_rejected(writes_to: Any, told: str, tmp_path: Path) -> None:
     with pytest.raises(Refusal, match=told):
-        profile_with(Trial(replicated(), tmp_path), writes_to, tmp_path / "wrong.yaml")
+        profile_with(DiscoveryRun(replicated(), tmp_path), writes_to, tmp_path / "wrong.yaml")
 
 
 @pytest.mark.parametrize(
@@ -184,16 +184,16 @@ def test_an_invalid_endpoint_is_rejected(writes_to: Any, told: str, tmp_path: Pa
 )
 def test_endpoints_are_compared_with_the_services(writes_to: Any, told: str, tmp_path: Path) -> None:
     more = service("front", {POD: "vk-0"}, 7000), service("elsewhere", {}, type="ExternalName", externalName="a.test")
-    found, file = Trial(replicated(*more), tmp_path), tmp_path / "ways.yaml"
+    found, file = DiscoveryRun(replicated(*more), tmp_path), tmp_path / "ways.yaml"
     checked = check(found.api.cluster(), ExistingProvider([], ""), str(file), profile_with(found, writes_to, file))
     assert [told in difference for difference in checked.differences] == [True] * bool(told)
-    assert (checked.present, checked.exit_code) == (([], ExitCode.USAGE) if told else (["vk"], ExitCode.OK))
+    assert (checked.matching_entries, checked.exit_code) == (([], ExitCode.USAGE) if told else (["vk"], ExitCode.OK))
 
 
 def test_a_postgresql_with_a_missing_endpoint_gets_no_connection_test(tmp_path: Path) -> None:
-    found, file = Trial(manifests("postgres-statefulset-per-member"), tmp_path), tmp_path / "ways.yaml"
+    found, file = DiscoveryRun(manifests("postgres-statefulset-per-member"), tmp_path), tmp_path / "ways.yaml"
     cluster, platform = found.api.cluster(), ExistingProvider([], "")
     checked = check(cluster, platform, str(file), profile_with(found, "nope", file))
-    checked = tried(checked, cluster, platform, MagicMock(Observer))
+    checked = add_connection_results(checked, cluster, platform, MagicMock(Observer))
     assert ["there is no Service nope" in difference for difference in checked.differences] == [True]
-    assert checked.tried[-1].endswith("not tested until you correct its `writes_to`")
+    assert checked.connection_lines[-1].endswith("not tested until you correct its `writes_to`")

@@ -6,7 +6,7 @@ import pytest
 
 from holdfast.profiles.actions import Action
 from support.tests.discovery.test_shapes import WEB, served
-from support.tests.discovery.trial import Trial
+from support.tests.discovery.trial import DiscoveryRun
 
 
 def running(name, command, image="site"):
@@ -26,8 +26,8 @@ def running(name, command, image="site"):
     ],
 )
 def test_a_worker_is_proposed_for_its_website(tmp_path, name, command, what):
-    found = Trial([*served("Deployment", "web", WEB), running(name, command)], tmp_path)
-    assert f"{name}: a Deployment with 2 replicas, {what}" in found.told
+    found = DiscoveryRun([*served("Deployment", "web", WEB), running(name, command)], tmp_path)
+    assert f"{name}: a Deployment with 2 replicas, {what}" in found.output
     assert (found.profile.site.background.workers, found.profile.site.workloads) == ([name], ["web"])
     assert found.checked.differences == []
     assert "WB-115" not in found.would_run  # until the profile names a job
@@ -46,27 +46,27 @@ def test_a_worker_is_proposed_for_its_website(tmp_path, name, command, what):
     ],
 )
 def test_a_workload_that_runs_no_jobs_is_not_a_worker(tmp_path, name, command):
-    found = Trial([*served("Deployment", "web", WEB), running(name, command)], tmp_path)
-    assert (found.profile.site.background, found.seen.not_understood) == (None, [name])
+    found = DiscoveryRun([*served("Deployment", "web", WEB), running(name, command)], tmp_path)
+    assert (found.profile.site.background, found.discovery.unrecognised) == (None, [name])
 
 
 def test_a_command_may_have_several_lines(tmp_path):
     container = WEB | {"name": "main", "command": ["sh", "-c", "exec celery -A site \\\n  worker"]}
-    found = Trial([*served("Deployment", "web", WEB), served("Deployment", "tasks", container)[0]], tmp_path)
-    assert "a worker of Celery" in found.told
+    found = DiscoveryRun([*served("Deployment", "web", WEB), served("Deployment", "tasks", container)[0]], tmp_path)
+    assert "a worker of Celery" in found.output
 
 
 def test_a_worker_belongs_to_the_website_with_the_same_image(tmp_path):
     sites = [*served("Deployment", "web", WEB), *served("Deployment", "blog", WEB | {"image": "blog"})]
-    found = Trial([*sites, running("tasks", "rq worker", "blog")], tmp_path)
+    found = DiscoveryRun([*sites, running("tasks", "rq worker", "blog")], tmp_path)
     assert [name for name, site in found.profile.web.items() if site.background] == ["blog site"]
 
 
 def test_with_a_job_the_check_says_that_the_workers_would_be_stopped(tmp_path):
-    found = Trial([*served("Deployment", "web", WEB), running("tasks", "rq worker")], tmp_path)
+    found = DiscoveryRun([*served("Deployment", "web", WEB), running("tasks", "rq worker")], tmp_path)
     site = found.profile.site
     actions = {"exports": Action(post="/{id}", confirmed_by="looks"), "looks": Action(get="/{id}")}
     background = site.background.model_copy(update={"job": "exports", "running": "looks"})
     found.profile.web["web site"] = site.model_copy(update={"actions": actions, "background": background})
     assert found.would_run.count("WB-115") == 2
-    assert "tasks: pods of tasks" in found.checked.hit
+    assert "tasks: pods of tasks" in found.checked.disruption_lines

@@ -84,7 +84,7 @@ class FakeApi:
         if any(path.endswith(f"/{plural}") for plural in self._plurals()):
             bodies = [body for (list_path, _), body in self.objects.items() if list_path == path]
             selector = str(query.get("labelSelector") or "")
-            return {"items": [body for body in bodies if selected(body["metadata"]["labels"], selector)]}
+            return {"items": [body for body in bodies if matches_label_selector(body["metadata"]["labels"], selector)]}
         raise error_for(404, "NotFound", path)
 
     def _plurals(self) -> set[str]:
@@ -93,7 +93,7 @@ class FakeApi:
         return known | self.served | {where.rpartition("/")[2] for where, _ in self.objects}
 
 
-def selected(labels: Mapping[str, str], selector: str) -> bool:
+def matches_label_selector(labels: Mapping[str, str], selector: str) -> bool:
     """Return whether the labels match a label selector in any of kubectl's forms."""
     terms = re.split(r",(?![^(]*\))", selector)
     return all(_matches_term(labels, term.strip()) for term in terms if term.strip())

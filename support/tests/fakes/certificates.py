@@ -18,7 +18,7 @@ from cryptography.hazmat.primitives.asymmetric import ec
 from cryptography.hazmat.primitives.serialization import Encoding, NoEncryption, PrivateFormat
 from cryptography.x509.oid import NameOID
 
-from holdfast.observer.agent.tls import serving
+from holdfast.observer.agent.tls import server_tls_context
 
 
 @dataclass(frozen=True)
@@ -35,7 +35,7 @@ class Issued:
     def context(self, *chain: Issued) -> ssl.SSLContext:
         """Return a server's TLS context that presents this certificate, followed by `chain`."""
         key = self.key.private_bytes(Encoding.PEM, PrivateFormat.PKCS8, NoEncryption()).decode()
-        return serving({"certificate": "".join(issued.pem for issued in (self, *chain)), "key": key})
+        return server_tls_context({"certificate": "".join(issued.pem for issued in (self, *chain)), "key": key})
 
 
 def issue(
@@ -63,7 +63,9 @@ def issue(
 
 
 @contextmanager
-def served(handler: type[BaseHTTPRequestHandler], tls: ssl.SSLContext | None, host: str = "127.0.0.1") -> Iterator[int]:
+def running_http_server(
+    handler: type[BaseHTTPRequestHandler], tls: ssl.SSLContext | None, host: str = "127.0.0.1"
+) -> Iterator[int]:
     """Run an HTTP or HTTPS server for the duration of the block, and yield its port."""
 
     class Server(ThreadingHTTPServer):

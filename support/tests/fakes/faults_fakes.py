@@ -16,7 +16,7 @@ from holdfast.kube.errors import ApiError, Conflict, NotFound
 from holdfast.kube.execution import ExecResult
 from holdfast.kube.rbac import Permission
 from holdfast.profiles.workload import WorkloadSection
-from support.tests.fakes.api_fake import selected
+from support.tests.fakes.api_fake import matches_label_selector
 
 Json = dict[str, Any]
 PARTS = {
@@ -53,25 +53,25 @@ class FakeCluster:
         self.context = "test"
         self.travel_s = 0.0
         self.mutations: list[str] = []
-        self.notices: list[int | None] = []  # the grace period of each deletion, in seconds
+        self.grace_periods: list[int | None] = []  # the grace period of each deletion, in seconds
         self.commands: list[tuple[str, Sequence[str]]] = []
         self.objects: dict[tuple[str, str | None, str], Json] = {}
         self.forbidden: set[tuple[str, str]] = set()
-        self.kept: dict[str, int] = {}  # pod -> the HTTP status with which its eviction is rejected
+        self.eviction_statuses: dict[str, int] = {}  # pod -> the HTTP status with which its eviction is rejected
         self.synced: set[str] = set()  # objects that are put back right after each patch, as by GitOps
         self.answer: Callable[[str, Sequence[str]], ExecResult] = lambda pod, command: ExecResult("", "", 0)
-        self.denying: dict[str, ApiError] = {}  # verb -> the answer to its dry run
+        self.dry_run_errors: dict[str, ApiError] = {}  # verb -> the answer to its dry run
         self._version = 0
 
     def as_cluster(self) -> Cluster:
         return cast(Cluster, self)
 
     def dry(self) -> Any:
-        """Return a dry-run client. Its writes change nothing, but raise the errors in `denying`."""
+        """Return a dry-run client. Its writes change nothing, but raise the errors in `dry_run_errors`."""
 
         def call(verb: str, *_: object, **__: object) -> None:
-            if verb in self.denying:
-                raise self.denying[verb]
+            if verb in self.dry_run_errors:
+                raise self.dry_run_errors[verb]
 
         changes = {verb: partial(call, verb) for verb in ("create", "patch", "delete", "evict")}
         return SimpleNamespace(get=self.get, allowed=self.allowed, **changes)
@@ -96,7 +96,9 @@ class FakeCluster:
         return [
             copy.deepcopy(body)
             for (object_kind, object_namespace, _), body in self.objects.items()
-            if object_kind == kind and object_namespace == namespace and selected(body["metadata"]["labels"], labels)
+            if object_kind == kind
+            and object_namespace == namespace
+            and matches_label_selector(body["metadata"]["labels"], labels)
         ]
 
     def create(self, kind: str, body: Json, namespace: str | None = None) -> Json:
@@ -117,13 +119,15 @@ class FakeCluster:
 
     def delete(self, kind: str, name: str, namespace: str | None = None, *, grace: int | None = None) -> None:
         self.mutations.append(f"delete {kind} {name}")
-        self.notices.append(grace)
+        self.grace_periods.append(grace)
         self.objects.pop((kind, namespace, name), None)
 
     def evict(self, pod: str, namespace: str) -> None:
         self.mutations.append(f"evict {pod}")
-        if pod in self.kept:
-            raise ApiError(self.kept[pod], "TooManyRequests", "the budget needs it", {"DisruptionBudget": "needs 2"})
+        if pod in self.eviction_statuses:
+            raise ApiError(
+                self.eviction_statuses[pod], "TooManyRequests", "the budget needs it", {"DisruptionBudget": "needs 2"}
+            )
         self.objects.pop(("pods", namespace, pod), None)
 
     def exec(self, namespace: str, pod: str, command: Sequence[str], **_: Any) -> ExecResult:
@@ -158,7 +162,7 @@ def waiting_pod(name: str, labels: Json, container: Json, reason: str = "ImagePu
     return {"metadata": {"name": name, "labels": labels}, "spec": {"containers": [container]}, "status": status}
 
 
-def machine(name: str, *, control_plane: bool = False, ready: bool = True) -> Json:
+def node_object(name: str, *, control_plane: bool = False, ready: bool = True) -> Json:
     """Return a Node object."""
     labels = {"node-role.kubernetes.io/control-plane": ""} if control_plane else {}
     status = {"conditions": [{"type": "Ready", "status": "True" if ready else "False"}]}
@@ -172,7 +176,7 @@ def shop() -> FakeCluster:
     cluster.put("namespaces", {"metadata": {"name": "shop", "labels": {"holdfast.dev/faults": "allowed"}}})
     for number in range(3):
         cluster.put("pods", ready_pod(f"db-{number}"), "shop")
-    cluster.put("nodes", machine("one", control_plane=True))
-    cluster.put("nodes", machine("two"))
-    cluster.put("nodes", machine("three"))
+    cluster.put("nodes", node_object("one", control_plane=True))
+    cluster.put("nodes", node_object("two"))
+    cluster.put("nodes", node_object("three"))
     return cluster

@@ -15,17 +15,17 @@ from support.tests.fakes.faults_fakes import FakeCluster, Json
 BUDGET = ApiError(429, "TooManyRequests", "Cannot evict pod", {"DisruptionBudget": "The budget site needs 2 pods"})
 
 
-class WithJobs(FakeCluster):
-    """A fake cluster that runs node agents as Jobs. Their commands succeed unless `words` holds another response."""
+class FakeJobCluster(FakeCluster):
+    """A fake cluster that runs node agents as Jobs. Their commands succeed unless `agent_responses` holds another response."""
 
     def __init__(self) -> None:
         self._one_at_a_time = threading.RLock()
         super().__init__()
         self.jobs: dict[str, Json] = {}  # also the deleted ones
         self.log: dict[str, str] = {}  # node -> the last line of a Job that is bound to it; "" for any other Job
-        self.words: dict[str, Json | ApiError] = {}  # what an agent is asked -> its answer
+        self.agent_responses: dict[str, Json | ApiError] = {}  # what an agent is asked -> its answer
         self.admits = True
-        self.refusing: dict[str, ApiError] = {}  # pod -> the answer to its eviction
+        self.eviction_errors: dict[str, ApiError] = {}  # pod -> the answer to its eviction
         self.lingering: set[str] = set()  # pods that stay after their eviction was granted
         self.denied: set[str] = set()  # rights, as they are printed
 
@@ -48,7 +48,7 @@ class WithJobs(FakeCluster):
     def list(self, kind: str, namespace: str | None = None, labels: str = "", fields: str = "") -> list[Json]:
         with self._one_at_a_time:
             homes = [namespace] if namespace else dict.fromkeys(where for _, where, _ in [*self.objects])
-            return [body for home in homes for body in super(WithJobs, self).list(kind, home, labels)]
+            return [body for home in homes for body in super(FakeJobCluster, self).list(kind, home, labels)]
 
     def create(self, kind: str, body: Json, namespace: str | None = None) -> Json:
         if kind == "jobs":
@@ -89,7 +89,7 @@ class WithJobs(FakeCluster):
             return super().exec(namespace, pod, command)
         self.mutations.append(action := command[-1])
         success = {"proofs": dict.fromkeys(plan_of(self.jobs[pod])["pods"], "seen"), "left": []}
-        if isinstance(response := self.words.get(action, success), ApiError):
+        if isinstance(response := self.agent_responses.get(action, success), ApiError):
             raise response
         return ExecResult(json.dumps(response), "", 0)
 
@@ -97,7 +97,7 @@ class WithJobs(FakeCluster):
         self.mutations.append(f"evict {pod}")
         if uid not in ("", self.get("pods", pod, namespace)["metadata"]["uid"]):
             raise Conflict(409, "Conflict", pod)
-        if error := self.refusing.get(pod):
+        if error := self.eviction_errors.get(pod):
             raise error
         if pod not in self.lingering:
             self.delete("pods", pod, namespace)

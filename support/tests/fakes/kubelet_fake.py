@@ -16,7 +16,7 @@ from http.server import ThreadingHTTPServer
 from pathlib import Path
 
 from holdfast.kube.client import Cluster
-from holdfast.observer.agent.runs import Runs
+from holdfast.observer.agent.runs import AgentRuns
 from holdfast.observer.agent.server import AgentServer
 from support.tests.fakes.small_api import SmallApi, _Handler
 
@@ -29,7 +29,7 @@ def real_agent(folder: Path, host: str = "127.0.0.1", token: str = "") -> Iterat
     authentication.
     """
     loop = asyncio.new_event_loop()
-    listening = loop.run_until_complete(AgentServer(Runs(folder), "one", token).serve(host, 0))
+    listening = loop.run_until_complete(AgentServer(AgentRuns(folder), "one", token).serve(host, 0))
     thread = threading.Thread(target=loop.run_forever, daemon=True)
     thread.start()
     try:
@@ -42,7 +42,7 @@ def real_agent(folder: Path, host: str = "127.0.0.1", token: str = "") -> Iterat
 
 
 @dataclass
-class Ways:
+class PodRoutes:
     """Controls and records how the fake API server reaches the pod at `port`: by proxy or by port-forward."""
 
     port: int
@@ -53,11 +53,11 @@ class Ways:
 
 
 @contextmanager
-def api_before(port: int, folder: Path, token: str = "") -> Iterator[Ways]:
+def forwarding_api_server(port: int, folder: Path, token: str = "") -> Iterator[PodRoutes]:
     """Run a fake API server in front of the agent at `port`. It lists one ready agent pod, and every response has
     `token`.
     """
-    server, ways = ThreadingHTTPServer(("127.0.0.1", 0), _Forwarding), Ways(port)
+    server, ways = ThreadingHTTPServer(("127.0.0.1", 0), _Forwarding), PodRoutes(port)
     api = SmallApi(server, "http")
     ready = {"conditions": [{"type": "Ready", "status": "True"}]}
     variable = {"name": "OBSERVER_TOKEN", "valueFrom": {"configMapKeyRef": {"name": "one-token", "key": "token"}}}
@@ -75,7 +75,7 @@ def api_before(port: int, folder: Path, token: str = "") -> Iterator[Ways]:
 
 class _Forwarding(_Handler):
     @property
-    def _ways(self) -> Ways:
+    def _ways(self) -> PodRoutes:
         return self.server.ways  # type: ignore[attr-defined,no-any-return]
 
     def do_GET(self) -> None:  # noqa: N802

@@ -11,7 +11,7 @@ from holdfast.kube.errors import error_for
 from holdfast.kube.kinds import kind_of
 from holdfast.observer.install import INSTANCE, NAMESPACE
 from holdfast.observer.instances import nodes_of
-from support.tests.fakes.api_fake import _REVIEWS, FakeApi, Json, selected
+from support.tests.fakes.api_fake import _REVIEWS, FakeApi, Json, matches_label_selector
 
 READY = {"conditions": [{"type": "Ready", "status": "True"}]}
 FULL = {"conditions": [{"type": "PodScheduled", "status": "False", "reason": "Unschedulable", "message": "no cpu"}]}
@@ -99,7 +99,7 @@ class Nodes(FakeApi):
     def _list(self, kind: str, namespace: str | None, labels: str) -> list[Json]:
         of_kind = [body for (list_path, _), body in sorted(self.objects.items()) if list_path.endswith(f"/{kind}")]
         in_namespace = [body for body in of_kind if namespace in (None, body["metadata"].get("namespace"))]
-        return [body for body in in_namespace if selected(body["metadata"]["labels"], labels)]
+        return [body for body in in_namespace if matches_label_selector(body["metadata"]["labels"], labels)]
 
     def _handle_object_request(
         self, verb: str, kind: str, name: str, namespace: str | None, body: Any, applied: bool

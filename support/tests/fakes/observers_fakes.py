@@ -13,11 +13,13 @@ import pytest
 from support.tests.fakes import idle_clock
 
 T = TypeVar("T")
-Talk = Callable[[asyncio.StreamReader, asyncio.StreamWriter], Awaitable[None]]
-NOBODY = 1  # a port of 127.0.0.1 on which nobody listens
+ConnectionHandler = Callable[[asyncio.StreamReader, asyncio.StreamWriter], Awaitable[None]]
+CLOSED_PORT = 1  # a port of 127.0.0.1 on which nobody listens
 
 
-def played(story: Callable[[int], Coroutine[Any, Any, T]], talk: Talk, host: str = "127.0.0.1") -> T:
+def run_with_server(
+    story: Callable[[int], Coroutine[Any, Any, T]], talk: ConnectionHandler, host: str = "127.0.0.1"
+) -> T:
     """Start a TCP server with the connection handler `talk`, run the coroutine `story(port)`, and return
     its result.
     """
@@ -40,7 +42,7 @@ def played(story: Callable[[int], Coroutine[Any, Any, T]], talk: Talk, host: str
     return idle_clock.run(play())
 
 
-def http(status: int, body: object = None, headers: Mapping[str, str] | None = None) -> Talk:
+def http(status: int, body: object = None, headers: Mapping[str, str] | None = None) -> ConnectionHandler:
     """Return a connection handler that sends one HTTP response with a JSON body."""
 
     async def talk(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:

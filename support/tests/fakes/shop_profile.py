@@ -9,7 +9,7 @@ import yaml
 from holdfast.base.paths import project_dir
 from holdfast.kube import NotFound
 from holdfast.profiles import load_profile
-from holdfast.profiles.live import completed
+from holdfast.profiles.live import complete_from_cluster
 
 _MANIFESTS = project_dir() / "support" / "holdfast_examples" / "jewelry_shop" / "manifests"
 _RESOURCES = yaml.safe_load((_MANIFESTS / "kustomization.yaml").read_text(encoding="utf-8"))["resources"]
@@ -33,4 +33,4 @@ class _ManifestCluster:
         raise NotFound(404, "NotFound", name)
 
 
-SHOP = completed(load_profile("jewelry-shop"), _ManifestCluster())  # type: ignore[arg-type]
+SHOP = complete_from_cluster(load_profile("jewelry-shop"), _ManifestCluster())  # type: ignore[arg-type]

@@ -41,7 +41,9 @@ class SmallApi:
         self.seen: list[str] = []  # one header for every request
         self.called: list[str | None] = []  # the name in each handshake
         self.body: Json = {}  # the answer to every other GET
-        self.upsets: list[Callable[[Any], object]] = []  # what the handler does instead with the next requests
+        self.handler_overrides: list[
+            Callable[[Any], object]
+        ] = []  # what the handler does instead with the next requests
         self.ahead = 0.0  # seconds by which its clock differs from this machine's
         self.command: Iterable[Frame] = [SUCCESS]  # what a command in a container answers
 
@@ -142,12 +144,12 @@ class _Handler(BaseHTTPRequestHandler):
         pass
 
     def _welcome(self) -> bool:
-        """Return True if the request may proceed. Otherwise respond with 401, 403 or the next handler in `upsets`."""
+        """Return True if the request may proceed. Otherwise respond with 401, 403 or the next handler in `handler_overrides`."""
         api: SmallApi = self.server.api  # type: ignore[attr-defined]
         authorization = self.headers.get("Authorization", "")
         api.seen.append(authorization)
-        if api.upsets:
-            api.upsets.pop(0)(self)
+        if api.handler_overrides:
+            api.handler_overrides.pop(0)(self)
             return False
         if authorization in api.accepts:
             return True

@@ -16,24 +16,24 @@ from holdfast.faults.guards import Guards
 from holdfast.faults.halt import halt
 from holdfast.faults.intents import ByJob
 from holdfast.faults.node_agent import job
-from holdfast.faults.node_agent.effects import PodsCutOff, VolumesFilled, both_ways, probed_ports
+from holdfast.faults.node_agent.effects import PodsCutOff, VolumesFilled, bidirectional_rules, probed_ports
 from holdfast.faults.node_agent.fault import JobSettings
 from holdfast.faults.proof import FaultFailed
 from holdfast.kube import ApiError
-from holdfast.profiles.observer import Source
+from holdfast.profiles.observer import ObserverSection
 from support.tests.controls.control import fake
 from support.tests.fakes.faults_fakes import shop
-from support.tests.fakes.jobs_fake import WithJobs, plan_of
+from support.tests.fakes.jobs_fake import FakeJobCluster, plan_of
 from support.tests.faults.test_janitor import FakeApi, World
 
 NODES = {"db-0": "two", "db-1": "three", "db-2": "two"}
-HANDS = JobSettings("run", Source(image="mirror.example/python:3.12", pull_secret="mirror"))
+HANDS = JobSettings("run", ObserverSection(image="mirror.example/python:3.12", pull_secret="mirror"))
 AWAY = ApiError(503, "ServiceUnavailable", "no route to the node")
 
 
 @pytest.fixture
 def cluster() -> Any:
-    made = WithJobs()
+    made = FakeJobCluster()
     made.objects = shop().objects
     for name, node in NODES.items():
         made.objects["pods", "shop", name]["spec"]["nodeName"] = node
@@ -41,14 +41,14 @@ def cluster() -> Any:
 
 
 def cut(seconds: float = 600, **more: Any) -> PodsCutOff:
-    return PodsCutOff(HANDS, "shop", list(NODES), seconds, "cut off", both_ways(1), **more)
+    return PodsCutOff(HANDS, "shop", list(NODES), seconds, "cut off", bidirectional_rules(1), **more)
 
 
 def runner(cluster: Any) -> FaultRunner:
     return FaultRunner(cluster, Guards(cluster, "run"), "run")
 
 
-def nothing_is_left(cluster: WithJobs) -> bool:
+def nothing_is_left(cluster: FakeJobCluster) -> bool:
     return not cluster.list("jobs") and not intents.read_all(cluster.as_cluster())
 
 
@@ -69,7 +69,7 @@ def test_each_node_gets_one_agent_that_knows_only_its_own_pods_and_has_no_token(
 
 
 def test_the_code_fits_into_the_annotations_of_a_pod() -> None:
-    notes = job.ArmedJob("agent", "run", Source()).body({"seconds": 1}, {}, {})["spec"]["template"]["metadata"]
+    notes = job.ArmedJob("agent", "run", ObserverSection()).body({"seconds": 1}, {}, {})["spec"]["template"]["metadata"]
     assert sum(len(key) + len(text.encode()) for key, text in notes["annotations"].items()) < 256 * 1024
 
 

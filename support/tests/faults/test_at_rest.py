@@ -15,12 +15,12 @@ from holdfast.base.errors import Broken, ExitCode, Refusal
 from holdfast.base.limits import Limits
 from holdfast.base.waiting import Deadline, eventually
 from holdfast.failover import health_checks
-from holdfast.failover.failover import begin
+from holdfast.failover.failover import prepare_failover
 from holdfast.faults import history
 from holdfast.faults.base import FaultRunner
 from holdfast.faults.guards import Guards
 from holdfast.scenario.injection import injector as fault_injection
-from holdfast.scenario.platform.workloads import Parts
+from holdfast.scenario.platform.workloads import WorkloadReader
 from holdfast.scenario.world import Things, World
 from holdfast.stores.redis.kind import RedisStore
 from support.tests.controls.control import fake
@@ -48,7 +48,7 @@ class Store:
 
 def world_of(cluster: FakeCluster, *stores: Store) -> World:
     profile = fake(cluster=fake(namespace="shop"), entries=PARTS, entry=PARTS.get)
-    parts = fake(bodies=lambda _: cluster.list("pods", "shop"), pods=Parts(cluster.as_cluster(), profile).pods)
+    parts = fake(bodies=lambda _: cluster.list("pods", "shop"), pods=WorkloadReader(cluster.as_cluster(), profile).pods)
     parts.states = list
     system = fake(cluster=cluster, namespace="shop", parts=parts, profile=profile)
     runner = FaultRunner(cluster.as_cluster(), Guards(cluster.as_cluster(), "run", parts=PARTS), "run")
@@ -145,7 +145,7 @@ def scaling(cluster, clock, *, ready_after):
         pod["metadata"]["creationTimestamp"] = (datetime.now(UTC) - timedelta(seconds=age)).isoformat()
 
     world.installation.profile.entries = {"database": fake(autoscaler="hpa")}
-    world.installation.parts.bodies, world.eventually = bodies, partial(eventually, clock=clock)
+    world.installation.parts.pod_objects, world.eventually = bodies, partial(eventually, clock=clock)
     return world, add
 
 
@@ -169,11 +169,11 @@ def test_an_autoscaled_pod_that_stays_unready_is_refused(age, waited):
 def test_a_pod_that_is_added_during_the_warm_up_counts_as_there_before_the_fault(monkeypatch, struck, size):
     world, add = scaling(shop(), clock := Clock(), ready_after=10)
     made = fault_injection.injector(world)
-    made.sizes, made.struck = {"database": 3}, struck
+    made.replicas_before, made.has_injected = {"database": 3}, struck
     monkeypatch.setattr(fault_injection, "guard_of", lambda _: fake(warm_up=lambda: add(age=0)))
-    monkeypatch.setattr(fault_injection, "sizes", lambda _: {"database": 4})
+    monkeypatch.setattr(fault_injection, "read_autoscaled_replicas", lambda _: {"database": 4})
     fault_injection.warm_up(world)
-    assert (made.sizes, clock.time >= 10) == ({"database": size}, not struck)
+    assert (made.replicas_before, clock.time >= 10) == ({"database": size}, not struck)
 
 
 def restarted(cluster: FakeCluster, clock: Clock) -> World:
@@ -195,7 +195,7 @@ def test_a_crash_looping_pod_is_refused_even_while_it_is_ready() -> None:
 
 def test_restarts_by_an_earlier_fault_cost_no_time() -> None:
     cluster, clock = shop(), Clock()
-    history.remember(cluster.as_cluster(), "db-1", 0)
+    history.log_fault(cluster.as_cluster(), "db-1", 0)
     fault_injection.injector(restarted(cluster, clock))
     assert clock.time == 0
 
@@ -226,11 +226,11 @@ def flapping(monkeypatch: pytest.MonkeyPatch) -> Any:
 def test_polls_do_not_synchronise_with_a_flapping_label(monkeypatch: pytest.MonkeyPatch) -> None:
     world = flapping(monkeypatch)
     with raises_explained(Broken, headline="agree on a single primary"):
-        health_checks.demand_one_leader(world, world.installation.database)
+        health_checks.require_one_primary(world, world.installation.database)
 
 
 def test_no_database_is_failed_over_while_its_label_flaps(monkeypatch: pytest.MonkeyPatch) -> None:
     world = flapping(monkeypatch)
     monkeypatch.setattr("holdfast.failover.failover.LedStore", type(world.installation.database))
     with raises_explained(Broken, headline="agree on a single primary"):
-        begin(world, "database")
+        prepare_failover(world, "database")

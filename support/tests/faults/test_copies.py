@@ -14,7 +14,7 @@ from holdfast.base.errors import Refusal
 from holdfast.faults import halt as halting
 from holdfast.faults import intents
 from holdfast.faults.base import FaultRunner
-from holdfast.faults.copies import COPY, RESTORES, Copy, fence
+from holdfast.faults.copies import COPY, RESTORES, RestoredCopyFault, isolation
 from holdfast.faults.guards import Guards
 from holdfast.faults.janitor_agent.polling import Janitor
 from holdfast.faults.janitor_agent.reverting import Reverter
@@ -98,8 +98,8 @@ def policy(**rules: Any) -> Json:
     return body("NetworkPolicy", api="networking.k8s.io/v1", podSelector={}, **rules)
 
 
-def copy_of(*objects: Json, lent: Any = ()) -> Copy:
-    return Copy(HOME, PLACE, objects, 900.0, [5432], lent=lent, live={"app": "db"})
+def copy_of(*objects: Json, lent: Any = ()) -> RestoredCopyFault:
+    return RestoredCopyFault(HOME, PLACE, objects, 900.0, [5432], backup_server_objects=lent, live_labels={"app": "db"})
 
 
 def runner(api: Api) -> FaultRunner:
@@ -171,9 +171,9 @@ def test_an_archive_may_be_read(api: Api) -> None:
 
 
 def test_the_copy_is_isolated_from_an_external_live_server(api: Api) -> None:
-    def reaching(**rule: Any) -> Copy:
+    def reaching(**rule: Any) -> RestoredCopyFault:
         to_network = policy(egress=[{"to": [{"ipBlock": {"cidr": "172.31.0.0/16"}}], **rule}])
-        return Copy(HOME, PLACE, [to_network], 900.0, [5432], outside=["172.31.4.5"])
+        return RestoredCopyFault(HOME, PLACE, [to_network], 900.0, [5432], external_addresses=["172.31.4.5"])
 
     assert reaching(ports=[{"port": 443}]).precheck(api.cluster())
     with pytest.raises(Refusal, match=r"reach the live server at 172\.31\.4\.5"):
@@ -203,7 +203,9 @@ def test_the_record_and_network_policies_come_first_and_nothing_is_left(api: Api
 
 def test_a_creation_that_fails_halfway_leaves_nothing(api: Api, monkeypatch: pytest.MonkeyPatch) -> None:
     before = {*api.objects}
-    monkeypatch.setattr(Copy, "verify_injected", MagicMock(side_effect=error_for(500, "InternalError", "")))
+    monkeypatch.setattr(
+        RestoredCopyFault, "verify_injected", MagicMock(side_effect=error_for(500, "InternalError", ""))
+    )
     with pytest.raises(Exception, match="InternalError"):
         made(api, runner(api))
     assert api.mutating
@@ -231,14 +233,14 @@ def test_an_operators_leftover_pvc_is_reported_and_not_deleted(api: Api) -> None
 def test_the_janitor_deletes_the_copy_and_its_network_policy_last(api: Api) -> None:
     before = {*api.objects}
     made(api, runner(api))
-    janitor, api.stuck = Janitor(JanitorsApi(api), "holdfast", say=lambda _: None), {"pods"}  # type: ignore[arg-type]
+    janitor, api.stuck = Janitor(JanitorsApi(api), "holdfast", log=lambda _: None), {"pods"}  # type: ignore[arg-type]
     for _ in range(3):
-        janitor.look()
-    assert api.get("networkpolicies", fence.NAME, PLACE)["metadata"]["labels"] == COPY
+        janitor.poll()
+    assert api.get("networkpolicies", isolation.NAME, PLACE)["metadata"]["labels"] == COPY
     assert len(intents.read_all(api.cluster())) == 1
     api.stuck = set()
     for _ in range(3):
-        janitor.look()
+        janitor.poll()
     assert {*api.objects} == before
 
 

@@ -10,17 +10,17 @@ from holdfast.base.errors import Refusal, Skipped
 from holdfast.faults.base import FaultRunner
 from holdfast.faults.crashes import PodsKilled, ProcessesKilled, agent, ephemeral
 from holdfast.faults.guards import Guards
-from holdfast.faults.processes import Place
+from holdfast.faults.processes import ContainerRef
 from holdfast.faults.proof import FaultFailed
 from holdfast.faults.scripts import PROCESS_1
 from holdfast.kube.errors import ApiError, Unreachable
 from holdfast.kube.execution import ExecResult
 from holdfast.report.outcome import scenario_outcome
-from holdfast.runner.needs import skip_if_told
-from holdfast.stores.redis.cluster import SERVER as REDIS_SERVER
+from holdfast.runner.needs import skip_if_requested
+from holdfast.stores.redis.cluster import SERVER_PROCESSES as REDIS_SERVER
 from support.tests.fakes.faults_fakes import FakeCluster, shop
 
-PLACE = Place("shop", "db-0", "postgres")
+PLACE = ContainerRef("shop", "db-0", "postgres")
 NO_SHELL = ApiError(500, "command did not run", 'OCI runtime exec failed: exec: "sh": executable file not found')
 
 
@@ -108,7 +108,7 @@ def test_the_ephemeral_container_takes_the_user_that_process_1_really_has():
 def test_the_ephemeral_container_has_no_more_privileges_than_its_target():
     theirs = {"privileged": True, "capabilities": {"drop": ["ALL"]}, "seccompProfile": {"type": "Localhost"}}
     pod = {"spec": {"containers": [{"name": "app", "securityContext": theirs}]}}
-    context = ephemeral.body_of(pod, "app", "name", "image", (1, 1))["securityContext"]
+    context = ephemeral.ephemeral_container_spec(pod, "app", "name", "image", (1, 1))["securityContext"]
     assert (context["capabilities"], context["seccompProfile"]) == ({"drop": ["ALL"]}, {"type": "RuntimeDefault"})
     assert ("privileged" in context, context["allowPrivilegeEscalation"]) == (False, False)
 
@@ -132,7 +132,7 @@ def test_a_pod_is_deleted_only_after_all_its_containers_were_killed():
         ["kill db-0 from postgres", "kill db-0 from sidecar"],
         ["delete pods db-0"],
     )
-    assert node.notices[0] == 1, "with no grace at all a successor could use the volume beside it"
+    assert node.grace_periods[0] == 1, "with no grace at all a successor could use the volume beside it"
     assert [pod["metadata"]["name"] for pod in node.list("pods", "shop")] == ["db-1", "db-2"]
 
 
@@ -161,8 +161,8 @@ def test_a_step_that_cannot_be_done_skips_its_scenario_with_the_reason():
     (scenario,) = parse_feature("Feature: f\n Scenario: s\n  Given a\n  When b\n  Then c").scenarios
     given, when, _ = scenario.steps
     given.status, when.status, when.exception = Status.passed, Status.error, Skipped("no right")
-    skip_if_told(scenario, given)
+    skip_if_requested(scenario, given)
     assert not scenario.should_skip
-    skip_if_told(scenario, when)
+    skip_if_requested(scenario, when)
     outcome = scenario_outcome(scenario, [])
     assert (outcome.status, outcome.message) == ("skipped", "no right")

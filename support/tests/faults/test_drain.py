@@ -18,15 +18,17 @@ from holdfast.faults.guards import Guards
 from holdfast.faults.node_agent.program.uncordon import ADDED, KEEP_NODE, MARK
 from holdfast.faults.proof import FaultFailed
 from holdfast.kube import ApiError
-from holdfast.profiles.differences import Allow
-from support.tests.fakes.faults_fakes import machine, ready_pod
-from support.tests.fakes.jobs_fake import BUDGET, WithJobs, plan_of
-from support.tests.faults.node_agent.lab import HANDS, until
+from holdfast.profiles.overrides import Allow
+from support.tests.fakes.faults_fakes import node_object, ready_pod
+from support.tests.fakes.jobs_fake import BUDGET, FakeJobCluster, plan_of
+from support.tests.faults.node_agent.lab import JOB_SETTINGS, until
 
 OWN = ["db-0", "site-0", "logs-0"]
 
 
-def place(cluster: WithJobs, namespace: str, name: str, owner: str, node: str = "two", phase: str = "Running") -> None:
+def place(
+    cluster: FakeJobCluster, namespace: str, name: str, owner: str, node: str = "two", phase: str = "Running"
+) -> None:
     pod = ready_pod(name)
     pod["metadata"]["ownerReferences"] = [{"kind": owner, "controller": True}] if owner else []
     pod["spec"]["nodeName"], pod["status"]["phase"] = node, phase
@@ -35,9 +37,9 @@ def place(cluster: WithJobs, namespace: str, name: str, owner: str, node: str = 
 
 @pytest.fixture
 def cluster(monkeypatch: pytest.MonkeyPatch) -> Iterator[Any]:
-    monkeypatch.setattr(drain, "_AGAIN_S", 0.02)
-    made = WithJobs()
-    made.put("nodes", machine("two") | {"spec": {}})
+    monkeypatch.setattr(drain, "_EVICTION_RETRY_S", 0.02)
+    made = FakeJobCluster()
+    made.put("nodes", node_object("two") | {"spec": {}})
     for name, owner in zip(OWN, ("StatefulSet", "ReplicaSet", "DaemonSet"), strict=True):
         place(made, "shop", name, owner)
     place(made, "shop", "unlisted", "ReplicaSet")
@@ -47,7 +49,7 @@ def cluster(monkeypatch: pytest.MonkeyPatch) -> Iterator[Any]:
     place(made, "team", "done", "Job", phase="Succeeded")
     place(made, "holdfast", "janitor", "ReplicaSet")
     yield made
-    made.objects["nodes", None, "two"] = machine("two")
+    made.objects["nodes", None, "two"] = node_object("two")
     await_end_of_asking()
 
 
@@ -56,7 +58,7 @@ def await_end_of_asking() -> None:
 
 
 def armed(cluster: Any, pods: list[str] = OWN, seconds: float = 600, *, everybody: bool = False) -> NodeDrained:
-    fault = NodeDrained(HANDS, "two", "shop", pods, seconds, everybody)
+    fault = NodeDrained(JOB_SETTINGS, "two", "shop", pods, seconds, everybody)
     fault.precheck(cluster)
     fault.arm(cluster, "")
     return fault
@@ -67,11 +69,11 @@ def begun(cluster: Any, **how: Any) -> NodeDrained:
     return fault
 
 
-def is_cordoned(cluster: WithJobs) -> bool:
+def is_cordoned(cluster: FakeJobCluster) -> bool:
     return bool(cluster.get("nodes", "two")["spec"].get("unschedulable"))
 
 
-def cordon_by_hand(cluster: WithJobs) -> None:
+def cordon_by_hand(cluster: FakeJobCluster) -> None:
     cluster.patch("nodes", "two", {"metadata": {"annotations": {MARK: None}}, "spec": {"unschedulable": True}})
 
 
@@ -81,7 +83,7 @@ def test_which_pods_are_evicted(cluster: Any, everybody: bool, others: list[str]
     fault = begun(cluster, everybody=everybody)
     await_end_of_asking()
     assert sorted(cluster.evicted()) == ["db-0", "site-0", *others]
-    assert fault.emptied
+    assert fault.emptied_at
     assert cluster.get("pods", "site-0", "team")
 
 
@@ -107,7 +109,7 @@ def test_the_job_is_armed_before_the_cordon_and_removed_after_it_is_lifted(clust
 def test_no_step_can_drain_without_the_opt_in(cluster: Any, allow: dict[str, str], everybody: bool, key: str) -> None:
     runner = FaultRunner(cluster, Guards(cluster, "run", allow=Allow(**allow)), "run")
     with pytest.raises(Skipped, match=f"`allow: {{{key}: "):
-        runner.inject(NodeDrained(HANDS, "two", "shop", OWN, 60, everybody))
+        runner.inject(NodeDrained(JOB_SETTINGS, "two", "shop", OWN, 60, everybody))
     assert cluster.mutations == []
 
 
@@ -146,10 +148,10 @@ def test_only_refused_evictions_are_retried(cluster: Any) -> None:
     until(lambda: cluster.evicted().count("db-0") > 2, "It must ask again")
     assert fault.refused == {("shop", "db-0"): BUDGET}
     cluster.refusing = {}
-    until(lambda: fault.staying == [("shop", "site-0")], "The eviction must be granted")
-    assert (fault.refused, fault.emptied, cluster.evicted().count("site-0")) == ({}, 0.0, 1)
+    until(lambda: fault.remaining_pods == [("shop", "site-0")], "The eviction must be granted")
+    assert (fault.refused, fault.emptied_at, cluster.evicted().count("site-0")) == ({}, 0.0, 1)
     cluster.delete("pods", "site-0", "shop")
-    until(lambda: fault.emptied, "The node must be empty")
+    until(lambda: fault.emptied_at, "The node must be empty")
 
 
 def test_a_successor_of_the_same_name_is_not_evicted(cluster: Any) -> None:
@@ -158,7 +160,7 @@ def test_a_successor_of_the_same_name_is_not_evicted(cluster: Any) -> None:
     fault.inject(cluster)
     await_end_of_asking()
     assert cluster.get("pods", "db-0", "shop")
-    assert fault.staying == []
+    assert fault.remaining_pods == []
 
 
 @pytest.mark.parametrize("by", ["revert", "halt", "time"])
@@ -170,7 +172,7 @@ def test_evictions_stop_when_the_drain_ends(cluster: Any, by: str) -> None:
     elif by == "halt":
         cluster.patch("nodes", "two", {"metadata": {"annotations": {MARK: None}}, "spec": {"unschedulable": None}})
     await_end_of_asking()
-    assert (fault.staying, fault.emptied) == ([("shop", "db-0")], 0.0)
+    assert (fault.remaining_pods, fault.emptied_at) == ([("shop", "db-0")], 0.0)
 
 
 def test_a_node_that_is_cordoned_already_is_refused(cluster: Any) -> None:
@@ -232,7 +234,7 @@ def test_an_empty_node_that_was_removed_needs_no_uncordon(cluster: Any) -> None:
     cluster.delete("nodes", "two")
     fault.revert(cluster)
     assert "is removed" in fault.verify_reverted(cluster, 1)
-    assert (cluster.list("jobs"), fault.vanished) == ([], True)
+    assert (cluster.list("jobs"), fault.node_vanished) == ([], True)
 
 
 def test_a_drain_of_only_daemonset_pods_is_skipped(cluster: Any) -> None:

@@ -10,15 +10,15 @@ from typing import Any
 import pytest
 
 from holdfast.base.errors import Unknown
-from holdfast.checks.workloads.replacement import Evictions, Maintenance, one_at_a_time
+from holdfast.checks.workloads.replacement import EvictionResults, Evictions, allows_one_eviction_at_a_time
 from holdfast.faults import pods
 from holdfast.faults.proof import FaultFailed
-from holdfast.kube.authentication import SignIn
+from holdfast.kube.authentication import CredentialProvider
 from holdfast.kube.client import Cluster
-from holdfast.kube.kubeconfig import Access
+from holdfast.kube.kubeconfig import KubeContext
 from holdfast.kube.transport import ApiTransport
 from support.tests.explained import raises_explained
-from support.tests.fakes.certificates import served
+from support.tests.fakes.certificates import running_http_server
 
 Json = dict[str, Any]
 GRANTED: Json = {"kind": "Status", "code": 201}
@@ -50,9 +50,9 @@ def evicted(*answers: Json) -> pods.PodsEvicted:
             self.wfile.write(json.dumps(answer).encode())
 
     fault = pods.PodsEvicted("shop", ["a", "b"])
-    with served(Api, None) as port:
-        access = Access("test", {"server": f"http://127.0.0.1:{port}"}, {"token": "good"})
-        fault.inject(Cluster(ApiTransport(access, SignIn(access)), "test", ""))
+    with running_http_server(Api, None) as port:
+        access = KubeContext("test", {"server": f"http://127.0.0.1:{port}"}, {"token": "good"})
+        fault.inject(Cluster(ApiTransport(access, CredentialProvider(access)), "test", ""))
     return fault
 
 
@@ -78,7 +78,7 @@ def test_throttling_that_lasts_is_no_refusal(monkeypatch: pytest.MonkeyPatch) ->
 
 
 def kept(asked: Evictions) -> bool:
-    return one_at_a_time().matches(Maintenance([asked], ["site"]))
+    return allows_one_eviction_at_a_time().matches(EvictionResults([asked], ["site"]))
 
 
 def test_a_refusal_without_a_budget_never_passes() -> None:

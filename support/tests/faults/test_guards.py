@@ -12,11 +12,11 @@ import pytest
 from holdfast.base.errors import ExitCode, Refusal
 from holdfast.clusters.base import NodeFaults
 from holdfast.faults.base import FaultRunner
-from holdfast.faults.guards import RUSH, Guards
+from holdfast.faults.guards import LOAD_FAULT_KIND, Guards
 from holdfast.faults.intents import ByItself, Intent
 from holdfast.faults.nodes import NodeFault
 from holdfast.faults.pods import PodDeleted
-from support.tests.fakes.faults_fakes import PARTS, FakeCluster, machine, ready_pod, shop
+from support.tests.fakes.faults_fakes import PARTS, FakeCluster, node_object, ready_pod, shop
 from support.tests.patience import HUNG_S
 
 
@@ -112,7 +112,7 @@ def test_a_second_fault_of_the_same_run_needs_alongside() -> None:
 def test_stepped_load_counts_as_one_fault() -> None:
     cluster = shop()
     for step in range(5):
-        cluster.put("configmaps", replace(intent("run"), name=f"step-{step}", kind=RUSH).body(), "holdfast")
+        cluster.put("configmaps", replace(intent("run"), name=f"step-{step}", kind=LOAD_FAULT_KIND).body(), "holdfast")
     Guards(cluster.as_cluster(), "run").check("shop", [], alongside=True)
 
 
@@ -139,7 +139,7 @@ def test_an_unsafe_node_is_refused(name: str, word: str) -> None:
 
 def test_a_node_fault_is_refused_while_another_node_is_down() -> None:
     cluster = shop()
-    cluster.put("nodes", machine("three", ready=False))
+    cluster.put("nodes", node_object("three", ready=False))
     runner = FaultRunner(cluster.as_cluster(), Guards(cluster.as_cluster(), "run"), "run")
     with pytest.raises(Refusal, match="three is already NotReady"):
         runner.inject(power_off("two"))

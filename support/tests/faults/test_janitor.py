@@ -93,14 +93,14 @@ class World:
         self.log: list[str] = []
         self.alive = True
         self.api.leases["run-a"] = 0
-        self.janitor = Janitor(self.api, "holdfast", now=lambda: self.api.seconds, say=self.log.append)
+        self.janitor = Janitor(self.api, "holdfast", now=lambda: self.api.seconds, log=self.log.append)
 
     def let_pass(self, seconds: float) -> None:
         for _ in range(int(seconds / 2)):
             self.api.seconds += 2
             if self.alive:
                 self.api.leases["run-a"] += 1
-            self.janitor.look()
+            self.janitor.poll()
 
 
 @pytest.fixture

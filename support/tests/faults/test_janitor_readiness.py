@@ -18,9 +18,9 @@ from holdfast.faults.janitor_agent.api import HttpApi, api_server
 from holdfast.faults.janitor_agent.polling import Janitor
 from holdfast.faults.janitor_agent.readiness import FRESH_S, READY_PORT, Readiness
 from holdfast.observer.install import NotInstalled
-from holdfast.profiles.observer import Source
+from holdfast.profiles.observer import ObserverSection
 from support.tests.controls.control import fake
-from support.tests.fakes.certificates import issue, served
+from support.tests.fakes.certificates import issue, running_http_server
 from support.tests.fakes.nodes_fake import Nodes
 from support.tests.fakes.small_api import SUCCESS, _Handler
 from support.tests.faults.test_janitor import BACK, RESUME, World
@@ -70,17 +70,17 @@ def test_the_janitor_is_ready_only_after_a_recent_successful_poll(account: Path,
     clock = [0.0]
     readiness = Readiness(lambda: clock[0])
     threading.Thread(target=readiness.serve, args=(listening,), daemon=True).start()
-    with served(Api, TLS) as port:
+    with running_http_server(Api, TLS) as port:
         mender = Janitor(HttpApi(f"https://127.0.0.1:{port}", account), "holdfast")
         assert probed(listening) == 503
-        readiness.look(mender)
+        readiness.poll(mender)
         assert probed(listening) == 200
         clock[0] += FRESH_S
         assert probed(listening) == 503, "a look that hangs"
-        readiness.look(mender)
+        readiness.poll(mender)
         assert probed(listening) == 200
         (account / "token").write_text("withdrawn")
-        readiness.look(mender)
+        readiness.poll(mender)
         assert probed(listening) == 503
 
 
@@ -106,7 +106,7 @@ def test_the_janitor_works_with_the_tls_defaults_of_python_3_13(
 
     monkeypatch.setattr(ssl, "create_default_context", strict)
     monkeypatch.setenv("no_proxy", "*")
-    with served(Api, TLS, host) as port:
+    with running_http_server(Api, TLS, host) as port:
         api = HttpApi(api_server({"KUBERNETES_SERVICE_HOST": host, "KUBERNETES_SERVICE_PORT": str(port)}), account)
         assert api.list("/api/v1/pods", "")[0] == []
         assert api.command("shop", "db-0", "postgres", ["true"]) == ""
@@ -114,7 +114,7 @@ def test_the_janitor_works_with_the_tls_defaults_of_python_3_13(
 
 def test_an_api_server_with_an_untrusted_certificate_is_rejected(account: Path) -> None:
     stranger = issue("kube-apiserver", issue("other"), ["127.0.0.1"]).context()
-    with served(Api, stranger) as port, pytest.raises(OSError, match="CERTIFICATE_VERIFY_FAILED"):
+    with running_http_server(Api, stranger) as port, pytest.raises(OSError, match="CERTIFICATE_VERIFY_FAILED"):
         HttpApi(f"https://127.0.0.1:{port}", account).list("/api/v1/pods", "")
 
 
@@ -134,4 +134,4 @@ def test_a_run_is_told_why_its_janitor_is_not_ready(monkeypatch: pytest.MonkeyPa
     api.status_of, cluster = lambda *_: {}, api.cluster()
     monkeypatch.setattr(cluster, "logs", lambda *_, **__: "could not poll the API server: URLError: timed out\n")
     with pytest.raises(NotInstalled, match=r"could not revert faults \(URLError: timed out\)\. Check that"):
-        janitor.ensure(cluster, Source(), "shop", 0)
+        janitor.ensure(cluster, ObserverSection(), "shop", 0)

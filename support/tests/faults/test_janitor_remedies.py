@@ -15,9 +15,9 @@ from holdfast.faults.intents import ByDeletion
 from holdfast.faults.janitor_agent import polling
 from holdfast.faults.janitor_agent.api import HttpApi
 from holdfast.faults.janitor_agent.polling import Janitor
-from support.tests.fakes.certificates import served
+from support.tests.fakes.certificates import running_http_server
 from support.tests.fakes.kubelet_fake import real_agent
-from support.tests.fakes.observers_fakes import LOOPBACKS, NOBODY
+from support.tests.fakes.observers_fakes import CLOSED_PORT, LOOPBACKS
 from support.tests.faults.test_janitor import BACK, RESUME, FakeApi
 
 STUCK = ByDeletion("shop", "holdfast.dev/defective=true")
@@ -47,7 +47,7 @@ class Api(FakeApi):
 
 def look(api: Api) -> str:
     log: list[str] = []
-    Janitor(api, "holdfast", say=log.append).look()
+    Janitor(api, "holdfast", log=log.append).poll()
     return "\n".join(log)
 
 
@@ -56,7 +56,7 @@ def unreaching(tmp_path: Path) -> Iterator[HttpApi]:
     """The real client of an API server that cannot pass a call on to a pod."""
     (tmp_path / "token").write_text("secret")
     Listener.tokens.clear()
-    with served(Listener, None) as port:
+    with running_http_server(Listener, None) as port:
         yield HttpApi(f"http://127.0.0.1:{port}", tmp_path)
 
 
@@ -92,7 +92,7 @@ def test_an_observer_is_stopped_at_its_own_address(
 
 
 def test_the_token_goes_to_the_api_server_alone(monkeypatch: pytest.MonkeyPatch, unreaching: HttpApi) -> None:
-    with served(Listener, None) as port:
+    with running_http_server(Listener, None) as port:
         monkeypatch.setattr(polling, "OBSERVER_PORT", port)
         look(dead_run("127.0.0.1", unreaching))
     proxied = f"/api/v1/namespaces/holdfast/pods/observer-1:{port}/proxy/stop"
@@ -102,9 +102,9 @@ def test_the_token_goes_to_the_api_server_alone(monkeypatch: pytest.MonkeyPatch,
 def test_an_unreachable_observer_is_not_counted_as_notified(
     monkeypatch: pytest.MonkeyPatch, unreaching: HttpApi
 ) -> None:
-    monkeypatch.setattr(polling, "OBSERVER_PORT", NOBODY)
+    monkeypatch.setattr(polling, "OBSERVER_PORT", CLOSED_PORT)
     told = look(dead_run("127.0.0.1", unreaching))
-    assert f"observer-1 could not be stopped: http://{with_port('127.0.0.1', NOBODY)}/stop" in told
+    assert f"observer-1 could not be stopped: http://{with_port('127.0.0.1', CLOSED_PORT)}/stop" in told
 
 
 def test_no_pod_is_called_directly_while_the_api_server_reaches_it() -> None:

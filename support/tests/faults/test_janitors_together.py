@@ -12,7 +12,7 @@ import pytest
 
 from holdfast.faults.janitor_agent import polling
 from holdfast.faults.janitor_agent.api import HttpApi
-from holdfast.faults.janitor_agent.polling import SILENT_S, Janitor
+from holdfast.faults.janitor_agent.polling import LEASE_TIMEOUT_S, Janitor
 from support.tests.fakes.kubelet_fake import real_agent
 from support.tests.fakes.nodes_fake import READY
 from support.tests.faults.test_janitor import RESUME, FakeApi
@@ -41,8 +41,8 @@ class Shared(FakeApi):
 def after_death(api: Shared, name: str) -> list[str]:
     log: list[str] = []
     janitor = Janitor(api, "holdfast", lambda: api.seconds, log.append, name)
-    for api.seconds in (0.0, SILENT_S, SILENT_S + 1):
-        janitor.look()
+    for api.seconds in (0.0, LEASE_TIMEOUT_S, LEASE_TIMEOUT_S + 1):
+        janitor.poll()
     return log
 
 

@@ -98,7 +98,7 @@ def kept(*statuses: int) -> RunLease:
 @pytest.mark.parametrize("statuses", [(401,) * 6, (0, *(403, 401) * 3), (404,)])
 def test_a_run_whose_renewals_are_rejected_injects_no_more_faults(statuses: tuple[int, ...]) -> None:
     cluster = FakeCluster()
-    runner = FaultRunner(cluster.as_cluster(), Guards(cluster.as_cluster(), "a"), "a", kept(*statuses).demand)
+    runner = FaultRunner(cluster.as_cluster(), Guards(cluster.as_cluster(), "a"), "a", kept(*statuses).require_held)
     with pytest.raises(Refusal, match=r"Inconclusive: this run could not renew its Lease \(Refused"):
         runner.inject(Sweep("shop"))
     assert cluster.mutations == []
@@ -106,7 +106,7 @@ def test_a_run_whose_renewals_are_rejected_injects_no_more_faults(statuses: tupl
 
 @pytest.mark.parametrize("statuses", [(0,) * 9, (*(401,) * 5, 0, 401), (*(403,) * 5, 200, 403)])
 def test_an_api_server_that_is_down_or_starting_does_not_end_the_run(statuses: tuple[int, ...]) -> None:
-    kept(*statuses).demand()
+    kept(*statuses).require_held()
 
 
 def test_halt_stops_a_run_that_lives() -> None:
@@ -114,9 +114,9 @@ def test_halt_stops_a_run_that_lives() -> None:
     run = RunLease(cluster.as_cluster(), "a")
     run.acquire()
     try:
-        run.demand_now()
+        run.refresh_and_require_held()
         assert stop_runs(cluster.as_cluster()) == ["run a will stop, if it is still running"]
         with pytest.raises(Refusal, match="stopped with `holdfast halt`"):
-            run.demand_now()
+            run.refresh_and_require_held()
     finally:
         run.release()

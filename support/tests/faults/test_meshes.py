@@ -9,12 +9,12 @@ from typing import Any
 import pytest
 
 from holdfast.base.errors import Skipped
-from holdfast.faults.node_agent.effects import PodsCutOff, both_ways
+from holdfast.faults.node_agent.effects import PodsCutOff, bidirectional_rules
 from holdfast.kube.meshes import USE_WAYPOINT
 from holdfast.profiles import load_profile
-from holdfast.profiles.live import completed
+from holdfast.profiles.live import complete_from_cluster
 from support.tests.fakes.faults_fakes import FakeCluster, ready_pod
-from support.tests.faults.node_agent.lab import HANDS
+from support.tests.faults.node_agent.lab import JOB_SETTINGS
 from support.tests.profiles.test_settings import written
 
 AMBIENT = {"ambient.istio.io/redirection": "enabled"}
@@ -24,7 +24,7 @@ cluster: {namespace: shop}
 workloads: {server: {deployment: web}}
 web: {site: {url: "http://web", workloads: [server]}}
 """
-TO_DATABASE = both_ways(1, addresses=["10.96.0.5"])
+TO_DATABASE = bidirectional_rules(1, addresses=["10.96.0.5"])
 
 
 @pytest.mark.parametrize(
@@ -35,7 +35,7 @@ TO_DATABASE = both_ways(1, addresses=["10.96.0.5"])
         (AMBIENT, {"shop": "waypoint", "web": "none"}, TO_DATABASE, "db"),
         (AMBIENT, {"shop": "waypoint", "web": "none", "db": "none"}, TO_DATABASE, ""),
         (AMBIENT, {"other": "waypoint"}, TO_DATABASE, ""),
-        (AMBIENT, {"shop": "waypoint"}, both_ways(1), ""),
+        (AMBIENT, {"shop": "waypoint"}, bidirectional_rules(1), ""),
         ({}, {"shop": "waypoint"}, TO_DATABASE, ""),
     ],
 )
@@ -54,7 +54,7 @@ def test_a_partition_that_a_waypoint_would_bypass_is_skipped(
         )
     told = f"Service {skipped_for} passes an Istio waypoint.*{USE_WAYPOINT}=none"
     with pytest.raises(Skipped, match=told) if skipped_for else nullcontext():
-        plan = PodsCutOff(HANDS, "shop", ["web-0"], 9, "cut off", rules).plan_of(cluster.as_cluster(), pod)
+        plan = PodsCutOff(JOB_SETTINGS, "shop", ["web-0"], 9, "cut off", rules).plan_of(cluster.as_cluster(), pod)
         assert plan["rules"][-2:] == rules
 
 
@@ -78,4 +78,4 @@ def test_crashes_and_hangs_aim_at_the_application_and_not_at_the_sidecar_before_
     cluster, spec = FakeCluster(), {"selector": {"matchLabels": {"app": "web"}}, "template": template}
     cluster.put("deployments", {"metadata": {"name": "web"}, "spec": spec}, "shop")
     profile = written(tmp_path, PROFILE)
-    assert completed(load_profile(profile), cluster.as_cluster()).entry("server").container == chosen
+    assert complete_from_cluster(load_profile(profile), cluster.as_cluster()).entry("server").container == chosen

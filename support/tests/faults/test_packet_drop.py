@@ -12,7 +12,7 @@ import pytest
 from hamcrest import equal_to
 
 from holdfast.base.waiting import eventually
-from holdfast.faults.processes import Place
+from holdfast.faults.processes import ContainerRef
 from holdfast.faults.proof import FaultFailed
 from holdfast.kube.execution import ExecResult
 from holdfast_examples.persys_cloud.binding.packet_drop import PacketsDropped
@@ -50,7 +50,7 @@ class Shell:
 
 def cut(folder: Path, seconds: float, dropped: int = 3) -> tuple[PacketsDropped, Any]:
     fault, shell = (
-        PacketsDropped(Place("cloud", "a", "engine"), [("10.0.0.1", 8080)], [8084], seconds),
+        PacketsDropped(ContainerRef("cloud", "a", "engine"), [("10.0.0.1", 8080)], [8084], seconds),
         Shell(folder, dropped),
     )
     fault.inject(cast(Any, shell))

@@ -12,8 +12,8 @@ from holdfast.base.errors import Refusal
 from holdfast.clients.reachability import ConnectionTarget
 from holdfast.faults.base import FaultRunner
 from holdfast.faults.intents import ByPatch
-from holdfast.faults.policies import ConnectionKill, PolicyPartition, without
-from holdfast.faults.processes import Place
+from holdfast.faults.policies import ConnectionKill, PolicyPartition, rule_excluding_pods
+from holdfast.faults.processes import ContainerRef
 from holdfast.kube.execution import ExecResult
 from holdfast.kube.selectors import selects
 from support.tests.fakes.faults_fakes import FakeCluster
@@ -45,7 +45,7 @@ def let_in(rule: dict[str, Any]) -> list[dict[str, str]]:
 )
 def test_all_but_the_partitioned_pods_are_still_admitted(selector: dict[str, Any]) -> None:
     rule = {"ports": [{"port": 5432}], "from": [{"podSelector": selector}, OTHERS]}
-    cut = without(rule, WEB)
+    cut = rule_excluding_pods(rule, WEB)
     assert let_in(cut) == [labels for labels in let_in(rule) if labels != WEB]
     assert cut["ports"] == rule["ports"]
 
@@ -53,7 +53,7 @@ def test_all_but_the_partitioned_pods_are_still_admitted(selector: dict[str, Any
 def test_namespace_ip_block_and_allow_all_rules_are_unchanged() -> None:
     rules: list[dict[str, Any]] = [{"from": [ELSEWHERE, ADDRESS, OTHERS]}, {"ports": [{"port": 1}]}, {"from": []}]
     for rule in rules:
-        assert without(rule, WEB) == rule
+        assert rule_excluding_pods(rule, WEB) == rule
 
 
 class Network:
@@ -85,9 +85,9 @@ def policy(name: str, labels: dict[str, str], rules: list[Any]) -> dict[str, Any
 
 
 def cut_off() -> PolicyPartition:
-    store = ConnectionKill(Place("shop", "store-0", "store"), ["end"])
+    store = ConnectionKill(ContainerRef("shop", "store-0", "store"), ["end"])
     way = ConnectionTarget("store-0", "10.0.0.1", 5432, "sql")
-    return PolicyPartition([Place("shop", "web-0", "web")], WEB, [way], STORE, [store], 30.0)
+    return PolicyPartition([ContainerRef("shop", "web-0", "web")], WEB, [way], STORE, [store], 30.0)
 
 
 def test_a_partition_kills_connections_and_restores_the_policy() -> None:

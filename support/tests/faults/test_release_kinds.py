@@ -11,9 +11,9 @@ from holdfast.base.errors import Refusal
 from holdfast.faults.halt import halt
 from holdfast.faults.intents import ByDeletion, ByPatch, read_all
 from holdfast.faults.proof import FaultFailed
-from holdfast.faults.releases import DEFECTIVE, Released, rolled_out
+from holdfast.faults.releases import DEFECTIVE, RolloutFault, rolled_out
 from holdfast.kube import Json
-from holdfast.kube.rollouts import gap_in_rollout, why_not_released
+from holdfast.kube.rollouts import rollout_downtime_cause, why_cannot_roll_out
 from holdfast.profiles.workload import WorkloadSection
 from support.tests.fakes.faults_fakes import FakeCluster, shop, waiting_pod
 from support.tests.faults.test_releases import CHANGE, TEMPLATE, WHOLE, NoMachines, runner
@@ -42,8 +42,8 @@ def templates(cluster: FakeCluster, kind: str) -> list[Json]:
     return [body["spec"]["template"] for body in cluster.list(kind, "shop")]
 
 
-def release(kind: str, change: Json = CHANGE, *others: str) -> Released:
-    return Released("shop", "till", change, "version 2", 400, workload=kind, others=others)
+def release(kind: str, change: Json = CHANGE, *others: str) -> RolloutFault:
+    return RolloutFault("shop", "till", change, "version 2", 400, workload=kind, other_workloads=others)
 
 
 @pytest.mark.parametrize(
@@ -145,10 +145,10 @@ def test_a_self_heal_that_leaves_the_label_is_noticed() -> None:
     cluster.put("pods", waiting_pod("till-1", DEFECTIVE, MISSING), "shop")
     faults = runner(cluster)
     faults.inject(release("deployments", BROKEN), within=0.1)
-    faults.demand_effect()
+    faults.require_faults_in_effect()
     cluster.objects["deployments", "shop", "till"]["spec"]["template"] = BROKEN | TEMPLATE
     with pytest.raises(Refusal, match=r"Inconclusive: another actor, .* reverted the fault in till"):
-        faults.demand_effect()
+        faults.require_faults_in_effect()
 
 
 @pytest.mark.parametrize("kind", ["deployments", "daemonsets"])
@@ -174,11 +174,11 @@ def test_a_strategy_that_stops_all_pods_is_named(kind: str, replicas: int, rolli
     body["spec"] |= {"updateStrategy": {"rollingUpdate": rolling}} | (
         {} if kind == "daemonsets" else {"replicas": replicas}
     )
-    assert gap_in_rollout(body) == told
+    assert rollout_downtime_cause(body) == told
 
 
 def why_not(cluster: FakeCluster, **entry: Any) -> str:
-    return why_not_released(cluster.as_cluster(), "shop", WorkloadSection.model_validate(entry))
+    return why_cannot_roll_out(cluster.as_cluster(), "shop", WorkloadSection.model_validate(entry))
 
 
 @pytest.mark.parametrize("kind", ["statefulsets", "daemonsets"])

@@ -12,10 +12,10 @@ from holdfast.checks.workloads.rollout import missing_image
 from holdfast.faults.base import Fault, FaultRunner
 from holdfast.faults.guards import Guards
 from holdfast.faults.halt import halt
-from holdfast.faults.intents import ByPatch, Intent, name_of, read_all
+from holdfast.faults.intents import ByPatch, Intent, intent_name, read_all
 from holdfast.faults.pods import PodsDeleted, PodsEvicted
 from holdfast.faults.proof import FaultFailed
-from holdfast.faults.releases import Released, rolled_out
+from holdfast.faults.releases import RolloutFault, rolled_out
 from holdfast.faults.sizes import ScaledDown
 from holdfast.kube.errors import ApiError
 from support.tests.fakes.faults_fakes import FakeCluster, shop
@@ -44,8 +44,8 @@ def runner(cluster: FakeCluster) -> FaultRunner:
     return FaultRunner(cluster.as_cluster(), Guards(cluster.as_cluster(), "run"), "run")
 
 
-def release() -> Released:
-    return Released("shop", "till", CHANGE, "version 2", 400)
+def release() -> RolloutFault:
+    return RolloutFault("shop", "till", CHANGE, "version 2", 400)
 
 
 def test_a_release_is_recorded_with_its_revert_and_rolled_back() -> None:
@@ -106,23 +106,23 @@ def test_a_release_reverted_by_another_actor_is_inconclusive(fault: Fault) -> No
     cluster = deployed()
     faults, before = runner(cluster), cluster.get("deployments", "till", "shop")
     injection = faults.inject(fault, within=0.1)
-    faults.demand_effect()
+    faults.require_faults_in_effect()
     cluster.objects["deployments", "shop", "till"]["spec"] = before["spec"]
     with pytest.raises(Refusal, match=r"another actor, .*GitOps.* reverted the fault in till"):
-        faults.demand_effect()
+        faults.require_faults_in_effect()
     faults.open = [replace(injection, until=0.0)]  # the janitor may have done it
-    faults.demand_effect()
+    faults.require_faults_in_effect()
 
 
 def test_a_release_reverted_before_its_proof_is_inconclusive(monkeypatch: pytest.MonkeyPatch) -> None:
     cluster = deployed()
-    before, verify = cluster.get("deployments", "till", "shop")["spec"], Released.verify_injected
+    before, verify = cluster.get("deployments", "till", "shop")["spec"], RolloutFault.verify_injected
 
     def too_late(*given: Any) -> str:
         cluster.objects["deployments", "shop", "till"]["spec"] = before
         return verify(*given)
 
-    monkeypatch.setattr(Released, "verify_injected", too_late)
+    monkeypatch.setattr(RolloutFault, "verify_injected", too_late)
     with pytest.raises(Refusal, match=r"another actor, .*GitOps.* reverted the fault in till"):
         runner(cluster).inject(release(), within=0.1)
     assert read_all(cluster.as_cluster()) == []
@@ -140,7 +140,7 @@ def test_a_release_reverted_at_once_is_inconclusive(fault: Fault) -> None:
 def test_a_release_that_changes_nothing_is_blamed_on_nobody_else() -> None:
     cluster = deployed()
     with pytest.raises(Refusal, match="releasing the same again did not change the pod template of till"):
-        runner(cluster).inject(Released("shop", "till", TEMPLATE, "the same again", 400), within=0.1)
+        runner(cluster).inject(RolloutFault("shop", "till", TEMPLATE, "the same again", 400), within=0.1)
     assert read_all(cluster.as_cluster()) == []
 
 
@@ -176,7 +176,7 @@ def test_halt_rolls_a_release_back() -> None:
 
 def test_halt_reverts_the_last_fault_of_a_run_first() -> None:
     made = [
-        Intent(name_of("a", number, "shop-2"), "a", f"number {number}", "till", "", 60, []) for number in (2, 10, 9)
+        Intent(intent_name("a", number, "shop-2"), "a", f"number {number}", "till", "", 60, []) for number in (2, 10, 9)
     ]
     told = halt(deployed().as_cluster(), NoMachines(), made)  # type: ignore[arg-type]
     assert [line.split()[1] for line in told] == ["10", "9", "2"]
@@ -205,7 +205,7 @@ def test_a_complete_rollout_is_recognised(status: dict[str, int], whole: bool) -
 
 def test_the_refusal_of_a_second_eviction_is_recorded() -> None:
     cluster = shop()
-    cluster.kept = {"db-1": 429}
+    cluster.eviction_statuses = {"db-1": 429}
     fault = PodsEvicted("shop", ["db-0", "db-1"])
     injection = runner(cluster).inject(fault, within=0.1)
     assert fault.refused == {"db-1": "the budget needs it"}
@@ -235,7 +235,7 @@ def test_both_evictions_may_be_granted() -> None:
 
 def test_other_eviction_errors_are_raised() -> None:
     cluster = shop()
-    cluster.kept = {"db-0": 500}
+    cluster.eviction_statuses = {"db-0": 500}
     with pytest.raises(ApiError):
         runner(cluster).inject(PodsEvicted("shop", ["db-0", "db-1"]), within=0.1)
     assert read_all(cluster.as_cluster()) == []

@@ -15,7 +15,7 @@ from holdfast.faults.halt import halt
 from holdfast.faults.intents import ByPatch, InContainer, read_all
 from holdfast.faults.nodes import ClusterPowerOff, NodeFault
 from holdfast.faults.pods import PodDeleted
-from holdfast.faults.processes import Place, ProcessesFrozen
+from holdfast.faults.processes import ContainerRef, ProcessesFrozen
 from holdfast.faults.proof import FaultFailed
 from holdfast.kube.errors import ApiError, Unreachable
 from holdfast.kube.execution import ExecResult
@@ -25,10 +25,10 @@ from holdfast.stores.postgres.cluster import SERVER
 from holdfast.stores.postgres.divergence import DatabaseDiverged
 from holdfast.stores.postgres.managers.patroni.kind import SUPERVISOR
 from holdfast.stores.postgres.managers.patroni.switchover import PatroniSwitchover, PatroniSwitchoverRequest
-from holdfast.stores.redis.switchover import SentinelFailover, _is_suitable
+from holdfast.stores.redis.switchover import SentinelFailover, _is_promotable
 from support.tests.fakes.faults_fakes import FakeCluster, shop
 
-PLACE = Place("shop", "db-0", "postgres")
+PLACE = ContainerRef("shop", "db-0", "postgres")
 
 
 class Marks:
@@ -207,7 +207,9 @@ def test_a_switchover_is_proved_by_the_new_primary() -> None:
         return ExecResult("", "", 0)
 
     cluster.answer = answer
-    injection = runner(cluster).inject(PatroniSwitchover(PLACE, "db-0", "db-1", leads=lambda: leader[0]), within=0.1)
+    injection = runner(cluster).inject(
+        PatroniSwitchover(PLACE, "db-0", "db-1", read_primary=lambda: leader[0]), within=0.1
+    )
     assert injection.proof == "db-1 has replaced db-0 as the primary"
 
 
@@ -236,13 +238,13 @@ def test_a_refused_cache_failover_is_reported() -> None:
     ],
 )
 def test_the_master_is_moved_only_when_a_follower_could_take_over(flags: str, link: str, good: bool) -> None:
-    assert _is_suitable(["name", "redis-1", "flags", flags, "master-link-status", link]) == good
+    assert _is_promotable(["name", "redis-1", "flags", flags, "master-link-status", link]) == good
 
 
 def test_a_refused_switchover_is_a_result() -> None:
     cluster = shop()
     cluster.answer = lambda pod, command: ExecResult("", "no good candidates", 22)
-    injection = runner(cluster).inject(PatroniSwitchoverRequest(PLACE, "db-0", leads=lambda: "db-0"))
+    injection = runner(cluster).inject(PatroniSwitchoverRequest(PLACE, "db-0", read_primary=lambda: "db-0"))
     assert "no good candidates" in injection.proof
 
 
@@ -261,7 +263,7 @@ def test_an_authentication_error_is_not_a_refused_switchover(tmp_path: Path) -> 
     cluster = shop()
     cluster.answer = answer
     with pytest.raises(FaultFailed, match="error: 401 no auth header received"):
-        runner(cluster).inject(PatroniSwitchoverRequest(PLACE, "db-0", leads=lambda: "db-0"))
+        runner(cluster).inject(PatroniSwitchoverRequest(PLACE, "db-0", read_primary=lambda: "db-0"))
 
 
 def test_diverging_rows_are_proved_and_written_only_to_a_primary() -> None:
@@ -279,7 +281,7 @@ def test_a_pod_is_gone_only_when_its_node_confirms_it() -> None:
     """With no notice at all a successor could use the volume beside it."""
     cluster = shop()
     runner(cluster).inject(PodDeleted("shop", "db-0", by_force=True))
-    assert set(cluster.notices) == {1}
+    assert set(cluster.grace_periods) == {1}
 
 
 def test_a_cluster_power_off_records_how_to_restore_every_node() -> None:

@@ -10,7 +10,7 @@ from holdfast.faults import scripts
 from holdfast.faults.scripts import Processes
 from holdfast.stores.postgres.cluster import SERVER
 from holdfast.stores.postgres.managers.patroni.kind import SUPERVISOR
-from holdfast.stores.redis.cluster import SERVER as REDIS_SERVER
+from holdfast.stores.redis.cluster import SERVER_PROCESSES as REDIS_SERVER
 from support.tests.fakes.pid_namespace import PYTHON, container, needs_root
 
 pytestmark = [pytest.mark.servers, needs_root]

@@ -8,26 +8,26 @@ from types import SimpleNamespace
 import pytest
 
 from holdfast.base.errors import Skipped
-from holdfast.clients.reachability import ConnectionTarget, Outcome, knock, try_targets
+from holdfast.clients.reachability import ConnectionOutcome, ConnectionTarget, try_targets, try_tcp_connects
 from holdfast.faults import janitor
 from holdfast.faults.base import DeniedMidway, FaultRunner
-from holdfast.faults.changes import Change
+from holdfast.faults.changes import SpecChange
 from holdfast.faults.crashes.ephemeral import pull_warning
 from holdfast.faults.guards import Guards
 from holdfast.faults.janitor_agent.api import HttpApi
-from holdfast.faults.node_agent.job import ArmedJob, placed_on
+from holdfast.faults.node_agent.job import ArmedJob, agent_pod_settings
 from holdfast.faults.pods import PodsDeleted
 from holdfast.kube import ApiError, Cluster
-from holdfast.kube.admission import NotAdmitted, denial
+from holdfast.kube.admission import NotAdmitted, denial_message
 from holdfast.observer import agents
 from holdfast.observer.placement import CONTROL_PLANE, Placement
-from holdfast.profiles.observer import Source
+from holdfast.profiles.observer import ObserverSection
 from holdfast.runner.dry_runs import DryRuns
 from holdfast.runner.in_cluster import agent as in_cluster
-from holdfast.runner.in_cluster.job import Job
+from holdfast.runner.in_cluster.job import RunnerJob
 from support.tests.fakes.api_fake import FakeApi
 from support.tests.fakes.faults_fakes import Sweep, shop
-from support.tests.fakes.jobs_fake import WithJobs
+from support.tests.fakes.jobs_fake import FakeJobCluster
 from support.tests.fakes.small_api import make_certificate, small_api
 from support.tests.patience import HUNG_S
 
@@ -50,7 +50,7 @@ DENIED = ApiError(400, "refused", WEBHOOK)
     ],
 )
 def test_only_permanent_rejections_count_as_denials(status, message, denied):
-    assert denial(ApiError(status, "refused", message)) == (" ".join(message.split()) if denied else "")
+    assert denial_message(ApiError(status, "refused", message)) == (" ".join(message.split()) if denied else "")
 
 
 def runner(cluster):
@@ -59,7 +59,7 @@ def runner(cluster):
 
 def test_a_fault_of_several_calls_does_not_begin_if_one_would_be_denied():
     cluster = shop()
-    cluster.denying["delete"] = DENIED
+    cluster.dry_run_errors["delete"] = DENIED
     with pytest.raises(NotAdmitted, match=r"team is missing\): have this account exempted") as skip:
         runner(cluster).inject(PodsDeleted("shop", ["db-0"]))
     assert (cluster.mutations, skip.type) == ([], NotAdmitted)
@@ -67,7 +67,7 @@ def test_a_fault_of_several_calls_does_not_begin_if_one_would_be_denied():
 
 def test_other_dry_run_errors_do_not_block_the_fault():
     cluster = shop()
-    cluster.denying["delete"] = ApiError(400, "refused", 'admission webhook "old" does not support dry run')
+    cluster.dry_run_errors["delete"] = ApiError(400, "refused", 'admission webhook "old" does not support dry run')
     runner(cluster).inject(PodsDeleted("shop", ["db-0"]))
     assert "delete pods db-0" in cluster.mutations
 
@@ -85,8 +85,8 @@ def test_a_dry_run_is_no_injection_of_a_subclass():
 
 def test_the_exemption_for_a_patch_includes_the_janitor():
     cluster = shop()
-    cluster.denying["patch"] = DENIED
-    change = Change("shop", "deployments", {"metadata": {"name": "web"}, "spec": {"replicas": 2}}, "replicas", 0)
+    cluster.dry_run_errors["patch"] = DENIED
+    change = SpecChange("shop", "deployments", {"metadata": {"name": "web"}, "spec": {"replicas": 2}}, "replicas", 0)
     with pytest.raises(NotAdmitted, match="have this account and the ServiceAccount holdfast/janitor exempted"):
         change.rehearse(cluster.dry())
 
@@ -95,13 +95,13 @@ def test_the_exemption_for_a_patch_includes_the_janitor():
 def test_the_check_reports_a_dry_run_that_admission_did_not_answer(status, message, told):
     api = FakeApi()
     api.failing["eviction"] = ApiError(status, "refused", message)
-    dry = DryRuns(api.cluster(), Source(), "shop")
+    dry = DryRuns(api.cluster(), ObserverSection(), "shop")
     dry.eviction("db-0")
-    assert any(message in line for line in dry.untried) == told
+    assert any(message in line for line in dry.unchecked) == told
 
 
 def test_a_job_waits_for_a_webhook_that_is_down():
-    class Waiting(WithJobs):
+    class Waiting(FakeJobCluster):
         down = True
 
         def list(self, kind, *words, **more):
@@ -111,7 +111,7 @@ def test_a_job_waits_for_a_webhook_that_is_down():
             return [] if self.down else super().list(kind, *words, **more)
 
     cluster = Waiting()
-    ArmedJob("agent", "run", Source()).start(cluster.as_cluster(), {"seconds": 1}, *placed_on("one"))
+    ArmedJob("agent", "run", ObserverSection()).start(cluster.as_cluster(), {"seconds": 1}, *agent_pod_settings("one"))
     assert not cluster.down
 
 
@@ -127,7 +127,7 @@ def test_a_plugins_fault_that_is_denied_is_a_skip_and_leaves_no_record():
 
 
 def test_requests_go_to_the_jobs_own_container_and_not_its_sidecar():
-    class Meshed(WithJobs):
+    class Meshed(FakeJobCluster):
         def list(self, kind, *words, **more):
             found = super().list(kind, *words, **more)
             for pod in found if kind == "pods" else ():
@@ -138,15 +138,17 @@ def test_requests_go_to_the_jobs_own_container_and_not_its_sidecar():
             return f"impossible: asked in {container}"
 
     with pytest.raises(Skipped, match="asked in agent"):
-        ArmedJob("agent", "run", Source()).start(Meshed().as_cluster(), {"seconds": 1}, *placed_on("one"))
+        ArmedJob("agent", "run", ObserverSection()).start(
+            Meshed().as_cluster(), {"seconds": 1}, *agent_pod_settings("one")
+        )
 
 
 def test_the_observer_may_join_a_mesh_and_what_sends_no_traffic_does_not():
     workloads = {
-        "observer": agents.WORKLOAD._objects(Source())[-1],
-        "janitor": janitor.WORKLOAD._objects(Source())[-1],
-        "agent": ArmedJob("agent", "run", Source()).body({"seconds": 1}, {}, {}),
-        "suite": Job(None, "suite").body(Source()),
+        "observer": agents.WORKLOAD._objects(ObserverSection())[-1],
+        "janitor": janitor.WORKLOAD._objects(ObserverSection())[-1],
+        "agent": ArmedJob("agent", "run", ObserverSection()).body({"seconds": 1}, {}, {}),
+        "suite": RunnerJob(None, "suite").body(ObserverSection()),
     }
     for name, body in workloads.items():
         metadata = body["spec"]["template"]["metadata"]
@@ -156,7 +158,7 @@ def test_the_observer_may_join_a_mesh_and_what_sends_no_traffic_does_not():
 
 @pytest.mark.parametrize("labels", [{}, {CONTROL_PLANE: ""}], ids=["managed", "own"])
 def test_the_janitor_prefers_the_control_plane_only_where_there_is_one(labels):
-    api, workload = FakeApi(), janitor.WORKLOAD._objects(Source())[-1]
+    api, workload = FakeApi(), janitor.WORKLOAD._objects(ObserverSection())[-1]
     api.put("nodes", "one", metadata={"labels": labels})
     janitor.prefer_control_plane(api.cluster(), workload)
     assert (CONTROL_PLANE in str(workload["spec"]["template"]["spec"].get("affinity"))) == bool(labels)
@@ -168,10 +170,10 @@ def test_with_only_fargate_nodes_what_needs_the_observer_is_skipped():
         "nodes", "a", metadata={"labels": {"kubernetes.io/os": "linux", "eks.amazonaws.com/compute-type": "fargate"}}
     )
     with pytest.raises(Skipped, match=r"Fargate.*add a regular Linux node"):
-        agents.install(api.cluster(), Source(), [], 1.0)
+        agents.install(api.cluster(), ObserverSection(), [], 1.0)
     assert api.mutating == []
     api.put("nodes", "b", metadata={"labels": {"kubernetes.io/os": "linux"}})
-    agents.demand_node(Placement.of(api.cluster(), ()))
+    agents.require_eligible_node(Placement.from_cluster(api.cluster(), ()))
 
 
 @pytest.mark.parametrize(
@@ -180,8 +182,8 @@ def test_with_only_fargate_nodes_what_needs_the_observer_is_skipped():
 )
 def test_a_pod_without_the_pull_secret_is_warned_of_where_the_kubelet_verifies_pulls(version, secret, own, warned):
     cluster, pod = SimpleNamespace(version=lambda: version), {"spec": {"imagePullSecrets": [{"name": own}]}}
-    assert ("imagePullSecrets" in pull_warning(cluster, pod, Source(image="a", pull_secret=secret))) == warned
-    assert pull_warning(cluster, pod, Source(image="a")) == ""
+    assert ("imagePullSecrets" in pull_warning(cluster, pod, ObserverSection(image="a", pull_secret=secret))) == warned
+    assert pull_warning(cluster, pod, ObserverSection(image="a")) == ""
 
 
 @pytest.fixture
@@ -210,7 +212,7 @@ def test_the_janitor_bypasses_the_proxy(tmp_path):
 @pytest.mark.usefixtures("proxied")
 def test_an_in_cluster_run_bypasses_the_proxy_only_for_the_api_server(monkeypatch):
     monkeypatch.setenv("KUBERNETES_SERVICE_HOST", "192.0.2.1")
-    assert in_cluster._past_proxy() == dict.fromkeys(("no_proxy", "NO_PROXY"), "198.19.0.0/16,192.0.2.1")
+    assert in_cluster._no_proxy_variables() == dict.fromkeys(("no_proxy", "NO_PROXY"), "198.19.0.0/16,192.0.2.1")
 
 
 @pytest.mark.servers
@@ -220,10 +222,10 @@ def test_connections_from_a_pod_bypass_the_proxy():
         return subprocess.run(command, capture_output=True, text=True, check=False)
 
     with small_api() as server:
-        for trying in (try_targets, knock):
+        for trying in (try_targets, try_tcp_connects):
             ways = [ConnectionTarget("site", "127.0.0.1", server.port)]
             (tried,) = trying(SimpleNamespace(exec=execute), "shop", "pod", None, ways, HUNG_S)
-            assert tried.outcome is Outcome.ANSWERED
+            assert tried.outcome is ConnectionOutcome.ANSWERED
 
 
 def test_a_kubeconfig_that_verifies_no_certificate_brings_no_warnings(tmp_path):

@@ -19,12 +19,12 @@ from holdfast.faults.intents import ByItself, Intent
 from holdfast.faults.lease import LABEL, RunLease
 from holdfast.faults.nodes import NodeFault
 from holdfast.faults.pods import PodDeleted
-from holdfast.faults.processes import Place, ProcessesFrozen
+from holdfast.faults.processes import ContainerRef, ProcessesFrozen
 from holdfast.faults.proof import FaultFailed
 from holdfast.kube.errors import Unreachable, error_for
 from holdfast.profiles import Profile
-from holdfast.profiles.differences import Lacks
-from holdfast.runner.equipment import guards_of, open_fault_session
+from holdfast.profiles.overrides import Lacks
+from holdfast.runner.cluster_setup import create_guards, open_fault_session
 from holdfast.stores.postgres.cluster import SERVER
 from holdfast.stores.postgres.managers.patroni.kind import SUPERVISOR
 from support.tests.fakes.api_fake import FakeApi
@@ -82,8 +82,8 @@ class Untouched:
         return called
 
 
-def place(number: int, namespace: str = NS) -> Place:
-    return Place(namespace, f"db-{number}", "postgres")
+def place(number: int, namespace: str = NS) -> ContainerRef:
+    return ContainerRef(namespace, f"db-{number}", "postgres")
 
 
 def deleted(pod: str = "db-0", namespace: str = NS) -> Fault:
@@ -350,7 +350,7 @@ def test_every_unsafe_situation_is_refused_without_one_mutating_call(case: Case)
     api = safe()
     case.spoil(api)
     cluster = api.cluster(case.context)
-    runner = FaultRunner(cluster, guards_of(cluster, profile(case), RUN), RUN)
+    runner = FaultRunner(cluster, create_guards(cluster, profile(case), RUN), RUN)
     refused(lambda: runner.inject(case.fault, alongside=case.alongside), api, case.words)
     assert cluster.mutations == []
 
@@ -358,7 +358,7 @@ def test_every_unsafe_situation_is_refused_without_one_mutating_call(case: Case)
 def let_through(api: FakeApi, fault: Fault, described: Profile) -> None:
     """Fails unless the guards let a fault through to its first change."""
     cluster = api.cluster()
-    runner = FaultRunner(cluster, guards_of(cluster, described, RUN), RUN)
+    runner = FaultRunner(cluster, create_guards(cluster, described, RUN), RUN)
     with pytest.raises((AssertionError, TypeError, FaultFailed)) as caught:  # the server in memory carries nothing out
         runner.inject(fault, within=0.1)
     assert not isinstance(caught.value, Refusal), caught.value

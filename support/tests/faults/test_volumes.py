@@ -14,9 +14,9 @@ from holdfast.base.errors import Refusal
 from holdfast.faults.halt import halt
 from holdfast.faults.intents import InContainer, read_all
 from holdfast.faults.node_agent.program import mounts
-from holdfast.faults.processes import Place
+from holdfast.faults.processes import ContainerRef
 from holdfast.faults.proof import FaultFailed
-from holdfast.faults.volumes import VolumeFull, lacking
+from holdfast.faults.volumes import VolumeFull, why_cannot_fill
 from holdfast.kube.execution import ExecResult
 from support.tests.fakes.faults_fakes import FakeCluster, ready_pod, shop
 from support.tests.faults.test_runner import OnPlatform, runner
@@ -67,7 +67,7 @@ def with_volume(disk: Disk, claim: str | None = "data-db-0", **mount: str) -> Fa
 
 
 def full() -> VolumeFull:
-    return VolumeFull(Place("shop", "db-0", "postgres"), FOLDER, 30.0)
+    return VolumeFull(ContainerRef("shop", "db-0", "postgres"), FOLDER, 30.0)
 
 
 def test_a_volume_is_filled_and_its_space_given_back() -> None:
@@ -137,7 +137,7 @@ def test_a_volume_that_may_share_its_disk_is_never_filled(size: int, line: str, 
     ],
 )
 def test_sharing_is_detected_from_the_nodes_mounts(points: list[str], why: str) -> None:
-    (own,) = mounts.parsed(f"1 1 {OWN}")
+    (own,) = mounts.parse_mountinfo(f"1 1 {OWN}")
     node = [replace(own, point=point) for point in points]
     assert mounts.why_shared(own, GIB, {"claimed": GIB, "sub_path": "", "folders": []}, [own], node) == why
 
@@ -165,12 +165,14 @@ def test_files_of_an_earlier_fault_are_noticed() -> None:
 
 
 def test_only_a_shared_volume_is_a_reason_to_skip() -> None:
-    place = Place("shop", "db-0", "postgres")
-    assert "not have the size of its PVC" in lacking(with_volume(Disk(size=80 * GIB)).as_cluster(), place, FOLDER)
+    place = ContainerRef("shop", "db-0", "postgres")
+    assert "not have the size of its PVC" in why_cannot_fill(
+        with_volume(Disk(size=80 * GIB)).as_cluster(), place, FOLDER
+    )
     left = Disk()
     left.full = True
     for disk in (Disk(), left):
-        assert lacking(with_volume(disk).as_cluster(), place, FOLDER) == ""
+        assert why_cannot_fill(with_volume(disk).as_cluster(), place, FOLDER) == ""
 
 
 def test_halt_waits_for_the_replacement_of_a_missing_pod() -> None:
@@ -192,7 +194,7 @@ def test_halt_waits_for_the_replacement_of_a_missing_pod() -> None:
 @pytest.mark.servers
 def test_the_commands_fill_a_real_volume_and_end_by_themselves(tmp_path: Path) -> None:
     """On a small file system in memory that nobody else sees."""
-    fault, scripts = VolumeFull(Place("shop", "db-0", "postgres"), str(tmp_path), 1.0), []
+    fault, scripts = VolumeFull(ContainerRef("shop", "db-0", "postgres"), str(tmp_path), 1.0), []
 
     class Recorder(FakeCluster):
         def exec(self, namespace: str, pod: str, command: Sequence[str], **_: Any) -> ExecResult:

@@ -7,14 +7,14 @@ from collections.abc import Sequence
 import pytest
 
 from holdfast.base.errors import Refusal
-from holdfast.faults.processes import Place
+from holdfast.faults.processes import ContainerRef
 from holdfast.faults.proof import FaultFailed
 from holdfast.kube import NotFound
 from holdfast.kube.execution import ExecResult
 from holdfast_examples.jewelry_shop.binding.background.child_killed import ChildKilled
 from support.tests.fakes.faults_fakes import FakeCluster, ready_pod, shop
 
-PLACE = Place("shop", "db-0", "postgres")
+PLACE = ContainerRef("shop", "db-0", "postgres")
 
 
 def test_killing_a_child_leaves_its_container_running() -> None:

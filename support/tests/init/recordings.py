@@ -11,7 +11,7 @@ from urllib.parse import urlencode
 import yaml
 
 from holdfast.journeys.drafting.recording import from_curl, from_har
-from holdfast.journeys.drafting.writer import Drafted
+from holdfast.journeys.drafting.writer import DraftedProfile
 
 HOME = "https://till.example.org"
 TOKEN = "k8Zq3vN1xR7tB2mW9cL4sD6f"
@@ -63,19 +63,19 @@ def sanitized(entries: list[Any]) -> list[Any]:
 class Draft:
     """The profile that `read` drafts from a recording, parsed, together with the printed output."""
 
-    def __init__(self, read: Callable[[str], Drafted], file: Path, content: str) -> None:
+    def __init__(self, read: Callable[[str], DraftedProfile], file: Path, content: str) -> None:
         file.write_text(content, encoding="utf-8", newline="")
         drafted = read(str(file))
-        self.text, self.told = drafted.profile, "\n".join([*drafted.lines, *drafted.unjoined])
+        self.text, self.output = drafted.profile, "\n".join([*drafted.messages, *drafted.standalone_messages])
         (self.site,) = yaml.safe_load(self.text)["web"].values()
         self.actions, self.journey = self.site["actions"], self.site.get("journey")
 
 
-def of_har(folder: Path, entries: list[Any]) -> Draft:
+def draft_from_har(folder: Path, entries: list[Any]) -> Draft:
     """Write these entries to a HAR file in the folder, and draft a profile from it."""
     return Draft(from_har, folder / "till.har", json.dumps({"log": {"entries": entries}}))
 
 
-def of_curl(folder: Path, commands: str) -> Draft:
+def draft_from_curl(folder: Path, commands: str) -> Draft:
     """Write these curl commands to a file in the folder, and draft a profile from it."""
     return Draft(from_curl, folder / "till.sh", commands)

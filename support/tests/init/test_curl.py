@@ -7,7 +7,7 @@ from typing import Any
 
 import pytest
 
-from support.tests.init.recordings import HOME, TOKEN, of_curl
+from support.tests.init.recordings import HOME, TOKEN, draft_from_curl
 from support.tests.journeys.lab import Lab
 from support.tests.journeys.shop import PASSWORDS
 
@@ -42,7 +42,7 @@ $ curl -u clerk:typed-in -X DELETE {HOME}/api/orders/7
 def test_the_journey_finds_a_lost_write_and_removes_only_its_own(
     commands: str, lab: Lab, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    draft = of_curl(tmp_path, commands)
+    draft = draft_from_curl(tmp_path, commands)
     assert "typed-in" not in draft.text
     assert TOKEN not in draft.text
     monkeypatch.setenv("TILL_USER", "clerk")
@@ -51,11 +51,11 @@ def test_the_journey_finds_a_lost_write_and_removes_only_its_own(
     scenario = lab.scenario(draft.actions, journey=draft.journey)
     scenario.does("a customer", draft.journey["first"])
     scenario.repeats("the customer", draft.journey["again"])
-    scenario.served()
+    scenario.wait_for_successes()
     assert scenario.errors() == set()
     lab.shop.orders.pop()
     assert len(scenario.ledger().lost) == 1
-    assert (scenario.ends(), lab.shop.orders) == ([], [theirs])
+    assert (scenario.run_clean_ups(), lab.shop.orders) == ([], [theirs])
 
 
 @pytest.mark.parametrize(
@@ -71,7 +71,7 @@ def test_the_journey_finds_a_lost_write_and_removes_only_its_own(
     ids=["bash", "cmd", "manual", "typed"],
 )
 def test_one_request_in_many_spellings(command: str, tmp_path: Path) -> None:
-    (action,) = of_curl(tmp_path, command).actions.values()
+    (action,) = draft_from_curl(tmp_path, command).actions.values()
     assert action == {"put": "/a", "query": {"b[]": "1"}, "json": {"c": 'it\'s 5$ & "so"'}}
 
 
@@ -93,13 +93,13 @@ def test_one_request_in_many_spellings(command: str, tmp_path: Path) -> None:
 )
 def test_options(options: str, expected: Any, tmp_path: Path) -> None:
     (tmp_path / "body.json").write_text('{"a": 1}')
-    (action,) = of_curl(tmp_path, f"curl {HOME}/a {options}").actions.values()
+    (action,) = draft_from_curl(tmp_path, f"curl {HOME}/a {options}").actions.values()
     assert {key: action.get(key) for key in expected} == expected
 
 
 def test_a_copied_form_is_submitted_in_the_copied_session(tmp_path: Path) -> None:
     headers = f"-b 'sessionid=mine' -H 'referer: {HOME}/notes/new' -H 'accept: text/html'"
-    actions = of_curl(
+    actions = draft_from_curl(
         tmp_path, f"curl {HOME}/notes {headers} --data-raw 'authenticity_token=abc&note%5Btitle%5D=Milk'"
     ).actions
     assert actions["signs in"]["then_send"] == {"Cookie": "{env:TILL_COOKIE}"}
@@ -107,11 +107,11 @@ def test_a_copied_form_is_submitted_in_the_copied_session(tmp_path: Path) -> Non
 
 
 def test_nothing_in_the_file_is_run(tmp_path: Path) -> None:
-    draft = of_curl(tmp_path, f'SECRET=$(touch {tmp_path}/ran)\ncurl "$HOST/a?b=$SECRET"')
+    draft = draft_from_curl(tmp_path, f'SECRET=$(touch {tmp_path}/ran)\ncurl "$HOST/a?b=$SECRET"')
     assert not (tmp_path / "ran").exists()
     assert draft.actions["gets the a"]["query"] == {"b": "{env:SECRET}"}
-    assert "Set `url`" in draft.told
+    assert "Set `url`" in draft.output
 
 
 def test_a_number_keeps_its_digits(tmp_path: Path) -> None:
-    assert "json: {price: 19.90}" in of_curl(tmp_path, f"""curl {HOME}/a -d '{{"price": 19.90}}'""").text
+    assert "json: {price: 19.90}" in draft_from_curl(tmp_path, f"""curl {HOME}/a -d '{{"price": 19.90}}'""").text

@@ -10,7 +10,7 @@ import pytest
 
 from holdfast.journeys.drafting.recording import from_har
 from holdfast.journeys.drafting.recording.exchange import FORM
-from support.tests.init.recordings import HOME, TOKEN, Draft, entry, of_curl, of_har
+from support.tests.init.recordings import HOME, TOKEN, Draft, draft_from_curl, draft_from_har, entry
 
 PARTS = "multipart/form-data; boundary=--cut"
 HASH = {"persistedQuery": {"version": 1, "sha256Hash": "5e0c7a19" * 8}}
@@ -58,18 +58,18 @@ def of_safari(folder: Path, entries: list[Any]) -> Draft:
     ids=["both", "encoded", "decoded", "multipart", "two files", "unnamed file"],
 )
 def test_a_form_is_sent_as_it_was_recorded(request_: Any, expected: Any, tmp_path: Path) -> None:
-    assert list(of_har(tmp_path, [request_]).actions.values()) == [{"post": "/a", **expected}]
+    assert list(draft_from_har(tmp_path, [request_]).actions.values()) == [{"post": "/a", **expected}]
 
 
 def test_a_request_whose_body_was_not_exported_is_not_sent_without_it(tmp_path: Path) -> None:
-    draft = of_har(tmp_path, [entry("GET /b"), posted(PARTS, text="", params=[])])
+    draft = draft_from_har(tmp_path, [entry("GET /b"), posted(PARTS, text="", params=[])])
     assert list(draft.actions.values()) == [{"get": "/b"}]
     assert "POST /a: the recording lacks its body" in draft.text
 
 
 def test_a_field_may_come_from_a_file(tmp_path: Path) -> None:
     (tmp_path / "count.txt").write_text("12")
-    (action,) = of_curl(tmp_path, f"curl {HOME}/a -F 'n=<count.txt'").actions.values()
+    (action,) = draft_from_curl(tmp_path, f"curl {HOME}/a -F 'n=<count.txt'").actions.values()
     assert action["form"] == {"n": "12"}
 
 
@@ -102,11 +102,11 @@ def test_a_sanitizers_placeholder_is_not_treated_as_one_shared_credential(word: 
     signed = {"Authorization": word, "Cookie": word}
     login = entry("POST /api/login", answer={"token": word}, json_body={"email": word, "password": word})
     notes = entry("GET /api/notes", answer=[], sent=signed)
-    action = of_har(tmp_path, [login, notes]).actions["signs in"]
+    action = draft_from_har(tmp_path, [login, notes]).actions["signs in"]
     assert action["json"] == {"email": "{env:TILL_USER}", "password": "{env:TILL_PASSWORD}"}
     assert (action["keep"], action["then_send"]) == ({"token": "$.token"}, {"Authorization": "Bearer {token}"})
     notes = entry("GET /api/notes", answer=[], sent={"Authorization": f"Token {word}"})
-    assert "Token {env:TILL_TOKEN}" in of_har(tmp_path, [notes]).text
+    assert "Token {env:TILL_TOKEN}" in draft_from_har(tmp_path, [notes]).text
 
 
 @pytest.mark.parametrize(
@@ -121,7 +121,7 @@ def test_a_sanitizers_placeholder_is_not_treated_as_one_shared_credential(word: 
     ids=["Chromium in one line", "Firefox with doubled quotes", "Firefox with carets", "Firefox for bash", "bytes"],
 )
 def test_copied_commands(command: str, tmp_path: Path) -> None:
-    (action,) = of_curl(tmp_path, command).actions.values()
+    (action,) = draft_from_curl(tmp_path, command).actions.values()
     assert action == {"post": "/a", "query": {"b": "1,2", "c": "3"}, "json": {"d": "5$x", "e": "ü"}}
 
 
@@ -137,13 +137,13 @@ def test_copied_commands(command: str, tmp_path: Path) -> None:
     ids=["chosen", "fragment", "default", "batch", "persisted"],
 )
 def test_a_mutation_is_recognised_and_sent_unchanged(sent: Any, key: str, tmp_path: Path) -> None:
-    draft = of_har(tmp_path, [asks(sent)])
+    draft = draft_from_har(tmp_path, [asks(sent)])
     assert draft.actions == {"deletes notes": {"post": "/graphql", key: sent if key == "json" else sent["query"]}}
     assert draft.journey is None
 
 
 def test_a_persisted_query_can_be_the_journey(tmp_path: Path) -> None:
-    draft = of_har(tmp_path, [asks({"operationName": "GetNotes", "extensions": HASH})])
+    draft = draft_from_har(tmp_path, [asks({"operationName": "GetNotes", "extensions": HASH})])
     assert draft.actions[draft.journey["again"]]["json"]["extensions"] == HASH
 
 
@@ -153,5 +153,5 @@ def test_a_sign_in_that_graphql_has_refused_is_left_out(tmp_path: Path) -> None:
         asks({"query": query, "variables": {"password": "mistyped"}}, {"errors": [{"message": "no"}]}),
         asks({"query": query, "variables": json.dumps({"password": "typed-in"})}),
     ]
-    (action,) = of_har(tmp_path, entries).actions.values()
+    (action,) = draft_from_har(tmp_path, entries).actions.values()
     assert (action["sign_in"], action["variables"]) == (True, {"password": "{env:TILL_PASSWORD}"})

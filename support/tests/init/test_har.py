@@ -12,7 +12,7 @@ from holdfast import cli
 from holdfast.base.errors import ExitCode
 from holdfast.journeys.drafting.recording import har
 from holdfast.profiles import load_profile
-from support.tests.init.recordings import HOME, TOKEN, entry, of_har, sanitized
+from support.tests.init.recordings import HOME, TOKEN, draft_from_har, entry, sanitized
 from support.tests.journeys.lab import Lab
 from support.tests.journeys.shop import PASSWORDS
 
@@ -59,22 +59,22 @@ FORMS = [
 def test_the_journey_finds_a_lost_write_and_removes_only_its_own(
     entries: Any, lab: Lab, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    draft = of_har(tmp_path, entries)
+    draft = draft_from_har(tmp_path, entries)
     monkeypatch.setenv("TILL_USER", "clerk")
     monkeypatch.setenv("TILL_PASSWORD", PASSWORD)
     theirs = lab.shop.order("somebody's", user="clerk")
     scenario = lab.scenario(draft.actions, journey=draft.journey)
     scenario.does("a customer", draft.journey["first"])
     scenario.repeats("the customer", draft.journey["again"])
-    scenario.served()
+    scenario.wait_for_successes()
     assert scenario.errors() == set()
     lab.shop.orders.pop()
     assert len(scenario.ledger().lost) == 1
-    assert (scenario.ends(), lab.shop.orders) == ([], [theirs])
+    assert (scenario.run_clean_ups(), lab.shop.orders) == ([], [theirs])
 
 
 def test_files_other_hosts_failures_and_the_sign_out_are_left_out(tmp_path: Path) -> None:
-    draft = of_har(tmp_path, API)
+    draft = draft_from_har(tmp_path, API)
     assert list(draft.actions) == [
         "gets the start page",
         "signs in",
@@ -83,12 +83,12 @@ def test_files_other_hosts_failures_and_the_sign_out_are_left_out(tmp_path: Path
         "deletes an order",
     ]
     assert draft.site["url"] == HOME
-    assert "stats.example.net" in draft.told
+    assert "stats.example.net" in draft.output
     assert "POST /logout: it signs out" in draft.text
 
 
 def test_a_form_with_a_token_is_submitted_with_what_was_typed(tmp_path: Path) -> None:
-    action = of_har(tmp_path, FORMS).actions["creates an order"]
+    action = draft_from_har(tmp_path, FORMS).actions["creates an order"]
     assert (action["submit"], action["form"]) == ("/orders/new", {"reference": "{id}"})
 
 
@@ -113,14 +113,14 @@ def test_a_form_with_a_token_is_submitted_with_what_was_typed(tmp_path: Path) ->
     ids=range(14),
 )
 def test_no_credential_reaches_the_draft(request_: Any, tmp_path: Path) -> None:
-    draft = of_har(tmp_path, [entry("GET /"), request_])
-    assert "s3cr3t" not in (draft.text + draft.told).lower()
-    assert TOKEN.lower() not in (draft.text + draft.told).lower()
+    draft = draft_from_har(tmp_path, [entry("GET /"), request_])
+    assert "s3cr3t" not in (draft.text + draft.output).lower()
+    assert TOKEN.lower() not in (draft.text + draft.output).lower()
     assert "{env:TILL_" in draft.text or "Left out" in draft.text
 
 
 def test_a_recording_names_no_variable_or_secret_of_ours(tmp_path: Path) -> None:
-    draft = of_har(tmp_path, [entry("PUT /a/{env:HOME}", json_body={"a": "{env:HOME}", "{env:HOME}": "{id}"})])
+    draft = draft_from_har(tmp_path, [entry("PUT /a/{env:HOME}", json_body={"a": "{env:HOME}", "{env:HOME}": "{id}"})])
     assert "{env:HOME}" not in draft.text
     assert "{{id}}" in draft.text
 
@@ -136,13 +136,13 @@ def test_a_recording_names_no_variable_or_secret_of_ours(tmp_path: Path) -> None
     ],
 )
 def test_a_token_is_kept_from_where_it_was_given(giver: Any, keep: Any, tmp_path: Path) -> None:
-    actions = of_har(tmp_path, [entry("GET /", **giver), entry("PUT /a", sent={"X-CSRF-Token": TOKEN})]).actions
+    actions = draft_from_har(tmp_path, [entry("GET /", **giver), entry("PUT /a", sent={"X-CSRF-Token": TOKEN})]).actions
     assert actions["gets the start page"]["keep"] == {"csrf": keep}
     assert actions["replaces the a"]["headers"]["X-Csrf-Token"] == "{csrf}"
 
 
 def test_a_short_id_is_kept_only_for_its_own_kind_and_a_cart_needs_a_session(tmp_path: Path) -> None:
-    draft = of_har(
+    draft = draft_from_har(
         tmp_path,
         [
             API[5],
@@ -167,7 +167,7 @@ def test_the_form_in_the_row_with_the_id_is_submitted(tmp_path: Path) -> None:
         entry("GET /notes", answer=rows),
         entry("POST /notes/4/delete", 302, form={"csrf": TOKEN}, **back),
     ]
-    actions = of_har(tmp_path, entries).actions
+    actions = draft_from_har(tmp_path, entries).actions
     assert actions["deletes a note"]["post"] == "/notes/{note}/delete"
     assert "{id}" in actions["finds the note"]["keep"]["note"]["regex"]
     assert actions[actions["creates a note"]["undone_by"]] == {"steps": ["finds the note", "deletes a note"]}
@@ -183,7 +183,7 @@ def test_the_form_in_the_row_with_the_id_is_submitted(tmp_path: Path) -> None:
     ids=["another", "a part", "several"],
 )
 def test_deleting_another_record_is_not_drafted_as_clean_up(removal: Any, tmp_path: Path) -> None:
-    action = of_har(tmp_path, [*API[:8], removal]).actions["creates an order"]
+    action = draft_from_har(tmp_path, [*API[:8], removal]).actions["creates an order"]
     assert "confirmed_by" in action
     assert "undone_by" not in action
 
@@ -199,7 +199,7 @@ def test_graphql_is_named_and_read_back_by_its_operations(tmp_path: Path) -> Non
         asks("query($id: ID) { note(id: $id) {title} }", {"id": 5}, {"note": {"title": "Milk"}}),
         asks("mutation($id: ID) { deleteNote(id: $id) }", {"id": 5}, {"deleteNote": True}),
     ]
-    actions = of_har(tmp_path, entries).actions
+    actions = draft_from_har(tmp_path, entries).actions
     write = actions["creates a note"]
     assert (write["variables"], write["keep"]) == ({"title": "{id}"}, {"note": "$.data.createNote.id"})
     assert actions[write["confirmed_by"]]["expect"] == {"json": {"$.data.note.title": "{id}"}}
@@ -208,7 +208,7 @@ def test_graphql_is_named_and_read_back_by_its_operations(tmp_path: Path) -> Non
 
 def test_the_api_of_a_page_may_have_a_host_of_its_own(tmp_path: Path) -> None:
     elsewhere = [entry(f"POST https://stats.example.net/{path}", json_body={}) for path in "abc"]
-    draft = of_har(tmp_path, [API[0], *elsewhere, entry("POST https://api.example.org/orders", json_body={})])
+    draft = draft_from_har(tmp_path, [API[0], *elsewhere, entry("POST https://api.example.org/orders", json_body={})])
     assert (draft.site["url"], list(draft.actions)) == ("https://api.example.org", ["creates an order"])
 
 

@@ -8,7 +8,7 @@ import yaml
 
 from holdfast.commands.init import init
 from holdfast.profiles import load_profile
-from support.tests.init.recordings import HOME, TOKEN, entry, of_har, sanitized
+from support.tests.init.recordings import HOME, TOKEN, draft_from_har, entry, sanitized
 from support.tests.init.test_har import API, form
 
 HEAD = "promises: [web]\ncluster: {namespace: till}\n"
@@ -67,5 +67,5 @@ def test_submit_names_the_page_of_a_form_that_is_sent_elsewhere(tmp_path, sent, 
         entry("GET /orders/new", answer=form('<input name="reference">', "/orders/save")),
         entry("POST /orders/save", 302, form={"csrf": TOKEN, "reference": "Ring"}, sent=sent, got={"Location": "/"}),
     ]
-    actions = of_har(tmp_path, as_exported(entries)).actions
+    actions = draft_from_har(tmp_path, as_exported(entries)).actions
     assert [action["submit"] for action in actions.values() if "submit" in action] == ["/orders/new"]

@@ -10,7 +10,7 @@ from typing import Any
 import pytest
 import yaml
 
-from holdfast.journeys.drafting.openapi import drafted
+from holdfast.journeys.drafting.openapi import from_openapi
 from holdfast.observer.agent.journeys import templates
 from holdfast.profiles.actions import placeholders
 from support.tests.journeys.lab import Lab
@@ -45,7 +45,7 @@ def site(tmp_path: Path) -> Draft:
     def draft(paths: Object, **top: Any) -> Object:
         version = {} if "swagger" in top else {"openapi": "3.1.0"}
         (file := tmp_path / "api.json").write_text(json.dumps({**version, "paths": paths, **top}))
-        profile = drafted(str(file)).profile
+        profile = from_openapi(str(file)).profile
         (found,) = yaml.safe_load(profile)["web"].values()
         return {**found, "text": profile}
 
@@ -66,8 +66,8 @@ def test_a_draft_signs_in_writes_reads_back_and_cleans_up(site: Draft, lab: Lab,
     scenario = lab.scenario(actions)
     scenario.does("a customer", "signs in, places an order and gets an order")
     assert lab.shop.last("POST /api/orders").json["quantity"] == 2
-    assert scenario.ends() == []
-    assert len(lab.shop.lines("DELETE /api/orders/")) == 1
+    assert scenario.run_clean_ups() == []
+    assert len(lab.shop.request_lines("DELETE /api/orders/")) == 1
 
 
 @pytest.mark.parametrize(
@@ -181,7 +181,7 @@ def test_an_example_is_sent_as_it_stands_and_can_name_no_secret(site: Draft) -> 
     example = {"a": "Dear {name}", "b": "no", "c": "007", "d": "x: #\n\u201cy\u201d", "e": 1e-7, "f": "{env:HOME}"}
     sent = site({"/mails": {"put": takes({}, example=example)}})["actions"]["replaces the mails"]["json"]
     assert list(placeholders(sent)) == []
-    assert templates.tree(sent, {}) == example | {"f": "{ env:HOME}"}
+    assert templates.render_json(sent, {}) == example | {"f": "{ env:HOME}"}
 
 
 def _records(key: str, post: Object) -> Object:

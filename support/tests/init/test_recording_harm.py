@@ -2,7 +2,7 @@
 
 import pytest
 
-from support.tests.init.recordings import HOME, TOKEN, entry, of_curl, of_har
+from support.tests.init.recordings import HOME, TOKEN, draft_from_curl, draft_from_har, entry
 
 ORDERS = entry("GET /api/orders", answer=[{"id": 41}])
 
@@ -17,7 +17,7 @@ def created(path, name="milk", **more):
 
 @pytest.mark.parametrize("line", ["DELETE /api/orders/41", "POST /api/orders/41/cancel", "PATCH /api/orders/41"])
 def test_no_action_changes_whichever_record_a_list_shows_first(tmp_path, line):
-    draft = of_har(tmp_path, [ORDERS, entry(line, 204, json_body={})])
+    draft = draft_from_har(tmp_path, [ORDERS, entry(line, 204, json_body={})])
     assert "$[0]" not in draft.text
     assert "a record that the recording did not create" in draft.text
 
@@ -34,22 +34,22 @@ def test_no_action_changes_whichever_record_a_list_shows_first(tmp_path, line):
     ids=["refund", "transfer", "invitation", "cancellation", "payment"],
 )
 def test_a_journey_that_pays_sends_or_removes_is_only_proposed(tmp_path, entries):
-    draft = of_har(tmp_path, entries)
+    draft = draft_from_har(tmp_path, entries)
     assert draft.journey is None
     assert "# journey: {again: " in draft.text
-    assert "The `journey` is commented out" in draft.told
+    assert "The `journey` is commented out" in draft.output
 
 
 def test_a_harmless_write_is_preferred_and_needs_no_cart(tmp_path):
     cart = entry("POST /cart/add", 200, {}, json_body={"sku": 3})
-    assert of_har(tmp_path, [cart, *created("/api/payments", "rent"), *created("/api/reviews")]).journey == {
+    assert draft_from_har(tmp_path, [cart, *created("/api/payments", "rent"), *created("/api/reviews")]).journey == {
         "again": "creates a review"
     }
 
 
 @pytest.mark.parametrize("link", ["/orders.php?action=delete&id=4", "/deleteOrder/4"])
 def test_a_link_that_deletes_is_not_the_journey(tmp_path, link):
-    draft = of_har(tmp_path, [entry("GET /orders", answer="<p>"), entry(f"GET {link}", answer="<p>")])
+    draft = draft_from_har(tmp_path, [entry("GET /orders", answer="<p>"), entry(f"GET {link}", answer="<p>")])
     assert draft.journey == {"again": "gets the orders"}
 
 
@@ -60,12 +60,12 @@ def test_a_record_that_a_write_only_names_is_not_removed(tmp_path):
         entry("GET /api/members/41", answer=member),
         entry("DELETE /api/members/41", 204),
     ]
-    assert "undone_by" not in of_har(tmp_path, entries).text
+    assert "undone_by" not in draft_from_har(tmp_path, entries).text
 
 
 @pytest.mark.parametrize("between", ["--next", "-:"])
 def test_options_after_next_are_not_those_of_the_first_url(tmp_path, between):
-    actions = of_curl(tmp_path, f"curl {HOME}/a {between} -X DELETE {HOME}/b/3").actions
+    actions = draft_from_curl(tmp_path, f"curl {HOME}/a {between} -X DELETE {HOME}/b/3").actions
     assert list(actions.values()) == [{"get": "/a"}, {"delete": "/b/3"}]
 
 
@@ -85,7 +85,7 @@ def test_options_after_next_are_not_those_of_the_first_url(tmp_path, between):
     ],
 )
 def test_no_credential_reaches_the_draft(tmp_path, rest):
-    draft = of_curl(tmp_path, f"curl {HOME}{rest}")
+    draft = draft_from_curl(tmp_path, f"curl {HOME}{rest}")
     assert "hunter2" not in draft.text
     assert "{env:" in draft.text
 
@@ -102,7 +102,7 @@ def test_no_credential_reaches_the_draft(tmp_path, rest):
     ],
 )
 def test_a_credential_with_a_harmless_name_does_not_reach_the_draft(tmp_path, rest):
-    draft = of_curl(tmp_path, f"curl {HOME}{rest}")
+    draft = draft_from_curl(tmp_path, f"curl {HOME}{rest}")
     assert ("abc" in draft.text, "{env:" in draft.text) == (False, True)
 
 
@@ -110,12 +110,12 @@ def test_a_credential_with_a_harmless_name_does_not_reach_the_draft(tmp_path, re
     "rest", ["/a?p=2", "/a?p=12345", "/a?code=DE", "/a?t=1700000000000", "/a?q=abc&zip_code=10115", "/a -d code=sku-7"]
 )
 def test_an_ordinary_value_with_a_credential_like_name_needs_no_variable(tmp_path, rest):
-    assert "{env:" not in of_curl(tmp_path, f"curl '{HOME}{rest}'".replace(" -d ", "' -d '")).text
+    assert "{env:" not in draft_from_curl(tmp_path, f"curl '{HOME}{rest}'".replace(" -d ", "' -d '")).text
 
 
 def test_a_value_chosen_from_a_list_needs_no_variable(tmp_path):
     entries = [entry("GET /api/colours", answer=[{"code": "gold"}]), entry("GET /api/rings?code=gold", answer=[])]
-    assert "{env:" not in of_har(tmp_path, entries).text
+    assert "{env:" not in draft_from_har(tmp_path, entries).text
 
 
 @pytest.mark.parametrize(
@@ -124,7 +124,7 @@ def test_a_value_chosen_from_a_list_needs_no_variable(tmp_path):
 @pytest.mark.parametrize("other", ["Live", "Sandbox"])
 def test_a_write_stays_under_the_parent_that_was_chosen(tmp_path, tasks, other):
     projects = entry("GET /api/projects", answer={"items": [{"id": 41, "name": "Sandbox"}, {"id": 7, "name": other}]})
-    draft = of_har(tmp_path, [projects, *tasks])
+    draft = draft_from_har(tmp_path, [projects, *tasks])
     assert "[0]" not in draft.text
     assert "a record that the recording did not create" in draft.text
     if other == "Live":
@@ -137,13 +137,13 @@ def test_a_write_stays_under_the_parent_that_was_chosen(tmp_path, tasks, other):
 def test_new_and_read_only_rows_are_selected_by_position(tmp_path):
     board = {"id": 5, "name": "Plan", "columns": [{"id": 9}]}
     new = [entry("POST /api/boards", 201, board, json_body={"name": "Plan"}), *created("/api/columns/9/cards")]
-    assert "$.columns[0].id" in of_har(tmp_path, new).text
-    assert "$[0].id" in of_har(tmp_path, [ORDERS, entry("GET /api/orders/41", answer={})]).text
+    assert "$.columns[0].id" in draft_from_har(tmp_path, new).text
+    assert "$[0].id" in draft_from_har(tmp_path, [ORDERS, entry("GET /api/orders/41", answer={})]).text
 
 
 def test_a_deletion_reaches_no_further_than_its_record(tmp_path):
     query = "all=true&scope=all&purge_rest=yes&force=true&cascade=false&tenant=north&note_id=41"
-    draft = of_har(tmp_path, [*created("/api/notes"), entry(f"DELETE /api/notes/5?{query}", 204)])
+    draft = draft_from_har(tmp_path, [*created("/api/notes"), entry(f"DELETE /api/notes/5?{query}", 204)])
     assert draft.actions[draft.actions["creates a note"]["undone_by"]]["query"] == {
         "force": "true",
         "cascade": "false",
@@ -155,7 +155,7 @@ def test_a_deletion_reaches_no_further_than_its_record(tmp_path):
 
 def test_a_json_deletion_reaches_no_further_than_its_record(tmp_path):
     sent = {"id": 5, "options": {"deleteAll": True}, "confirm": True}
-    draft = of_har(tmp_path, [*created("/api/notes"), entry("POST /api/notes/delete", 200, {}, json_body=sent)])
+    draft = draft_from_har(tmp_path, [*created("/api/notes"), entry("POST /api/notes/delete", 200, {}, json_body=sent)])
     assert draft.actions[draft.actions["creates a note"]["undone_by"]]["json"] == sent | {
         "id": "{note}",
         "options": {"deleteAll": False},

@@ -26,16 +26,20 @@ def closed_loop(unless: Callable[[], object] = bool) -> Iterator[None]:
 
     attempts_by_pacer: defaultdict[object, set[asyncio.Task[Any]]] = defaultdict(set)  # by the task that paces them
 
-    class ClosedLoop(runs.Run):
-        def _begin(self, *args: Any, **kwargs: Any) -> asyncio.Task[Any]:
+    class ClosedLoop(runs.AgentRun):
+        def _start_attempt(self, *args: Any, **kwargs: Any) -> asyncio.Task[Any]:
             in_flight = attempts_by_pacer[asyncio.current_task()]
-            in_flight.add(attempt := super()._begin(*args, **kwargs))
+            in_flight.add(attempt := super()._start_attempt(*args, **kwargs))
             attempt.add_done_callback(in_flight.discard)
             return attempt
 
-        async def _goes_on_at(self, moment: float) -> bool:
+        async def _sleep_unless_stopped(self, moment: float) -> bool:
             in_flight = attempts_by_pacer[asyncio.current_task()]
-            while (continues := await super()._goes_on_at(moment)) and len(in_flight) >= IN_FLIGHT and not unless():
+            while (
+                (continues := await super()._sleep_unless_stopped(moment))
+                and len(in_flight) >= IN_FLIGHT
+                and not unless()
+            ):
                 await asyncio.wait(in_flight, return_when=asyncio.FIRST_COMPLETED)
             return continues
 
@@ -45,5 +49,5 @@ def closed_loop(unless: Callable[[], object] = bool) -> Iterator[None]:
         """Leave out the slow start, which would measure this host."""
         return original_body(plan if unless() else replace(plan, slow_start=False), run)
 
-    with patch.object(runs, "Run", ClosedLoop), patch.object(ProbePlan, "body", without_ramp):
+    with patch.object(runs, "AgentRun", ClosedLoop), patch.object(ProbePlan, "body", without_ramp):
         yield

@@ -29,7 +29,7 @@ from holdfast.verdicts.ledger import LedgerVerdict
 from support.tests.controls.control import fake
 from support.tests.fakes.config_maps import ConfigMaps
 from support.tests.fakes.kubelet_fake import real_agent
-from support.tests.journeys.shop import PASSWORDS, Shop, opened
+from support.tests.journeys.shop import PASSWORDS, Shop, running_shop
 
 RATE = 30.0  # attempts a second
 WITHIN_S = 60.0
@@ -74,7 +74,7 @@ cancels the order:
 ORDERS = "orders {pieces} ring(s)"
 
 
-def changed(actions: Mapping[str, Any], name: str, **keys: Any) -> dict[str, Any]:
+def with_action_keys(actions: Mapping[str, Any], name: str, **keys: Any) -> dict[str, Any]:
     """Return a copy of the actions with these keys set in the action `name`. A value of None removes the key."""
     return {**actions, name: {key: value for key, value in {**actions[name], **keys}.items() if value is not None}}
 
@@ -85,10 +85,10 @@ class Cluster:
     travel_s = 0.0
 
     def __init__(self, port: int) -> None:
-        self._port, self.own = port, ConfigMaps()
+        self._port, self.config_maps = port, ConfigMaps()
 
     def unrecorded(self) -> ConfigMaps:
-        return self.own
+        return self.config_maps
 
     def list(self, kind: str, *_: Any, **__: Any) -> Any:
         ready = {"phase": "Running", "conditions": [{"type": "Ready", "status": "True"}]}
@@ -118,23 +118,23 @@ class Scenario:
 
     def does(self, who: str, text: str, *table: list[str], within: float = 0.0) -> None:
         """Perform the actions in `text` once, as the customer `who`."""
-        customers.demand_done(self.world, who, text, Table(table[0], rows=table[1:]) if table else None, within)
+        customers.perform_actions(self.world, who, text, Table(table[0], rows=table[1:]) if table else None, within)
 
     def repeats(self, who: str, text: str, *table: list[str]) -> None:
         """Start traffic that repeats the actions in `text`, as the customer `who`."""
-        customers.repeat(self.world, who, text, Table(table[0], rows=table[1:]) if table else None)
+        customers.repeat_actions(self.world, who, text, Table(table[0], rows=table[1:]) if table else None)
 
-    def comes(self, activity: str) -> Any:
+    def start_default_traffic(self, activity: str) -> Any:
         """Start and return the traffic of the step "customers are <activity>"."""
         traffic_guard.start_traffic(self.world, self.world.installation.customers(activity))
         return self.world.traffic
 
-    def served(self, more: int = 5) -> None:
+    def wait_for_successes(self, more: int = 5) -> None:
         """Wait until `more` further attempts have succeeded."""
         traffic = self.world.traffic
         traffic.run.wait_confirmed(more, traffic.leading, WITHIN_S, traffic.run.mark("now"))
 
-    def tried(self, more: int = 5) -> None:
+    def wait_for_attempts(self, more: int = 5) -> None:
         """Wait until `more` further attempts have finished, with any outcome."""
         traffic = self.world.traffic
         since = traffic.run.mark("now")
@@ -155,7 +155,7 @@ class Scenario:
         traffic = self.world.traffic
         return read_back.read(fake(traffic=traffic, stop_all=traffic.stop_all, fault=traffic.run.marks.get("now", 0.0)))
 
-    def ends(self) -> list[str]:
+    def run_clean_ups(self) -> list[str]:
         """Run the scenario's clean-ups, and return their error messages."""
         return [str(result.error) for result in self.world.clean_ups.run() if result.error]
 
@@ -167,7 +167,7 @@ class Lab:
     shop: Shop
     cluster: Any
     folder: Path
-    begun: list[Scenario]
+    scenarios: list[Scenario]
 
     def profile(self, actions: Mapping[str, Any] | None = None, **more: Any) -> Profile:
         site = {"url": f"http://127.0.0.1:{self.shop.port}", "actions": actions or {}, **more}
@@ -183,28 +183,28 @@ class Lab:
         suite.faults = fake(made=None)
         world = World(suite, "wb")
         world.installation = GenericSystem(world)
-        self.begun.append(Scenario(world))
-        return self.begun[-1]
+        self.scenarios.append(Scenario(world))
+        return self.scenarios[-1]
 
 
 @contextmanager
 def laboratory(folder: Path) -> Iterator[Lab]:
     """Start the fake shop and the observer, with a higher request rate and shorter waits than in a real run."""
-    quick = {name: (begin, RATE) for name, (begin, _) in visitors.DOING.items()}
+    quick = {name: (begin, RATE) for name, (begin, _) in visitors.TRAFFIC_KINDS.items()}
     with (
-        opened() as shop,
+        running_shop() as shop,
         real_agent(folder) as port,
         patch.object(repeated, "RATE", RATE),
-        patch.object(visitors, "DOING", quick),
-        patch.object(records, "SHOWN_S", 0.05),
-        patch.object(run, "LOOK_S", 0.02),
-        patch.object(repeated, "SHOWN_S", 0.05),
-        patch.object(read_back, "SHOWN_S", 0.05),
+        patch.object(visitors, "TRAFFIC_KINDS", quick),
+        patch.object(records, "VISIBILITY_TIMEOUT_S", 0.05),
+        patch.object(run, "JOURNAL_POLL_S", 0.02),
+        patch.object(repeated, "VISIBILITY_TIMEOUT_S", 0.05),
+        patch.object(read_back, "VISIBILITY_TIMEOUT_S", 0.05),
     ):
         lab = Lab(shop, Cluster(port), folder, [])
         try:
             yield lab
         finally:
-            for scenario in lab.begun:
+            for scenario in lab.scenarios:
                 if traffic := scenario.world.find_traffic():
                     traffic.stop_all()

@@ -7,7 +7,7 @@ from typing import Any
 import pytest
 
 from support.tests.journeys.lab import API, Lab
-from support.tests.journeys.shop import Asked, Told
+from support.tests.journeys.shop import ShopRequest, ShopResponse
 from support.tests.journeys.test_traffic import going, wrong
 
 AS_BOB = API["signs in"] | {"json": {"user": "bob", "password": "{secret:passwords/bob}"}}
@@ -19,13 +19,13 @@ ACTIONS: dict[str, Any] = API | {
 
 
 def signed_in(lab: Lab) -> list[str]:
-    return [request.json["user"] for request in lab.shop.asked if request.path == "/api/login"]
+    return [request.json["user"] for request in lab.shop.received if request.path == "/api/login"]
 
 
 def only_their_own(lab: Lab) -> None:
-    def hook(asked: Asked) -> Told | None:
+    def hook(asked: ShopRequest) -> ShopResponse | None:
         user = lab.shop.sessions.get(asked.headers.get("authorization", "").removeprefix("Bearer "))
-        return Told(403) if asked.method == "DELETE" and user == "bob" else None
+        return ShopResponse(403) if asked.method == "DELETE" and user == "bob" else None
 
     lab.shop.hook = hook
 
@@ -35,9 +35,9 @@ def test_the_second_account_is_renewed(lab: Lab) -> None:
     for sentence in ("signs in", "signs out", "signs in as Bob"):
         scenario.does("Ann", sentence)
     scenario.repeats("Ann", "looks")
-    scenario.served()
+    scenario.wait_for_successes()
     lab.shop.sessions.clear()
-    scenario.served()
+    scenario.wait_for_successes()
     assert signed_in(lab) == ["clerk", "bob", "bob"]
 
 
@@ -45,7 +45,7 @@ def test_no_sign_in_is_renewed_if_the_profile_marks_only_the_first_account(lab: 
     named = ACTIONS | {"signs in": API["signs in"] | {"sign_in": True}}
     scenario = going(lab, named, "looks", "signs in, signs out and signs in as Bob")
     lab.shop.sessions.clear()
-    scenario.tried(10)
+    scenario.wait_for_attempts(10)
     assert signed_in(lab) == ["clerk", "bob"]
 
 
@@ -64,15 +64,15 @@ def test_a_record_is_removed_by_the_account_that_wrote_it(lab: Lab, steps: list[
     scenario = lab.scenario(ACTIONS)
     for sentence in steps:
         scenario.does("Ann", sentence)
-    assert (scenario.ends(), lab.shop.orders) == ([], [])
+    assert (scenario.run_clean_ups(), lab.shop.orders) == ([], [])
 
 
 def test_traffic_records_are_removed_by_their_account_without_affecting_the_second(lab: Lab) -> None:
     only_their_own(lab)
     scenario = going(lab, ACTIONS)
     scenario.does("the customer", "signs out and signs in as Bob")
-    scenario.served()
+    scenario.wait_for_successes()
     assert wrong(scenario.ledger()) == {}
     scenario.does("the customer", "looks")
     assert lab.shop.sessions[lab.shop.last("GET /api/orders").headers["authorization"].split()[1]] == "bob"
-    assert (scenario.ends(), lab.shop.orders) == ([], [])
+    assert (scenario.run_clean_ups(), lab.shop.orders) == ([], [])

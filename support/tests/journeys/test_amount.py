@@ -9,14 +9,14 @@ from behave.parser import parse_feature
 from holdfast.base.errors import Unknown
 from holdfast.checks import sample
 from holdfast.checks.web import read_back
-from holdfast.checks.workloads.replacement import Taken
-from holdfast.journeys import amount, repeated
+from holdfast.checks.workloads.replacement import SampleStart
+from holdfast.journeys import repeated, write_estimates
 from holdfast.profiles import Profile
 from holdfast.scenario.traffic import IN_RELEASE, LONGEST_S, Traffic
 from holdfast.verdicts.attempts import Attempt
 from support.tests.controls.control import fake
 from support.tests.explained import raises_explained
-from support.tests.journeys.lab import API, ORDERS, changed
+from support.tests.journeys.lab import API, ORDERS, with_action_keys
 from support.tests.journeys.test_proof import LISTED, stopped
 from support.tests.journeys.test_traffic import going, wrong
 
@@ -36,14 +36,16 @@ FEATURE = """Feature: Orders
 
 def told(monkeypatch, actions, feature="", **site):
     own = [("features/own.feature", parse_feature(feature))] if feature else []
-    monkeypatch.setattr(amount, "features_that_may_run", lambda: own)
-    monkeypatch.setattr(amount, "is_own", bool)
+    monkeypatch.setattr(write_estimates, "features_that_may_run", lambda: own)
+    monkeypatch.setattr(write_estimates, "is_user_feature", bool)
     web = {"shop": {"url": "http://shop", "actions": actions, **site}}
-    return amount.lines(Profile.model_validate({"promises": ["web"], "cluster": {"namespace": "x"}, "web": web}))[1:]
+    return write_estimates.describe_write_estimates(
+        Profile.model_validate({"promises": ["web"], "cluster": {"namespace": "x"}, "web": web})
+    )[1:]
 
 
 def test_record_estimates_cover_the_profile_and_user_features(monkeypatch):
-    actions = changed(API, ORDERS, values={"colour": "gold"}, query={"colour": "{colour}"})
+    actions = with_action_keys(API, ORDERS, values={"colour": "gold"}, query={"colour": "{colour}"})
     assert told(monkeypatch, actions, FEATURE, journey=JOURNEY) == [
         '  shop, "orders 1 ring": at most 12000, usually about 700',
         '  shop, "orders 2 rings": at most 24001, usually about 1401',
@@ -51,7 +53,7 @@ def test_record_estimates_cover_the_profile_and_user_features(monkeypatch):
 
 
 def test_a_write_without_read_back_is_counted_and_reported_as_not_removed(monkeypatch):
-    (line,) = told(monkeypatch, changed(API, ORDERS, confirmed_by=None, undone_by=None), journey=JOURNEY)
+    (line,) = told(monkeypatch, with_action_keys(API, ORDERS, confirmed_by=None, undone_by=None), journey=JOURNEY)
     assert line.endswith("at most 12000, usually about 700; nothing removes them")
 
 
@@ -65,29 +67,33 @@ def test_no_estimate_is_printed_if_nothing_is_written(monkeypatch):
 
 def test_reaching_the_attempt_limit_stops_traffic_and_the_ledger_does_not_pass(lab):
     scenario = lab.scenario_of(lab.profile(API, journey=JOURNEY).model_copy(update={"most_journeys": 12}))
-    traffic = scenario.comes("writing")
+    traffic = scenario.start_default_traffic("writing")
     traffic.raise_rate_for_sample()
     assert "`most_journeys`" in traffic.run.wait_end(60).end_reason
     assert 8 < len(lab.shop.orders) <= 12
     traffic.specification = replace(traffic.specification, min_writes=0)
     scenario.world.incident = fake(traffic=traffic, stop_all=traffic.stop_all, fault=0.0)
     with raises_explained(Unknown, headline="`most_journeys`"):
-        read_back.demand_all_there(scenario.world)
+        read_back.assert_every_write_once(scenario.world)
 
 
 @pytest.mark.parametrize("actions", [API, LISTED])
 def test_reading_and_removing_take_at_most_a_request_for_each_record(lab, actions):
     scenario = stopped(lab, actions, 15)
-    records, before = len(lab.shop.orders), len(lab.shop.lines("GET"))
-    assert (wrong(scenario.ledger()), scenario.ends(), len(lab.shop.lines("DELETE"))) == ({}, [], records)
-    assert len(lab.shop.lines("GET")) - before == (records if actions is API else 2)
+    records, before = len(lab.shop.orders), len(lab.shop.request_lines("GET"))
+    assert (wrong(scenario.ledger()), scenario.run_clean_ups(), len(lab.shop.request_lines("DELETE"))) == (
+        {},
+        [],
+        records,
+    )
+    assert len(lab.shop.request_lines("GET")) - before == (records if actions is API else 2)
 
 
 def test_a_list_is_not_fetched_for_each_session(lab):
     scenario = going(lab, LISTED, "signs in and orders 2 rings", "")
-    before = len(lab.shop.lines("GET"))
+    before = len(lab.shop.request_lines("GET"))
     assert wrong(scenario.ledger()) == {}
-    assert len(lab.shop.lines("GET")) - before == 2
+    assert len(lab.shop.request_lines("GET")) - before == 2
 
 
 @pytest.mark.parametrize(
@@ -107,5 +113,5 @@ def test_a_sample_grows_only_if_that_can_decide_the_verdict(monkeypatch, failed,
     traffic, asked = Traffic(fake(attempts=lambda: made), "", "writes"), []
     monkeypatch.setattr(Traffic, "largest_sample", lambda *_: largest)
     monkeypatch.setattr(sample, "await_requests", lambda _, taken, **__: asked.append(taken.needed))
-    sample.enlarge(SimpleNamespace(traffic=traffic), Taken(0.0, 300, by_fault=True), percent)
+    sample.enlarge(SimpleNamespace(traffic=traffic), SampleStart(0.0, 300, by_fault=True), percent)
     assert asked == awaited

@@ -11,12 +11,12 @@ import pytest
 from holdfast.base.errors import Broken
 from holdfast.journeys.customer import EXPECTED
 from support.tests.journeys.lab import Lab, laboratory
-from support.tests.journeys.shop import Told
+from support.tests.journeys.shop import ShopResponse
 
 LINES = [{"name": 'O\'Neill "jr" \\', "price": 5}, {"name": "b", "price": 30}]
 ORDER = {"id": 7, "status": "confirmed", "total": "19.90", "paid": True, "note": None, "city": "Köln", "none": ""}
-JSON = Told(201, {**ORDER, "tags": ["a", 2], "lines": LINES}, [("Content-Type", "application/json")])
-HTML = Told(
+JSON = ShopResponse(201, {**ORDER, "tags": ["a", 2], "lines": LINES}, [("Content-Type", "application/json")])
+HTML = ShopResponse(
     200,
     '<meta name="csrf-token" content="m1"><input name=csrf value="f&amp;1"><input name=next>'
     '<a href="/rows/3">a+b</a><a href="/rows/4">aab</a> Fish &amp; chips',
@@ -28,7 +28,7 @@ VALUES = {"n": 7, "odd": LINES[0]["name"], "sum": "a+b", "yes": "true"}
 @pytest.fixture(scope="module")
 def lab(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Lab]:
     with laboratory(tmp_path_factory.mktemp("agent")) as found:
-        found.shop.pages = {"GET /json": JSON, "GET /html": HTML, "POST /kept": Told()}
+        found.shop.pages = {"GET /json": JSON, "GET /html": HTML, "POST /kept": ShopResponse()}
         yield found
 
 
@@ -125,7 +125,7 @@ def test_keep_extracts_a_value_from_the_response(lab: Lab, path: str, right: Any
         "tells": {"post": "/kept", "json": ["{it}"]},
     }
     lab.scenario(actions).does("Ann", "looks and tells")
-    assert lab.shop.asked[-1].body.decode() == json.dumps([value])
+    assert lab.shop.received[-1].body.decode() == json.dumps([value])
     with pytest.raises(Broken) as raised:
         looks(lab, path, keep={"it": wrong})
     assert "a value for it" in raised.value.explanation.texts(EXPECTED)[0]

@@ -10,13 +10,13 @@ import pytest
 from behave.parser import parse_file
 
 from holdfast.base.paths import project_dir
-from holdfast.commands.profile_check.trial import _try_site
+from holdfast.commands.profile_check.connection_tests import _test_website
 from holdfast.journeys import script
 from holdfast.journeys.customer import Customer
 from holdfast.profiles import Profile
-from holdfast.profiles.subject import about
-from holdfast.runner.subjects import for_every_subject, subject_of
-from support.tests.journeys.lab import API, FORMS, Lab, changed
+from holdfast.profiles.subject import narrow_profile
+from holdfast.runner.feature_targets import expand_for_targets, target_of_feature
+from support.tests.journeys.lab import API, FORMS, Lab, with_action_keys
 from support.tests.observer.pod import output_in_pod
 
 ASK = """
@@ -35,21 +35,21 @@ def test_the_agent_needs_only_its_bundle(lab: Lab, tmp_path: Path, actions: dict
     customer = Customer(system, system.profile.site.actions)
     made = customer.script()
     for sentence in ("signs in", "orders 2 rings", "sees the order"):
-        made.add(script.said_in(customer.actions, sentence))
-    question = json.dumps({"kind": "actions", "seq": "", "within": 60, **customer.told(made.steps)})
+        made.add(script.parse_action_call(customer.actions, sentence))
+    question = json.dumps({"kind": "actions", "seq": "", "within": 60, **customer.build_payload(made.steps)})
     assert output_in_pod(tmp_path, "-c", ASK, question) == "-1 1"
 
 
 def test_the_check_signs_in_and_writes_nothing(lab: Lab) -> None:
     journey = {"first": ["signs in", "orders 1 ring"], "again": "sees the order"}
     system: Any = lab.scenario(API, journey=journey).world.installation
-    wrong, told = _try_site(system)
+    wrong, told = _test_website(system)
     assert (wrong, told.split("; ")[1:3]) == ([], ["secret:clerk/password can be read", "a customer signs in"])
     assert told.endswith('; not tested: "orders {pieces} ring(s)", "sees the order", "cancels the order"')
-    assert lab.shop.lines("POST") == ["POST /api/login"]
-    stale = changed(API, "signs in", json={"user": "clerk", "password": "{secret:clerk/former}"})
+    assert lab.shop.request_lines("POST") == ["POST /api/login"]
+    stale = with_action_keys(API, "signs in", json={"user": "clerk", "password": "{secret:clerk/former}"})
     system = lab.scenario(stale, journey=journey).world.installation
-    (difference,), _ = _try_site(system)
+    (difference,), _ = _test_website(system)
     assert difference.startswith("its journey cannot begin")
     assert difference.endswith('status 401: {"error": "[redacted] is wrong"}')
 
@@ -57,7 +57,7 @@ def test_the_check_signs_in_and_writes_nothing(lab: Lab) -> None:
 def test_profile_check_reports_what_it_has_not_tested(lab: Lab) -> None:
     def told(*actions: Any, **more: Any) -> str:
         system: Any = lab.scenario(*actions, **more).world.installation
-        return _try_site(system)[1].rpartition("; ")[2]
+        return _test_website(system)[1].rpartition("; ")[2]
 
     pages = {f"reads {name}": {"get": "/"} for name in "abcdefg"}
     assert told(pages) == 'not tested: "reads a", "reads b", "reads c", "reads d", "reads e" and 2 more'
@@ -72,15 +72,15 @@ def test_wb_111_runs_once_for_each_store_that_a_website_uses() -> None:
     stores = {"postgres": {"orders": STORE, "users": STORE}, "redis": {"sessions": {"statefulset": "redis"}}}
     profile = Profile.model_validate({"promises": ["web"], "cluster": {"namespace": "x"}, "web": web, **stores})
     feature = parse_file(str(project_dir() / "features/web/what_it_depends_on.feature"))
-    found = for_every_subject([feature], {"team": profile})
+    found = expand_for_targets([feature], {"team": profile})
     crashes = [
         next(step.name for step in feature.walk_scenarios()[0].steps if step.step_type == "when") for feature in found
     ]
-    assert list(zip((subject_of(feature).entry for feature in found), crashes, strict=True)) == [
+    assert list(zip((target_of_feature(feature).entry for feature in found), crashes, strict=True)) == [
         ("shop", 'the database "orders" that it uses crashes'),
         ("shop", 'the cache "sessions" that it uses crashes'),
         ("office", 'the database "users" that it uses crashes'),
         ("flyer", "the database or cache that it uses crashes"),
     ]
-    assert [name for name in uses if about(profile, name).lacking("web.uses")] == ["flyer"]
+    assert [name for name in uses if narrow_profile(profile, name).unmet_need("web.uses")] == ["flyer"]
     assert len({feature.name for feature in found}) == len(found)

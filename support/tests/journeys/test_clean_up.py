@@ -9,10 +9,10 @@ import pytest
 from holdfast.base.errors import Broken, Unknown
 from holdfast.journeys import records
 from support.tests.explained import raises_explained
-from support.tests.journeys.lab import API, FORMS, ORDERS, Lab, Scenario, changed
-from support.tests.journeys.shop import Asked, Told
+from support.tests.journeys.lab import API, FORMS, ORDERS, Lab, Scenario, with_action_keys
+from support.tests.journeys.shop import ShopRequest, ShopResponse
 
-BY_ID = changed(API, "cancels the order", delete="/api/orders/{id}")
+BY_ID = with_action_keys(API, "cancels the order", delete="/api/orders/{id}")
 LOOKS = {"looks at an old order": {"get": "/api/orders/old", "keep": {"order": "$.id"}}}
 
 
@@ -28,11 +28,11 @@ def left(lab: Lab) -> list[str]:
     return [order["reference"] for order in lab.shop.orders]
 
 
-def stored_but(lab: Lab, told: Told) -> None:
+def stored_but(lab: Lab, told: ShopResponse) -> None:
     """Orders are stored, and answered so."""
 
-    def hook(asked: Asked) -> Told | None:
-        return told if asked.line == "POST /api/orders" and lab.shop.answer(asked) else None
+    def hook(asked: ShopRequest) -> ShopResponse | None:
+        return told if asked.line == "POST /api/orders" and lab.shop.respond(asked) else None
 
     lab.shop.hook = hook
 
@@ -43,7 +43,7 @@ def test_each_record_is_removed_also_after_a_failure(lab: Lab) -> None:
     with pytest.raises(Broken):
         scenario.does("Ann", "orders 2 rings, orders 3 rings and fails")
     assert len(left(lab)) == 4
-    assert (scenario.ends(), left(lab)) == ([], ["old"])
+    assert (scenario.run_clean_ups(), left(lab)) == ([], ["old"])
 
 
 @pytest.mark.parametrize("actions", [API, FORMS])
@@ -51,70 +51,75 @@ def test_a_signed_out_customer_signs_in_again_for_clean_up(lab: Lab, actions: di
     leaves = {"post": "/logout", "then_send": {"Authorization": ""}}
     scenario = signed_in(lab, {**actions, "signs out": leaves})
     scenario.does("Ann", "orders 1 ring and signs out")
-    assert (scenario.ends(), left(lab)) == ([], ["old"])
+    assert (scenario.run_clean_ups(), left(lab)) == ([], ["old"])
 
 
 def test_a_redirect_to_the_sign_in_is_not_taken_for_a_removal(lab: Lab) -> None:
-    actions = changed(FORMS, "cancels the order", delete=None, post="/cancel/{order}", expect={"status": 302})
-    scenario = signed_in(lab, changed(actions, ORDERS, confirmed_by=None))  # the shop has no such route
+    actions = with_action_keys(FORMS, "cancels the order", delete=None, post="/cancel/{order}", expect={"status": 302})
+    scenario = signed_in(lab, with_action_keys(actions, ORDERS, confirmed_by=None))  # the shop has no such route
     scenario.does("Ann", "orders 1 ring")
     lab.shop.sessions.clear()
-    assert scenario.ends() == []
-    assert lab.shop.lines("POST")[-3:] == ["POST /cancel/2", "POST /login/", "POST /cancel/2"]
+    assert scenario.run_clean_ups() == []
+    assert lab.shop.request_lines("POST")[-3:] == ["POST /cancel/2", "POST /login/", "POST /cancel/2"]
 
 
-@pytest.mark.parametrize("actions", [API, changed(API, ORDERS, confirmed_by=None)])
+@pytest.mark.parametrize("actions", [API, with_action_keys(API, ORDERS, confirmed_by=None)])
 def test_what_the_scenario_has_removed_itself_counts_as_removed(lab: Lab, actions: dict[str, Any]) -> None:
     scenario = signed_in(lab, actions)
     scenario.does("Ann", "orders 1 ring and cancels the order")
-    assert (scenario.ends(), left(lab)) == ([], ["old"])
+    assert (scenario.run_clean_ups(), left(lab)) == ([], ["old"])
 
 
 def test_leftover_records_are_reported_with_their_prefix(lab: Lab) -> None:
     scenario = signed_in(lab, API)
     scenario.does("Ann", "orders 1 ring")
-    lab.shop.pages["DELETE /api/orders/2"] = Told(409, "shipped")
-    (error,) = scenario.ends()
+    lab.shop.pages["DELETE /api/orders/2"] = ShopResponse(409, "shipped")
+    (error,) = scenario.run_clean_ups()
     assert f"1 written records could not be deleted; their names begin with {left(lab)[1][:10]}\n" in error
     assert error.endswith("status 409: shipped")
 
 
 def test_a_removal_that_lacks_a_value_is_reported(lab: Lab) -> None:
-    scenario = signed_in(lab, {**changed(API, ORDERS, keep=None), **LOOKS})
+    scenario = signed_in(lab, {**with_action_keys(API, ORDERS, keep=None), **LOOKS})
     scenario.does("Ann", "orders 1 ring")
-    (error,) = scenario.ends()
+    (error,) = scenario.run_clean_ups()
     assert error.endswith("no response has provided a value for {order}")
 
 
-@pytest.mark.parametrize("told", [Told(0), Told(500), Told(201, {})])
-def test_a_write_whose_response_was_lost_is_removed_by_its_id(lab: Lab, told: Told) -> None:
+@pytest.mark.parametrize("told", [ShopResponse(0), ShopResponse(500), ShopResponse(201, {})])
+def test_a_write_whose_response_was_lost_is_removed_by_its_id(lab: Lab, told: ShopResponse) -> None:
     scenario = signed_in(lab, BY_ID)
     stored_but(lab, told)
     with pytest.raises(Broken):
         scenario.does("Ann", "orders 1 ring")
     assert len(left(lab)) == 2
-    assert (scenario.ends(), left(lab)) == ([], ["old"])
+    assert (scenario.run_clean_ups(), left(lab)) == ([], ["old"])
 
 
-@pytest.mark.parametrize("told", [Told(500), Told(409, {"id": 1}), Told(200, {"id": 1}), Told(201, {"id": ""})])
+@pytest.mark.parametrize(
+    "told",
+    [ShopResponse(500), ShopResponse(409, {"id": 1}), ShopResponse(200, {"id": 1}), ShopResponse(201, {"id": ""})],
+)
 @pytest.mark.parametrize("sentences", [["looks at an old order and orders 1 ring"], [*LOOKS, "orders 1 ring"]])
-def test_a_failed_write_does_not_remove_a_record_that_was_only_read(lab: Lab, told: Told, sentences: list[str]) -> None:
+def test_a_failed_write_does_not_remove_a_record_that_was_only_read(
+    lab: Lab, told: ShopResponse, sentences: list[str]
+) -> None:
     scenario = signed_in(lab, {**API, **LOOKS})
     lab.shop.pages["POST /api/orders"] = told
     for sentence in sentences[:-1]:
         scenario.does("Ann", sentence)
     with pytest.raises(Broken):
         scenario.does("Ann", sentences[-1])
-    assert (scenario.ends(), lab.shop.lines("DELETE")) == ([], [])
+    assert (scenario.run_clean_ups(), lab.shop.request_lines("DELETE")) == ([], [])
 
 
 def test_a_multi_step_write_that_fails_before_getting_its_key_removes_nothing(lab: Lab) -> None:
-    actions = {**changed(API, ORDERS, confirmed_by=None, undone_by=None), **LOOKS, "reserves": {"post": "/x"}}
+    actions = {**with_action_keys(API, ORDERS, confirmed_by=None, undone_by=None), **LOOKS, "reserves": {"post": "/x"}}
     actions["buys"] = {"steps": ["reserves", "orders 1 ring"], "undone_by": "cancels the order"}
-    scenario, lab.shop.pages["POST /x"] = signed_in(lab, actions), Told(500)
+    scenario, lab.shop.pages["POST /x"] = signed_in(lab, actions), ShopResponse(500)
     with pytest.raises(Broken):
         scenario.does("Ann", "looks at an old order and buys")
-    assert (scenario.ends(), left(lab)) == ([], ["old"])
+    assert (scenario.run_clean_ups(), left(lab)) == ([], ["old"])
 
 
 def test_a_name_that_was_taken_already_is_not_removed(lab: Lab) -> None:
@@ -123,60 +128,60 @@ def test_a_name_that_was_taken_already_is_not_removed(lab: Lab) -> None:
     scenario.does("Ann", "creates new")
     with raises_explained(Broken, observation="That exists already"):
         scenario.does("Ann", "creates old")
-    assert (scenario.ends(), left(lab)) == ([], ["old"])
+    assert (scenario.run_clean_ups(), left(lab)) == ([], ["old"])
 
 
 def test_the_copy_is_removed_and_not_the_original(lab: Lab) -> None:
     copies = {**API[ORDERS], "json": {"reference": "{id}", "of": "{order}"}, "confirmed_by": ""}
     scenario = signed_in(lab, {**API, "copies order {order}": copies})
     scenario.does("Ann", "copies order 1")
-    assert (scenario.ends(), left(lab)) == ([], ["old"])
+    assert (scenario.run_clean_ups(), left(lab)) == ([], ["old"])
 
 
 @pytest.mark.parametrize("in_the_loop", [False, True])
 def test_traffic_is_removed_at_once_by_its_prefix(lab: Lab, *, in_the_loop: bool) -> None:
-    actions = changed(FORMS, "cancels the order", delete="/api/orders?reference={prefix}")
-    scenario = signed_in(lab, changed(actions, ORDERS, values={"title": "Ring {id}"}))
+    actions = with_action_keys(FORMS, "cancels the order", delete="/api/orders?reference={prefix}")
+    scenario = signed_in(lab, with_action_keys(actions, ORDERS, values={"title": "Ring {id}"}))
     scenario.repeats("Ann", "signs in and " * in_the_loop + "orders 1 ring")
-    scenario.served()
-    assert (scenario.ends(), left(lab), len(lab.shop.lines("DELETE"))) == ([], ["old"], 1)
+    scenario.wait_for_successes()
+    assert (scenario.run_clean_ups(), left(lab), len(lab.shop.request_lines("DELETE"))) == ([], ["old"], 1)
 
 
 @pytest.mark.parametrize(("actions", "all_go"), [(BY_ID, True), (API, False)])
 def test_lost_responses_do_not_fail_the_clean_up(lab: Lab, actions: Any, *, all_go: bool) -> None:
     scenario = signed_in(lab, actions)
     scenario.repeats("Ann", "orders 1 ring")
-    scenario.served()
-    stored_but(lab, Told(0))
-    scenario.tried()
+    scenario.wait_for_successes()
+    stored_but(lab, ShopResponse(0))
+    scenario.wait_for_attempts()
     unknown = scenario.ledger().unknown_stored
     assert unknown >= 5
-    assert (scenario.ends(), len(left(lab))) == ([], 1 if all_go else 1 + unknown)
+    assert (scenario.run_clean_ups(), len(left(lab))) == ([], 1 if all_go else 1 + unknown)
 
 
 def test_the_trial_of_a_journey_that_cannot_begin_is_removed(lab: Lab) -> None:
     scenario = signed_in(lab, {**API, "fails": {"get": "/api/nothing"}})
     with raises_explained(Unknown, headline="fails before any fault"):
         scenario.repeats("Ann", "orders 1 ring and fails")
-    assert (scenario.ends(), left(lab)) == ([], ["old"])
+    assert (scenario.run_clean_ups(), left(lab)) == ([], ["old"])
 
 
 @pytest.mark.parametrize("status", [0, 500])
 def test_clean_up_gives_up_early_if_the_website_is_down(lab: Lab, status: int) -> None:
     scenario = signed_in(lab, API)
     scenario.repeats("Ann", "orders 1 ring")
-    scenario.served(25)
+    scenario.wait_for_successes(25)
     scenario.world.traffic.stop()
-    lab.shop.hook = lambda _: Told(status)
-    (error,) = scenario.ends()
+    lab.shop.hook = lambda _: ShopResponse(status)
+    (error,) = scenario.run_clean_ups()
     assert error.startswith(f"{len(left(lab)) - 1} written records could not be deleted")
-    assert len(lab.shop.lines("DELETE")) < 20
+    assert len(lab.shop.request_lines("DELETE")) < 20
 
 
 def test_a_wrong_path_does_not_count_as_removal(lab: Lab) -> None:
-    scenario = signed_in(lab, changed(API, "cancels the order", delete="/api/order/{order}"))
+    scenario = signed_in(lab, with_action_keys(API, "cancels the order", delete="/api/order/{order}"))
     scenario.does("Ann", "orders 1 ring")
-    (error,) = scenario.ends()
+    (error,) = scenario.run_clean_ups()
     assert (error.startswith("1 written records could not be deleted"), "status 404" in error) == (True, True), error
 
 
@@ -186,9 +191,9 @@ def test_a_write_whose_response_was_lost_is_looked_up_and_removed_or_else_report
 ) -> None:
     caveats: list[str] = []
     monkeypatch.setattr(records, "attach_caveat", caveats.append)
-    lost = changed(API, ORDERS, expect={"status": 200})  # it is stored, and answered otherwise
-    scenario = signed_in(lab, changed(lost, "sees the order", keep={"order": "$[0].id"} if keeps else None))
+    lost = with_action_keys(API, ORDERS, expect={"status": 200})  # it is stored, and answered otherwise
+    scenario = signed_in(lab, with_action_keys(lost, "sees the order", keep={"order": "$[0].id"} if keeps else None))
     with pytest.raises(Broken):
         scenario.does("Ann", "orders 1 ring")
-    assert (scenario.ends(), len(left(lab))) == ([], 1 if keeps else 2)
+    assert (scenario.run_clean_ups(), len(left(lab))) == ([], 1 if keeps else 2)
     assert [caveat.partition(" of ")[0] for caveat in caveats] == ([] if keeps else ["Up to 1 records"])

@@ -41,7 +41,7 @@ def test_the_system_sends_its_own_traffic(lab: Lab) -> None:
     scenario.world.installation = system.installation(scenario.world)
     scenario.world.installation.website = website  # there is no Ingress on loopback
 
-    traffic = scenario.comes("looking at the shelf")
-    scenario.served()
+    traffic = scenario.start_default_traffic("looking at the shelf")
+    scenario.wait_for_successes()
 
     assert {attempt.status for attempt in traffic.attempts("shelf") if attempt.ok} == {200}

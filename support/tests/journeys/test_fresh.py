@@ -3,7 +3,7 @@
 import pytest
 
 from holdfast.base.errors import Unknown
-from support.tests.journeys.shop import Told
+from support.tests.journeys.shop import ShopResponse
 
 KEY = {"Idempotency-Key": "{uuid}"}
 
@@ -12,16 +12,16 @@ def payments(lab, **pays):
     """Those that were accepted after the account was opened, and its name."""
 
     def bank(asked):
-        opened = lab.shop.lines("POST /accounts") and lab.shop.last("POST /accounts").json
-        return Told(201 if "account" not in asked.body.decode() or asked.json["account"] == opened else 422)
+        opened = lab.shop.request_lines("POST /accounts") and lab.shop.last("POST /accounts").json
+        return ShopResponse(201 if "account" not in asked.body.decode() or asked.json["account"] == opened else 422)
 
     lab.shop.hook = lambda asked: bank(asked) if asked.method == "POST" else None
     scenario = lab.scenario({"opens": {"post": "/accounts", "json": "{id}"}, "pays": pays})
     scenario.does("Ann", "opens")
     scenario.repeats("Ann", "pays")
-    scenario.served()
+    scenario.wait_for_successes()
     assert scenario.errors() == set()
-    return [request for request in lab.shop.asked if request.path.endswith("/pay")][-5:], lab.shop.last(
+    return [request for request in lab.shop.received if request.path.endswith("/pay")][-5:], lab.shop.last(
         "POST /accounts"
     ).json
 

@@ -26,17 +26,17 @@ from holdfast.observer.run import ObserverError, ProbeRun
 from holdfast.profiles.website import Web
 from holdfast.scenario.traffic import OUTSIDE
 from support.tests.journeys.lab import API, WITHIN_S
-from support.tests.journeys.shop import Told, moved, opened
+from support.tests.journeys.shop import ShopResponse, redirect_to, running_shop
 
 
 @pytest.fixture
 def balancer(lab):
     lab.cluster.version, lab.cluster.server = str, "https://192.0.2.1:6443"
-    with opened() as found:
+    with running_shop() as found:
         found.url = f"http://127.0.0.1:{found.port}"
         yield found
-        for scenario in lab.begun:
-            scenario.ends()
+        for scenario in lab.scenarios:
+            scenario.run_clean_ups()
 
 
 def asking(lab, balancer, actions=None, **more):
@@ -47,11 +47,11 @@ def asking(lab, balancer, actions=None, **more):
 @pytest.mark.process
 def test_what_fails_only_at_the_balancer_breaks_the_promise_and_is_named(lab, balancer, monkeypatch):
     monkeypatch.setenv("http_proxy", "http://127.0.0.1:1")
-    balancer.pages = {"GET /": moved("/start"), "GET /start": Told()}
+    balancer.pages = {"GET /": redirect_to("/start"), "GET /start": ShopResponse()}
     going = asking(lab, balancer).comes("looking at pages")
     going.run.wait_confirmed(2, OUTSIDE, WITHIN_S)
     since = going.run.mark("fault")
-    balancer.pages["GET /start"] = Told(502, "no healthy backend")
+    balancer.pages["GET /start"] = ShopResponse(502, "no healthy backend")
     going.run.wait_confirmed(10**6, OUTSIDE, WITHIN_S, unless=lambda: len(going.failures()) > 2)
     going.run.wait_confirmed(2, going.leading, WITHIN_S, since)
     journal = going.stop()
@@ -59,8 +59,8 @@ def test_what_fails_only_at_the_balancer_breaks_the_promise_and_is_named(lab, ba
     assert journal.planned_rates == {going.leading: 10, OUTSIDE: 10}, "together they keep most_per_second"
     assert {attempt.probe for attempt in going.failures()} == {OUTSIDE}
     assert (going.beside, len(set(going.titles.values()))) == ([OUTSIDE], 2)
-    seen = served.statistics_of(going, served._of_groups(going, journal), since, 2, ())
-    (complaint,) = served.turned_away_at_most(1).complaints(seen)
+    seen = served.statistics_of(going, served._attempts_of_all_groups(going, journal), since, 2, ())
+    (complaint,) = served.has_error_rate_at_most(1).complaints(seen)
     assert complaint.startswith("outside customers:")
     assert "no healthy backend" in complaint
 
@@ -70,13 +70,13 @@ def test_during_a_journey_the_host_only_fetches_pages_and_the_ledger_is_intact(l
     scenario = asking(lab, balancer, API)
     scenario.does("Ann", "signs in")
     scenario.repeats("Ann", "orders 1 ring")
-    scenario.served()
+    scenario.wait_for_successes()
     scenario.world.traffic.run.wait_confirmed(2, OUTSIDE, WITHIN_S)
     verdict = scenario.ledger()
     assert (verdict.confirmed >= 5, list(verdict.lost)) == (True, [])
-    assert scenario.world.traffic.estimate(0)[0] == len(lab.shop.orders)
+    assert scenario.world.traffic.estimate_attempts(0)[0] == len(lab.shop.orders)
     assert set(balancer.lines()) == {"GET /"}
-    assert (scenario.ends(), lab.shop.orders) == ([], [])
+    assert (scenario.run_clean_ups(), lab.shop.orders) == ([], [])
 
 
 @pytest.mark.process
@@ -85,15 +85,15 @@ def test_a_sign_out_is_detected_while_the_host_probes_too(lab, balancer):
     scenario.does("Ann", "signs in")
     scenario.repeats("Ann", "looks")
     lab.shop.sessions.clear()
-    scenario.served()
+    scenario.wait_for_successes()
     scenario.world.traffic.stop()
-    assert len(scenario.world.traffic.customer.signed_out()) == 1
+    assert len(scenario.world.traffic.customer.forced_sign_ins()) == 1
 
 
 @pytest.mark.process
 def test_a_host_that_cannot_fetch_the_page_is_inconclusive_and_starts_no_traffic(lab, balancer, monkeypatch):
     monkeypatch.setenv("HTTPS_PROXY", "http://clerk:hidden@127.0.0.1:1")
-    balancer.pages = {"GET /": Told(403)}
+    balancer.pages = {"GET /": ShopResponse(403)}
     with pytest.raises(Unknown) as told:
         asking(lab, balancer).comes("looking at pages")
     explanation = told.value.explanation
@@ -110,7 +110,7 @@ def test_the_host_sends_nothing_unless_configured_and_outside_the_cluster(lab, b
     monkeypatch.setattr(outside, "HostAgent", None)
     monkeypatch.setattr(outside, "attach_caveat", (caveats := []).append)
     scenario = lab.scenario() if why == "no key" else asking(lab, balancer)
-    assert not scenario.comes("looking at pages").beside
+    assert not scenario.start_default_traffic("looking at pages").beside
     assert ["--in-cluster" in caveat for caveat in caveats] == [True] * (why != "no key")
 
 
@@ -161,7 +161,7 @@ def both(monkeypatch):
     monkeypatch.setattr(host_network, "time", SimpleNamespace(monotonic=lambda: made.now))
     monkeypatch.setattr(HostNetwork, "_beat", lambda _: None)
     plan = ProbePlan([HttpProbe(OUTSIDE, 10, [])], 60)
-    made.run = joint_run.joined(ProbeRun("r", made.inner, 1), made.host, plan, made.network)
+    made.run = joint_run.add_host_probes(ProbeRun("r", made.inner, 1), made.host, plan, made.network)
     return made
 
 
@@ -195,7 +195,7 @@ def test_each_agent_has_slow_phases_of_its_own(both):
     both.inner.write("paced", at=1002.0, rates={"looks": 5}, slowed_at=1001.0, raised_at=None)
     both.host.write("paced", at=-46.0, rates={OUTSIDE: 5}, slowed_at=-47.0, raised_at=None)
     both.host.write("paced", at=-40.0, rates={OUTSIDE: 10}, slowed_at=None, raised_at=None)
-    phases = [(phase.of, phase.start, phase.end) for phase in both.run.read().slow_phases]
+    phases = [(phase.slowed_probes, phase.start, phase.end) for phase in both.run.read().slow_phases]
     assert phases == [(["looks"], 1001.0, float("inf")), ([OUTSIDE], 1003.0, 1010.0)]
 
 
@@ -327,10 +327,10 @@ def test_from_outside_is_suggested_if_the_observer_bypasses_a_balancer(keys, obj
         return objects[kind, namespace]
 
     site = Web.model_validate({"url": "http://shop.test", **keys})
-    system = SimpleNamespace(namespace="x", entrances={"one": "10.0.0.1"}, cluster=SimpleNamespace(list=listed))
+    system = SimpleNamespace(namespace="x", ingress_by_node={"one": "10.0.0.1"}, cluster=SimpleNamespace(list=listed))
     system.profile = SimpleNamespace(site=site, web={"shop": site})
     system.website = SimpleNamespace(base=f"http://{site.address}")
     system.observer = SimpleNamespace(ask_dns=lambda _: [IP])
     found = skipped_balancer(system)
     assert found.startswith(told) if told else not found
-    assert ["`from_outside`" in message for message in outside.try_out(system)] == [True] * bool(told)
+    assert ["`from_outside`" in message for message in outside.check_outside_access(system)] == [True] * bool(told)

@@ -8,9 +8,9 @@ import pytest
 
 from holdfast.checks.web.generic_system import GenericSystem
 from holdfast.journeys.customer import Customer
-from holdfast.journeys.step_text import filled, understood
+from holdfast.journeys.step_text import add_actions, parse_actions
 from holdfast.observer.plan import JourneyProbe, ProbePlan
-from holdfast.profiles.observer import Source
+from holdfast.profiles.observer import ObserverSection
 from support.tests.journeys.lab import API, Lab
 from support.tests.observer.pod import output_in_pod
 from support.tests.observer.test_bundle import observing
@@ -21,13 +21,13 @@ pytestmark = pytest.mark.process
 def test_a_new_agent_performs_and_repeats_actions(lab: Lab, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     system = GenericSystem(lab.scenario(API).world)
     customer = Customer(system, system.profile.site.actions)
-    _, actions = understood(system.profile, "signs in and orders 2 rings")
-    script = filled(customer.script(repeated=True), actions, [()], customer.name)
-    journey = customer.told(script.steps)
+    _, actions = parse_actions(system.profile, "signs in and orders 2 rings")
+    script = add_actions(customer.script(repeated=True), actions, [()], customer.name)
+    journey = customer.build_payload(script.steps)
 
     with observing(tmp_path, monkeypatch, ()) as (observer, routes):
         routes.proxy = False  # the fake proxy passes on only JSON, and a journal is NDJSON
-        observer.ensure(Source(), 1)
+        observer.ensure(ObserverSection(), 1)
         result = observer.ask({"kind": "actions", "seq": "999999", **journey}, 60)
         assert (result["step"], result["status"]) == (-1, 201)
 

@@ -11,7 +11,7 @@ from holdfast.scenario.cleanup import interrupted
 from holdfast.scenario.cleanup.recovery import SystemHealth
 from support.tests.explained import raises_explained
 from support.tests.journeys.lab import API
-from support.tests.journeys.shop import Told
+from support.tests.journeys.shop import ShopResponse
 from support.tests.journeys.test_clean_up import left, signed_in
 
 WRITTEN = 30
@@ -20,7 +20,7 @@ WRITTEN = 30
 def has_written(lab):
     scenario = signed_in(lab, API)
     scenario.repeats("Ann", "orders 1 ring")
-    scenario.served(WRITTEN)
+    scenario.wait_for_successes(WRITTEN)
     scenario.world.traffic.stop()
     return scenario
 
@@ -35,24 +35,26 @@ def queries(scenario, monkeypatch):
     return asked
 
 
-@pytest.mark.parametrize("silence", [Told(0), Told(504)])
+@pytest.mark.parametrize("silence", [ShopResponse(0), ShopResponse(504)])
 def test_a_hang_is_detected_after_a_few_requests_and_leftovers_are_reported(lab, monkeypatch, silence):
     scenario = has_written(lab)
     asked, lab.shop.hook = queries(scenario, monkeypatch), lambda _: silence
     with raises_explained(Unknown, headline="could not be read"):
         scenario.ledger()
     assert len(asked) == 2
-    (told,) = scenario.ends()
+    (told,) = scenario.run_clean_ups()
     assert told.startswith(f"{len(left(lab)) - 1} written records could not be deleted; their names begin with hf")
     assert len(asked) == 4
-    assert len(lab.shop.lines("DELETE")) < WRITTEN / 2
+    assert len(lab.shop.request_lines("DELETE")) < WRITTEN / 2
 
 
 def test_a_website_that_hangs_only_under_concurrent_removals_is_cleaned_up(lab, monkeypatch):
     scenario = has_written(lab)
     asked = queries(scenario, monkeypatch)
-    lab.shop.hook = lambda request: Told(504) if request.method == "DELETE" and asked[-1]["at_once"] > 1 else None
-    assert (scenario.ends(), left(lab)) == ([], ["old"])
+    lab.shop.hook = lambda request: (
+        ShopResponse(504) if request.method == "DELETE" and asked[-1]["at_once"] > 1 else None
+    )
+    assert (scenario.run_clean_ups(), left(lab)) == ([], ["old"])
 
 
 def test_after_ctrl_c_requests_have_little_time_and_a_healthy_website_is_cleaned_up(lab, monkeypatch):
@@ -60,7 +62,7 @@ def test_after_ctrl_c_requests_have_little_time_and_a_healthy_website_is_cleaned
     asked = queries(scenario, monkeypatch)
     monkeypatch.setattr(interrupts, "is_stopping", lambda: True)
     monkeypatch.setattr("holdfast.journeys.customer._INTERRUPTED_TIMEOUT_S", 9.0)  # the host may be slow
-    assert (scenario.ends(), left(lab)) == ([], ["old"])
+    assert (scenario.run_clean_ups(), left(lab)) == ([], ["old"])
     assert {step["timeout_s"] for query in asked for step in query["steps"]} == {9.0}
 
 
@@ -70,7 +72,7 @@ def test_after_ctrl_c_a_store_is_waited_for_and_a_website_is_not(monkeypatch, st
     monkeypatch.setattr(interrupted, "SYSTEM_CLOCK", SimpleNamespace(now=iter((0, 60)).__next__))
     database = SimpleNamespace(name="orders", problems=lambda _: store)
     system = SimpleNamespace(is_website=True, workloads=[database], profile=SimpleNamespace(kind_of=bool))
-    waiting, seen = interrupted.Impatience(system), SystemHealth(["the website does not serve"])
+    waiting, seen = interrupted.InterruptedWait(system), SystemHealth(["the website does not serve"])
     assert waiting.check(seen, Deadline(1)) is seen
     if ends:
         with pytest.raises(Refusal, match="does not serve") as refusal:
@@ -90,8 +92,8 @@ def test_a_website_that_fails_now_and_then_is_read_and_cleaned_up(lab):
     def flaky(asked):
         which = asked.method, asked.query.get("reference") or references.get(asked.path)
         failures[which] = failures.get(which, 0) - 1
-        return Told(500) if failures[which] >= 0 else None
+        return ShopResponse(500) if failures[which] >= 0 else None
 
     lab.shop.hook = flaky
     assert not scenario.ledger().lost
-    assert (scenario.ends(), left(lab)) == ([], ["old"])
+    assert (scenario.run_clean_ups(), left(lab)) == ([], ["old"])

@@ -11,7 +11,7 @@ from holdfast.observer import host_loop
 from holdfast.observer.agent.web import exchange
 from holdfast.observer.host_loop import HostLoop
 from support.tests.journeys.lab import WITHIN_S
-from support.tests.journeys.shop import Told, opened
+from support.tests.journeys.shop import ShopResponse, running_shop
 
 
 class Site:
@@ -43,8 +43,8 @@ class Site:
 
 @pytest.fixture
 def site(monkeypatch):
-    with opened() as shop:
-        shop.pages = {"GET /": Told()}
+    with running_shop() as shop:
+        shop.pages = {"GET /": ShopResponse()}
         made = Site(shop.port)
         monkeypatch.setattr(socket, "getaddrinfo", made.getaddrinfo)
         monkeypatch.setattr(host_loop, "_FRESH_S", 0.0)

@@ -19,4 +19,4 @@ def test_the_first_journeys_do_not_overlap(lab, monkeypatch):
     assert run.journal.slow_start
     assert first.end <= second.start <= second.end <= third.start
     assert not scenario.ledger().lost
-    assert (scenario.ends(), left(lab)) == ([], ["old"])
+    assert (scenario.run_clean_ups(), left(lab)) == ([], ["old"])

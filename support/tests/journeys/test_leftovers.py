@@ -13,14 +13,14 @@ from holdfast.clusters import choice
 from holdfast.commands import cluster_commands
 from holdfast.kube import ApiError
 from holdfast.observer import agents, leftovers
-from holdfast.observer.leftovers import Leftover, Note, Share
+from holdfast.observer.leftovers import Leftover, LeftoverCounter, LeftoverTracker
 from holdfast.observer.presence import Presence
 from holdfast.report.redaction import REDACTOR
 from holdfast.scenario.cleanup import left_data
 from support.tests.controls.control import fake
 from support.tests.fakes.config_maps import ConfigMaps
-from support.tests.journeys.lab import API, ORDERS, changed
-from support.tests.journeys.shop import Told
+from support.tests.journeys.lab import API, ORDERS, with_action_keys
+from support.tests.journeys.shop import ShopResponse
 from support.tests.journeys.test_clean_up import left, signed_in, stored_but
 
 
@@ -29,8 +29,8 @@ def notices(lab):
 
 
 def leave(cluster, prefix, run="r1", namespace="x", count=3):
-    note = Note(cluster, namespace, run, Leftover('the website "blog"', "comments", prefix, "Remove them."))
-    note.shares.append(Share(lambda: (count, count)))
+    note = LeftoverTracker(cluster, namespace, run, Leftover('the website "blog"', "comments", prefix, "Remove them."))
+    note.shares.append(LeftoverCounter(lambda: (count, count)))
     note.close()
 
 
@@ -45,39 +45,39 @@ def test_the_leftover_entry_exists_from_before_the_first_write_until_clean_up(la
         f'"orders 1 ring", whose names begin with {(prefix := left(lab)[1][:10])}. Remove them with the requests of '
         f'the action "cancels the order". `holdfast status --forget {prefix}` dismisses this notice.'
     )
-    assert (scenario.ends(), left(lab), notices(lab)) == ([], ["old"], [])
+    assert (scenario.run_clean_ups(), left(lab), notices(lab)) == ([], ["old"], [])
 
 
 def test_the_estimate_for_a_killed_run_bounds_the_actual_record_count(lab):
     scenario = signed_in(lab, API)
     scenario.repeats("Ann", "orders 1 ring")
-    scenario.served(10)
+    scenario.wait_for_successes(10)
     scenario.world.traffic.customer.system.left_data.record()
     least, most = map(int, re.search(r"about (\d+) to (\d+) records", notices(lab)[0]).groups())
     assert 10 < least < most
     assert len(left(lab)) < most
-    scenario.world.suite.faults.made = "a Lease, after whose end the janitor ends the traffic"
-    least, sooner = scenario.world.traffic.estimate(time.monotonic())
+    scenario.world.suite.faults.cached_value = "a Lease, after whose end the janitor ends the traffic"
+    least, sooner = scenario.world.traffic.estimate_attempts(time.monotonic())
     assert least < sooner < most <= scenario.world.installation.profile.most_journeys
 
 
 def test_the_short_form_of_a_write_is_named_by_its_key_in_the_profile(lab):
     write = {"path": "/api/orders", "body": {"reference": "{id}"}, "read": "/api/orders?reference={id}"}
     lab.shop.public = True
-    lab.scenario(write={**write, "remove": "/api/orders/{id}"}).comes("writing")
+    lab.scenario(write={**write, "remove": "/api/orders/{id}"}).start_default_traffic("writing")
     assert "Remove each with DELETE at the path of `write.remove` in the profile." in notices(lab)[0]
 
 
 @pytest.mark.parametrize("why", ["no undo", "refused", "kept on purpose", "answers lost"])
 def test_a_finished_run_reports_how_many_records_it_has_not_removed(lab, why):
-    scenario = signed_in(lab, changed(API, ORDERS, undone_by=None) if why == "no undo" else API)
+    scenario = signed_in(lab, with_action_keys(API, ORDERS, undone_by=None) if why == "no undo" else API)
     scenario.repeats("Ann", "orders 1 ring")
-    scenario.served()
+    scenario.wait_for_successes()
     if why == "answers lost":
-        stored_but(lab, Told(0))
-        scenario.tried()
+        stored_but(lab, ShopResponse(0))
+        scenario.wait_for_attempts()
     scenario.world.traffic.stop()
-    lab.shop.hook = lambda asked: Told(409) if why == "refused" and asked.method == "DELETE" else None
+    lab.shop.hook = lambda asked: ShopResponse(409) if why == "refused" and asked.method == "DELETE" else None
     scenario.world.clean_ups.run(keep=why == "kept on purpose")
     (notice,) = notices(lab)
     assert "not removed by the run r7" in notice
@@ -91,12 +91,12 @@ def test_a_run_reports_what_it_leaves_and_counts_only_confirmed_writes_as_record
     monkeypatch.setattr(left_data, "attach_left_record", lambda _, record: reported.append(record))
     scenario = signed_in(lab, API)
     scenario.repeats("Ann", "orders 1 ring")
-    scenario.served()
-    lab.shop.hook = lambda _: Told(status)
-    scenario.tried()
+    scenario.wait_for_successes()
+    lab.shop.hook = lambda _: ShopResponse(status)
+    scenario.wait_for_attempts()
     scenario.world.traffic.stop()
-    lab.shop.hook = lambda _: Told(503)
-    (error,) = scenario.ends()
+    lab.shop.hook = lambda _: ShopResponse(503)
+    (error,) = scenario.run_clean_ups()
     (notice,) = leftovers.describe("x", reported)
     stored = len(left(lab)) - 1
     assert error.startswith(f"{stored} written records could not be deleted")
@@ -106,18 +106,18 @@ def test_a_run_reports_what_it_leaves_and_counts_only_confirmed_writes_as_record
 
 
 def test_the_notice_names_undone_by_and_not_the_last_of_its_steps(lab):
-    actions = changed(API, ORDERS, undone_by="withdraws the order")
+    actions = with_action_keys(API, ORDERS, undone_by="withdraws the order")
     actions["withdraws the order"] = {"steps": ["sees the order", "cancels the order"]}
     signed_in(lab, actions).does("Ann", "orders 1 ring")
     assert 'with the requests of the action "withdraws the order"' in notices(lab)[0]
 
 
 def test_a_write_that_was_refused_leaves_no_record(lab):
-    scenario = signed_in(lab, changed(API, ORDERS, undone_by=None))
-    lab.shop.pages["POST /api/orders"] = Told(409)
+    scenario = signed_in(lab, with_action_keys(API, ORDERS, undone_by=None))
+    lab.shop.pages["POST /api/orders"] = ShopResponse(409)
     with pytest.raises(AssertionError):
         scenario.does("Ann", "orders 1 ring")
-    assert (scenario.ends(), notices(lab)) == ([], [])
+    assert (scenario.run_clean_ups(), notices(lab)) == ([], [])
 
 
 def test_a_leftover_entry_is_short_and_has_no_secret(lab):
@@ -160,7 +160,7 @@ def test_a_killed_run_is_reported_but_an_active_run_is_not(monkeypatch, killed):
 def test_leftover_entries_are_capped_aggregated_and_separate_per_namespace():
     cluster = ConfigMaps()
     leave(cluster, "theirs", namespace="y")
-    for number in range(leftovers.MOST + 5):
+    for number in range(leftovers.MAX_RECORDS + 5):
         cluster.ahead += 1
         leave(cluster, f"hf{number:03d}", f"r{number}")
     (ours,), (theirs,) = (leftovers.notices(cluster, namespace) for namespace in "xy")
@@ -172,10 +172,10 @@ def test_leftover_entries_are_capped_aggregated_and_separate_per_namespace():
 def test_status_lists_leftovers_on_an_existing_cluster_until_dismissed(monkeypatch, capsys):
     cluster = ConfigMaps()
     cluster.list = lambda *_, **__: []  # no fault is active
-    monkeypatch.setattr(agents, "open_observer", lambda _: [])
+    monkeypatch.setattr(agents, "legacy_observer_warnings", lambda _: [])
     platform = fake(status=lambda: fake(name="existing", summary="answers", nodes=[], running=True))
     where = fake(platform=platform, connect=lambda: cluster, profiles={"p": fake(cluster=fake(namespace="x"))})
-    monkeypatch.setattr(choice, "settle", lambda _: where)
+    monkeypatch.setattr(choice, "choose_and_export", lambda _: where)
     for prefix in ("hf1", "hf2", "hf3"):
         leave(cluster, prefix)
 
@@ -196,7 +196,7 @@ def test_a_store_clears_only_its_own_notices(lab):
     def of(subject, run):
         profile = fake(stores=stores, cluster=fake(namespace="x"))
         suite = fake(cluster=lab.cluster, profile=profile, run=run)
-        return left_data.LeftData(
+        return left_data.ScenarioLeftovers(
             fake(suite=suite, subject=subject, clean_ups=fake(add=lambda _, end: ends.append(end)))
         )
 

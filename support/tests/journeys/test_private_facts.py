@@ -43,7 +43,7 @@ def test_a_wrong_key_neither_reads_nor_discards_facts(lab: Lab) -> None:
     for key in ("", "another"):
         with pytest.raises(ObserverError, match="key does not match"):
             run.agent.call("POST", "ask", {"kind": "private", "run": run.name, "key": key, "from": 10**6}, WITHIN_S)
-    assert (wrong(scenario.ledger()), scenario.ends(), lab.shop.orders) == ({}, [], [])
+    assert (wrong(scenario.ledger()), scenario.run_clean_ups(), lab.shop.orders) == ({}, [], [])
 
 
 def test_the_journal_has_only_the_outcomes(lab: Lab, monkeypatch: pytest.MonkeyPatch) -> None:
@@ -51,7 +51,7 @@ def test_the_journal_has_only_the_outcomes(lab: Lab, monkeypatch: pytest.MonkeyP
     scenario = going(lab, FORMS, EACH, "")
     journal = scenario.world.traffic.stop()
     assert {json.dumps(attempt.facts) for attempt in journal.attempts()} == {'{"0": "ok"}'}
-    assert (scenario.ends(), lab.shop.orders) == ([], [])
+    assert (scenario.run_clean_ups(), lab.shop.orders) == ([], [])
 
 
 def test_a_full_memory_ends_the_run_and_loses_nothing(lab: Lab, monkeypatch: pytest.MonkeyPatch) -> None:
@@ -59,7 +59,7 @@ def test_a_full_memory_ends_the_run_and_loses_nothing(lab: Lab, monkeypatch: pyt
     scenario = lab.scenario(API)
     scenario.repeats("a customer", EACH)
     assert "no memory left for customer sessions" in scenario.world.traffic.run.wait_end(WITHIN_S).end_reason
-    assert (scenario.ends(), lab.shop.orders) == ([], [])
+    assert (scenario.run_clean_ups(), lab.shop.orders) == ([], [])
 
 
 def ended_unread(lab: Lab) -> Scenario:
@@ -79,6 +79,6 @@ def test_after_a_restart_the_clean_up_says_what_is_left(lab: Lab) -> None:
         traffic.journal = traffic.run.read()
         with raises_explained(Unknown, headline="records cannot be read back"):
             scenario.ledger()
-        (error,) = scenario.ends()
+        (error,) = scenario.run_clean_ups()
     assert 0 < len(lab.shop.orders) < written
     assert error.startswith(f"{len(lab.shop.orders)} written records could not be deleted; their names begin with hf")

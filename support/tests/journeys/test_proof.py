@@ -11,26 +11,26 @@ from holdfast.base.errors import Broken, Unknown
 from holdfast.checks.web import read_back
 from support.tests.controls.control import fake
 from support.tests.explained import raises_explained
-from support.tests.journeys.lab import API, ORDERS, changed
-from support.tests.journeys.shop import Told
+from support.tests.journeys.lab import API, ORDERS, with_action_keys
+from support.tests.journeys.shop import ShopResponse
 from support.tests.journeys.test_traffic import BY_NUMBER, going, of, wrong
 
-NAMELESS = changed(BY_NUMBER, ORDERS, json={"reference": "the same", "quantity": "{pieces}"})
-LISTED = changed(API, "sees the order", get="/api/orders", expect={"contains": "{id}"})
+NAMELESS = with_action_keys(BY_NUMBER, ORDERS, json={"reference": "the same", "quantity": "{pieces}"})
+LISTED = with_action_keys(API, "sees the order", get="/api/orders", expect={"contains": "{id}"})
 
 
 def shown_as(lab, page):
     """`page` gets the orders that the shop would list, and returns what is shown."""
 
     def hook(asked):
-        return Told(200, page(lab.shop.answer(asked).body)) if asked.line == "GET /api/orders" else None
+        return ShopResponse(200, page(lab.shop.respond(asked).body)) if asked.line == "GET /api/orders" else None
 
     lab.shop.hook = hook
 
 
 def stopped(lab, actions, attempts=5):
     scenario = going(lab, actions)
-    scenario.served(attempts)
+    scenario.wait_for_successes(attempts)
     world, traffic = scenario.world, scenario.world.traffic
     traffic.stop()
     traffic.specification = replace(traffic.specification, min_writes=3)
@@ -46,8 +46,8 @@ def test_a_reused_key_reveals_a_lost_write(lab):
         del lab.shop.orders[1:3]
 
     lab.shop.hook = goes_back
-    scenario.tried(1)
-    scenario.served(10)
+    scenario.wait_for_attempts(1)
+    scenario.wait_for_successes(10)
     scenario.world.traffic.stop()
     keys = [write["session"]["values"]["order"] for _, write in scenario.world.traffic.writes(0)]
     assert len(scenario.ledger().lost) == len(keys) - len(set(keys)) > 0
@@ -55,7 +55,7 @@ def test_a_reused_key_reveals_a_lost_write(lab):
 
 def test_a_key_that_all_writes_share_proves_nothing(lab):
     lab.shop.numbers = itertools.repeat(7)
-    (scenario := going(lab, NAMELESS)).served(1)  # so that some were confirmed before the last mark
+    (scenario := going(lab, NAMELESS)).wait_for_successes(1)  # so that some were confirmed before the last mark
     with pytest.raises(Unknown) as raised:
         scenario.ledger()
     explanation = raised.value.explanation
@@ -67,8 +67,8 @@ def test_the_record_that_has_the_key_of_a_lost_one_is_not_removed(lab):
     scenario = stopped(lab, BY_NUMBER)
     of(lab, 1)[0]["reference"] = "of a real customer"
     with raises_explained(Broken, headline="1 is missing"):
-        read_back.demand_all_there(scenario.world)
-    assert (scenario.ends(), [order["reference"] for order in lab.shop.orders]) == ([], ["of a real customer"])
+        read_back.assert_every_write_once(scenario.world)
+    assert (scenario.run_clean_ups(), [order["reference"] for order in lab.shop.orders]) == ([], ["of a real customer"])
 
 
 PAGES = {
@@ -87,7 +87,7 @@ def test_a_record_missing_from_a_paginated_list_is_not_declared_lost(lab, order)
     explanation = raised.value.explanation
     assert "one page" in explanation.headline
     assert "{id}" in explanation.remedies[0]
-    assert (scenario.ends(), lab.shop.orders) == ([], [])
+    assert (scenario.run_clean_ups(), lab.shop.orders) == ([], [])
 
 
 def test_a_duplicate_in_a_paginated_list_still_fails(lab, monkeypatch):
@@ -96,7 +96,7 @@ def test_a_duplicate_in_a_paginated_list_still_fails(lab, monkeypatch):
     scenario = stopped(lab, LISTED)
     lab.shop.orders.append(lab.shop.orders[-1])
     with pytest.raises(Broken) as raised:
-        read_back.demand_all_there(scenario.world)
+        read_back.assert_every_write_once(scenario.world)
     explanation = raised.value.explanation
     assert "1 is duplicated" in explanation.headline
     assert "missing" not in explanation.headline
@@ -106,7 +106,7 @@ def test_a_list_that_is_not_full_proves_the_loss_of_its_newest_record(lab):
     scenario = stopped(lab, LISTED)
     del lab.shop.orders[-2:]
     assert len(scenario.ledger().lost) == 2
-    assert (scenario.ends(), lab.shop.orders) == ([], [])
+    assert (scenario.run_clean_ups(), lab.shop.orders) == ([], [])
 
 
 def html(rows):
@@ -117,7 +117,7 @@ def html(rows):
 @pytest.mark.parametrize("page", [list, html])
 def test_a_repeated_id_within_a_record_is_distinguished_from_a_duplicate(lab, page):
     shown_as(lab, page)
-    scenario = stopped(lab, changed(API, "sees the order", expect={"contains": "{id}"}))
+    scenario = stopped(lab, with_action_keys(API, "sees the order", expect={"contains": "{id}"}))
     for order in lab.shop.orders[2:]:
         order["invoice"] = f"/invoices/{order['reference']}.pdf"
     assert wrong(scenario.ledger()) == {}
@@ -135,7 +135,7 @@ def test_copies_of_all_records_are_not_taken_for_growth(lab):
 @pytest.mark.parametrize(("path", "decides"), [("$[?@.quantity == 2]", True), ("$[0].lines", False)])
 def test_an_expected_count_decides_whether_a_record_is_duplicated(lab, path, decides):
     shown_as(lab, lambda rows: [{**order, "lines": ["ring"]} for order in rows])
-    scenario = stopped(lab, changed(API, "sees the order", expect={"json": {path: {"count": 1}}}))
+    scenario = stopped(lab, with_action_keys(API, "sees the order", expect={"json": {path: {"count": 1}}}))
     lab.shop.orders.append({**of(lab, 1)[0], "quantity": 0})
     assert scenario.ledger().clean is decides
 
@@ -152,8 +152,8 @@ def appearing(lab, monkeypatch, scenario, hidden):
 
     monkeypatch.setattr(read_back, "SYSTEM_CLOCK", SimpleNamespace(now=lambda: clock.at))
     monkeypatch.setattr(read_back, "_compare", look)
-    monkeypatch.setattr("holdfast.base.waiting._FIRST_PAUSE", 0.001)
-    read_back.demand_all_there(scenario.world)
+    monkeypatch.setattr("holdfast.base.waiting._FIRST_INTERVAL_S", 0.001)
+    read_back.assert_every_write_once(scenario.world)
 
 
 @pytest.mark.parametrize("hidden", [[6, 5, 4, 3, 2, 1, 0], [4, 4, 4, 0]])

@@ -8,19 +8,19 @@ from unittest import mock
 import pytest
 
 from holdfast.base.errors import Broken, Refusal
-from holdfast.faults.releases import Released
-from holdfast.journeys import exposure, once, repeated
+from holdfast.faults.releases import RolloutFault
+from holdfast.journeys import data_loss_window, once, repeated
 from holdfast.profiles import Profile
 from holdfast.scenario.injection import injector as fault_injection
-from holdfast.scenario.injection.injector import Injected, Injector
+from holdfast.scenario.injection.injector import InjectedFault, Injector
 from support.tests.controls.control import fake
-from support.tests.journeys.lab import API, ORDERS, changed
-from support.tests.journeys.shop import Told
+from support.tests.journeys.lab import API, ORDERS, with_action_keys
+from support.tests.journeys.shop import ShopResponse
 from support.tests.journeys.test_clean_up import BY_ID, left
 from support.tests.journeys.test_proof import LISTED, NAMELESS, PAGES, shown_as, stopped
 from support.tests.journeys.test_traffic import BY_NUMBER, of
 
-UNREAD = changed(API, ORDERS, confirmed_by=None)
+UNREAD = with_action_keys(API, ORDERS, confirmed_by=None)
 THEIRS = "of a real customer"
 
 
@@ -34,8 +34,8 @@ def caveats(monkeypatch):
 
 def struck(scenario, over=inf):
     """By the loss of a node."""
-    faults = [Injected(fake(namespace=""), [], over)]
-    scenario.world.things.put(Injector(scenario.world, None, None, {}, {}, struck=True, injected=faults))
+    faults = [InjectedFault(fake(namespace=""), [], over)]
+    scenario.world.things.put(Injector(scenario.world, None, None, {}, {}, has_injected=True, injected=faults))
     return scenario
 
 
@@ -49,7 +49,7 @@ def ordered(lab, actions, sentence="orders 2 rings"):
 def test_a_reused_key_is_not_deleted_even_without_a_ledger_check(lab, actions, caveats):
     scenario = stopped(lab, actions)
     of(lab, 1)[0]["reference"] = THEIRS
-    assert (scenario.ends(), [order["reference"] for order in lab.shop.orders]) == ([], [THEIRS])
+    assert (scenario.run_clean_ups(), [order["reference"] for order in lab.shop.orders]) == ([], [THEIRS])
     assert caveats[0].startswith("Clean-up skipped 1 missing records")
 
 
@@ -57,24 +57,24 @@ def test_nothing_is_deleted_after_all_keys_were_reused(lab):
     scenario = stopped(lab, API)
     for order in lab.shop.orders:
         order["reference"] = THEIRS
-    assert (scenario.ends(), lab.shop.lines("DELETE")) == ([], [])
+    assert (scenario.run_clean_ups(), lab.shop.request_lines("DELETE")) == ([], [])
 
 
 def test_a_late_record_is_waited_for(lab, monkeypatch):
     scenario, looks = stopped(lab, API), itertools.count()
-    monkeypatch.setattr("holdfast.journeys.records.SHOWN_S", 60.0)
+    monkeypatch.setattr("holdfast.journeys.records.VISIBILITY_TIMEOUT_S", 60.0)
     late = of(lab, 1)[0]["reference"]
-    lab.shop.hook = lambda asked: Told(200, []) if late in repr(asked) and not next(looks) else None
-    assert (scenario.ends(), lab.shop.orders) == ([], [])
+    lab.shop.hook = lambda asked: ShopResponse(200, []) if late in repr(asked) and not next(looks) else None
+    assert (scenario.run_clean_ups(), lab.shop.orders) == ([], [])
     assert next(looks) > 1
 
 
 def test_nothing_is_removed_by_its_number_while_it_cannot_be_read(lab):
     scenario = stopped(lab, API)
-    lab.shop.hook = lambda asked: Told(503, "") if asked.line.startswith("GET") else None
-    (complaint,) = scenario.ends()
+    lab.shop.hook = lambda asked: ShopResponse(503, "") if asked.line.startswith("GET") else None
+    (complaint,) = scenario.run_clean_ups()
     assert "written records could not be deleted; their names begin with" in complaint
-    assert lab.shop.lines("DELETE") == []
+    assert lab.shop.request_lines("DELETE") == []
 
 
 TELLING = {"search": API, "number": BY_NUMBER, "list": LISTED}
@@ -85,7 +85,7 @@ BLIND = {"unread": UNREAD, "nameless": NAMELESS}
 def test_the_key_of_a_lost_single_write_is_not_deleted(lab, kind, caveats):
     scenario = struck(ordered(lab, (TELLING | BLIND)[kind]))
     lab.shop.orders[0]["reference"] = THEIRS
-    assert (scenario.ends(), left(lab)) == ([], [THEIRS])
+    assert (scenario.run_clean_ups(), left(lab)) == ([], [THEIRS])
     assert 'of "orders 2 rings" were not deleted' in caveats[0]
     assert "keys (1) may now belong to other users' records. Send {id} in that action" in caveats[0]
 
@@ -104,47 +104,49 @@ def test_all_records_are_removed_if_no_key_can_have_been_reused(lab, kind, begin
     scenario = begin(lab, BLIND[kind])
     if why != "no fault":
         struck(scenario, inf if why == "random keys" else -1e9)
-    assert (scenario.ends(), left(lab), caveats) == ([], [], [])
+    assert (scenario.run_clean_ups(), left(lab), caveats) == ([], [], [])
 
 
 def test_all_records_are_removed_if_deletion_uses_the_generated_id(lab):
-    assert (struck(stopped(lab, changed(BY_ID, ORDERS, confirmed_by=None))).ends(), left(lab)) == ([], [])
+    assert (struck(stopped(lab, with_action_keys(BY_ID, ORDERS, confirmed_by=None))).ends(), left(lab)) == ([], [])
 
 
 @pytest.mark.parametrize(
     "more", [{"headers": {"Idempotency-Key": "{uuid}"}}, {"query": {"reason": "{id}"}}], ids=["header", "query"]
 )
 def test_an_id_beside_the_number_does_not_make_it_safe(lab, more):
-    scenario = struck(ordered(lab, changed(UNREAD, "cancels the order", **more)))
-    assert (scenario.ends(), lab.shop.lines("DELETE")) == ([], [])
+    scenario = struck(ordered(lab, with_action_keys(UNREAD, "cancels the order", **more)))
+    assert (scenario.run_clean_ups(), lab.shop.request_lines("DELETE")) == ([], [])
 
 
 def test_what_a_step_has_removed_is_not_removed_again(lab, caveats):
     scenario = ordered(lab, API, "orders 1 ring and cancels the order")
     lab.shop.numbers = itertools.count(1)
     lab.shop.order(THEIRS)
-    assert (scenario.ends(), left(lab), caveats) == ([], [THEIRS], [])
+    assert (scenario.run_clean_ups(), left(lab), caveats) == ([], [THEIRS], [])
 
 
 def test_what_a_step_has_renamed_is_removed(lab):
-    lab.shop.pages["PUT /api/orders/1"] = Told(200)
+    lab.shop.pages["PUT /api/orders/1"] = ShopResponse(200)
     scenario = ordered(lab, API | {"renames it": {"put": "/api/orders/{order}"}}, "orders 1 ring and renames it")
     lab.shop.orders[0]["reference"] = "renamed"
-    assert (scenario.ends(), left(lab)) == ([], [])
+    assert (scenario.run_clean_ups(), left(lab)) == ([], [])
 
 
 def test_the_first_row_of_a_list_is_not_mistaken_for_a_write_whose_response_was_lost(lab):
     lab.shop.order(THEIRS, user="clerk")
-    actions = changed(changed(LISTED, ORDERS, expect={"status": 200}), "sees the order", keep={"order": "$[0].id"})
+    actions = with_action_keys(
+        with_action_keys(LISTED, ORDERS, expect={"status": 200}), "sees the order", keep={"order": "$[0].id"}
+    )
     with pytest.raises(Broken):
         ordered(lab, actions)
-    assert (lab.begun[0].ends(), lab.shop.lines("DELETE")) == ([], [])
+    assert (lab.scenarios[0].run_clean_ups(), lab.shop.request_lines("DELETE")) == ([], [])
 
 
 @pytest.mark.parametrize("kind", BLIND)
 def test_records_with_unverifiable_ownership_are_left_and_counted(lab, kind, caveats):
     scenario = struck(stopped(lab, BLIND[kind]))
-    assert (scenario.ends(), lab.shop.lines("DELETE")) == ([], [])
+    assert (scenario.run_clean_ups(), lab.shop.request_lines("DELETE")) == ([], [])
     assert caveats[0].startswith(f'{len(left(lab))} records of "orders 2 rings" were not deleted')
 
 
@@ -152,7 +154,7 @@ def test_a_missing_record_shows_a_loss_without_a_fault(lab):
     scenario = stopped(lab, NAMELESS)
     lab.shop.orders[2]["reference"] = THEIRS
     del lab.shop.orders[3]
-    assert scenario.ends() == []
+    assert scenario.run_clean_ups() == []
     assert THEIRS in left(lab)
     assert len(left(lab)) <= 4
 
@@ -162,7 +164,7 @@ def test_a_paged_list_is_emptied_page_by_page(lab, order, caveats):
     shown_as(lab, PAGES[order])
     scenario = struck(stopped(lab, LISTED, 10))
     of(lab, 5)[0]["reference"] = THEIRS
-    assert (scenario.ends(), left(lab)) == ([], [THEIRS])
+    assert (scenario.run_clean_ups(), left(lab)) == ([], [THEIRS])
     assert caveats[0].startswith("1 records of")
 
 
@@ -181,9 +183,9 @@ def pod(name):
 FAULTS = {
     "a pod of the website": (fake(namespace="x"), [pod("app-5d-x1")], False),
     "a worker": (fake(namespace="x"), [pod("worker-5d-x1")], False),
-    "a release": (Released("x", "app", {}, "version 2", 60), [], False),
+    "a release": (RolloutFault("x", "app", {}, "version 2", 60), [], False),
     "another workload": (fake(namespace="x"), [pod("app-db-5d-x1")], True),
-    "its release": (Released("x", "app-db", {}, "version 2", 60), [], True),
+    "its release": (RolloutFault("x", "app-db", {}, "version 2", 60), [], True),
     "a StatefulSet": (fake(namespace="x"), [pod("app-0")], True),
     "a node": (fake(namespace=""), [pod("app-5d-x1")], True),
     "a switchover": (fake(namespace="x"), [], True),
@@ -197,8 +199,10 @@ def test_which_faults_may_lose_a_write(lab, name):
     workloads = {name: {"deployment": name, "port": 80} for name in ("app", "worker", "app-db")}
     told = {"promises": ["web"], "cluster": {"namespace": "x"}, "web": {"shop": site}, "workloads": workloads}
     world = lab.scenario_of(Profile.model_validate(told)).world
-    world.things.put(Injector(world, None, None, {}, {}, struck=True, injected=[Injected(fault, hit, 100.0)]))
-    assert exposure.exposed_until(world.installation) == (130.0 if may else -inf)
+    world.things.put(
+        Injector(world, None, None, {}, {}, has_injected=True, injected=[InjectedFault(fault, hit, 100.0)])
+    )
+    assert data_loss_window.data_at_risk_until(world.installation) == (130.0 if may else -inf)
 
 
 def test_the_injector_notes_when_each_fault_was_over(monkeypatch):
@@ -208,9 +212,9 @@ def test_the_injector_notes_when_each_fault_was_over(monkeypatch):
     made = Injector(mock.MagicMock(), runner, mock.Mock(explained=set()), {}, {})
     made.inject(fake(seconds=0, target=""), [], [], calm=1)
     lasting = made.inject(fake(seconds=60, target=""), [], [], calm=1)
-    assert [injected.over < inf for injected in made.injected] == [True, False]
+    assert [injected.ended_at < inf for injected in made.injected] == [True, False]
     made.end(lasting)
     runner.inject.side_effect = Refusal("No.", "Wait.", 2)
     with pytest.raises(Refusal):
         made.inject(fake(seconds=0, target=""), [], [], calm=1)
-    assert [injected.over < inf for injected in made.injected] == [True, True]
+    assert [injected.ended_at < inf for injected in made.injected] == [True, True]

@@ -36,13 +36,13 @@ def test_only_writes_into_a_store_that_is_known_to_be_full_are_refused(
             raise told
         return [told]
 
-    monkeypatch.setattr(RedisStore, "room", room)
-    monkeypatch.setattr(RedisStore, "declared", ())
+    monkeypatch.setattr(RedisStore, "space_shortages", room)
+    monkeypatch.setattr(RedisStore, "manifest_findings", ())
     site = {"url": f"http://127.0.0.1:{lab.shop.port}", "actions": ACTIONS, "uses": uses}
     site["journey"] = {"first": "signs in", "again": does}
     named = {"web": {"shop": site}, "redis": {"sessions": {"statefulset": "redis", "replicas": 1}}}
     scenario = lab.scenario_of(Profile.model_validate({"promises": ["web"], "cluster": {"namespace": "x"}, **named}))
     scenario.does("a customer", "signs in")
     with pytest.raises(Refusal, match="redis-memory-low") if refused else nullcontext():
-        scenario.comes("using the website") if shipped else scenario.repeats("a customer", does)
+        scenario.start_default_traffic("using the website") if shipped else scenario.repeats("a customer", does)
     assert (scenario.world.find_traffic() is None) == refused

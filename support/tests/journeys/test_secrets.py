@@ -13,8 +13,8 @@ import pytest
 
 from holdfast.base.errors import Broken, Unknown
 from support.tests.explained import raises_explained
-from support.tests.journeys.lab import API, Lab, changed
-from support.tests.journeys.shop import PASSWORDS, Asked, Told
+from support.tests.journeys.lab import API, Lab, with_action_keys
+from support.tests.journeys.shop import PASSWORDS, ShopRequest, ShopResponse
 from support.tests.journeys.test_requests import SIGN_INS
 from support.tests.journeys.test_traffic import BY_HEADER, going, meanwhile
 
@@ -36,11 +36,11 @@ def shown(lab: Lab, *texts: Any) -> list[str]:
     return [secret for secret in hidden if any(secret[: len(secret) // 2] in str(text) for text in texts)]
 
 
-def echo(asked: Asked, padding: int = 0) -> Told:
+def echo(asked: ShopRequest, padding: int = 0) -> ShopResponse:
     """A debug page, in words that no pattern of the redactor knows."""
     values = [header.split()[-1] for name in ("authorization", "x-key") if (header := asked.headers[name])]
     told = f"oops {'.' * padding} {' '.join([*values, *asked.cookies.values()])} {asked.body.decode()}"
-    return Told(500, told, [("Set-Cookie", "visit=; Max-Age=0")])
+    return ShopResponse(500, told, [("Set-Cookie", "visit=; Max-Age=0")])
 
 
 @pytest.mark.parametrize("way", WAYS)
@@ -49,8 +49,8 @@ def echo(asked: Asked, padding: int = 0) -> Told:
 def test_secrets_echoed_by_a_page_are_masked(
     lab: Lab, attached: list[str], way: str, padding: int, failing: int
 ) -> None:
-    def hook(asked: Asked) -> Told | None:
-        sent = [request for request in lab.shop.asked if request.method == "POST" or request.path == "/api/orders"]
+    def hook(asked: ShopRequest) -> ShopResponse | None:
+        sent = [request for request in lab.shop.received if request.method == "POST" or request.path == "/api/orders"]
         return echo(asked, padding) if len(sent) == failing else None
 
     lab.shop.hook = hook
@@ -71,7 +71,7 @@ def test_secrets_echoed_by_a_page_are_masked(
 )
 def test_a_failed_sign_in_leaks_no_secret(lab: Lab, attached: list[str], keys: dict[str, Any]) -> None:
     with pytest.raises(Unknown) as unknown:
-        lab.scenario(changed(API, "signs in", **keys)).does("Ann", "signs in")
+        lab.scenario(with_action_keys(API, "signs in", **keys)).does("Ann", "signs in")
     assert lab.shop.issued
     assert shown(lab, unknown.value, *attached) == []
 
@@ -80,7 +80,7 @@ def test_a_failed_sign_in_leaks_no_secret(lab: Lab, attached: list[str], keys: d
 def test_traffic_errors_leak_no_secret_even_after_a_new_sign_in(lab: Lab, way: str) -> None:
     scenario = going(lab, WAYS[way])
     lab.shop.sessions.clear()
-    scenario.served()
+    scenario.wait_for_successes()
     meanwhile(lab, scenario, echo)
     assert any("oops" in error for error in scenario.errors())
     assert shown(lab, *scenario.errors()) == []
@@ -91,24 +91,24 @@ def test_a_failed_read_back_or_removal_leaks_no_secret(lab: Lab, way: str) -> No
     lab.shop.hook = lambda asked: echo(asked) if asked.query or asked.method == "DELETE" else None
     with raises_explained(Unknown, headline="cannot be read back") as unknown:
         going(lab, WAYS[way], "signs in and orders 1 ring", "")
-    (error,) = lab.begun[-1].ends()
+    (error,) = lab.scenarios[-1].run_clean_ups()
     assert shown(lab, unknown.value, error) == []
 
 
 def test_a_variable_is_sent_and_not_shown(lab: Lab, monkeypatch: pytest.MonkeyPatch) -> None:
-    actions = changed(API, "signs in", json={"user": "clerk", "password": "{env:SHOP_WORD}"})
+    actions = with_action_keys(API, "signs in", json={"user": "clerk", "password": "{env:SHOP_WORD}"})
     monkeypatch.delenv("SHOP_WORD", raising=False)
     with raises_explained(Unknown, headline="SHOP_WORD.*not set"):
         lab.scenario(actions).does("Ann", "signs in")
     monkeypatch.setenv("SHOP_WORD", "from-the-machine")
     with raises_explained(Unknown, observation=r"\[redacted\] is wrong"):
         lab.scenario(actions).does("Ann", "signs in")
-    assert lab.shop.asked[-1].json["password"] == "from-the-machine"
+    assert lab.shop.received[-1].json["password"] == "from-the-machine"
 
 
 def test_a_missing_secret_key_is_reported_with_the_available_keys(lab: Lab) -> None:
     with raises_explained(Unknown, remedy="clerk in x .*former, password"):
-        lab.scenario(changed(API, "signs in", json={"password": "{secret:clerk/pw}"})).does("Ann", "signs in")
+        lab.scenario(with_action_keys(API, "signs in", json={"password": "{secret:clerk/pw}"})).does("Ann", "signs in")
 
 
 @pytest.mark.parametrize("way", WAYS)
@@ -120,7 +120,7 @@ def test_the_journal_has_no_session(lab: Lab, way: str) -> None:
 
 
 def test_a_token_kept_by_another_action_is_masked(lab: Lab) -> None:
-    lab.shop.pages["POST /keys"] = Told(201, {"value": "made-up-for-one-test"})
+    lab.shop.pages["POST /keys"] = ShopResponse(201, {"value": "made-up-for-one-test"})
     lab.shop.hook = lambda asked: echo(asked) if asked.method == "GET" else None
     gets, uses = {"post": "/keys", "keep": {"mine": "$.value"}}, {"get": "/", "headers": {"X-Key": "{mine}"}}
     with raises_explained(Broken, observation=r"oops \[redacted\]"):

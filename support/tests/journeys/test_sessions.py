@@ -15,7 +15,7 @@ from holdfast.journeys import customer
 from holdfast.scenario.world import World
 from support.tests.explained import raises_explained
 from support.tests.journeys.lab import API, Lab
-from support.tests.journeys.shop import Asked, Told
+from support.tests.journeys.shop import ShopRequest, ShopResponse
 from support.tests.journeys.test_traffic import KINDS, going
 
 
@@ -34,15 +34,15 @@ def signed_in(lab: Lab, actions: dict[str, Any] = API, settle: float = 60) -> Wo
 @pytest.mark.parametrize("kind", KINDS)
 def test_one_lost_session_is_found_and_nothing_is_written(lab: Lab, kind: str) -> None:
     world = signed_in(lab, KINDS[kind])
-    sessions.demand_signed_in(world)
+    sessions.assert_still_signed_in(world)
     del lab.shop.sessions[next(token for token, user in lab.shop.sessions.items() if user)]
     with pytest.raises(Broken) as raised:
-        sessions.demand_signed_in(world)
+        sessions.assert_still_signed_in(world)
     explanation = raised.value.explanation
     assert "1 of 3" in explanation.headline
     assert re.search(r"GET .* (401|302)", explanation.observations[0])
     assert "Secret" in explanation.remedies[0]
-    assert len(lab.shop.lines("POST")) == 3
+    assert len(lab.shop.request_lines("POST")) == 3
 
 
 @pytest.mark.parametrize(
@@ -51,12 +51,12 @@ def test_one_lost_session_is_found_and_nothing_is_written(lab: Lab, kind: str) -
 def test_a_get_that_changes_something_is_not_sent(lab: Lab, leaves: dict[str, Any]) -> None:
     journey = {"first": "signs in", "again": ["orders 1 ring", "leaves"]}
     sessions.sign_in(lab.scenario(API | {"leaves": leaves}, journey=journey).world)
-    assert {request.path for request in lab.shop.asked} == {"/", "/api/login", "/api/orders"}
-    assert not any("do" in request.query for request in lab.shop.asked)
+    assert {request.path for request in lab.shop.received} == {"/", "/api/login", "/api/orders"}
+    assert not any("do" in request.query for request in lab.shop.received)
 
 
 def test_sessions_that_only_one_pod_knows_fail_before_the_fault(lab: Lab) -> None:
-    turn = itertools.cycle([None, Told(401)])
+    turn = itertools.cycle([None, ShopResponse(401)])
     lab.shop.hook = lambda asked: next(turn) if asked.query else None
     with raises_explained(Broken, headline="although no fault was injected"):
         signed_in(lab)
@@ -64,7 +64,7 @@ def test_sessions_that_only_one_pod_knows_fail_before_the_fault(lab: Lab) -> Non
 
 def test_an_account_with_one_session_at_a_time_is_judged_by_that_one(lab: Lab) -> None:
     lab.shop.hook = lambda asked: lab.shop.sessions.clear() if asked.method == "POST" else None
-    assert sessions.signed_out(signed_in(lab)) == sessions.SignedOut(0, 1, "")
+    assert sessions.count_ended_sessions(signed_in(lab)) == sessions.SignedOut(0, 1, "")
 
 
 def test_pages_that_anybody_sees_prove_nothing(lab: Lab) -> None:
@@ -75,20 +75,22 @@ def test_pages_that_anybody_sees_prove_nothing(lab: Lab) -> None:
 
 def test_a_website_that_is_down_is_inconclusive(lab: Lab) -> None:
     world = signed_in(lab, settle=0.01)
-    lab.shop.hook = lambda _: Told(503)
+    lab.shop.hook = lambda _: ShopResponse(503)
     with raises_explained(Unknown, headline="who.*still signed in"):
-        sessions.demand_signed_in(world)
+        sessions.assert_still_signed_in(world)
 
 
 def test_a_token_that_expires_as_announced_does_not_break_the_promise(lab: Lab) -> None:
-    def announces(asked: Asked) -> Told | None:
-        return Told(200, lab.shop.answer(asked).body | {"expires_in": 0.001}) if asked.method == "POST" else None
+    def announces(asked: ShopRequest) -> ShopResponse | None:
+        return (
+            ShopResponse(200, lab.shop.respond(asked).body | {"expires_in": 0.001}) if asked.method == "POST" else None
+        )
 
     lab.shop.hook = announces
     world = signed_in(lab)
     lab.shop.sessions.clear()
     with raises_explained(Unknown, headline="expired normally"):
-        sessions.demand_signed_in(world)
+        sessions.assert_still_signed_in(world)
 
 
 def test_traffic_that_has_signed_in_again_was_signed_out(lab: Lab, monkeypatch: pytest.MonkeyPatch) -> None:
@@ -96,10 +98,10 @@ def test_traffic_that_has_signed_in_again_was_signed_out(lab: Lab, monkeypatch: 
     monkeypatch.setattr(customer, "attach_caveat", caveats.append)
     scenario = going(lab, API)
     scenario.world.suite.limits = Limits()
-    sessions.demand_signed_in(scenario.world)
+    sessions.assert_still_signed_in(scenario.world)
     lab.shop.sessions.clear()
-    scenario.served()
+    scenario.wait_for_successes()
     with raises_explained(Broken, observation="customers were signed out"):
-        sessions.demand_signed_in(scenario.world)
-    assert scenario.ends() == []
+        sessions.assert_still_signed_in(scenario.world)
+    assert scenario.run_clean_ups() == []
     assert "lost their session" in caveats[0]

@@ -2,21 +2,21 @@
 
 import pytest
 
-from support.tests.init.recordings import TOKEN, entry, of_har
-from support.tests.journeys.lab import API, ORDERS, changed
-from support.tests.journeys.shop import Told
+from support.tests.init.recordings import TOKEN, draft_from_har, entry
+from support.tests.journeys.lab import API, ORDERS, with_action_keys
+from support.tests.journeys.shop import ShopResponse
 from support.tests.journeys.test_proof import PAGES, shown_as, stopped
 
 
 def looked_up(where="$[?@.reference == '{id}'].id"):
     finds = {"get": "/api/orders", "keep": {"order": where}}
     actions = API | {"finds it": finds, "removes it": {"steps": ["finds it", "cancels the order"]}}
-    return changed(actions, ORDERS, keep=None, confirmed_by=None, undone_by="removes it")
+    return with_action_keys(actions, ORDERS, keep=None, confirmed_by=None, undone_by="removes it")
 
 
 def test_the_list_is_fetched_once_for_all_removals(lab):
     assert (stopped(lab, looked_up(), 10).ends(), lab.shop.orders) == ([], [])
-    assert len(lab.shop.lines("GET /api/orders")) == 1
+    assert len(lab.shop.request_lines("GET /api/orders")) == 1
 
 
 def test_a_page_is_fetched_afresh_for_a_record_that_it_lacks(lab):
@@ -30,17 +30,21 @@ def test_the_page_is_fetched_per_record_after_a_rejected_removal(lab):
     def each_page_allows_one(asked):
         if asked.line == "GET /api/orders":
             tokens.append(1)
-        return Told(409) if asked.method == "DELETE" and not (tokens and tokens.pop()) else None
+        return ShopResponse(409) if asked.method == "DELETE" and not (tokens and tokens.pop()) else None
 
     lab.shop.hook, records = each_page_allows_one, len(lab.shop.orders)
-    assert (scenario.ends(), lab.shop.orders) == ([], [])
-    assert len(lab.shop.lines("DELETE")) <= records + 8
+    assert (scenario.run_clean_ups(), lab.shop.orders) == ([], [])
+    assert len(lab.shop.request_lines("DELETE")) <= records + 8
 
 
 def test_a_row_selected_by_position_is_looked_up_each_time(lab):
-    scenario = stopped(lab, changed(looked_up("$[0].id"), "finds it", query={"reference": "{id}"}))
+    scenario = stopped(lab, with_action_keys(looked_up("$[0].id"), "finds it", query={"reference": "{id}"}))
     records = len(lab.shop.orders)
-    assert (scenario.ends(), lab.shop.orders, len(lab.shop.lines("GET /api/orders"))) == ([], [], records)
+    assert (scenario.run_clean_ups(), lab.shop.orders, len(lab.shop.request_lines("GET /api/orders"))) == (
+        [],
+        [],
+        records,
+    )
 
 
 @pytest.mark.parametrize("again", [1, 2])
@@ -51,6 +55,6 @@ def test_a_draft_keeps_the_number_and_the_token_from_one_request(tmp_path, again
         *[entry("GET /notes", answer=page)] * again,
         entry("DELETE /notes/4", 204, sent={"X-Csrf-Token": TOKEN}),
     ]
-    actions = of_har(tmp_path, entries).actions
+    actions = draft_from_har(tmp_path, entries).actions
     assert actions["finds the note"]["keep"].keys() == {"note", "csrf"}
     assert len(actions["removes the note"]["steps"]) == 2

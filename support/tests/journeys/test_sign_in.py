@@ -13,16 +13,16 @@ import pytest
 
 from holdfast.base.errors import Broken
 from holdfast.journeys.customer import Customer
-from holdfast.journeys.script import Script, said_in
+from holdfast.journeys.script import Script, parse_action_call
 from holdfast.observer.agent.journeys import sign_in
-from holdfast.observer.agent.journeys.expectations import Answer
-from holdfast.observer.agent.journeys.expiry import lifetime
+from holdfast.observer.agent.journeys.expectations import StepResponse
+from holdfast.observer.agent.journeys.expiry import credential_lifetime
 from holdfast.observer.agent.journeys.performer import Performer
 from holdfast.observer.agent.web import Reply
 from holdfast.profiles.actions import Action
 from support.tests.explained import raises_explained
 from support.tests.journeys.lab import API, Lab
-from support.tests.journeys.shop import Asked, Told, moved
+from support.tests.journeys.shop import ShopRequest, ShopResponse, redirect_to
 from support.tests.journeys.test_traffic import BY_HEADER, going
 
 PASSWORD = {"password": "{secret:clerk/password}"}
@@ -89,23 +89,23 @@ NOW = 1_800_000_000
 def test_only_the_sign_in_steps_are_replayed(more: dict[str, Any], done: str, repeated: str) -> None:
     made = Script({name: Action.model_validate(action) for name, action in (ACTIONS | more).items()})
     for sentence in done.split(", "):
-        made.add(said_in(made.actions, sentence))
+        made.add(parse_action_call(made.actions, sentence))
     assert [step["target"] for step in made.sign_in] == repeated.split()
 
 
 def test_later_steps_go_on_with_the_new_token_of_the_traffic_and_their_own_headers(lab: Lab) -> None:
-    lab.shop.pages["POST /pay"] = Told(200)
+    lab.shop.pages["POST /pay"] = ShopResponse(200)
     scenario = going(lab, ACTIONS | API, first="signs in, chooses a branch and pays")
     lab.shop.sessions.clear()
-    scenario.served()
+    scenario.wait_for_successes()
     assert lab.shop.last("POST /api/orders").headers["x-branch"] == "customer"
     scenario.world.traffic.stop()
     scenario.does("the customer", "orders 1 ring")
-    assert (len(lab.shop.lines("POST /api/login")), len(lab.shop.lines("POST /pay"))) == (2, 1)
+    assert (len(lab.shop.request_lines("POST /api/login")), len(lab.shop.request_lines("POST /pay"))) == (2, 1)
 
 
 def test_a_refused_payment_is_no_refused_sign_in(lab: Lab) -> None:
-    lab.shop.pages["POST /pay"] = Told(402)
+    lab.shop.pages["POST /pay"] = ShopResponse(402)
     with raises_explained(Broken, observation="status 402"):
         lab.scenario(ACTIONS).does("Ann", "pays")
 
@@ -116,12 +116,12 @@ def clock(lab: Lab, monkeypatch: pytest.MonkeyPatch) -> SimpleNamespace:
     found = SimpleNamespace(now=NOW, given=NOW, monotonic=time.monotonic)
     found.time = lambda: found.now
 
-    def expiring(asked: Asked) -> Told | None:
+    def expiring(asked: ShopRequest) -> ShopResponse | None:
         if asked.path != "/api/login":
-            return Told(401) if found.now > found.given + 1000 else None
+            return ShopResponse(401) if found.now > found.given + 1000 else None
         lab.shop.sessions.clear()
         found.given = found.now
-        return Told(200, lab.shop.answer(asked).body | {"expires_in": 1000})
+        return ShopResponse(200, lab.shop.respond(asked).body | {"expires_in": 1000})
 
     lab.shop.hook = expiring
     monkeypatch.setattr(sign_in, "time", found)
@@ -133,11 +133,11 @@ def test_an_announced_expiry_fails_no_attempt(lab: Lab, clock: SimpleNamespace, 
     scenario = going(lab, actions)
     for _ in range(2):
         clock.now += 950
-        scenario.served()
+        scenario.wait_for_successes()
     assert scenario.errors() == set()
     scenario.does("the customer", "orders 1 ring")
-    assert len(lab.shop.lines("POST /api/login")) == 3
-    assert not scenario.world.traffic.customer.signed_out()
+    assert len(lab.shop.request_lines("POST /api/login")) == 3
+    assert not scenario.world.traffic.customer.forced_sign_ins()
 
 
 def test_a_single_step_renews_an_expired_token_unless_it_has_signed_out(lab: Lab, clock: SimpleNamespace) -> None:
@@ -149,39 +149,43 @@ def test_a_single_step_renews_an_expired_token_unless_it_has_signed_out(lab: Lab
     clock.now += 2000
     with raises_explained(Broken, observation="status 401"):
         scenario.does("Ann", "orders 1 ring")
-    assert (len(lab.shop.lines("POST /api/login")), len(lab.shop.lines("POST /api/orders"))) == (2, 3)
+    assert (len(lab.shop.request_lines("POST /api/login")), len(lab.shop.request_lines("POST /api/orders"))) == (2, 3)
 
 
 def test_a_write_that_was_accepted_is_not_sent_again_after_a_renewal(lab: Lab, clock: SimpleNamespace) -> None:
     scenario, expiring = lab.scenario(API | {"pays": {"post": "/pay", "follow": True}}), lab.shop.hook
 
-    def receipt(asked: Asked) -> Told | None:
+    def receipt(asked: ShopRequest) -> ShopResponse | None:
         if asked.path == "/pay":
-            return moved("/receipt")
-        return Told(401) if asked.path == "/receipt" else expiring(asked)
+            return redirect_to("/receipt")
+        return ShopResponse(401) if asked.path == "/receipt" else expiring(asked)
 
     lab.shop.hook = receipt
     customer = Customer(scenario.world.installation, scenario.world.suite.profile.site.actions)
-    made = customer.script().add(said_in(customer.actions, "signs in"))
-    customer.go_on(customer.perform(made.steps), made)
+    made = customer.script().add(parse_action_call(customer.actions, "signs in"))
+    customer.update_session(customer.perform(made.steps), made)
     clock.now += 950
-    told = customer.told(customer.script().add(said_in(customer.actions, "pays")).steps)
+    told = customer.build_payload(customer.script().add(parse_action_call(customer.actions, "pays")).steps)
     done = asyncio.run(Performer(told).perform(told["steps"], 60, patient=False))
-    assert (done.status, len(lab.shop.lines("POST /pay")), len(lab.shop.lines("POST /api/login"))) == (401, 1, 2)
+    assert (done.status, len(lab.shop.request_lines("POST /pay")), len(lab.shop.request_lines("POST /api/login"))) == (
+        401,
+        1,
+        2,
+    )
 
 
 @pytest.mark.parametrize(("lasts", "sign_ins"), [(2.5, 2), (1, 1)])
 def test_renewals_are_two_seconds_apart(lab: Lab, clock: SimpleNamespace, lasts: float, sign_ins: int) -> None:
     lab.shop.hook = lambda asked: (
-        Told(200, lab.shop.answer(asked).body | {"expires_in": lasts}) if asked.path == "/api/login" else None
+        ShopResponse(200, lab.shop.respond(asked).body | {"expires_in": lasts}) if asked.path == "/api/login" else None
     )
     scenario = going(lab, API)
     clock.now += 1.9
-    scenario.served()
-    assert len(lab.shop.lines("POST /api/login")) == 1
+    scenario.wait_for_successes()
+    assert len(lab.shop.request_lines("POST /api/login")) == 1
     clock.now += 0.2
-    scenario.served()
-    assert len(lab.shop.lines("POST /api/login")) == sign_ins
+    scenario.wait_for_successes()
+    assert len(lab.shop.request_lines("POST /api/login")) == sign_ins
 
 
 def jwt(**claims: Any) -> str:
@@ -204,4 +208,4 @@ def jwt(**claims: Any) -> str:
 )
 def test_the_expiry_is_read_from_the_sign_in_response(body: dict[str, Any], cookie: str, seconds: float) -> None:
     reply = Reply(status=200, headers={"set-cookie": cookie}, body=json.dumps(body).encode())
-    assert lifetime(Answer("http://shop/", reply), [body.get("token")], {}, NOW)[0] == seconds
+    assert credential_lifetime(StepResponse("http://shop/", reply), [body.get("token")], {}, NOW)[0] == seconds

@@ -19,11 +19,13 @@ from holdfast.verdicts.ledger import LedgerVerdict
 from support.tests.controls.control import fake
 from support.tests.explained import raises_explained
 from support.tests.journeys.closed_loop import IN_FLIGHT
-from support.tests.journeys.lab import API, FORMS, ORDERS, Lab, Scenario, changed
-from support.tests.journeys.shop import Asked, Told, moved
+from support.tests.journeys.lab import API, FORMS, ORDERS, Lab, Scenario, with_action_keys
+from support.tests.journeys.shop import ShopRequest, ShopResponse, redirect_to
 
-BY_NUMBER = changed(API, "sees the order", get="/api/orders/{order}", expect={"json": {"$.quantity": "{pieces}"}})
-IN_A_LIST = changed(FORMS, "sees the order", get="/orders", expect=None, follow=True)
+BY_NUMBER = with_action_keys(
+    API, "sees the order", get="/api/orders/{order}", expect={"json": {"$.quantity": "{pieces}"}}
+)
+IN_A_LIST = with_action_keys(FORMS, "sees the order", get="/orders", expect=None, follow=True)
 BY_HEADER = {
     name: action | ({"then_send": {}} if name == "signs in" else {"headers": {"X-Key": "{token}"}})
     for name, action in API.items()
@@ -36,7 +38,7 @@ def going(lab: Lab, actions: dict[str, Any], again: str = "orders 2 rings", firs
     if first:
         scenario.does("a customer", first)
     scenario.repeats("the customer", again)
-    scenario.served()
+    scenario.wait_for_successes()
     return scenario
 
 
@@ -49,12 +51,12 @@ def of(lab: Lab, attempt: int) -> list[dict[str, Any]]:
     return [order for order in lab.shop.orders if order["reference"][10:16] == f"{attempt:06d}"]
 
 
-def meanwhile(lab: Lab, scenario: Scenario, hook: Callable[[Asked], Told | None]) -> None:
+def meanwhile(lab: Lab, scenario: Scenario, hook: Callable[[ShopRequest], ShopResponse | None]) -> None:
     """For a few attempts, and then all is well again."""
     sound, lab.shop.hook = lab.shop.hook, hook
-    scenario.tried(3)
+    scenario.wait_for_attempts(3)
     lab.shop.hook = sound
-    scenario.served(3)
+    scenario.wait_for_successes(3)
 
 
 @pytest.mark.parametrize("kind", KINDS)
@@ -65,11 +67,14 @@ def test_a_healthy_shop_passes_and_a_loss_is_found_even_after_sessions_have_ende
     scenario = going(lab, KINDS[kind], *(("signs in and orders 2 rings", "") if in_the_loop else ()))
     seen = scenario.ledger()
     assert (wrong(seen), scenario.errors(), seen.confirmed) == ({}, set(), len(lab.shop.orders) - 1)
-    assert len(lab.shop.lines("POST /api/login") + lab.shop.lines("POST /login/")) == 1 + in_the_loop * seen.confirmed
+    assert (
+        len(lab.shop.request_lines("POST /api/login") + lab.shop.request_lines("POST /login/"))
+        == 1 + in_the_loop * seen.confirmed
+    )
     lab.shop.orders.remove(*of(lab, 2))
     lab.shop.sessions.clear()
     assert wrong(scenario.ledger()) == {"lost": ["writes-000002"]}
-    assert (scenario.ends(), lab.shop.orders) == ([], [])
+    assert (scenario.run_clean_ups(), lab.shop.orders) == ([], [])
 
 
 def test_attempts_do_not_pile_up_before_a_shop_that_is_slower_than_their_rate(lab: Lab) -> None:
@@ -108,16 +113,16 @@ def test_the_step_passes_or_fails_and_warns_if_it_cannot_detect_duplicates(
     lab: Lab, kind: str, *, remarked: bool
 ) -> None:
     scenario = going(lab, KINDS[kind])
-    scenario.served()
+    scenario.wait_for_successes()
     world, traffic = scenario.world, scenario.world.traffic
     traffic.specification = replace(traffic.specification, min_writes=3)
     world.incident = fake(traffic=traffic, stop_all=traffic.stop_all, fault=traffic.run.marks["now"], felt_until=inf)
     with patch.object(read_back, "attach_caveat") as told:
-        read_back.demand_all_there(world)
+        read_back.assert_every_write_once(world)
     assert any("A second copy" in call.args[0] for call in told.call_args_list) is remarked
     lab.shop.orders.remove(*of(lab, 1))
     with pytest.raises(Broken) as red:
-        read_back.demand_all_there(world)
+        read_back.assert_every_write_once(world)
     explanation = red.value.explanation
     assert "1 is missing" in explanation.headline
     assert "1 before" in explanation.headline
@@ -130,18 +135,18 @@ def test_the_step_passes_or_fails_and_warns_if_it_cannot_detect_duplicates(
 
 def test_the_ledger_is_read_after_a_release_which_is_no_incident(lab: Lab) -> None:
     scenario = going(lab, API)
-    scenario.served()
+    scenario.wait_for_successes()
     world = scenario.world
     world.traffic.specification = replace(world.traffic.specification, min_writes=3)
     world.traffic.stop()
     with raises_explained(Unknown, headline="no fault has been injected"):
-        read_back.demand_all_there(world)
+        read_back.assert_every_write_once(world)
     nothing: Any = None
-    world.things.put(Injector(world, nothing, nothing, {}, {}, struck=True))
-    read_back.demand_all_there(world)
+    world.things.put(Injector(world, nothing, nothing, {}, {}, has_injected=True))
+    read_back.assert_every_write_once(world)
     lab.shop.orders.remove(*of(lab, 1))
     with raises_explained(Broken, headline="1 is missing"):
-        read_back.demand_all_there(world)
+        read_back.assert_every_write_once(world)
 
 
 @pytest.mark.parametrize("status", [0, 409, 503])
@@ -149,9 +154,9 @@ def test_the_ledger_is_read_after_a_release_which_is_no_incident(lab: Lab) -> No
 def test_only_a_refused_write_that_is_there_is_a_phantom(lab: Lab, status: int, *, stored: bool) -> None:
     scenario, hit = going(lab, API), []
 
-    def fails(asked: Asked) -> Told:
-        hit.append(stored and lab.shop.answer(asked))
-        return Told(status)
+    def fails(asked: ShopRequest) -> ShopResponse:
+        hit.append(stored and lab.shop.respond(asked))
+        return ShopResponse(status)
 
     meanwhile(lab, scenario, fails)
     seen = scenario.ledger()
@@ -164,9 +169,9 @@ def test_only_a_refused_write_that_is_there_is_a_phantom(lab: Lab, status: int, 
 def test_a_write_that_was_confirmed_counts_although_a_later_step_failed(lab: Lab) -> None:
     scenario, lost = going(lab, API, "orders 2 rings and sees the order"), []
 
-    def forgets(asked: Asked) -> Told | None:
+    def forgets(asked: ShopRequest) -> ShopResponse | None:
         lost.extend([asked] * (asked.method == "POST"))
-        return Told(201, {"id": 0}) if asked.method == "POST" else None
+        return ShopResponse(201, {"id": 0}) if asked.method == "POST" else None
 
     meanwhile(lab, scenario, forgets)
     assert len(scenario.ledger().lost) == len(lost) > 0
@@ -177,21 +182,21 @@ def test_each_row_of_a_table_is_a_write_of_its_own(lab: Lab) -> None:
     scenario = lab.scenario({**API, "orders": {"steps": ["orders {n} rings"], "values": {"n": 1}}})
     scenario.does("Ann", "signs in")
     scenario.repeats("Ann", "orders", ["n"], ["1"], ["2"])
-    scenario.served()
+    scenario.wait_for_successes()
     assert wrong(scenario.ledger()) == {}
     lab.shop.orders.remove(next(order for order in of(lab, 3) if order["quantity"] == 2))
     assert wrong(scenario.ledger()) == {"lost": ["writes-2-000003"]}
-    assert (scenario.ends(), lab.shop.orders) == ([], [])
+    assert (scenario.run_clean_ups(), lab.shop.orders) == ([], [])
 
 
 def paying(lab: Lab, **expect: Any) -> dict[str, Any]:
     """Orders are paid for under the same {id}."""
 
-    def pays(asked: Asked) -> Told | None:
+    def pays(asked: ShopRequest) -> ShopResponse | None:
         if asked.path != "/pay":
             return None
         next(order for order in lab.shop.orders if order["reference"] == asked.json)["paid"] = True
-        return Told()
+        return ShopResponse()
 
     lab.shop.hook = pays
     actions = {**API, "pays": {"post": "/pay", "json": "{id}", "confirmed_by": "sees the payment"}}
@@ -201,13 +206,13 @@ def paying(lab: Lab, **expect: Any) -> dict[str, Any]:
 def test_a_second_write_to_one_record_is_not_taken_for_the_first(lab: Lab) -> None:
     scenario = going(lab, paying(lab, json={"$.paid": True}), "orders 2 rings and pays")
     pays = lab.shop.hook
-    meanwhile(lab, scenario, lambda asked: Told(402) if asked.path == "/pay" else pays(asked))
+    meanwhile(lab, scenario, lambda asked: ShopResponse(402) if asked.path == "/pay" else pays(asked))
     assert wrong(scenario.ledger()) == {}
     del of(lab, 1)[0]["paid"]
     assert wrong(scenario.ledger()) == {"lost": ["writes-2-000001"]}
     lab.shop.orders += of(lab, 2)
     assert wrong(scenario.ledger())["doubled"] == ["writes-000002"]
-    assert (scenario.ends(), lab.shop.orders) == ([], [])
+    assert (scenario.run_clean_ups(), lab.shop.orders) == ([], [])
 
 
 def test_a_reading_action_that_cannot_see_the_second_write_is_refused(lab: Lab) -> None:
@@ -217,7 +222,9 @@ def test_a_reading_action_that_cannot_see_the_second_write_is_refused(lab: Lab) 
 
 @pytest.mark.parametrize("reading", [{"get": "/"}, {"get": "/echo?q={id}", "expect": {"contains": "{id}"}}])
 def test_a_read_back_that_always_succeeds_is_rejected(lab: Lab, reading: dict[str, Any]) -> None:
-    lab.shop.hook = lambda asked: Told(200, f"Nothing about {asked.query['q']}") if asked.path == "/echo" else None
+    lab.shop.hook = lambda asked: (
+        ShopResponse(200, f"Nothing about {asked.query['q']}") if asked.path == "/echo" else None
+    )
     with raises_explained(Unknown, observation="not distinguish.*never written"):
         going(lab, {**API, "sees the order": reading})
 
@@ -226,11 +233,13 @@ def test_a_read_back_that_always_succeeds_is_rejected(lab: Lab, reading: dict[st
 def test_a_flash_message_is_not_mistaken_for_the_record(lab: Lab, *, in_the_loop: bool) -> None:
     messages: dict[str, list[str]] = {}
 
-    def flashes(asked: Asked) -> Told:
-        told, mine = lab.shop.answer(asked), messages.setdefault(asked.cookies.get("visit", ""), [])
+    def flashes(asked: ShopRequest) -> ShopResponse:
+        told, mine = lab.shop.respond(asked), messages.setdefault(asked.cookies.get("visit", ""), [])
         if asked.line == "POST /orders/new":
             mine.append(f"{asked.form['reference'][0]} was added")
-        return Told(200, f"{messages.pop(asked.cookies['visit'])}{told.body}") if asked.path == "/orders" else told
+        return (
+            ShopResponse(200, f"{messages.pop(asked.cookies['visit'])}{told.body}") if asked.path == "/orders" else told
+        )
 
     lab.shop.hook = flashes
     scenario = going(lab, IN_A_LIST, "signs in and " * in_the_loop + "orders 2 rings")
@@ -242,11 +251,11 @@ def test_a_flash_message_is_not_mistaken_for_the_record(lab: Lab, *, in_the_loop
 def test_the_cart_of_a_guest_is_read_with_the_cookie_that_came_with_it(lab: Lab) -> None:
     carts: dict[str, str] = {}
 
-    def cart(asked: Asked) -> Told:
+    def cart(asked: ShopRequest) -> ShopResponse:
         if asked.method == "GET":
-            return Told(200, [carts.get(asked.cookies.get("cart", ""))])
+            return ShopResponse(200, [carts.get(asked.cookies.get("cart", ""))])
         carts[name := f"c{len(carts)}"] = asked.json
-        return Told(200, "", [("Set-Cookie", f"cart={name}")])
+        return ShopResponse(200, "", [("Set-Cookie", f"cart={name}")])
 
     lab.shop.hook = cart
     actions = {"adds": {"post": "/cart", "json": "{id}", "confirmed_by": "looks"}, "looks": {"get": "/cart"}}
@@ -257,22 +266,22 @@ def test_the_cart_of_a_guest_is_read_with_the_cookie_that_came_with_it(lab: Lab)
 
 
 def test_a_list_for_everybody_is_not_fetched_for_each_guest(lab: Lab) -> None:
-    def sticky(asked: Asked) -> Told:
-        told = lab.shop.answer(asked)
-        return Told(told.status, told.body, [("Set-Cookie", f"route={len(lab.shop.asked)}")])
+    def sticky(asked: ShopRequest) -> ShopResponse:
+        told = lab.shop.respond(asked)
+        return ShopResponse(told.status, told.body, [("Set-Cookie", f"route={len(lab.shop.received)}")])
 
     lab.shop.public, lab.shop.hook = True, sticky
-    scenario = going(lab, changed(API, "sees the order", get="/api/orders", expect=None), first="")
-    before = len(lab.shop.lines("GET"))
+    scenario = going(lab, with_action_keys(API, "sees the order", get="/api/orders", expect=None), first="")
+    before = len(lab.shop.request_lines("GET"))
     assert wrong(scenario.ledger()) == {}
-    assert len(lab.shop.lines("GET")) - before == 2
+    assert len(lab.shop.request_lines("GET")) - before == 2
 
 
 @pytest.mark.parametrize(("kind", "way_back"), [("token", True), ("header", True), ("forms", True), ("list", False)])
 def test_a_customer_whose_session_has_ended_signs_in_again(lab: Lab, kind: str, *, way_back: bool) -> None:
-    scenario, lab.shop.way_back = going(lab, KINDS[kind]), way_back
+    scenario, lab.shop.redirects_with_next = going(lab, KINDS[kind]), way_back
     lab.shop.sessions.clear()
-    scenario.served()
+    scenario.wait_for_successes()
     assert scenario.errors()
     assert list(filter(None, lab.shop.sessions.values())) == ["clerk"]
     assert wrong(scenario.ledger()) == {}
@@ -285,13 +294,13 @@ def test_a_sign_in_that_needs_a_token_from_an_earlier_step_is_replayed(lab: Lab)
     scenario.does("Ann", "looks")
     scenario.does("Ann", "signs in and orders 1 ring")
     lab.shop.sessions.clear()
-    assert (scenario.ends(), lab.shop.orders) == ([], [])
+    assert (scenario.run_clean_ups(), lab.shop.orders) == ([], [])
 
 
 def test_a_redirect_to_the_sign_in_confirms_no_write(lab: Lab) -> None:
-    actions = changed(FORMS, "cancels the order", delete="/api/orders/{id}")
-    scenario = going(lab, changed(actions, ORDERS, expect={"status": 302}, keep=None))
-    sent_away = moved("/login/?next=/orders/new")
+    actions = with_action_keys(FORMS, "cancels the order", delete="/api/orders/{id}")
+    scenario = going(lab, with_action_keys(actions, ORDERS, expect={"status": 302}, keep=None))
+    sent_away = redirect_to("/login/?next=/orders/new")
     meanwhile(lab, scenario, lambda asked: sent_away if asked.line == "POST /orders/new" else None)
     assert wrong(scenario.ledger()) == {}
     assert scenario.errors() == {"orders 2 rings: status 302, a redirect to /login/"}
@@ -299,16 +308,18 @@ def test_a_redirect_to_the_sign_in_confirms_no_write(lab: Lab) -> None:
 
 @pytest.mark.parametrize("kind", ["token", "list"])
 def test_records_unreadable_without_a_sign_in_are_not_declared_lost(lab: Lab, kind: str) -> None:
-    scenario, lab.shop.way_back = going(lab, KINDS[kind]), False
+    scenario, lab.shop.redirects_with_next = going(lab, KINDS[kind]), False
     scenario.ledger()
     lab.shop.sessions.clear()
-    lab.shop.pages = dict.fromkeys(("POST /api/login", "POST /login/"), Told(403))
+    lab.shop.pages = dict.fromkeys(("POST /api/login", "POST /login/"), ShopResponse(403))
     with raises_explained(Unknown, headline=r"not be read.*could not sign in again"):
         scenario.ledger()
 
 
 def test_a_redirect_for_a_missing_record_reveals_a_loss(lab: Lab) -> None:
-    lab.shop.hook = lambda asked: moved("/") if asked.method == "GET" and lab.shop.answer(asked).status == 404 else None
+    lab.shop.hook = lambda asked: (
+        redirect_to("/") if asked.method == "GET" and lab.shop.respond(asked).status == 404 else None
+    )
     scenario = going(lab, BY_NUMBER)
     scenario.ledger()
     lab.shop.orders.remove(*of(lab, 1))
@@ -317,14 +328,14 @@ def test_a_redirect_for_a_missing_record_reveals_a_loss(lab: Lab) -> None:
 
 @pytest.mark.parametrize("limited", ["POST", "GET"])
 def test_a_rate_limit_is_no_outage_and_hides_no_write(lab: Lab, limited: str) -> None:
-    scenario, refused = going(lab, API, "orders 2 rings and sees the order"), list[Asked]()
+    scenario, refused = going(lab, API, "orders 2 rings and sees the order"), list[ShopRequest]()
 
-    def limits(asked: Asked) -> Told | None:
+    def limits(asked: ShopRequest) -> ShopResponse | None:
         refused.extend([asked] * (asked.method == limited and len(refused) < 2))
-        return Told(429) if refused and refused[-1] is asked else None
+        return ShopResponse(429) if refused and refused[-1] is asked else None
 
     lab.shop.hook = limits
-    scenario.served()
+    scenario.wait_for_successes()
     seen = scenario.ledger()
     assert (len(refused), scenario.errors(), wrong(seen), seen.confirmed) == (2, set(), {}, len(lab.shop.orders) - 1)
     assert any("with status 429" in reason for reason in scenario.world.traffic.rate_limit()) is (limited == "POST")
@@ -341,9 +352,9 @@ def test_a_journey_that_only_reads_has_no_ledger_and_is_the_only_traffic(lab: La
 
 def test_the_journey_of_the_profile_also_goes_through_each_ingress(lab: Lab) -> None:
     scenario = lab.scenario(API, journey={"first": "signs in", "again": "orders 1 ring"})
-    traffic = scenario.comes("writing")
-    traffic.look_through({"one": f"127.0.0.1:{lab.shop.port}"})
+    traffic = scenario.start_default_traffic("writing")
+    traffic.probe_ingress_nodes({"one": f"127.0.0.1:{lab.shop.port}"})
     traffic.others[0].wait_confirmed(1, "through-one", 30)
     seen = scenario.ledger()
     assert (wrong(seen), seen.confirmed) == ({}, len({order["reference"] for order in lab.shop.orders}) - 1)
-    assert (scenario.ends(), lab.shop.orders) == ([], [])
+    assert (scenario.run_clean_ups(), lab.shop.orders) == ([], [])

@@ -10,10 +10,10 @@ import pytest
 from holdfast.base.errors import Broken, Unknown
 from support.tests.explained import raises_explained
 from support.tests.journeys.lab import Lab, laboratory
-from support.tests.journeys.shop import Told, moved
+from support.tests.journeys.shop import ShopResponse, redirect_to
 
 FORM = "<form method=post><input name=user><input type=password name=word></form>"
-PAY = Told(200, "<form method=post><input name=sum></form>")
+PAY = ShopResponse(200, "<form method=post><input name=sum></form>")
 ACCOUNT = {"user": "clerk", "word": "{secret:clerk/password}"}
 ACTIONS = {
     "signs in": {"submit": "/door", "form": ACCOUNT},
@@ -55,43 +55,45 @@ def lab(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Lab]:
         yield found
 
 
-def does(lab: Lab, sentence: str, answer: Told, pages: dict[str, Any]) -> None:
-    lab.shop.pages = {"GET /pay": PAY, "GET /door": Told(200, FORM), "GET /login": Told(200, FORM)}
+def does(lab: Lab, sentence: str, answer: ShopResponse, pages: dict[str, Any]) -> None:
+    lab.shop.pages = {"GET /pay": PAY, "GET /door": ShopResponse(200, FORM), "GET /login": ShopResponse(200, FORM)}
     lab.shop.pages |= dict.fromkeys(("POST /pay", "POST /door", "GET /orders", "GET /"), answer)
-    lab.shop.pages |= dict.fromkeys(("POST /enter", "POST /signup"), Told(204))
-    lab.shop.pages |= {f"GET {path}": Told(200, page) for path, page in pages.items()}
+    lab.shop.pages |= dict.fromkeys(("POST /enter", "POST /signup"), ShopResponse(204))
+    lab.shop.pages |= {f"GET {path}": ShopResponse(200, page) for path, page in pages.items()}
     lab.scenario(ACTIONS).does("Ann", sentence)
 
 
 @pytest.mark.parametrize(
     ("sentence", "answer", "pages"),
     [
-        ("signs in", moved("/door?again"), {}),
-        ("signs in", moved("/login?error"), {"/login": "<div id=app>"}),
-        ("signs in and goes on", moved("/door"), {}),
-        ("signs in directly", moved("/door"), {}),
-        ("signs in directly", Told(200, FORM), {}),
-        ("looks", moved("/door"), {}),
-        ("looks", moved("/gate"), {"/gate": FORM}),
-        ("looks", moved("/users/sign_in"), {"/users/sign_in": "<div id=app>"}),
-        ("looks", Told(200, f"<title>Log in</title>{FORM}"), {}),
-        ("pays", moved("/login"), {}),
-        ("pays", moved("/door"), {}),
-        ("orders", moved("/login"), {}),
-        ("registers", moved("/login?error=taken"), {}),
-        ("invites a colleague", moved("/login"), {}),
-        ("reads the password rules", moved("/login"), {}),
-        ("sees the registrations", moved("/login"), {}),
-        ("enters and registers a device", moved("/login"), {}),
-        ("enters and activates a licence", moved("/login"), {}),
-        ("enters and stores a password", moved("/login"), {}),
-        ("enters and rates", moved("/login"), {}),
-        ("sees the orders", moved("/login"), IN_FULL),
-        ("enters and opens the shop", moved("/login"), IN_FULL),
-        ("enters and takes a token", moved("/login"), IN_FULL),
+        ("signs in", redirect_to("/door?again"), {}),
+        ("signs in", redirect_to("/login?error"), {"/login": "<div id=app>"}),
+        ("signs in and goes on", redirect_to("/door"), {}),
+        ("signs in directly", redirect_to("/door"), {}),
+        ("signs in directly", ShopResponse(200, FORM), {}),
+        ("looks", redirect_to("/door"), {}),
+        ("looks", redirect_to("/gate"), {"/gate": FORM}),
+        ("looks", redirect_to("/users/sign_in"), {"/users/sign_in": "<div id=app>"}),
+        ("looks", ShopResponse(200, f"<title>Log in</title>{FORM}"), {}),
+        ("pays", redirect_to("/login"), {}),
+        ("pays", redirect_to("/door"), {}),
+        ("orders", redirect_to("/login"), {}),
+        ("registers", redirect_to("/login?error=taken"), {}),
+        ("invites a colleague", redirect_to("/login"), {}),
+        ("reads the password rules", redirect_to("/login"), {}),
+        ("sees the registrations", redirect_to("/login"), {}),
+        ("enters and registers a device", redirect_to("/login"), {}),
+        ("enters and activates a licence", redirect_to("/login"), {}),
+        ("enters and stores a password", redirect_to("/login"), {}),
+        ("enters and rates", redirect_to("/login"), {}),
+        ("sees the orders", redirect_to("/login"), IN_FULL),
+        ("enters and opens the shop", redirect_to("/login"), IN_FULL),
+        ("enters and takes a token", redirect_to("/login"), IN_FULL),
     ],
 )
-def test_a_sign_in_page_counts_as_a_failure(lab: Lab, sentence: str, answer: Told, pages: dict[str, Any]) -> None:
+def test_a_sign_in_page_counts_as_a_failure(
+    lab: Lab, sentence: str, answer: ShopResponse, pages: dict[str, Any]
+) -> None:
     with raises_explained(Unknown if "signs in" in sentence else Broken, context="not.*asked to sign in"):
         does(lab, sentence, answer, pages)
 
@@ -99,39 +101,39 @@ def test_a_sign_in_page_counts_as_a_failure(lab: Lab, sentence: str, answer: Tol
 @pytest.mark.parametrize(
     ("sentence", "answer", "pages"),
     [
-        ("signs in", moved("/door"), {"/door": f'<a href="/?do=logout">Leave</a>{FORM}'}),
-        ("signs in", moved("/login/otp"), {"/login/otp": "<form><input name=code></form>"}),
-        ("signs in", moved("/jobs?state=failed"), {}),
-        ("looks", Told(200, f"<title>Orders</title>{FORM}"), {}),
-        ("looks", moved("/orders/open"), {"/orders/open": FORM}),
-        ("looks", moved("/start"), {"/start": FORM + "news " * 600}),
-        ("looks", moved("/me"), {"/me": "<form><input type=password><input type=password></form>"}),
-        ("is asked for a password", moved("/login"), {}),
-        ("is sent away", moved("/login"), {}),
-        ("cannot pay", moved("/login"), {}),
-        ("signs out", moved("/login"), {}),
-        ("registers", moved("/login"), {}),
-        ("enters, signs out and registers", moved("/login"), {}),
-        ("accepts the invitation", moved("/login"), {}),
-        ("joins and activates a licence", moved("/login"), {}),
-        ("enters and activates the account", moved("/login"), {}),
-        ("enters and changes the password", moved("/login"), {}),
-        ("enters and cannot rate", moved("/login"), {}),
-        ("enters and is not shown the orders", moved("/login"), IN_FULL),
-        ("enters and gets the form", moved("/login"), IN_FULL),
-        ("opens the shop", moved("/login"), IN_FULL),
-        ("takes a token", moved("/login"), IN_FULL),
-        ("enters and sees the orders", moved("/sso?next=/orders"), {"/sso": "<h1>Your orders</h1>"}),
+        ("signs in", redirect_to("/door"), {"/door": f'<a href="/?do=logout">Leave</a>{FORM}'}),
+        ("signs in", redirect_to("/login/otp"), {"/login/otp": "<form><input name=code></form>"}),
+        ("signs in", redirect_to("/jobs?state=failed"), {}),
+        ("looks", ShopResponse(200, f"<title>Orders</title>{FORM}"), {}),
+        ("looks", redirect_to("/orders/open"), {"/orders/open": FORM}),
+        ("looks", redirect_to("/start"), {"/start": FORM + "news " * 600}),
+        ("looks", redirect_to("/me"), {"/me": "<form><input type=password><input type=password></form>"}),
+        ("is asked for a password", redirect_to("/login"), {}),
+        ("is sent away", redirect_to("/login"), {}),
+        ("cannot pay", redirect_to("/login"), {}),
+        ("signs out", redirect_to("/login"), {}),
+        ("registers", redirect_to("/login"), {}),
+        ("enters, signs out and registers", redirect_to("/login"), {}),
+        ("accepts the invitation", redirect_to("/login"), {}),
+        ("joins and activates a licence", redirect_to("/login"), {}),
+        ("enters and activates the account", redirect_to("/login"), {}),
+        ("enters and changes the password", redirect_to("/login"), {}),
+        ("enters and cannot rate", redirect_to("/login"), {}),
+        ("enters and is not shown the orders", redirect_to("/login"), IN_FULL),
+        ("enters and gets the form", redirect_to("/login"), IN_FULL),
+        ("opens the shop", redirect_to("/login"), IN_FULL),
+        ("takes a token", redirect_to("/login"), IN_FULL),
+        ("enters and sees the orders", redirect_to("/sso?next=/orders"), {"/sso": "<h1>Your orders</h1>"}),
     ],
 )
 def test_a_page_that_only_resembles_the_sign_in_counts_as_a_success(
-    lab: Lab, sentence: str, answer: Told, pages: dict[str, Any]
+    lab: Lab, sentence: str, answer: ShopResponse, pages: dict[str, Any]
 ) -> None:
     does(lab, sentence, answer, pages)
     with pytest.raises(Broken):
-        does(lab, sentence, Told(500), pages)
+        does(lab, sentence, ShopResponse(500), pages)
 
 
 def test_an_ordinary_redirect_is_not_fetched(lab: Lab) -> None:
-    does(lab, "pays", moved("/thanks"), {})
-    assert lab.shop.asked[-1].line == "POST /pay"
+    does(lab, "pays", redirect_to("/thanks"), {})
+    assert lab.shop.received[-1].line == "POST /pay"

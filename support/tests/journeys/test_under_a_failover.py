@@ -11,12 +11,12 @@ import pytest
 
 from holdfast.base.errors import Broken
 from holdfast.report.model import read_run
-from holdfast.report.outages import PublishedOutage, read_failures
+from holdfast.report.outages import PublishedOutage, read_fault_outages
 from holdfast.report.summary import summary
 from holdfast.report.verdict import RunVerdict
 from holdfast.stores.postgres.failover import PostgresFailover
 from holdfast.verdicts.attempts import Attempt
-from holdfast.verdicts.gaps import gaps
+from holdfast.verdicts.gaps import find_success_gaps
 from holdfast_examples.jewelry_shop.binding.customers import SALES
 from support.tests.controls.control import fake
 from support.tests.controls.customers import attempts, failover
@@ -52,10 +52,10 @@ def test_causes_and_metrics_need_no_direct_writes() -> None:
 def test_another_member_must_have_taken_over() -> None:
     made, store = after(5.0)
     store.leadership.return_value = fake(leader=fake(name="another"))
-    made.demand_promotion(LIMIT_S, "No other database took over")
+    made.require_promotion(LIMIT_S, "No other database took over")
     store.leadership.return_value = fake(leader=made.leader)
     with raises_explained(Broken, observation="no other.*took over"):
-        made.demand_promotion(LIMIT_S, "No other database took over")
+        made.require_promotion(LIMIT_S, "No other database took over")
 
 
 def test_a_result_of_an_earlier_release_has_the_whole_wait_beside_the_time_after_the_return(tmp_path: Path) -> None:
@@ -79,14 +79,16 @@ def test_a_result_of_an_earlier_release_has_the_whole_wait_beside_the_time_after
         "attachments": whole,
     }
     (tmp_path / "x-result.json").write_text(json.dumps(told))
-    found = [(failure.what, failure.outage.most) for failure in read_failures(tmp_path)]
+    found = [(failure.description, failure.outage.most) for failure in read_fault_outages(tmp_path)]
     assert found == [("it crashes (after the cache was back)", 9.0), ("it crashes", 12.0)]
 
 
 def test_a_request_that_hangs_until_the_end_does_not_make_two_outages_of_one() -> None:
     ends = {second: ("fail", second + 0.1) for second in range(2, 18)} | {10: ("ok", 18.5)}
     made = [Attempt("w", at, at, at, ends.get(at, ("", at + 0.1))[1], ends.get(at, ("ok",))[0]) for at in range(25)]
-    assert [(gap.lower, gap.upper) for gap in gaps(made, 1.5) if gap.lower] == [pytest.approx((16.0, 17.1))]
+    assert [(gap.lower, gap.upper) for gap in find_success_gaps(made, 1.5) if gap.lower] == [
+        pytest.approx((16.0, 17.1))
+    ]
 
 
 def test_a_caveat_of_a_passed_check_is_in_the_summary(tmp_path: Path) -> None:

@@ -10,7 +10,7 @@ import yaml
 
 from support.tests.discovery.arrangements import NS, Json, secret
 from support.tests.discovery.controllers import manifests, named
-from support.tests.discovery.trial import Trial
+from support.tests.discovery.trial import DiscoveryRun
 
 
 def uses(folder: Path, stores: list[str], *more: Json, **container: Any) -> list[str]:
@@ -20,7 +20,7 @@ def uses(folder: Path, stores: list[str], *more: Json, **container: Any) -> list
         *more,
     ]
     named(documents, "Deployment", "shop")["spec"]["template"]["spec"]["containers"][0] |= container
-    return Trial(documents, folder).profile.site.uses
+    return DiscoveryRun(documents, folder).profile.site.uses
 
 
 def setting(text: str) -> list[Json]:

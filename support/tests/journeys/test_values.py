@@ -14,7 +14,7 @@ from holdfast.profiles import load_profile
 from holdfast.report.redaction import redact
 from holdfast.runner.installations import installation_for
 from support.tests.journeys.lab import Lab, Scenario, laboratory
-from support.tests.journeys.shop import Asked, Told
+from support.tests.journeys.shop import ShopRequest, ShopResponse
 
 ROWS = """[{"id": 1234567890123456789, "sum": 0.12345678901234567891, "price": 19.90, "name": "a b", "ref": "7"},
 {"id": 1234567890123456788, "sum": 0.12345678901234567892, "price": 19.949999999999999, "small": 1e-7}]"""
@@ -29,16 +29,16 @@ def lab(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Lab]:
 
 def scenario(lab: Lab, actions: str, answer: Any = "{}", *headers: tuple[str, str]) -> Scenario:
     """From a file, since only its reader sees how a number is written."""
-    lab.shop.hook = lambda _: Told(200, answer, headers)
+    lab.shop.hook = lambda _: ShopResponse(200, answer, headers)
     top = "promises: [web]\ncluster: {namespace: x}\nvariables: {VERSION: 1.10}\nweb:\n  shop:\n"
     site = f"url: http://127.0.0.1:{lab.shop.port}\nactions:\n{textwrap.indent(actions, '  ')}"
     (file := lab.folder / "holdfast.yaml").write_text(top + textwrap.indent(site, "    "), encoding="utf-8")
     return lab.scenario_of(load_profile(str(file)))
 
 
-def sent(lab: Lab, action: str, answer: Any = "{}") -> Asked:
+def sent(lab: Lab, action: str, answer: Any = "{}") -> ShopRequest:
     scenario(lab, f"acts: {action}", answer).does("Ann", "acts")
-    return lab.shop.asked[-1]
+    return lab.shop.received[-1]
 
 
 @pytest.mark.parametrize("word", ["19.90", "20.00", "1234567890123456789", "0.12345678901234567891", "-0.0000001"])
@@ -46,7 +46,7 @@ def test_a_number_in_a_step_or_table_keeps_its_type_and_digits(lab: Lab, word: s
     actions = 'pays: &it {post: "/{n}", json: ["{n}", "x{n}"], values: {n: 1.50}}\npays {n}: *it'
     for step in ((f"pays {word}",), ("pays", ["n"], [word])):
         scenario(lab, actions).does("Ann", *step)
-        assert (lab.shop.asked[-1].path, lab.shop.asked[-1].body.decode()) == (f"/{word}", f'[{word}, "x{word}"]')
+        assert (lab.shop.received[-1].path, lab.shop.received[-1].body.decode()) == (f"/{word}", f'[{word}, "x{word}"]')
 
 
 def test_numbers_in_a_profile_keep_their_digits(lab: Lab) -> None:
@@ -68,7 +68,7 @@ def test_a_number_from_a_response_is_sent_unchanged(lab: Lab, path: str, text: s
         f'looks: {{get: /, keep: {{it: "${path}", row: "$[1]"}}}}\ntells: {{post: /, json: ["{{it}}", "{{row}}"]}}'
     )
     scenario(lab, actions, ROWS).does("Ann", "looks and tells")
-    assert lab.shop.asked[-1].body.decode() == f"[{text}, {ROWS.splitlines()[1]}"
+    assert lab.shop.received[-1].body.decode() == f"[{text}, {ROWS.splitlines()[1]}"
 
 
 @pytest.mark.parametrize(
@@ -109,7 +109,7 @@ def test_a_json_path_that_cannot_be_evaluated_proves_no_absence(lab: Lab, answer
 
 def test_a_bare_value_is_kept(lab: Lab) -> None:
     scenario(lab, 'adds: {post: /, keep: {bill: $}}\nsees: {get: "/{bill}"}', "41").does("Ann", "adds and sees")
-    assert lab.shop.asked[-1].path == "/41"
+    assert lab.shop.received[-1].path == "/41"
 
 
 @pytest.mark.parametrize(
@@ -188,7 +188,7 @@ def test_a_kept_cookie_and_a_no_break_space_arrive_intact(lab: Lab, more: str, h
     actions = f"opens: {{get: /, keep: {{it: {{cookie: t{more}}}}}}}\n"
     actions += f'acts: {{get: /, headers: {{{header}: "a=\u00a0{{it}}"}}}}'
     scenario(lab, actions, "", ("Set-Cookie", "t=s%3Aa+b%3D%3D")).does("Ann", "opens and acts")
-    assert lab.shop.asked[-1].headers[header] == f"a= {value}"
+    assert lab.shop.received[-1].headers[header] == f"a= {value}"
 
 
 def test_a_variable_is_masked_before_its_action_is_performed(lab: Lab, monkeypatch: pytest.MonkeyPatch) -> None:

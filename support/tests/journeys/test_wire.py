@@ -15,11 +15,11 @@ from holdfast.base.errors import Broken, Unknown
 from holdfast.base.waiting import eventually
 from holdfast.observer.agent import reading
 from holdfast.observer.agent.journeys import links
-from holdfast.observer.agent.journeys.pages import Page
+from holdfast.observer.agent.journeys.pages import HtmlPage
 from support.tests.explained import raises_explained
-from support.tests.fakes.certificates import issue, served
+from support.tests.fakes.certificates import issue, running_http_server
 from support.tests.journeys.lab import WITHIN_S, Lab
-from support.tests.journeys.shop import Asked, Told, moved
+from support.tests.journeys.shop import ShopRequest, ShopResponse, redirect_to
 from support.tests.journeys.test_requests import once
 
 HTML = [("Content-Type", "text/html")]
@@ -29,7 +29,7 @@ CART = """<form method=post action=/cart><input name=n value=1><button name=go v
 <button name=go value=pay formaction=/pay formenctype=TEXT/PLAIN>Pay</button><button name=look formmethod=get></form>"""
 
 
-def parts(asked: Asked) -> list[tuple[str, str | None, str | None, bytes]]:
+def parts(asked: ShopRequest) -> list[tuple[str, str | None, str | None, bytes]]:
     whole: Any = message_from_bytes(f"Content-Type: {asked.headers['content-type']}\r\n\r\n".encode() + asked.body)
     return [
         (
@@ -66,15 +66,15 @@ def parts(asked: Asked) -> list[tuple[str, str | None, str | None, bytes]]:
     ],
 )
 def test_a_form_submits_the_same_fields_as_a_browser(page: str, given: dict[str, list[str]], sent: str) -> None:
-    form = Page(page).form_with(given)
+    form = HtmlPage(page).form_with(given)
     assert form
-    made = form.filled(given)
+    made = form.submission_with(given)
     assert " ".join(filter(None, (made.method, made.action, made.enctype, *map("=".join, made.fields)))) == sent
 
 
 def test_a_form_uses_the_base_url_and_charset_of_its_page(lab: Lab) -> None:
     page = '<meta charset=latin1><base href="/b/"><form method=post action=save><input name=t></form>'
-    lab.shop.pages = {"GET /a/edit": Told(200, page), "POST /b/save": moved("/done")}
+    lab.shop.pages = {"GET /a/edit": ShopResponse(200, page), "POST /b/save": redirect_to("/done")}
     once(lab, submit="/a/edit", form={"t": "ö ż"})
     assert lab.shop.last("POST /b/save").body == b"t=%F6+%26%23380%3B"
 
@@ -91,7 +91,7 @@ def picture(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
 @pytest.mark.parametrize("verb", ["post", "submit"])
 def test_files_are_uploaded_with_the_fields(lab: Lab, verb: str) -> None:
     page = "<form method=post enctype=multipart/form-data><input name=t><input type=file name=f multiple></form>"
-    lab.shop.pages = {"GET /x": Told(200, page), "POST /x": Told()}
+    lab.shop.pages = {"GET /x": ShopResponse(200, page), "POST /x": ShopResponse()}
     files = {"f": ["ring.png", {"name": '{n}".csv', "text": "a,{n}"}]}
     once(lab, **{verb: "/x"}, form={"t": "{n}"}, files=files, values={"n": 7}, expect={"status": 200})
     expected = [("t", None, None, b"7"), ("f", "ring.png", "image/png", PICTURE), ("f", "7%22.csv", "text/csv", b"a,7")]
@@ -99,7 +99,7 @@ def test_files_are_uploaded_with_the_fields(lab: Lab, verb: str) -> None:
 
 
 def test_a_file_that_cannot_be_uploaded_is_reported(lab: Lab, picture: Path) -> None:
-    lab.shop.pages["GET /x"] = Told(200, "<form method=post><input type=file name=f></form>")
+    lab.shop.pages["GET /x"] = ShopResponse(200, "<form method=post><input type=file name=f></form>")
     with raises_explained(Broken, observation="only the name"):
         once(lab, submit="/x", files={"f": "ring.png"})
     with raises_explained(Unknown, headline=r"gone\.png.*No such file"):
@@ -107,11 +107,11 @@ def test_a_file_that_cannot_be_uploaded_is_reported(lab: Lab, picture: Path) -> 
     picture.write_bytes(bytes(600_000))
     with raises_explained(Unknown, headline="limit of 512 KiB"):
         once(lab, post="/x", files={"f": "ring.png"})
-    assert lab.shop.lines("POST") == []
+    assert lab.shop.request_lines("POST") == []
 
 
 def test_a_form_is_multipart_where_its_header_says_so(lab: Lab) -> None:
-    lab.shop.pages["POST /x"] = Told()
+    lab.shop.pages["POST /x"] = ShopResponse()
     once(lab, post="/x", form={"a": 1}, headers={"Content-Type": "multipart/form-data; boundary=copied"})
     assert parts(lab.shop.last("POST /x")) == [("a", None, None, b"1")]
 
@@ -119,16 +119,20 @@ def test_a_form_is_multipart_where_its_header_says_so(lab: Lab) -> None:
 @pytest.mark.parametrize(
     ("answer", "where", "target"),
     [
-        (Told(202, "", [("Location", "7/status#top")]), {"header": "Location"}, "/api/jobs/7/status?q=a%26b"),
-        (Told(200, {"next": "?page=2"}), "$.next", "/api/jobs/?page=2&q=a%26b"),
-        (Told(200, '<base href=/b/><a href="c?d=1&amp;e">', HTML), {"regex": 'a href="(.*)"'}, "/b/c?d=1&e&q=a%26b"),
+        (ShopResponse(202, "", [("Location", "7/status#top")]), {"header": "Location"}, "/api/jobs/7/status?q=a%26b"),
+        (ShopResponse(200, {"next": "?page=2"}), "$.next", "/api/jobs/?page=2&q=a%26b"),
+        (
+            ShopResponse(200, '<base href=/b/><a href="c?d=1&amp;e">', HTML),
+            {"regex": 'a href="(.*)"'},
+            "/b/c?d=1&e&q=a%26b",
+        ),
     ],
 )
-def test_a_kept_link_is_relative_to_its_response(lab: Lab, answer: Told, where: Any, target: str) -> None:
-    lab.shop.hook = lambda asked: answer if asked.method == "POST" else Told()
+def test_a_kept_link_is_relative_to_its_response(lab: Lab, answer: ShopResponse, where: Any, target: str) -> None:
+    lab.shop.hook = lambda asked: answer if asked.method == "POST" else ShopResponse()
     actions = {"starts": {"post": "/api/jobs/", "keep": {"link": where}}}
     lab.scenario(actions | {"looks": {"get": "{link}?q={q}", "values": {"q": "a&b"}}}).does("Ann", "starts and looks")
-    assert lab.shop.asked[-1].target == target
+    assert lab.shop.received[-1].target == target
 
 
 @pytest.mark.parametrize(
@@ -155,7 +159,7 @@ def test_a_kept_link_is_relative_to_its_response(lab: Lab, answer: Told, where: 
     ],
 )
 def test_a_write_follows_a_redirect_unless_it_is_done(method: str, status: int, location: str, then: str) -> None:
-    assert links.redirected(method, "http://shop/orders/7", status, location)[0] == then
+    assert links.redirect_request(method, "http://shop/orders/7", status, location)[0] == then
 
 
 @pytest.mark.parametrize(
@@ -169,19 +173,19 @@ def test_a_write_follows_a_redirect_unless_it_is_done(method: str, status: int, 
     ],
 )
 def test_a_write_whose_query_is_changed(method: str, status: int, query: str, then: str) -> None:
-    assert links.redirected(method, "http://shop/orders?id=7&lang=en", status, query)[0] == then
+    assert links.redirect_request(method, "http://shop/orders?id=7&lang=en", status, query)[0] == then
 
 
 def test_a_field_that_no_form_sends_can_be_kept() -> None:
-    page = Page("<form><fieldset disabled><input name=a value=1></fieldset></form><template><input name=b value=2>")
-    assert (page.named, page.forms[0].names) == ({"a": "1", "b": "2"}, set())
+    page = HtmlPage("<form><fieldset disabled><input name=a value=1></fieldset></form><template><input name=b value=2>")
+    assert (page.values_by_name, page.forms[0].names) == ({"a": "1", "b": "2"}, set())
 
 
 def test_a_lasting_cookie_header_is_merged_with_the_jar(lab: Lab) -> None:
-    lab.shop.pages["GET /x"] = Told(200, "", [("Set-Cookie", "b=new")])
+    lab.shop.pages["GET /x"] = ShopResponse(200, "", [("Set-Cookie", "b=new")])
     actions = {"enters": {"get": "/x", "then_send": {"Cookie": "a=1; b=old"}}, "looks": {"get": "/"}}
     lab.scenario(actions).does("Ann", "enters and looks")
-    assert lab.shop.asked[-1].headers["cookie"] == "a=1; b=new"
+    assert lab.shop.received[-1].headers["cookie"] == "a=1; b=new"
 
 
 class Secure(BaseHTTPRequestHandler):
@@ -209,7 +213,7 @@ def test_a_certificate_is_verified_where_the_profile_asks_for_it(
 ) -> None:
     data = {"ours": b64encode(OURS.pem.encode()).decode(), "theirs": b64encode(THEIRS.pem.encode()).decode()}
     monkeypatch.setattr(lab.cluster, "get", lambda *_: {"data": data})
-    with served(Secure, issue("site", OURS, [name]).context()) as port:
+    with running_http_server(Secure, issue("site", OURS, [name]).context()) as port:
         scenario = lab.scenario({"looks": {"get": "/"}}, url=f"https://127.0.0.1:{port}", **keys)
         if trusted:
             scenario.does("Ann", "looks")
@@ -221,12 +225,12 @@ def test_a_certificate_is_verified_where_the_profile_asks_for_it(
 @pytest.mark.parametrize(
     ("answer", "expect", "remedy"),
     [
-        (Told(200, "\x0b\x02", [("Content-Encoding", "br")]), {"lacks": "error"}, "Accept-Encoding: gzip"),
-        (Told(200, [{}] * 100), {"json": {"$.error": {"exists": False}}}, "request less data"),
+        (ShopResponse(200, "\x0b\x02", [("Content-Encoding", "br")]), {"lacks": "error"}, "Accept-Encoding: gzip"),
+        (ShopResponse(200, [{}] * 100), {"json": {"$.error": {"exists": False}}}, "request less data"),
     ],
 )
 def test_an_unreadable_response_is_inconclusive_unless_its_status_is_enough(
-    lab: Lab, monkeypatch: pytest.MonkeyPatch, answer: Told, expect: dict[str, Any], remedy: str
+    lab: Lab, monkeypatch: pytest.MonkeyPatch, answer: ShopResponse, expect: dict[str, Any], remedy: str
 ) -> None:
     monkeypatch.setattr(reading, "_PARSED_JSON", 10_000)
     lab.shop.pages["GET /x"] = answer
@@ -237,10 +241,10 @@ def test_an_unreadable_response_is_inconclusive_unless_its_status_is_enough(
 
 def test_traffic_ends_at_an_unreadable_response(lab: Lab) -> None:
     scenario = lab.scenario({"looks": {"get": "/x", "expect": {"lacks": "error"}}})
-    lab.shop.pages["GET /x"] = Told()
+    lab.shop.pages["GET /x"] = ShopResponse()
     scenario.repeats("Ann", "looks")
-    lab.shop.pages["GET /x"] = Told(200, "\x0b\x02", [("Content-Encoding", "br")])
-    seen = len(lab.shop.asked)
-    eventually(lambda _: len(lab.shop.asked), greater_than(seen), WITHIN_S, "It must ask again")
+    lab.shop.pages["GET /x"] = ShopResponse(200, "\x0b\x02", [("Content-Encoding", "br")])
+    seen = len(lab.shop.received)
+    eventually(lambda _: len(lab.shop.received), greater_than(seen), WITHIN_S, "It must ask again")
     journal = scenario.world.traffic.stop()
     assert (journal.interrupted, "compressed with br" in journal.end_reason) == (True, True)

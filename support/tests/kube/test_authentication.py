@@ -17,8 +17,8 @@ import pytest
 
 from holdfast.base.errors import ExitCode, Refusal
 from holdfast.kube import ApiError, Cluster, authentication
-from holdfast.kube.authentication import SignIn
-from holdfast.kube.kubeconfig import Access
+from holdfast.kube.authentication import CredentialProvider
+from holdfast.kube.kubeconfig import KubeContext
 from support.tests.fakes.small_api import make_certificate, small_api
 
 HOUR = 3600.0
@@ -50,8 +50,8 @@ def calls(folder: Path) -> int:
     return len((folder / "calls").read_text().splitlines())
 
 
-def sign_in(user: dict[str, Any], **limits: float) -> SignIn:
-    return SignIn(Access("shop", {"server": "https://nowhere.example"}, user), **limits)
+def sign_in(user: dict[str, Any], **limits: float) -> CredentialProvider:
+    return CredentialProvider(KubeContext("shop", {"server": "https://nowhere.example"}, user), **limits)
 
 
 @pytest.mark.process
@@ -74,7 +74,7 @@ def test_the_plugin_runs_again_when_its_credential_has_expired(tmp_path: Path) -
 
 def renewed() -> None:
     for thread in threading.enumerate():
-        if thread.name == authentication.RENEWAL:
+        if thread.name == authentication.RENEWAL_THREAD:
             thread.join()
 
 

@@ -12,7 +12,7 @@ import pytest
 
 from holdfast.base.paths import examples_dir
 from holdfast.kube import ApiError, Cluster, Conflict, Forbidden, NotFound
-from holdfast.kube.clock import refined
+from holdfast.kube.clock import precise_timestamp
 from holdfast.kube.errors import error_for
 from holdfast.kube.kinds import kind_of, kind_of_object
 
@@ -180,4 +180,4 @@ def test_cluster_timestamps_are_never_compared_with_the_local_clock(folder: str)
 @pytest.mark.parametrize(("ahead", "taken"), [(1.0, 0.0), (-1.0, 0.0), (60.0, 60.0), (-60.0, -60.0)])
 def test_the_local_clock_is_used_only_if_it_agrees_with_the_clusters(ahead: float, taken: float) -> None:
     now = datetime.now(UTC)
-    assert refined(now + timedelta(seconds=ahead)) == pytest.approx(now.timestamp() + taken, abs=0.5)
+    assert precise_timestamp(now + timedelta(seconds=ahead)) == pytest.approx(now.timestamp() + taken, abs=0.5)

@@ -26,9 +26,9 @@ from kubernetes.config import load_kube_config
 
 from holdfast.base.errors import ExitCode, Refusal
 from holdfast.kube import Cluster, Unreachable
-from holdfast.kube.causes import START_ONE
+from holdfast.kube.causes import START_CLUSTER_REMEDY
 from holdfast.kube.connections import _proxy_url
-from holdfast.kube.kubeconfig import Access
+from holdfast.kube.kubeconfig import KubeContext
 from support.tests.fakes.small_api import SUCCESS, SmallApi, make_certificate, small_api
 
 GOOD = {"token": "good"}
@@ -150,7 +150,7 @@ def test_every_kind_of_call_works_through_a_proxy(
 def test_no_proxy_exempts_a_server_from_the_environments_proxy(monkeypatch, server, no_proxy, uses_proxy):
     monkeypatch.setenv("https_proxy", "http://proxy.example")
     monkeypatch.setenv("no_proxy", no_proxy)
-    chosen = _proxy_url(Access("shop", {"server": f"https://{server}:6443"}, {}))
+    chosen = _proxy_url(KubeContext("shop", {"server": f"https://{server}:6443"}, {}))
     assert chosen == ("http://proxy.example" if uses_proxy else None)
 
 
@@ -257,7 +257,7 @@ def test_a_refused_connection_suggests_starting_a_cluster(tmp_path: Path) -> Non
     with small_api() as api:
         api.url = f"http://127.0.0.1:{free_port()}"
         told = refusal(api.write_kubeconfig(tmp_path, GOOD))
-    assert (told.remedy, told.exit_code) == (START_ONE, ExitCode.NO_PLATFORM)
+    assert (told.remedy, told.exit_code) == (START_CLUSTER_REMEDY, ExitCode.NO_PLATFORM)
     assert told.sentence.startswith("No cluster responds at")
 
 

@@ -76,7 +76,7 @@ def test_a_command_that_ignores_its_input_is_not_waited_for(api, tmp_path, close
         timed_out.append(not over.wait(20))
 
     timed_out = []
-    api.upsets.append(deaf)
+    api.handler_overrides.append(deaf)
     assert cluster.exec("shop", "pod", ["tell"], stdin=MUCH, within=60).code == 3
     assert timed_out == []
     over.set()
@@ -92,7 +92,7 @@ def test_output_is_read_while_the_input_is_written(api, tmp_path):
             handler.wfile.write(ABNF(1, 0, 0, 0, ABNF.OPCODE_BINARY, 0, b"\1" + data[1:]).format())
         handler._tell([SUCCESS])
 
-    api.upsets.append(cat)
+    api.handler_overrides.append(cat)
     assert len(cluster.exec("shop", "pod", ["cat"], stdin=MUCH, within=60).stdout) == len(MUCH)
 
 
@@ -100,7 +100,7 @@ def test_the_token_follows_no_redirect(api, tmp_path):
     cluster = Cluster.connect(api.write_kubeconfig(tmp_path, {"token": "good"}), None)
     with small_api() as other:
         answer = f"HTTP/1.1 302 Found\r\nLocation: ws://127.0.0.1:{other.port}/exec\r\nContent-Length: 0\r\n\r\n"
-        api.upsets.append(lambda handler: handler.wfile.write(answer.encode()))
+        api.handler_overrides.append(lambda handler: handler.wfile.write(answer.encode()))
         with pytest.raises(ApiError, match="could not open a stream"):
             cluster.exec("shop", "pod", ["tell"])
         assert other.seen == []

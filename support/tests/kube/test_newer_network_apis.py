@@ -4,7 +4,7 @@ import pytest
 
 from holdfast.kube.endpoints import read_endpoints
 from holdfast.kube.routes import routes_in
-from support.tests.stores.lab import SPACE, Namespace
+from support.tests.stores.lab import STORES_NAMESPACE, FakeStoreCluster
 
 
 @pytest.mark.parametrize("kind", ["ListenerSet", "XListenerSet"])
@@ -23,10 +23,10 @@ def test_a_route_takes_its_listener_from_the_set_and_its_address_from_the_gatewa
 
 
 def test_ready_addresses_come_from_the_slices_of_the_first_address_family():
-    cluster = Namespace()
-    assert read_endpoints(cluster, SPACE, "db") is None
+    cluster = FakeStoreCluster()
+    assert read_endpoints(cluster, STORES_NAMESPACE, "db") is None
 
-    cluster.put("services", {"metadata": {"name": "db"}, "spec": {"ipFamilies": ["IPv4", "IPv6"]}}, SPACE)
+    cluster.put("services", {"metadata": {"name": "db"}, "spec": {"ipFamilies": ["IPv4", "IPv6"]}}, STORES_NAMESPACE)
     for family, prefix in (("IPv6", "2001:db8::"), ("IPv4", "192.0.2.")):
         endpoints = [
             {"addresses": [f"{prefix}1"], "targetRef": {"name": "db-0"}},
@@ -34,8 +34,8 @@ def test_ready_addresses_come_from_the_slices_of_the_first_address_family():
         ]
         metadata = {"name": f"db-{family}", "labels": {"kubernetes.io/service-name": "db"}}
         body = {"metadata": metadata, "addressType": family, "endpoints": endpoints, "ports": [{"port": 5432}]}
-        cluster.put("endpointslices", body, SPACE)
+        cluster.put("endpointslices", body, STORES_NAMESPACE)
 
-    assert read_endpoints(cluster, SPACE, "db")["subsets"] == [
+    assert read_endpoints(cluster, STORES_NAMESPACE, "db")["subsets"] == [
         {"addresses": [{"ip": "192.0.2.1", "targetRef": {"name": "db-0"}}], "ports": [{"port": 5432}]}
     ]

@@ -7,10 +7,10 @@ import json
 import pytest
 
 from holdfast.kube import Json, NotFound
-from holdfast.kube.policies import closed_ports, shut_out
-from holdfast.kube.selectors import as_text, of_all, selects
+from holdfast.kube.policies import closed_ports, why_observer_blocked
+from holdfast.kube.selectors import covering_selector, format_selector, selects
 from holdfast.kube.snapshot import Snapshot
-from support.tests.fakes.api_fake import FakeApi, selected
+from support.tests.fakes.api_fake import FakeApi, matches_label_selector
 
 LABELS = [{"app": "db", "member": "a"}, {"app": "db", "member": "b"}, {"app": "db"}, {"app": "web", "member": "a"}, {}]
 SENDER = {"namespaceSelector": {"matchLabels": {"kubernetes.io/metadata.name": "holdfast"}}}
@@ -49,9 +49,9 @@ def test_a_snapshot_serves_only_the_kinds_that_it_has_listed() -> None:
 
 
 def test_a_combined_selector_matches_the_pods_of_each() -> None:
-    both = of_all([{"matchLabels": labels} for labels in LABELS[:2]])
+    both = covering_selector([{"matchLabels": labels} for labels in LABELS[:2]])
     assert [labels for labels in LABELS if selects(both, labels)] == LABELS[:2]
-    assert [labels for labels in LABELS if selected(labels, as_text(both))] == LABELS[:2]
+    assert [labels for labels in LABELS if matches_label_selector(labels, format_selector(both))] == LABELS[:2]
 
 
 def policy(*rules: Json, **spec: object) -> Json:
@@ -78,7 +78,9 @@ def test_a_port_is_closed_only_where_no_rule_can_admit_the_observer(body: Json, 
 
 def test_the_printed_policy_lets_the_observer_in_and_isolates_nobody_new() -> None:
     deny = policy(podSelector={"matchLabels": {"member": "a"}})
-    remedy = json.loads(shut_out("shop", [deny], LABELS[0], [5432]).partition("echo '")[2].rpartition("'")[0])
+    remedy = json.loads(
+        why_observer_blocked("shop", [deny], LABELS[0], [5432]).partition("echo '")[2].rpartition("'")[0]
+    )
     assert (remedy["metadata"]["namespace"], remedy["spec"]["podSelector"]) == ("shop", deny["spec"]["podSelector"])
-    assert shut_out("shop", [deny, remedy], LABELS[0], [5432]) == ""
+    assert why_observer_blocked("shop", [deny, remedy], LABELS[0], [5432]) == ""
     assert closed_ports([deny, remedy], LABELS[0], [5432, 22]) == [22]

@@ -55,7 +55,7 @@ def test_an_endless_web_page_times_out(api: SmallApi) -> None:
 def test_the_janitor_times_out_a_command_with_endless_output(
     api: SmallApi, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(janitor_api, "COMMAND_S", 0.3)
+    monkeypatch.setattr(janitor_api, "COMMAND_TIMEOUT_S", 0.3)
     (tmp_path / "token").write_text("good")
     api.command = (time.sleep(0.01) or frame for frame in itertools.repeat((1, b"still here")))  # type: ignore[func-returns-value]
     with soon():

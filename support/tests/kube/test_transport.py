@@ -9,11 +9,11 @@ from unittest.mock import MagicMock
 import pytest
 
 from holdfast.base.errors import Refusal
-from holdfast.base.stops import StopNote, Trip
-from holdfast.base.waiting import is_own_trouble
-from holdfast.faults.stop import Stopped, StopWatch
+from holdfast.base.stops import StopMarker, TrippedCondition
+from holdfast.base.waiting import is_cluster_connection_error
+from holdfast.faults.stop import StopMonitor, Stopped
 from holdfast.kube import ApiError, Cluster, Unreachable, connecting, transport
-from holdfast.kube.errors import CutShort
+from holdfast.kube.errors import TruncatedResponse
 from support.tests.fakes.small_api import small_api
 
 CALLS = {
@@ -75,29 +75,29 @@ def pauses(monkeypatch):
 
 @pytest.mark.parametrize("call", ["get", "logs", "review", "create", "exec"])
 def test_a_throttled_call_is_retried_after_retry_after(api, cluster, pauses, call):
-    api.upsets += [answering(429, "Retry-After: 2"), answering(429)]
+    api.handler_overrides += [answering(429, "Retry-After: 2"), answering(429)]
     CALLS[call](cluster)
     assert (pauses, len(api.seen)) == ([2, 1], 3)
 
 
 @pytest.mark.parametrize(("call", "counts"), [("get", True), ("exec", True), ("proxied GET", False)])
 def test_only_the_api_servers_own_time_can_make_a_poll_late(cluster, monkeypatch, call, counts):
-    monkeypatch.setattr(transport, "api_call", noted := MagicMock())
+    monkeypatch.setattr(transport, "timed_api_call", noted := MagicMock())
     CALLS[call](cluster)
     assert noted.called is counts
 
 
 @pytest.mark.parametrize(("call", "after"), [("evict", 1), ("get", 600)])
 def test_an_evictions_429_and_one_beyond_the_deadline_are_raised(api, cluster, pauses, call, after):
-    api.upsets += [answering(429, f"Retry-After: {after}")]
+    api.handler_overrides += [answering(429, f"Retry-After: {after}")]
     with pytest.raises(ApiError, match=r"TooManyRequests \(429\): later") as raised:
         CALLS[call](cluster)
-    assert (pauses, len(api.seen), is_own_trouble(raised.value)) == ([], 1, True)
+    assert (pauses, len(api.seen), is_cluster_connection_error(raised.value)) == ([], 1, True)
 
 
 @pytest.mark.parametrize("status", [429, 503, 302])
 def test_a_pods_response_causes_no_retry_or_redirect(api, cluster, status):
-    api.upsets += [answering(status, "Retry-After: 1", "Location: /version")]
+    api.handler_overrides += [answering(status, "Retry-After: 1", "Location: /version")]
     assert (CALLS["proxied GET"](cluster), len(api.seen)) == ((status, b"later"), 1)
 
 
@@ -105,9 +105,9 @@ def test_a_pods_response_causes_no_retry_or_redirect(api, cluster, status):
     ("call", "upset"), [("get", closing), ("logs", cutting), ("review", closing), ("proxied GET", closing)]
 )
 def test_a_read_is_repeated_once_on_a_closed_connection(api, cluster, call, upset):
-    api.upsets += [upset]
+    api.handler_overrides += [upset]
     CALLS[call](cluster)
-    api.upsets += [upset, upset]
+    api.handler_overrides += [upset, upset]
     with pytest.raises(Unreachable):
         CALLS[call](cluster)
     assert len(api.seen) == 4
@@ -116,20 +116,20 @@ def test_a_read_is_repeated_once_on_a_closed_connection(api, cluster, call, upse
 @pytest.mark.parametrize("upset", [closing, cutting])
 @pytest.mark.parametrize("call", ["create", "evict", "exec", "proxied POST"])
 def test_a_write_that_may_have_been_applied_is_not_repeated(api, cluster, call, upset):
-    api.upsets += [upset]
+    api.handler_overrides += [upset]
     with pytest.raises(ApiError):
         CALLS[call](cluster)
     assert len(api.seen) == 1
 
 
 def test_a_truncated_response_from_a_pod_raises_an_error(api, cluster):
-    api.upsets += [cutting]
-    with pytest.raises(CutShort):
+    api.handler_overrides += [cutting]
+    with pytest.raises(TruncatedResponse):
         CALLS["proxied GET"](cluster)
 
 
 def test_a_server_that_throttles_the_first_call_is_called_busy(api, kubeconfig):
-    api.upsets += [answering(429, "Retry-After: 600")]
+    api.handler_overrides += [answering(429, "Retry-After: 600")]
     with pytest.raises(Refusal, match=r"is too busy.*HOLDFAST_PATIENCE"):
         Cluster.connect(kubeconfig, None)
 
@@ -139,7 +139,7 @@ def test_a_slow_server_is_announced_and_its_latency_added_to_each_timeout(api, k
         return lambda handler: time.sleep(seconds) or handler._answer(200, {})
 
     monkeypatch.setattr(connecting, "_ANNOUNCE_AFTER_S", 0.0)
-    api.upsets += [late(1.0), late(0.02)]
+    api.handler_overrides += [late(1.0), late(0.02)]
     cluster = Cluster.connect(kubeconfig, None)
     assert f"waiting up to 15 s for the API server at {api.url}" in capfd.readouterr().err
     assert cluster.proxy("shop", "db-0", 80, "GET", "/", within=0.001) == (200, b"{}")
@@ -153,18 +153,18 @@ def test_the_package_is_not_imported_before_a_cluster_is_needed():
 
 @pytest.mark.parametrize("body", ["no way", ["no way"], {"details": {"causes": ["no way"]}}])
 def test_a_gateways_own_json_is_an_api_error(api, cluster, body):
-    api.upsets += [lambda handler: handler._answer(502, body)]
+    api.handler_overrides += [lambda handler: handler._answer(502, body)]
     with pytest.raises(ApiError, match=r"\(502\): .*no way"):
         CALLS["get"](cluster)
 
 
 def test_a_throttled_fault_is_not_repeated_after_a_stop_condition_has_tripped(api, cluster, tmp_path, monkeypatch):
-    watch = StopWatch(StopNote(tmp_path))
-    trip = SimpleNamespace(sleep=lambda _: watch._trip(watch._window, Trip("errors", "", 0)))
+    watch = StopMonitor(StopMarker(tmp_path))
+    trip = SimpleNamespace(sleep=lambda _: watch._handle_trip(watch._state, TrippedCondition("errors", "", 0)))
     monkeypatch.setattr(transport, "SYSTEM_CLOCK", trip)
-    api.upsets += [answering(429)]
+    api.handler_overrides += [answering(429)]
     with pytest.raises(Stopped), watch.injecting(MagicMock(seconds=0), cluster) as gated:
         gated.create("pods", {}, "shop")
     assert len(api.seen) == 1
-    api.upsets += [answering(429)]
+    api.handler_overrides += [answering(429)]
     assert cluster.create("pods", {}, "shop")  # a revert still waits its turn

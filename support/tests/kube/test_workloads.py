@@ -9,9 +9,9 @@ import pytest
 
 from holdfast.clusters.existing import ExistingProvider
 from holdfast.kube import Unreachable
-from holdfast.kube.workloads import instances, is_ready
+from holdfast.kube.workloads import is_ready, list_owned_pods
 from holdfast.profiles.workload import WorkloadSection
-from holdfast.runner.needs import Needs
+from holdfast.runner.needs import NeedsChecker
 from holdfast.runner.tags import needs
 from support.tests.controls.control import fake
 from support.tests.fakes.api_fake import FakeApi
@@ -43,7 +43,7 @@ def test_only_pods_that_the_workload_owns_are_its_instances(kind: str, own: list
     api.put("pods", "by-daemon", NS, metadata=owned("DaemonSet", "till"))
     api.put("pods", "a-migration", NS, metadata=owned("Job", "till"))
     api.put("pods", "by-hand", NS, metadata={"labels": LABELS})
-    found = instances(api.cluster(), NS, part(kind))
+    found = list_owned_pods(api.cluster(), NS, part(kind))
     assert [pod["metadata"]["name"] for pod in found] == own
 
 
@@ -53,7 +53,7 @@ def test_finished_pods_are_excluded_and_terminating_pods_included() -> None:
     api.put("pods", "till-0", NS, metadata=owned("StatefulSet", "till") | going, status=READY)
     api.put("pods", "till-1", NS, metadata=owned("StatefulSet", "till"), status={"phase": "Failed"})
     api.put("pods", "till-2", NS, metadata=owned("StatefulSet", "till"), status={"phase": "Succeeded", **READY})
-    found = instances(api.cluster(), NS, part("StatefulSet"))
+    found = list_owned_pods(api.cluster(), NS, part("StatefulSet"))
     assert [pod["metadata"]["name"] for pod in found] == ["till-0"]
     assert not any(is_ready(api.get("pods", f"till-{number}", NS)) for number in range(3))
 
@@ -74,11 +74,11 @@ def test_only_schedulable_nodes_count(spec: dict[str, Any], used: str, counts: b
     for number in range(3):
         cluster.objects["pods", NS, f"db-{number}"]["spec"] = {"nodeName": used}
     profile = fake(cluster=fake(namespace=NS), entries=PARTS, web={})
-    lacking = Needs(cluster.as_cluster(), fake(), profile).lacking(needs(["needs.nodes.3"]))
+    lacking = NeedsChecker(cluster.as_cluster(), fake(), profile).why_unmet(needs(["needs.nodes.3"]))
     assert lacking == ("" if counts else "needs 3 nodes, 2 are ready and neither cordoned nor tainted")
 
 
 def test_an_unresponsive_api_server_is_not_reported_as_missing_metrics() -> None:
     cluster = MagicMock(get=MagicMock(side_effect=Unreachable(0, "the API server did not answer", "timed out")))
     with pytest.raises(Unreachable):
-        Needs(cluster, ExistingProvider([], ""), MagicMock()).lacking(needs(["needs.metrics"]))
+        NeedsChecker(cluster, ExistingProvider([], ""), MagicMock()).why_unmet(needs(["needs.metrics"]))

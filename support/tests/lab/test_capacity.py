@@ -22,39 +22,39 @@ def done(monkeypatch):
     def note(word: str, of: Iterable[ExampleSystem]) -> None:
         done.extend(f"{word} {system.name}" for system in of)
 
-    monkeypatch.setattr(delivery, "put_to_sleep", lambda of, *_: note("sleep", of))
-    monkeypatch.setattr(delivery, "wake", lambda of, *_: note("wake", of))
-    monkeypatch.setattr(delivery, "awake", lambda of, _: of)
+    monkeypatch.setattr(delivery, "scale_to_zero", lambda of, *_: note("sleep", of))
+    monkeypatch.setattr(delivery, "scale_up", lambda of, *_: note("wake", of))
+    monkeypatch.setattr(delivery, "running_systems", lambda of, _: of)
     return done
 
 
 def test_a_system_that_was_already_scaled_to_zero_is_not_scaled_up(done, monkeypatch):
-    monkeypatch.setattr(delivery, "awake", lambda of, _: [system for system in of if system != SHOP])
-    room = SystemScheduler(MagicMock(), everybody=[SHOP, ROOMS])
-    room.make_for("elsewhere")
-    room.give_back()
+    monkeypatch.setattr(delivery, "running_systems", lambda of, _: [system for system in of if system != SHOP])
+    room = SystemScheduler(MagicMock(), all_systems=[SHOP, ROOMS])
+    room.reserve_for("elsewhere")
+    room.release_capacity()
     assert done == ["sleep two-rooms", "wake two-rooms"]
-    with delivery.only_awake(ExampleSystem("svetu"), MagicMock(), MagicMock()):
+    with delivery.run_exclusively(ExampleSystem("svetu"), MagicMock(), MagicMock()):
         done.clear()
     assert ("wake hello-dd" in done, "wake jewelry-shop" in done) == (True, False)
 
 
 def test_a_system_is_scaled_up_again_after_an_interrupted_scale_down(done, monkeypatch):
-    monkeypatch.setattr(delivery, "put_to_sleep", MagicMock(side_effect=KeyboardInterrupt))
-    room = SystemScheduler(MagicMock(), everybody=[SHOP])
+    monkeypatch.setattr(delivery, "scale_to_zero", MagicMock(side_effect=KeyboardInterrupt))
+    room = SystemScheduler(MagicMock(), all_systems=[SHOP])
     with pytest.raises(KeyboardInterrupt):
-        room.make_for("elsewhere")
-    room.give_back()
+        room.reserve_for("elsewhere")
+    room.release_capacity()
     assert done == ["wake jewelry-shop"]
 
 
 def test_systems_take_turns_and_all_are_running_at_the_end(done):
-    room = SystemScheduler(MagicMock(), everybody=[SHOP, ROOMS])
-    room.give_back()
+    room = SystemScheduler(MagicMock(), all_systems=[SHOP, ROOMS])
+    room.release_capacity()
     assert done == [], "who has never been put to sleep is not looked at"
     for namespace in ("jewelry-shop", "jewelry-shop", "two-rooms"):
-        room.make_for(namespace)
+        room.reserve_for(namespace)
     assert done == ["sleep two-rooms", "wake jewelry-shop", "sleep jewelry-shop", "wake two-rooms"]
     done.clear()
-    room.give_back()
+    room.release_capacity()
     assert done == ["wake jewelry-shop", "wake two-rooms"]

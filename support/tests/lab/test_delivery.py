@@ -13,7 +13,7 @@ import pytest
 from holdfast.base.catalogue import promises
 from holdfast.base.errors import Refusal
 from holdfast.base.paths import project_dir
-from holdfast.base.progress import Steps
+from holdfast.base.progress import ProgressReporter
 from holdfast.clusters.base import ImageArchive, NodeState
 from holdfast.profiles import load_profile
 from holdfast.profiles.workload import AtLeast
@@ -21,8 +21,8 @@ from holdfast.programs.commands import CommandFailed
 from holdfast_lab import delivery, freshness, kubectl, manifests, ownership, sabotage, secret_values
 from holdfast_lab.embedded import system_images
 from holdfast_lab.embedded.platform import EmbeddedProvider
-from holdfast_lab.freshness import lack_of
-from holdfast_lab.systems import ALL, LABEL, ExampleSystem, every, named
+from holdfast_lab.freshness import unready_reason
+from holdfast_lab.systems import ALL, LABEL, ExampleSystem, all_systems, named
 from support.tests.acceptance.conftest import SYSTEMS
 
 SHOP = ExampleSystem("jewelry-shop")
@@ -51,7 +51,7 @@ def _workload(**status: int) -> dict[str, Any]:
     ids=["whole", "one lacks", "old revision", "one too many", "not looked at", "job runs", "job done"],
 )
 def test_the_reason_why_a_workload_is_not_ready_is_reported(item: dict[str, Any], complaint: str) -> None:
-    assert lack_of(item) == complaint
+    assert unready_reason(item) == complaint
 
 
 def test_a_pod_status_from_before_a_power_cut_does_not_count_as_ready(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -70,13 +70,13 @@ def test_a_pod_status_from_before_a_power_cut_does_not_count_as_ready(monkeypatc
     listed = json.dumps({"items": [_workload(), pod, *others]})
     monkeypatch.setattr(kubectl, "run", lambda *_, **__: listed)
     platform = MagicMock()
-    start = freshness.seconds(started)
+    start = freshness.to_unix_time(started)
 
     def lacking(since: float) -> list[str]:
         platform.nodes.return_value = [NodeState("holdfast-2", powered=True, detail="", since=since)]
         system = ExampleSystem("jewelry-shop")
         monkeypatch.setitem(system.delivery, "wait_for", ["Deployment/django"])
-        return delivery._Deployer(system, platform).not_ready()
+        return delivery._Deployer(system, platform).readiness_problems()
 
     assert lacking(since=start - 5) == []  # seconds
     assert lacking(since=start + 5) == ["django-1 has not become ready since its node was powered on"]
@@ -100,7 +100,7 @@ def test_a_system_that_is_restarting_is_awaited_and_not_redeployed(
     platform = MagicMock()
     since = time.time() - powered_s_ago
     platform.nodes.return_value = [NodeState("holdfast-2", powered=True, detail="", since=since)]
-    monkeypatch.setattr(delivery._Deployer, "not_ready", lambda _: complaints)
+    monkeypatch.setattr(delivery._Deployer, "readiness_problems", lambda _: complaints)
     assert delivery._Deployer(SHOP, platform).is_recovering_from_power_cut() is by_itself
 
 
@@ -109,7 +109,7 @@ def test_no_restart_is_awaited_if_the_power_on_times_are_unknown(
 ) -> None:
     platform = MagicMock()
     platform.nodes.return_value = [NodeState("moon", powered=True, detail="")]
-    monkeypatch.setattr(delivery._Deployer, "not_ready", lambda _: ["django has 1 of 3 replicas ready"])
+    monkeypatch.setattr(delivery._Deployer, "readiness_problems", lambda _: ["django has 1 of 3 replicas ready"])
     assert not delivery._Deployer(SHOP, platform).is_recovering_from_power_cut()
 
 
@@ -153,21 +153,21 @@ def _deployer() -> delivery._Deployer:
 
 
 def test_a_system_is_recreated_after_an_interrupted_proof(fake_kubectl: FakeKubectl) -> None:
-    fake_kubectl.annotations = {delivery.MARK: "JS-S-28"}
+    fake_kubectl.annotations = {delivery.SABOTAGE_ANNOTATION: "JS-S-28"}
     assert "JS-S-28" in _deployer()._reason_to_recreate()
 
 
 def test_a_system_with_images_from_another_build_is_recreated(fake_kubectl: FakeKubectl) -> None:
-    fake_kubectl.annotations = {delivery.STAMP: "1", delivery.IMAGES: "build-1"}
+    fake_kubectl.annotations = {delivery.MANIFESTS_ANNOTATION: "1", delivery.IMAGES_ANNOTATION: "build-1"}
     assert _deployer()._reason_to_recreate() == "is running images from a different build"
 
 
 def test_a_system_from_this_build_is_repaired_in_place(
     fake_kubectl: FakeKubectl, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    fake_kubectl.annotations = {delivery.STAMP: "1", delivery.IMAGES: "build-2"}
+    fake_kubectl.annotations = {delivery.MANIFESTS_ANNOTATION: "1", delivery.IMAGES_ANNOTATION: "build-2"}
     assert _deployer()._reason_to_recreate() == "has a missing or expiring certificate"
-    made = secret_values.missing(SHOP.secrets, {}, SHOP.namespace)
+    made = secret_values.generate_missing(SHOP.secrets, {}, SHOP.namespace)
     monkeypatch.setattr(delivery._Deployer, "_read_secrets", lambda _: made)
     assert _deployer()._reason_to_recreate() == ""
 
@@ -182,9 +182,9 @@ def test_the_restore_namespace_is_removed_with_its_system(monkeypatch: pytest.Mo
     monkeypatch.setattr(delivery._Deployer, "_all_namespaces", lambda _: [own, made, theirs])
     _deployer().remove()
     assert run.call_args.args[1][:5] == ("delete", "namespace", own["name"], made["name"], "--ignore-not-found")
-    ownership.refuse_foreign_namespace([own, made, theirs], SHOP)
+    ownership.require_no_foreign_namespace([own, made, theirs], SHOP)
     with pytest.raises(Refusal, match="needs the namespace jewelry-shop-restore"):
-        ownership.refuse_foreign_namespace([own, theirs | {"name": made["name"]}], SHOP)
+        ownership.require_no_foreign_namespace([own, theirs | {"name": made["name"]}], SHOP)
 
 
 def test_a_kubectl_failure_raises_a_refusal_with_its_output(fake_kubectl: FakeKubectl) -> None:
@@ -199,17 +199,17 @@ def _broken(kind: str, *steps: dict[str, Any]) -> sabotage.Sabotage:
 
 @pytest.fixture
 def saboteur(fake_kubectl: FakeKubectl, monkeypatch: pytest.MonkeyPatch) -> sabotage.Saboteur:
-    monkeypatch.setattr(delivery, "deliver", lambda *_, **__: fake_kubectl.calls.append("(delivered)"))
-    return sabotage.Saboteur(SHOP, EmbeddedProvider(), Steps())
+    monkeypatch.setattr(delivery, "deploy", lambda *_, **__: fake_kubectl.calls.append("(delivered)"))
+    return sabotage.Saboteur(SHOP, EmbeddedProvider(), ProgressReporter())
 
 
 def test_several_variants_are_deployed_and_applied_together(
     fake_kubectl: FakeKubectl, saboteur: sabotage.Saboteur, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     delivered: list[tuple[ExampleSystem, str]] = []
-    monkeypatch.setattr(delivery, "deliver", lambda system, *_, broken="": delivered.append((system, broken)))
+    monkeypatch.setattr(delivery, "deploy", lambda system, *_, broken="": delivered.append((system, broken)))
     known = sabotage.catalogue(SHOP)
-    both = sabotage.together([known["JS-H-04"], known["JS-H-05"], known["JS-H-12"]])
+    both = sabotage.combine_variants([known["JS-H-04"], known["JS-H-05"], known["JS-H-12"]])
     saboteur.apply(both)
     assert delivered == [(SHOP.as_variant("JS-H-05", "JS-H-12"), "JS-H-04+JS-H-05+JS-H-12")]
     changes = [
@@ -289,7 +289,7 @@ def test_reverting_a_patch_removes_the_system(fake_kubectl: FakeKubectl, saboteu
     assert "delete namespace" in fake_kubectl.calls[-1]
 
 
-@pytest.mark.parametrize("system", every(), ids=lambda system: system.name)
+@pytest.mark.parametrize("system", all_systems(), ids=lambda system: system.name)
 def test_every_sabotage_is_valid_and_names_existing_promises(system: ExampleSystem, tmp_path: Path) -> None:
     for entry in sabotage.catalogue(system).values():
         assert entry.steps or entry.restart or entry.overlays or entry.profile, entry.id
@@ -336,7 +336,9 @@ def test_a_replica_count_outside_the_system_is_recorded_before_scaling(
     broken = _broken("live", {"scale": {"namespace": "kube-system", "name": "metrics-server", "size": 0}})
     saboteur.apply(broken)
     written = next(
-        place for place, command_line in enumerate(fake_kubectl.calls) if delivery.SIZE_BEFORE in command_line
+        place
+        for place, command_line in enumerate(fake_kubectl.calls)
+        if delivery.ORIGINAL_REPLICAS_ANNOTATION in command_line
     )
     changed = next(place for place, command_line in enumerate(fake_kubectl.calls) if "--replicas=0" in command_line)
     assert written < changed
@@ -347,7 +349,13 @@ def test_a_replica_count_outside_the_system_is_recorded_before_scaling(
 
 def test_replica_counts_changed_by_a_sabotage_are_restored(monkeypatch: pytest.MonkeyPatch) -> None:
     calls: list[str] = []
-    item = {"metadata": {"name": "m", "namespace": "kube-system", "annotations": {delivery.SIZE_BEFORE: "2"}}}
+    item = {
+        "metadata": {
+            "name": "m",
+            "namespace": "kube-system",
+            "annotations": {delivery.ORIGINAL_REPLICAS_ANNOTATION: "2"},
+        }
+    }
     other = {"metadata": {"name": "n", "namespace": "kube-system"}}
 
     def answer(_: object, arguments: list[str], **__: object) -> str:
@@ -355,7 +363,7 @@ def test_replica_counts_changed_by_a_sabotage_are_restored(monkeypatch: pytest.M
         return json.dumps({"items": [item, other]}) if arguments[0] == "get" else ""
 
     monkeypatch.setattr(kubectl, "run", answer)
-    delivery.restore_sizes(EmbeddedProvider())
+    delivery.restore_replica_counts(EmbeddedProvider())
     assert calls[1] == "--namespace kube-system scale deployment/m --replicas=2"
     assert not any("deployment/n" in command_line for command_line in calls)
 
@@ -372,9 +380,12 @@ def test_a_variant_in_a_namespace_of_its_own_is_found_and_removed(fake_kubectl: 
     variant = ROOMS.as_variant("TR-H-01")
     assert (variant.namespace, ROOMS.namespace) == ("two-rooms-b", "two-rooms")
     assert variant.delivery["kustomization"] == "manifests", "what a variant does not say stays as it is"
-    assert (variant.called("Deployment/hall"), variant.called("settings")) == ("Deployment/b-hall", "b-settings")
+    assert (variant.prefixed_name("Deployment/hall"), variant.prefixed_name("settings")) == (
+        "Deployment/b-hall",
+        "b-settings",
+    )
     fake_kubectl.namespace = {"name": "two-rooms-b", "labels": {LABEL: "two-rooms"}}
-    fake_kubectl.annotations = {delivery.MARK: "TR-H-01"}
+    fake_kubectl.annotations = {delivery.SABOTAGE_ANNOTATION: "TR-H-01"}
     deployer = delivery._Deployer(ROOMS, EmbeddedProvider())
     assert "TR-H-01" in deployer._reason_to_recreate()
     deployer.remove()
@@ -382,7 +393,7 @@ def test_a_variant_in_a_namespace_of_its_own_is_found_and_removed(fake_kubectl: 
 
 
 def test_switches_are_written_to_the_configured_configmap(fake_kubectl: FakeKubectl) -> None:
-    sabotage.Saboteur(ROOMS, EmbeddedProvider(), Steps()).apply(_broken("switch", {"switch": "dark"}))
+    sabotage.Saboteur(ROOMS, EmbeddedProvider(), ProgressReporter()).apply(_broken("switch", {"switch": "dark"}))
     assert any(
         "patch configmap settings" in command_line and '{"SABOTAGE": "dark"}' in command_line
         for command_line in fake_kubectl.calls

@@ -50,7 +50,9 @@ def shell(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> Shell:
     monkeypatch.setenv("HOLDFAST_STATE", str(tmp_path / "state"))
     monkeypatch.setattr("shutil.which", lambda tool: f"/bin/{tool}")
     monkeypatch.setattr(platform_images, "prepare", lambda tried, *_: tried[0])
-    monkeypatch.setattr(platform_images, "own_archives", lambda *_: [ImageArchive(tmp_path / "platform-1.tar", "1")])
+    monkeypatch.setattr(
+        platform_images, "cluster_archives", lambda *_: [ImageArchive(tmp_path / "platform-1.tar", "1")]
+    )
     monkeypatch.setattr(DockerProvider, "_install_add_ons", lambda *_: None)
     return made
 
@@ -105,7 +107,7 @@ def test_without_root_no_cluster_is_made(shell: Shell, maker: ClusterTool, monke
     with pytest.raises(Refusal, match=f"root to build the images for {maker.name}") as refused:
         platform.up(3)
     assert (refused.value.exit_code, shell.asked) == (ExitCode.NOT_ROOT, [])
-    assert [need.what for need in platform.doctor() if not need.present] == ["root"]
+    assert [need.title for need in platform.doctor() if not need.present] == ["root"]
     assert platform.status().running, "looking needs no root"
 
 
@@ -156,6 +158,6 @@ def test_the_default_platform_is_one_that_the_host_can_run(
     monkeypatch.setenv("HOLDFAST_STATE", str(tmp_path))
     monkeypatch.delenv("HOLDFAST_PLATFORM", raising=False)
     monkeypatch.setattr("shutil.which", lambda tool: tool if tool in installed else None)
-    assert commands.own_platform().name == chosen
+    assert commands.local_platform().name == chosen
     (tmp_path / "kubeconfig").touch()
-    assert commands.own_platform().name == "embedded", "a cluster that is there already is not forsaken"
+    assert commands.local_platform().name == "embedded", "a cluster that is there already is not forsaken"

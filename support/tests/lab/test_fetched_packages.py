@@ -8,7 +8,7 @@ from pathlib import Path
 import pytest
 
 from holdfast.base.errors import ExitCode, Refusal
-from holdfast.base.progress import Steps
+from holdfast.base.progress import ProgressReporter
 from holdfast_lab.embedded import images, maven, system_images
 from holdfast_lab.systems import SETUPS
 from support.tests import pins
@@ -33,7 +33,7 @@ def _maven_that(script: str, folder: Path, monkeypatch: pytest.MonkeyPatch) -> N
 def test_a_missing_package_client_suggests_installing_it(setup, client, tmp_path, monkeypatch):
     monkeypatch.setenv("PATH", str(tmp_path))
     with pytest.raises(Refusal, match=f"{setup} cannot be fetched .* not on the PATH") as refused:
-        system_images.archives(SETUPS / setup, Steps())
+        system_images.archives(SETUPS / setup, ProgressReporter())
     assert client in refused.value.remedy
     assert "holdfast down" not in refused.value.remedy, "which would not help"
     assert refused.value.exit_code == ExitCode.BUILD_FAILED
@@ -43,7 +43,7 @@ def test_a_missing_package_client_suggests_installing_it(setup, client, tmp_path
 def test_the_image_and_the_host_get_the_same_jars_by_one_download(tmp_path, monkeypatch):
     _maven_that(COPIES, tmp_path, monkeypatch)
     monkeypatch.setattr(images, "archive", lambda _, recipes, *__, **___: recipes())
-    ((made,),) = system_images.archives(SETUPS / "kafka", Steps())
+    ((made,),) = system_images.archives(SETUPS / "kafka", ProgressReporter())
     assert made.files["maven"] == system_images.packages_of("kafka")
     assert "<artifactId>kafka_2.13</artifactId><version>4." in (made.files["maven"] / "a.jar").read_text()
     assert (tmp_path / "calls").read_text() == "\n"
@@ -53,11 +53,11 @@ def test_the_image_and_the_host_get_the_same_jars_by_one_download(tmp_path, monk
 def test_packages_are_hashed_again_only_when_they_change(tmp_path, monkeypatch):
     _maven_that(COPIES, tmp_path, monkeypatch)
     monkeypatch.setattr(images, "archive", lambda _, __, key, *___, **____: key)
-    first, jars = system_images.archives(SETUPS / "kafka", Steps()), system_images.packages_of("kafka")
+    first, jars = system_images.archives(SETUPS / "kafka", ProgressReporter()), system_images.packages_of("kafka")
     (jars / "server.log").write_text("of a server that has run on the host")
-    assert system_images.archives(SETUPS / "kafka", Steps()) == first
+    assert system_images.archives(SETUPS / "kafka", ProgressReporter()) == first
     (jars / "a.jar").rename(jars / "b.jar")
-    assert system_images.archives(SETUPS / "kafka", Steps()) != first
+    assert system_images.archives(SETUPS / "kafka", ProgressReporter()) != first
 
 
 @pytest.mark.process
@@ -70,6 +70,6 @@ def test_a_failed_download_names_its_cause_and_is_tried_again(tmp_path, monkeypa
 
 
 def test_the_pin_check_lists_all_packages_without_downloading_them(tmp_path):
-    assert {"single", "seaweedfs", "rabbitmq"} <= set(pins.of_images("conda"))
-    assert set(pins.of_images("maven")) == {"kafka"}
+    assert {"single", "seaweedfs", "rabbitmq"} <= set(pins.image_package_specs("conda"))
+    assert set(pins.image_package_specs("maven")) == {"kafka"}
     assert not (tmp_path / "cache").exists()

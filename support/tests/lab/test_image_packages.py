@@ -17,7 +17,7 @@ PYTHON = "3.11.2"  # Debian 12's: some packages need more on it than on a later 
 
 
 def _recipes() -> list[images.Recipe]:
-    entries = [(folder, system_images.entries(folder)) for folder in FOLDERS]
+    entries = [(folder, system_images.read_images_yaml(folder)) for folder in FOLDERS]
     listed = []
     for folder, contents in entries:
         image_entries = contents.values() if isinstance(contents, dict) else contents
@@ -46,7 +46,7 @@ def test_one_name_means_one_image():
     """All systems share the nodes, where a later image would replace an earlier one."""
     sources = {}
     for folder in set(FOLDERS) - {system_images.COMMON}:
-        for entry in system_images.entries(folder):
+        for entry in system_images.read_images_yaml(folder):
             for name in entry.get("names", ()):
                 source = (folder / entry["containerfile"]).resolve()
                 assert sources.setdefault(name, source) == source, name

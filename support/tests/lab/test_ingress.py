@@ -33,15 +33,15 @@ ENVOY: dict[str, Any] = {
 
 
 def made(stock: dict[str, Any]) -> dict[str, Any]:
-    return ingress.adapted(copy.deepcopy(stock))
+    return ingress.adapt_manifest(copy.deepcopy(stock))
 
 
 def test_contour_runs_on_the_control_plane_and_envoy_uses_that_nodes_address() -> None:
-    contour = ingress.beside("10.0.0.1", made(CONTOUR))["spec"]
+    contour = ingress.pin_to_control_plane("10.0.0.1", made(CONTOUR))["spec"]
     assert contour["replicas"] == 1
     assert contour["strategy"] == {"type": "Recreate"}, "a second one on the machine would find its ports taken"
     assert contour["template"]["spec"]["hostNetwork"]
-    envoy = ingress.beside("10.0.0.1", made(ENVOY))["spec"]["template"]["spec"]
+    envoy = ingress.pin_to_control_plane("10.0.0.1", made(ENVOY))["spec"]["template"]["spec"]
     assert envoy["initContainers"][0]["args"] == ["bootstrap", "--xds-address=10.0.0.1", "--xds-port=1"]
     assert "hostNetwork" not in envoy
 
@@ -56,4 +56,4 @@ def test_other_platforms_keep_the_upstream_placement() -> None:
 
 
 def test_objects_without_pods_stay_as_they_are() -> None:
-    assert ingress.beside("10.0.0.1", {"kind": "ConfigMap"}) == {"kind": "ConfigMap"}
+    assert ingress.pin_to_control_plane("10.0.0.1", {"kind": "ConfigMap"}) == {"kind": "ConfigMap"}

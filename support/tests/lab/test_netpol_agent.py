@@ -13,7 +13,7 @@ import pytest
 from holdfast_lab.embedded.layout import HERE as HERE_OF_NODES
 from holdfast_lab.embedded.netpol import __main__, api, table
 from holdfast_lab.embedded.netpol.__main__ import PolicyAgent
-from holdfast_lab.embedded.netpol.api import State
+from holdfast_lab.embedded.netpol.api import ApiCache
 from holdfast_lab.embedded.netpol.model import Port, read_pod
 from holdfast_lab.embedded.netpol.node import Nft, PodAddresses
 
@@ -124,9 +124,9 @@ def test_a_watch_resumes_from_the_last_version_until_it_expires(monkeypatch: pyt
         [{"type": "ERROR", "object": {"code": 410}}],
     )
     monkeypatch.setattr(api, "ApiConnection", api_server)
-    state = State()
-    with pytest.raises(api.Gone):
-        api.Follower("pods", state)._list_and_watch()
+    state = ApiCache()
+    with pytest.raises(api.ResourceVersionExpired):
+        api.ResourceWatcher("pods", state)._list_and_watch()
     assert set(state.cluster.pods) == {"v", "w"}
     assert [query.get("resourceVersion") for query in api_server.queries] == [None, "5", "9"]
 
@@ -135,7 +135,7 @@ class FakeNft(Nft):
     def __init__(self) -> None:
         super().__init__(())
         self.put_in: list[table.Ruleset] = []
-        self.there = [table.frame_mark()]
+        self.there = [table.base_table_marker()]
 
     def put(self, fences: table.Ruleset) -> None:
         self.put_in.append(fences)
@@ -145,18 +145,18 @@ class FakeNft(Nft):
 
 
 @pytest.fixture
-def agent(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> tuple[PolicyAgent, State, FakeNft, Path]:
+def agent(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> tuple[PolicyAgent, ApiCache, FakeNft, Path]:
     monkeypatch.setattr(__main__, "READY", tmp_path.with_suffix(".ready"))
-    state, nft = State(), FakeNft()
+    state, nft = ApiCache(), FakeNft()
     return PolicyAgent("n1", state, PodAddresses(tmp_path), nft), state, nft, tmp_path
 
 
-def told(state: State, *pods: Any, policies: Any = ()) -> None:
+def told(state: ApiCache, *pods: Any, policies: Any = ()) -> None:
     state.replace("pods", list(pods))
     state.replace("namespaces", [{"metadata": {"name": "a"}}])
     state.replace("policies", list(policies))
     for kind in ("pods", "namespaces", "policies"):
-        state.follow(kind, following=True)
+        state.set_watch_status(kind, following=True)
 
 
 def test_no_rules_are_applied_until_every_kind_has_been_listed(agent: Any) -> None:
@@ -206,7 +206,7 @@ def test_a_new_pod_stays_blocked_while_a_watch_is_down(agent: Any) -> None:
     note(folder, "x", "u", "10.1.0.2/24")
     told(state, body())
     policy_agent.step(0.0)
-    state.follow("policies", following=False)
+    state.set_watch_status("policies", following=False)
     note(folder, "y", "v", "10.1.0.3/24")
     new = body(uid="v") | {"status": {"phase": "Pending"}}
     state.put("pods", new, deleted=False)
@@ -214,11 +214,14 @@ def test_a_new_pod_stays_blocked_while_a_watch_is_down(agent: Any) -> None:
     policy_agent.step(1.0)
     assert nft.put_in[-1].receiving["10.1.0.2"].startswith("jump")  # what is told is obeyed
     assert "10.1.0.3" not in nft.put_in[-1].sending
-    state.follow("policies", following=True)
+    state.set_watch_status("policies", following=True)
     policy_agent.step(2.0)
     assert nft.put_in[-1].receiving["10.1.0.3"].startswith("jump")
 
 
 def test_a_node_boots_with_the_base_table_that_the_agent_expects() -> None:
     text = (HERE_OF_NODES / "node" / "closed.nft").read_text()
-    assert "".join(line for line in text.splitlines(keepends=True) if not line.startswith("#")) == table.new_frame()
+    assert (
+        "".join(line for line in text.splitlines(keepends=True) if not line.startswith("#"))
+        == table.base_table_commands()
+    )

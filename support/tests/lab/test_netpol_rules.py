@@ -10,7 +10,7 @@ import pytest
 
 from holdfast_lab.embedded.netpol import table
 from holdfast_lab.embedded.netpol.model import ClusterState, Json, Labels, NetworkedPod, Port, selects
-from holdfast_lab.embedded.netpol.rules import Rules
+from holdfast_lab.embedded.netpol.rules import PolicyTranslator
 
 HTTP = Port("http", "TCP", 8080)
 
@@ -40,16 +40,16 @@ def cluster(*specs: dict[str, Any], pods: tuple[NetworkedPod, ...] = PODS) -> Cl
 def received(*rules: Any, pods: tuple[NetworkedPod, ...] = PODS) -> list[str] | None:
     """What the server may receive when one policy selects it with these ingress rules."""
     spec = {"podSelector": {"matchLabels": {"app": "server"}}, "policyTypes": ["Ingress"], "ingress": list(rules)}
-    return rules_of(cluster(spec, pods=pods)).permits(SERVER, "Ingress")
+    return rules_of(cluster(spec, pods=pods)).allowed_matches(SERVER, "Ingress")
 
 
 def sent(*rules: Any) -> list[str] | None:
     spec = {"podSelector": {"matchLabels": {"app": "server"}}, "policyTypes": ["Egress"], "egress": list(rules)}
-    return rules_of(cluster(spec)).permits(SERVER, "Egress")
+    return rules_of(cluster(spec)).allowed_matches(SERVER, "Egress")
 
 
-def rules_of(known: ClusterState) -> Rules:
-    return Rules(known, {uid: known_pod.address for uid, known_pod in known.pods.items()})
+def rules_of(known: ClusterState) -> PolicyTranslator:
+    return PolicyTranslator(known, {uid: known_pod.address for uid, known_pod in known.pods.items()})
 
 
 def from_pods(name: str, **more: Any) -> dict[str, Any]:
@@ -57,19 +57,19 @@ def from_pods(name: str, **more: Any) -> dict[str, Any]:
 
 
 def test_a_pod_that_no_policy_selects_is_unrestricted() -> None:
-    assert rules_of(cluster()).permits(SERVER, "Ingress") is None
+    assert rules_of(cluster()).allowed_matches(SERVER, "Ingress") is None
     elsewhere = {"podSelector": {"matchLabels": {"app": "friend"}}}
-    assert rules_of(cluster(elsewhere)).permits(SERVER, "Ingress") is None
+    assert rules_of(cluster(elsewhere)).allowed_matches(SERVER, "Ingress") is None
     foreign = ClusterState(
         {SERVER.uid: SERVER}, {}, {("b", "p"): {"metadata": {"namespace": "b"}, "spec": {"podSelector": {}}}}
     )
-    assert rules_of(foreign).permits(SERVER, "Ingress") is None
+    assert rules_of(foreign).allowed_matches(SERVER, "Ingress") is None
 
 
 def test_a_selected_pod_without_rules_is_fully_blocked() -> None:
     assert received() == []
     assert sent() == []
-    assert rules_of(cluster({"podSelector": {}, "policyTypes": ["Ingress"]})).permits(SERVER, "Egress") is None
+    assert rules_of(cluster({"podSelector": {}, "policyTypes": ["Ingress"]})).allowed_matches(SERVER, "Egress") is None
 
 
 @pytest.mark.parametrize(
@@ -82,7 +82,7 @@ def test_a_selected_pod_without_rules_is_fully_blocked() -> None:
 )
 def test_default_policy_types(spec: Any, ingress: Any, egress: Any) -> None:
     rules = rules_of(cluster(spec))
-    assert (rules.permits(SERVER, "Ingress"), rules.permits(SERVER, "Egress")) == (ingress, egress)
+    assert (rules.allowed_matches(SERVER, "Ingress"), rules.allowed_matches(SERVER, "Egress")) == (ingress, egress)
 
 
 @pytest.mark.parametrize(
@@ -144,13 +144,16 @@ def test_policies_add_up() -> None:
         "podSelector": {"matchLabels": {"app": "server"}},
         "ingress": [{"ports": [{"port": 80}]}, from_pods("friend")],
     }
-    assert rules_of(cluster(first, second)).permits(SERVER, "Ingress") == ["ip saddr { 10.1.0.3 }", "tcp dport { 80 }"]
+    assert rules_of(cluster(first, second)).allowed_matches(SERVER, "Ingress") == [
+        "ip saddr { 10.1.0.3 }",
+        "tcp dport { 80 }",
+    ]
 
 
 def test_an_unknown_namespace_matches_no_selector() -> None:
     known = cluster({"podSelector": {}, "ingress": [{"from": [{"namespaceSelector": {}}]}]})
     del known.namespaces["b"]
-    assert rules_of(known).permits(SERVER, "Ingress") == ["ip saddr { 10.1.0.2/31, 10.1.0.4 }"]
+    assert rules_of(known).allowed_matches(SERVER, "Ingress") == ["ip saddr { 10.1.0.2/31, 10.1.0.4 }"]
 
 
 @pytest.mark.parametrize(
@@ -215,8 +218,8 @@ def test_a_change_of_policies_prepares_chains_first_and_then_touches_no_set_and_
     """Linux changes what is in them in more than one step: a packet on its way would be dropped."""
     fences = table.render(cluster(DENY | {"ingress": [from_pods("friend")]}), "n1", HERE)
     led = [f"{way}_{address}" for way in ("sends", "receives") for address in HERE]
-    assert "ip saddr { 10.1.0.3 }" in fences.preparation([*led, "to_old"])
-    second = fences.replacement([*led, "to_old"]).splitlines()
+    assert "ip saddr { 10.1.0.3 }" in fences.add_chain_commands([*led, "to_old"])
+    second = fences.switch_commands([*led, "to_old"]).splitlines()
     assert not [line for line in second if "{" in line]
     assert second[-1] == "delete chain inet holdfast_fences to_old"
 
@@ -227,10 +230,10 @@ def test_the_kernel_accepts_the_generated_rules() -> None:
     """In a network of its own, which ends with the command; skipped where nobody may make one."""
     rules = [{"ports": [{"port": 1, "endPort": 9}, {"protocol": "UDP"}]}, from_pods("friend"), {}]
     policy = DENY | {"ingress": rules, "egress": [{"ports": [{"port": "http"}]}]}
-    steps, present = [table.new_frame()], list[str]()
+    steps, present = [table.base_table_commands()], list[str]()
     for known, here in ((cluster(policy), HERE), (cluster(DENY), HERE), (cluster(DENY), {"10.1.0.2": "uid-server"})):
         fences = table.render(known, "n1", here)
-        steps += [fences.preparation(present), fences.replacement(present)]
+        steps += [fences.add_chain_commands(present), fences.switch_commands(present)]
         present = [*fences.chains, *(f"{way}_{address}" for way in ("sends", "receives") for address in here)]
     script = "".join(f"nft -f - <<'END' || exit\n{step}END\n" for step in steps)
     done = subprocess.run(["unshare", "-n", "sh", "-c", script], capture_output=True, text=True, check=False)

@@ -75,7 +75,7 @@ def world(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> dict[str, Any]:
     """What was done to the machine, whether it runs and whether it has its network."""
     seen: dict[str, Any] = {"done": [], "runs": True, "attached": True}
     monkeypatch.setattr(nodes, "RUN_DIR", tmp_path)
-    monkeypatch.setattr(nodes, "give_weight", lambda: None)
+    monkeypatch.setattr(nodes, "raise_cpu_priority", lambda: None)
     monkeypatch.setattr(Podman, "__call__", lambda _, *words, **__: seen["done"].append(words[0]))
     found = Container(NODE.name, "running", HERE_PID)
     monkeypatch.setattr(nodes.NodeContainers, "running", lambda _: [NODE] if seen["runs"] else [])

@@ -7,21 +7,21 @@ from unittest.mock import MagicMock
 import pytest
 
 from holdfast.base.errors import ExitCode, Refusal
-from holdfast.base.progress import Steps
+from holdfast.base.progress import ProgressReporter
 from holdfast.clusters import load_generator
 from holdfast.clusters.load_generator import VEGETA
 from holdfast.profiles import load_profile
 from holdfast.programs import conda, go
 from holdfast.programs.optional import VARIABLE, needed_by
-from holdfast.runner.needs import Needs
+from holdfast.runner.needs import NeedsChecker
 from holdfast.runner.tags import find
-from holdfast_lab import ADDABLE, WITHOUT, bring_up, optional, provision
+from holdfast_lab import OMITTED_PROGRAMS_ANNOTATION, OPTIONAL_PROGRAM_TAGS, bring_up, optional, provision
 from holdfast_lab.embedded import programs, system_images
 from holdfast_lab.embedded.layout import Folders
 from holdfast_lab.hooks import LabHooks
 from holdfast_lab.systems import SETUPS, ExampleSystem
 from support.tests import pins
-from support.tests.fakes.faults_fakes import machine
+from support.tests.fakes.faults_fakes import node_object
 from support.tests.marks import marks_tests
 from support.tests.patience import HUNG_S
 
@@ -35,7 +35,7 @@ def _nothing_added(tmp_path, monkeypatch):
 
 
 def add(name):
-    built = programs.path_of(optional.PROGRAMS[name], Folders.of_user())
+    built = programs.path_of(optional.PROGRAMS[name], Folders.for_current_user())
     built.parent.mkdir(parents=True, exist_ok=True)
     built.touch()
 
@@ -46,7 +46,7 @@ def go_on_the_path(tmp_path_factory):
     """Fetched once, and not into the empty cache of each test."""
     with pytest.MonkeyPatch.context() as patch:
         patch.setenv("HOLDFAST_CACHE", str(cache := tmp_path_factory.mktemp("go")))
-        found = go.Go.for_module(VEGETA.source, cache, Steps()).program
+        found = go.Go.for_module(VEGETA.source, cache, ProgressReporter()).program
         patch.undo()
         patch.setenv("PATH", str(found.parent), prepend=":")
         yield
@@ -86,12 +86,12 @@ def proxy(request, monkeypatch, go_on_the_path):
 )
 def test_a_rejected_module_is_requested_once_and_reported_while_other_downloads_hang(proxy, why, capsys):
     (over, asked), cluster = proxy, MagicMock()
-    cluster.list.return_value = [machine("one") | {"metadata": {"labels": {"kubernetes.io/arch": "amd64"}}}]
-    load_generator.build_if_needed([{"needs.load_generator"}], cluster, Steps())
+    cluster.list.return_value = [node_object("one") | {"metadata": {"labels": {"kubernetes.io/arch": "amd64"}}}]
+    load_generator.build_if_needed([{"needs.load_generator"}], cluster, ProgressReporter())
     assert not over.is_set()
     assert f"the Go module proxy refuses {REFUSED}@v12.13.0 ({why})" in capsys.readouterr().err
-    assert REFUSED in Needs(MagicMock(), MagicMock(), MagicMock()).lacking([find("needs.load_generator")])
-    load_generator.build_if_needed([{"needs.load_generator"}], cluster, Steps())
+    assert REFUSED in NeedsChecker(MagicMock(), MagicMock(), MagicMock()).why_unmet([find("needs.load_generator")])
+    load_generator.build_if_needed([{"needs.load_generator"}], cluster, ProgressReporter())
     assert sum(REFUSED in path for path in asked) == 1
 
 
@@ -107,7 +107,7 @@ def test_a_rejected_module_is_requested_once_and_reported_while_other_downloads_
     ],
 )
 def test_a_module_is_not_given_up_while_go_has_another_source_for_it(proxies, status, final):
-    assert go.is_final("https://a.test/example.org/module", status, proxies) is final
+    assert go.is_final_rejection("https://a.test/example.org/module", status, proxies) is final
 
 
 def test_the_pin_check_names_every_unavailable_module(proxy, tmp_path):
@@ -132,7 +132,7 @@ def test_the_pin_check_names_every_unavailable_module(proxy, tmp_path):
 )
 def test_a_run_with_more_than_smoke_tests_fetches_what_its_scenarios_need(profile, words, needed):
     scenarios = provision.chosen_scenarios(words, [load_profile(profile)])
-    assert needed_by(scenarios, {**ADDABLE, "vegeta": "needs.load_generator"}) == needed
+    assert needed_by(scenarios, {**OPTIONAL_PROGRAM_TAGS, "vegeta": "needs.load_generator"}) == needed
 
 
 @pytest.mark.parametrize(("system", "name"), [("hello-dd", "jaeger"), ("bud-stack", "dapr")])
@@ -140,7 +140,9 @@ def test_a_system_is_deployed_without_a_program_until_it_is_added(system, name):
     def delivered():
         with ExampleSystem(system).with_variants() as folder:
             taken_out = f"without/{name}" in (folder / "kustomization.yaml").read_text()
-        return not taken_out, f"common-{name}" in system_images._archive_builders(ExampleSystem(system).folder, Steps())
+        return not taken_out, f"common-{name}" in system_images._archive_builders(
+            ExampleSystem(system).folder, ProgressReporter()
+        )
 
     assert delivered() == (False, False)
     add(name)
@@ -148,9 +150,9 @@ def test_a_system_is_deployed_without_a_program_until_it_is_added(system, name):
 
 
 def test_an_omitted_workload_is_not_awaited():
-    assert "Deployment/trace-store" not in ExampleSystem("hello-dd").parts
+    assert "Deployment/trace-store" not in ExampleSystem("hello-dd").awaited_objects
     add("jaeger")
-    assert "Deployment/trace-store" in ExampleSystem("hello-dd").parts
+    assert "Deployment/trace-store" in ExampleSystem("hello-dd").awaited_objects
 
 
 @pytest.mark.parametrize(
@@ -158,27 +160,31 @@ def test_an_omitted_workload_is_not_awaited():
 )
 def test_a_scenario_is_skipped_with_the_command_that_adds_its_program(profile, tag, name):
     cluster = MagicMock()
-    needs = Needs(cluster, MagicMock(), load_profile(profile))
+    needs = NeedsChecker(cluster, MagicMock(), load_profile(profile))
     cluster.get.return_value = {"metadata": {}}
-    assert needs.lacking([find(tag)]) == ""
-    cluster.get.return_value = {"metadata": {"annotations": {WITHOUT: name}}}
-    assert f"`holdfast up --add {name}`" in needs.lacking([find(tag)])
+    assert needs.why_unmet([find(tag)]) == ""
+    cluster.get.return_value = {"metadata": {"annotations": {OMITTED_PROGRAMS_ANNOTATION: name}}}
+    assert f"`holdfast up --add {name}`" in needs.why_unmet([find(tag)])
 
 
 def test_a_setup_whose_program_is_unavailable_is_skipped_and_the_others_run(proxy, monkeypatch):
-    monkeypatch.setattr(conda.Environment, "is_there", lambda _: True)
+    monkeypatch.setattr(conda.Environment, "is_installed", lambda _: True)
     proxy[0].set()
     cnpg, patroni = ExampleSystem("cnpg", SETUPS), ExampleSystem("patroni", SETUPS)
-    assert bring_up.deliverable([cnpg, patroni], Steps()) == [patroni]
-    assert "cnpg cannot be built: the Go module proxy refuses" in LabHooks(MagicMock()).why_undelivered("cnpg")
-    assert LabHooks(MagicMock()).why_undelivered("patroni") == ""
+    assert bring_up.deployable_systems([cnpg, patroni], ProgressReporter()) == [patroni]
+    assert "cnpg cannot be built: the Go module proxy refuses" in LabHooks(MagicMock()).why_not_deployed("cnpg")
+    assert LabHooks(MagicMock()).why_not_deployed("patroni") == ""
     with pytest.raises(Refusal, match="proxy refuses") as refused:
-        bring_up.deliverable([cnpg], Steps())
+        bring_up.deployable_systems([cnpg], ProgressReporter())
     assert refused.value.exit_code == ExitCode.BUILD_FAILED
 
 
 @pytest.mark.parametrize("added", [False, True])
 def test_the_cnpg_setup_has_an_archive_only_with_seaweedfs(monkeypatch, added):
-    monkeypatch.setattr(conda.Environment, "is_there", lambda _: added)
+    monkeypatch.setattr(conda.Environment, "is_installed", lambda _: added)
     cnpg = ExampleSystem("cnpg", SETUPS)
-    assert (cnpg.consists_of, "Backup/first" in cnpg.parts, not cnpg.without) == (["cnpg"], added, added)
+    assert (cnpg.required_programs, "Backup/first" in cnpg.awaited_objects, not cnpg.omitted_components) == (
+        ["cnpg"],
+        added,
+        added,
+    )

@@ -12,14 +12,14 @@ from unittest.mock import MagicMock
 import pytest
 
 from holdfast.base.errors import Refusal
-from holdfast.base.progress import Steps
+from holdfast.base.progress import ProgressReporter
 from holdfast.clusters.base import ImageArchive
 from holdfast_lab import delivery, kubectl
 from holdfast_lab.embedded import host, network, nodes, platform, system_images
 from holdfast_lab.embedded.layout import Folders
 from holdfast_lab.embedded.platform import EmbeddedProvider
 from holdfast_lab.embedded.podman import Podman
-from holdfast_lab.outside import OutsideParts
+from holdfast_lab.outside import SystemExternalServers
 from holdfast_lab.systems import LABEL, SETUPS, ExampleSystem
 
 SETUP = ExampleSystem("outside", SETUPS)
@@ -32,7 +32,7 @@ class Host:
 
     def __init__(self, state: Path) -> None:
         self.provider = EmbeddedProvider(Folders(state.with_name("cache"), state))
-        self.parts = OutsideParts(SETUP, self.provider)
+        self.parts = SystemExternalServers(SETUP, self.provider)
         self.containers: dict[str, tuple[Podman, Popen[bytes]]] = {}
         self.mounts: set[Path] = set()
         self.started: list[list[str]] = []
@@ -87,7 +87,7 @@ def here(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> Iterator[Host]:
     monkeypatch.setattr(host, "require_root", lambda: None)
     monkeypatch.setattr(network, "attach_server", lambda *_: None)
     monkeypatch.setattr(network, "down", lambda: None)
-    monkeypatch.setattr(system_images, "common", lambda name, _: (name, ImageArchive(tmp_path / name, "1")))
+    monkeypatch.setattr(system_images, "common_image", lambda name, _: (name, ImageArchive(tmp_path / name, "1")))
     yield made
     for name in made.containers:
         made.end(name)
@@ -122,7 +122,7 @@ def test_servers_stop_with_their_setup_and_keep_their_data(here: Host, monkeypat
     monkeypatch.setattr(kubectl, "run", lambda *_, **__: json.dumps({"items": [website]}))
     here.bring_up()
     (here.disk(NAMES[0]) / "rows").touch()
-    delivery.put_to_sleep([SETUP], here.provider, Steps())
+    delivery.scale_to_zero([SETUP], here.provider, ProgressReporter())
     assert (here.containers, len(here.parts.not_ready())) == ({}, 2)
     here.bring_up()
     assert (here.disk(NAMES[0]) / "rows").exists()
@@ -166,5 +166,5 @@ def test_another_platform_is_refused_with_the_remedy() -> None:
     kind = MagicMock()
     kind.name = "kind"
     with pytest.raises(Refusal, match="servers outside the cluster, which kind cannot run") as refused:
-        OutsideParts(SETUP, kind).prepare(lambda: True)
+        SystemExternalServers(SETUP, kind).prepare(lambda: True)
     assert "HOLDFAST_PLATFORM=embedded" in refused.value.remedy

@@ -5,7 +5,7 @@ from unittest.mock import MagicMock
 import pytest
 
 from holdfast.base.errors import ExitCode, Refusal
-from holdfast.base.progress import Steps
+from holdfast.base.progress import ProgressReporter
 from holdfast.profiles import load_profile
 from holdfast_lab import delivery, hooks, kubectl, systems
 from holdfast_lab.embedded.platform import EmbeddedProvider
@@ -30,14 +30,14 @@ def fake_kubectl(monkeypatch):
 
 
 def test_a_users_database_is_neither_scaled_down_nor_removed(fake_kubectl):
-    delivery.put_to_sleep([PATRONI], EmbeddedProvider(), Steps())
+    delivery.scale_to_zero([PATRONI], EmbeddedProvider(), ProgressReporter())
     delivery.remove(PATRONI, EmbeddedProvider())
     assert fake_kubectl.calls
 
 
 def test_nothing_is_deployed_into_a_users_namespace(fake_kubectl):
     with pytest.raises(Refusal, match="was not created by holdfast") as refused:
-        delivery.deliver(PATRONI, EmbeddedProvider(), Steps())
+        delivery.deploy(PATRONI, EmbeddedProvider(), ProgressReporter())
     assert refused.value.exit_code == ExitCode.IN_THE_WAY
 
 
@@ -51,5 +51,5 @@ def test_a_namespace_with_a_foreign_workload_is_not_removed(fake_kubectl):
 @pytest.mark.parametrize(("delivered", "awake"), [({"patroni": "databases"}, [PATRONI]), ({}, [])])
 def test_a_setup_keeps_running_if_a_profile_uses_its_namespace(monkeypatch, delivered, awake):
     monkeypatch.setattr(hooks, "_load_profiles", lambda _: {"orders.yaml": load_profile("patroni")})
-    monkeypatch.setattr(systems, "delivered", lambda _: delivered)
+    monkeypatch.setattr(systems, "deployed_namespaces", lambda _: delivered)
     assert hooks._required_systems(MagicMock(), {"postgres"}) == awake

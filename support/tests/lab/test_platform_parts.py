@@ -16,7 +16,7 @@ from holdfast.clusters.base import ImageArchive
 from holdfast.programs import cache, commands
 from holdfast.programs.commands import CommandFailed
 from holdfast_lab import kubeconfigs, platforms
-from holdfast_lab.commands import own_platform
+from holdfast_lab.commands import local_platform
 from holdfast_lab.embedded import host, kubeadm, network, readiness
 from holdfast_lab.embedded.cluster import EmbeddedCluster
 from holdfast_lab.embedded.layout import EmbeddedNode, Folders
@@ -73,7 +73,7 @@ def test_a_conflicting_network_interface_is_named(monkeypatch: pytest.MonkeyPatc
     answer = '[{"ifname": "lab0", "addr_info": [{"local": "198.18.7.1"}]}]'
     monkeypatch.setattr(network, "run", lambda *_, **__: type("Done", (), {"stdout": answer}))
     with pytest.raises(Refusal, match=r"lab0 has 198\.18\.7\.1") as refused:
-        network.refuse_if_taken()
+        network.require_free_address_range()
     assert refused.value.exit_code == ExitCode.IN_THE_WAY
 
 
@@ -102,7 +102,7 @@ def test_the_library_gets_the_kubeconfig_path_of_each_provider() -> None:
 def test_an_unknown_platform_is_refused(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("HOLDFAST_PLATFORM", "moon")
     with pytest.raises(Refusal, match="k3d, kind, embedded, existing"):
-        own_platform()
+        local_platform()
 
 
 @pytest.mark.process
@@ -147,7 +147,7 @@ WORKLOADS = [_workload(name) for name in ("a", "b", "c", "f")]
 
 
 def test_a_healthy_cluster_has_nothing_unready() -> None:
-    assert readiness.missing([_node(), *WORKLOADS, _pod()], ["holdfast-1"], since=NOW) == []
+    assert readiness.unready_components([_node(), *WORKLOADS, _pod()], ["holdfast-1"], since=NOW) == []
 
 
 @pytest.mark.parametrize(
@@ -170,7 +170,7 @@ def test_a_healthy_cluster_has_nothing_unready() -> None:
     ],
 )
 def test_what_is_not_ready_is_named(items: list[dict[str, Any]], lacking: list[str]) -> None:
-    assert readiness.missing(items, ["holdfast-1"], since=NOW) == lacking
+    assert readiness.unready_components(items, ["holdfast-1"], since=NOW) == lacking
 
 
 @pytest.mark.parametrize(

@@ -8,7 +8,7 @@ from subprocess import CompletedProcess
 import pytest
 
 from holdfast.base.errors import ExitCode, Refusal
-from holdfast.base.progress import Steps
+from holdfast.base.progress import ProgressReporter
 from holdfast.programs import go as golang
 from holdfast.programs import toolchain
 from holdfast.programs.commands import CommandFailed
@@ -49,8 +49,8 @@ def go(monkeypatch: pytest.MonkeyPatch, tmp_path: Path, folders: Folders) -> lis
 
 def build(folders: Folders) -> list[Path]:
     """All that a cluster needs, as `up` does it."""
-    programs.build_all(folders, Steps())
-    built = [programs.build(program, folders, Steps()) for program in programs.ALL]
+    programs.build_all(folders, ProgressReporter())
+    built = [programs.build(program, folders, ProgressReporter()) for program in programs.ALL]
     return [*built, programs.manifests_of(programs.CONTOUR, "contour", "examples", folders)]
 
 
@@ -59,11 +59,11 @@ def left(folders: Folders) -> set[str]:
 
 
 def test_programs_share_a_build_cache_and_only_the_binaries_are_kept(go: list[str], folders: Folders) -> None:
-    programs.build_all(folders, Steps())
+    programs.build_all(folders, ProgressReporter())
     assert left(folders) == {"programs", "go-build", "go-mod"}, "Contour's manifests are still to be taken"
     build(folders)
     assert left(folders) == {"programs"}
-    programs.build(programs.JAEGER, folders, Steps())
+    programs.build(programs.JAEGER, folders, ProgressReporter())
     assert left(folders) == {"programs"}
 
 

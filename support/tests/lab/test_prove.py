@@ -20,7 +20,7 @@ from holdfast.report import folders
 from holdfast.report.stored_explanation import status_details
 from holdfast_lab import bring_up, delivery, platforms, prove, reservation, systems
 from holdfast_lab.plugin import LAB
-from holdfast_lab.prove import PromiseOutcome, judge, judge_harmless, outcomes, runs, variants
+from holdfast_lab.prove import PromiseOutcome, group_into_runs, judge, judge_harmless, outcomes, select_variants
 from holdfast_lab.sabotage import Sabotage, catalogue
 from support.tests.acceptance.conftest import SYSTEMS
 
@@ -82,15 +82,15 @@ def test_a_harmless_variant_must_fail_no_test() -> None:
 
 def test_a_sabotage_id_selects_its_system(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("HOLDFAST_PROFILE", "orders.yaml")
-    ((system, sabotage),) = variants(["JS-S-28"])
+    ((system, sabotage),) = select_variants(["JS-S-28"])
     assert (system.name, sabotage.id) == ("jewelry-shop", "JS-S-28")
-    ((setup, sabotage),) = variants(["PG-H-01"])
-    assert (setup.option, sabotage.must_fail) == ("--with patroni", [])
+    ((setup, sabotage),) = select_variants(["PG-H-01"])
+    assert (setup.up_option, sabotage.must_fail) == ("--with patroni", [])
 
 
 def test_selectors_that_match_several_variants() -> None:
     def ids(*wanted: str) -> list[str]:
-        return [sabotage.id for _, sabotage in variants(wanted, SYSTEMS)]
+        return [sabotage.id for _, sabotage in select_variants(wanted, SYSTEMS)]
 
     assert ids("all") == ids("two-rooms") == ["TR-S-01"]
     assert ids("harmless") == ["TR-H-01"]
@@ -102,20 +102,20 @@ def test_selectors_that_match_several_variants() -> None:
 def test_a_sabotage_that_two_systems_ship_is_proved_on_both(tmp_path: Path) -> None:
     for name in ("two_rooms", "two_halls"):
         shutil.copytree(SYSTEMS / "two_rooms", tmp_path / name)
-    found = [(system.name, variant.id) for system, variant in variants(["TR-S-01", "all"], tmp_path)]
+    found = [(system.name, variant.id) for system, variant in select_variants(["TR-S-01", "all"], tmp_path)]
     assert found == [("two-halls", "TR-S-01"), ("two-rooms", "TR-S-01")]
 
 
 def test_sabotages_with_one_id_have_a_proof_each_and_can_be_proved_alone() -> None:
-    names = [variant.name for _, variant in variants(["all", "harmless"])]
+    names = [variant.name for _, variant in select_variants(["all", "harmless"])]
     assert len(names) == len(set(names)), "give one of them a `suffix`"
-    assert [system.name for system, _ in variants(["WB-S-05"])] == ["django", "hello-dd"]
-    assert [system.name for system, _ in variants(["WB-S-05.django"])] == ["django"]
-    assert [system.name for system, _ in variants(["WB-S-05.hello-dd"])] == ["hello-dd"]
+    assert [system.name for system, _ in select_variants(["WB-S-05"])] == ["django", "hello-dd"]
+    assert [system.name for system, _ in select_variants(["WB-S-05.django"])] == ["django"]
+    assert [system.name for system, _ in select_variants(["WB-S-05.hello-dd"])] == ["hello-dd"]
 
 
 def _tried(*wanted: str) -> list[list[str]]:
-    return [[variant.id for variant in tried] for _, tried in runs(variants(wanted))]
+    return [[variant.id for variant in tried] for _, tried in group_into_runs(select_variants(wanted))]
 
 
 def test_harmless_variants_are_tried_together_unless_they_contradict_each_other() -> None:
@@ -132,9 +132,9 @@ def test_variants_that_change_the_same_field_are_incompatible() -> None:
         return Sabotage("TR-H-02", "more halls", "live", [], steps=({"patch": patch},), **more)  # type: ignore[arg-type]
 
     other = {"kind": "configmap", "name": "hall", "body": {"data": {"LIGHT": "on"}}}
-    assert not scale_to(3).agrees_with(scale_to(4))
-    assert scale_to(3).agrees_with(Sabotage("TR-H-03", "light", "live", [], steps=({"patch": other},)))
-    assert not scale_to(3).agrees_with(Sabotage("TR-H-03", "light", "live", [], profile="rooms.yaml"))
+    assert not scale_to(3).is_compatible_with(scale_to(4))
+    assert scale_to(3).is_compatible_with(Sabotage("TR-H-03", "light", "live", [], steps=({"patch": other},)))
+    assert not scale_to(3).is_compatible_with(Sabotage("TR-H-03", "light", "live", [], profile="rooms.yaml"))
 
 
 @pytest.fixture
@@ -147,13 +147,15 @@ def told(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> list[str]:
 
     for name in ("only_awake", "deliver", "remove"):
         monkeypatch.setattr(delivery, name, note(name))
-    monkeypatch.setattr(delivery, "restore_sizes", lambda _: None)
-    monkeypatch.setattr(bring_up, "add", lambda names, *_: found.extend(f"add {name}" for name in names))
-    monkeypatch.setattr(choice, "settle", MagicMock())
+    monkeypatch.setattr(delivery, "restore_replica_counts", lambda _: None)
+    monkeypatch.setattr(
+        bring_up, "build_optional_programs", lambda names, *_: found.extend(f"add {name}" for name in names)
+    )
+    monkeypatch.setattr(choice, "choose_and_export", MagicMock())
     monkeypatch.setattr(platforms, "by_name", MagicMock())
     monkeypatch.setattr(reservation, "reserved_for", lambda *_: nullcontext())
     monkeypatch.setattr(folders, "new_run_dir", lambda _: tmp_path)
-    monkeypatch.setattr(prove, "keep_proof", lambda *proof: found.append(f"proof {proof}"))
+    monkeypatch.setattr(prove, "store_proof", lambda *proof: found.append(f"proof {proof}"))
 
     def behave(arguments: list[str], environment: dict[str, str]) -> int:
         found.append(f"behave {arguments} {environment['HOLDFAST_PROFILE']}")
@@ -193,14 +195,14 @@ def test_a_failed_group_suggests_trying_each_variant_alone(
 
 def test_the_catalogue_of_promises_lists_every_sabotage_that_can_be_proved() -> None:
     expected: dict[str, list[tuple[str, str]]] = {}
-    for sabotage in (sabotage for system in systems.every() for sabotage in catalogue(system).values()):
+    for sabotage in (sabotage for system in systems.all_systems() for sabotage in catalogue(system).values()):
         for promise in sabotage.must_fail:
             expected.setdefault(promise, []).append((sabotage.name, sabotage.change))
     assert LAB.sabotages() == expected != {}
 
 
 def test_a_set_up_under_another_licence_is_proved_only_by_its_name():
-    assert "mongodb" not in {system.name for system, _ in variants(["all", "harmless"])}
-    named = variants(["mongodb"])
+    assert "mongodb" not in {system.name for system, _ in select_variants(["all", "harmless"])}
+    named = select_variants(["mongodb"])
     assert {system.name for system, _ in named} == {"mongodb"}
-    assert named[0] in variants([named[0][1].name])
+    assert named[0] in select_variants([named[0][1].name])

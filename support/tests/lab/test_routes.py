@@ -6,7 +6,7 @@ from dataclasses import replace
 import pytest
 
 from holdfast.base.errors import ExitCode, Refusal
-from holdfast.base.progress import Steps
+from holdfast.base.progress import ProgressReporter
 from holdfast.programs import conda, toolchain
 from holdfast_lab.embedded import host, images, platform_images, routes
 from holdfast_lab.embedded.compiled import Compiled
@@ -60,7 +60,7 @@ def test_without_a_conda_client_a_message_announces_compiling(folders):
 @pytest.mark.process
 def test_prebuilt_programs_in_the_cache_need_no_client(folders, on_path):
     client = on_path("micromamba", CONDA)
-    Prebuilt(folders).download(Steps())
+    Prebuilt(folders).download(ProgressReporter())
     client.unlink()
     assert tried(folders) == (["prebuilt", "compiled"], [])
 
@@ -98,7 +98,7 @@ def prepare(folders, monkeypatch):
     for step in ("download", "build"):
         monkeypatch.setattr(Compiled, step, lambda *_: None)
     return lambda *meanwhile: platform_images.prepare(
-        list(routes.every(folders).values()), folders, Steps(), *meanwhile
+        list(routes.all_routes(folders).values()), folders, ProgressReporter(), *meanwhile
     )
 
 
@@ -114,7 +114,7 @@ def test_when_conda_forge_fails_the_cluster_is_compiled(prepare, on_path, folder
     on_path("micromamba", NO_CONDA_FORGE)
     assert prepare().name == "compiled"
     assert "nothing provides requested traefik >=3.7. Falling back to the compiled route." in capsys.readouterr().err
-    assert not Prebuilt(folders).is_there()
+    assert not Prebuilt(folders).is_cached()
 
 
 @pytest.mark.process
@@ -158,13 +158,13 @@ def test_a_tool_comes_from_the_path_then_conda_forge_then_the_extra(on_path, too
         on_path("go", f"echo go version go{go} linux/amd64")
     if client:
         on_path("mamba", client)
-    assert toolchain.find(tool, Steps()).is_relative_to(tmp_path / source)
+    assert toolchain.find(tool, ProgressReporter()).is_relative_to(tmp_path / source)
 
 
 @pytest.mark.process
 def test_a_node_on_the_path_is_used_only_if_it_has_npm(on_path, tool, tmp_path):
     node = replace(toolchain.NODE, in_extra=tool.in_extra)
     on_path("node", "echo v24.0.0")
-    assert toolchain.find(node, Steps()) == tmp_path / "packaged"
+    assert toolchain.find(node, ProgressReporter()) == tmp_path / "packaged"
     on_path("npm", "true")
-    assert toolchain.find(node, Steps()) == tmp_path / "bin/node"
+    assert toolchain.find(node, ProgressReporter()) == tmp_path / "bin/node"

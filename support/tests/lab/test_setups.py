@@ -13,9 +13,9 @@ import yaml
 
 from holdfast import cli
 from holdfast.base.errors import ExitCode
-from holdfast.base.progress import Steps
+from holdfast.base.progress import ProgressReporter
 from holdfast.clusters import choice
-from holdfast.clusters.asleep import AWAKE_SIZE
+from holdfast.clusters.asleep import FORMER_REPLICAS_ANNOTATION
 from holdfast.clusters.base import ClusterStatus
 from holdfast.profiles import known_profiles, load_profile
 from holdfast.profiles.actions import placeholders
@@ -87,7 +87,7 @@ def test_a_setups_profile_matches_its_manifests(setup: ExampleSystem) -> None:
     assert profile.cluster.namespace == setup.namespace
     services = {manifest["metadata"]["name"] for manifest in _files(setup) if manifest.get("kind") == "Service"}
     for entry in profile.entries.values():
-        assert sum(_size(workloads[f"{entry.kind}/{name}"]) for name in entry.names) == entry.least
+        assert sum(_size(workloads[f"{entry.kind}/{name}"]) for name in entry.names) == entry.min_pods
         assert entry.kind == "Cluster" or services >= set(entry.services)  # an operator makes the Services, too
     whole = profile.model_dump()
     passwords = [
@@ -130,8 +130,8 @@ def test_every_referenced_secret_and_configmap_exists(setup: ExampleSystem) -> N
     lists = (*_named(files, "volumes"), _added(files, "volumes"))
     volumes = [item["configMap"] for some in lists for item in some if "configMap" in item]
     assert {item["name"] for item in (*_named(files, "configMapRef"), *volumes)} == settings
-    common = system_images.entries(system_images.COMMON)
-    entries = system_images.entries(setup.folder)
+    common = system_images.read_images_yaml(system_images.COMMON)
+    entries = system_images.read_images_yaml(setup.folder)
     built = [*entries, *(common[name] for entry in entries for name in entry.get("common", []))]
     names = {name for entry in built for name in entry.get("names", [])}
     images = {image for image in _named(files, "image") if not image.startswith("localhost/")}  # the cluster's own
@@ -149,18 +149,18 @@ def test_a_setup_is_small_enough_to_run_next_to_an_example_system(setup: Example
 
 
 def test_setups_are_not_selected_unless_named() -> None:
-    setups = set(systems.known(SETUPS))
+    setups = set(systems.system_names(SETUPS))
     assert setups
-    assert setups.isdisjoint([*systems.known(), *known_profiles()])
+    assert setups.isdisjoint([*systems.system_names(), *known_profiles()])
 
 
 def test_a_setup_is_found_by_name_and_by_namespace() -> None:
     patroni = ExampleSystem("patroni", SETUPS)
-    assert systems.among(["patroni", "postgres", "jewelry-shop"]) == [patroni, ExampleSystem("jewelry-shop")]
-    assert systems.living_in("databases") == patroni
-    assert patroni.option == "--with patroni"
-    assert systems.living_in("jewelry-shop") == ExampleSystem("jewelry-shop")
-    assert systems.living_in("somebody-elses") is None
+    assert systems.find_by_names(["patroni", "postgres", "jewelry-shop"]) == [patroni, ExampleSystem("jewelry-shop")]
+    assert systems.find_by_namespace("databases") == patroni
+    assert patroni.up_option == "--with patroni"
+    assert systems.find_by_namespace("jewelry-shop") == ExampleSystem("jewelry-shop")
+    assert systems.find_by_namespace("somebody-elses") is None
 
 
 def test_an_unknown_setup_is_rejected_with_the_valid_names(capsys: pytest.CaptureFixture[str]) -> None:
@@ -184,7 +184,7 @@ def test_only_what_is_named_is_built(words: str, names: str, monkeypatch: pytest
     monkeypatch.setenv("HOLDFAST_STATE", str(tmp_path / "state"))
     monkeypatch.setenv("HOLDFAST_PLATFORM", "embedded")
     monkeypatch.setattr(delivery, "archives", lambda wanted, *_: built.extend(wanted))
-    monkeypatch.setattr(delivery, "deliver_all", lambda *_: None)
+    monkeypatch.setattr(delivery, "deploy_all", lambda *_: None)
     monkeypatch.setattr(EmbeddedProvider, "up", lambda _, __, archives: archives())
     assert cli.main(["up", *words.split()]) == ExitCode.OK
     assert [example.name for example in built] == names.split()
@@ -204,12 +204,14 @@ def test_status_lists_deployed_and_scaled_down_systems(
 ) -> None:
     where = MagicMock()
     where.platform.status.return_value = ClusterStatus("embedded", running=True, summary="ready")
-    sleeping = {"metadata": {"annotations": {AWAKE_SIZE: "3"}}}
+    sleeping = {"metadata": {"annotations": {FORMER_REPLICAS_ANNOTATION: "3"}}}
     where.connect().list = lambda kind, namespace: [sleeping] if namespace == "databases" else []
-    monkeypatch.setattr("holdfast.observer.agents.open_observer", lambda _: [])
+    monkeypatch.setattr("holdfast.observer.agents.legacy_observer_warnings", lambda _: [])
     monkeypatch.setattr("holdfast.faults.intents.read_all", lambda _: [MagicMock(run="r1", target="db-0")])
-    monkeypatch.setattr(choice, "settle", lambda _: where)
-    monkeypatch.setattr(systems, "delivered", lambda _: {"jewelry-shop": "jewelry-shop", "patroni": "databases"})
+    monkeypatch.setattr(choice, "choose_and_export", lambda _: where)
+    monkeypatch.setattr(
+        systems, "deployed_namespaces", lambda _: {"jewelry-shop": "jewelry-shop", "patroni": "databases"}
+    )
     assert cli.main(["status"]) == ExitCode.OK
     shop, patroni, fault = capsys.readouterr().out.splitlines()[1:]
     assert "active fault of run r1: db-0" in fault
@@ -219,11 +221,16 @@ def test_status_lists_deployed_and_scaled_down_systems(
 
 def test_setups_that_are_not_requested_are_scaled_to_zero(monkeypatch: pytest.MonkeyPatch) -> None:
     done: list[str] = []
-    monkeypatch.setattr(delivery, "put_to_sleep", lambda of, *_: done.extend(f"sleep {example.name}" for example in of))
-    monkeypatch.setattr(delivery, "deliver", lambda example, *_: done.append(f"deliver {example.name}"))
+    monkeypatch.setattr(
+        delivery, "scale_to_zero", lambda of, *_: done.extend(f"sleep {example.name}" for example in of)
+    )
+    monkeypatch.setattr(delivery, "deploy", lambda example, *_: done.append(f"deliver {example.name}"))
     monkeypatch.setattr(delivery._Deployer, "is_up_to_date", lambda _: False)
-    patroni, others = ExampleSystem("patroni", SETUPS), [name for name in systems.known(SETUPS) if name != "patroni"]
-    delivery.deliver_all([ExampleSystem("jewelry-shop"), patroni], EmbeddedProvider(), Steps())
+    patroni, others = (
+        ExampleSystem("patroni", SETUPS),
+        [name for name in systems.system_names(SETUPS) if name != "patroni"],
+    )
+    delivery.deploy_all([ExampleSystem("jewelry-shop"), patroni], EmbeddedProvider(), ProgressReporter())
     assert done == [*(f"sleep {name}" for name in others), "deliver jewelry-shop", "deliver patroni"]
 
 
@@ -240,7 +247,7 @@ def test_an_operator_is_stopped_before_the_pods_that_it_would_recreate(monkeypat
         return json.dumps({"items": [operator]})
 
     monkeypatch.setattr(kubectl, "run", answer)
-    delivery.put_to_sleep([ExampleSystem("cnpg", SETUPS)], EmbeddedProvider(), Steps())
+    delivery.scale_to_zero([ExampleSystem("cnpg", SETUPS)], EmbeddedProvider(), ProgressReporter())
     first, then = asked[-2:]
     assert "wait --for=delete pods operator --timeout" in first
     assert "delete pods --ignore-not-found orders-1 orders-2 orders-3" in then
@@ -249,5 +256,5 @@ def test_an_operator_is_stopped_before_the_pods_that_it_would_recreate(monkeypat
 def test_custom_resources_are_separated_from_other_objects() -> None:
     named: Object = {"kind": "CustomResourceDefinition", "metadata": {}, "spec": {"names": {"kind": "Cluster"}}}
     cluster, space = {"kind": "Cluster", "metadata": {"namespace": "a"}}, {"kind": "Namespace", "metadata": {}}
-    assert manifests.of_kinds_of_its_own([named, cluster, space]) == [cluster]
-    assert manifests.outside_of_namespaces([named, cluster, space]) == [named]
+    assert manifests.find_custom_resources([named, cluster, space]) == [cluster]
+    assert manifests.find_cluster_scoped([named, cluster, space]) == [named]

@@ -6,8 +6,8 @@ from typing import Any
 
 import pytest
 
-from holdfast.base.progress import Steps
-from holdfast.clusters.asleep import AWAKE_SIZE
+from holdfast.base.progress import ProgressReporter
+from holdfast.clusters.asleep import FORMER_REPLICAS_ANNOTATION
 from holdfast.clusters.existing import ExistingProvider
 from holdfast.runner.run_hooks import hooks_for
 from holdfast_lab import delivery
@@ -31,10 +31,10 @@ def _workload_of(name: str, size: int, **annotations: str) -> dict[str, Any]:
 def test_scaling_to_zero_records_the_replica_count(fake_kubectl: FakeKubectl) -> None:
     fake_kubectl.workloads = [
         _workload_of("hall", 2),
-        _workload_of("attic", 0, **{AWAKE_SIZE: "3"}),
+        _workload_of("attic", 0, **{FORMER_REPLICAS_ANNOTATION: "3"}),
         _workload_of("guest", 1),
     ]
-    delivery.put_to_sleep([ROOMS], EmbeddedProvider(), Steps())
+    delivery.scale_to_zero([ROOMS], EmbeddedProvider(), ProgressReporter())
     patches = [command_line for command_line in fake_kubectl.calls if " patch " in command_line]
     assert len(patches) == 1, "who sleeps already keeps the size of before, and a guest is left alone"
     assert '{"annotations": {"holdfast.dev/awake-size": "2"}}, "spec": {"replicas": 0}}' in patches[0]
@@ -44,7 +44,7 @@ def test_scaling_to_zero_records_the_replica_count(fake_kubectl: FakeKubectl) ->
 def test_one_query_finds_running_systems_and_ignores_copies_in_other_namespaces(fake_kubectl: FakeKubectl) -> None:
     fake_kubectl.workloads = [_workload_of("hall", 2)]
     fake_kubectl.workloads[0]["metadata"]["namespace"] = "theirs"
-    delivery.put_to_sleep([ROOMS, SHOP], EmbeddedProvider(), Steps())
+    delivery.scale_to_zero([ROOMS, SHOP], EmbeddedProvider(), ProgressReporter())
     assert fake_kubectl.calls == ["get deployments,statefulsets -A -o json"]
 
 
@@ -52,22 +52,22 @@ def test_scaling_up_restores_the_replica_count(fake_kubectl: FakeKubectl, monkey
     monkeypatch.setattr(
         delivery._Deployer, "wait", lambda deployer: fake_kubectl.calls.append(f"(waited for {deployer.system.name})")
     )
-    fake_kubectl.workloads = [_workload_of("hall", 0, **{AWAKE_SIZE: "2"}), _workload_of("attic", 1)]
-    delivery.wake([ROOMS], EmbeddedProvider(), Steps())
+    fake_kubectl.workloads = [_workload_of("hall", 0, **{FORMER_REPLICAS_ANNOTATION: "2"}), _workload_of("attic", 1)]
+    delivery.scale_up([ROOMS], EmbeddedProvider(), ProgressReporter())
     patches = [command_line for command_line in fake_kubectl.calls if " patch " in command_line]
     assert len(patches) == 1
     assert '{"annotations": {"holdfast.dev/awake-size": null}}, "spec": {"replicas": 2}}' in patches[0]
     assert fake_kubectl.calls[-1] == "(waited for two-rooms)"
     fake_kubectl.workloads = [_workload_of("hall", 2)]
-    delivery.wake([ROOMS], EmbeddedProvider(), Steps())
+    delivery.scale_up([ROOMS], EmbeddedProvider(), ProgressReporter())
     assert "get deployments,statefulsets" in fake_kubectl.calls[-1], "who is awake is not waited for"
 
 
 def test_statefulsets_are_scaled_up_first(fake_kubectl, monkeypatch):
     monkeypatch.setattr(delivery._Deployer, "wait", lambda _: None)
-    hall, cellar = (_workload_of(name, 0, **{AWAKE_SIZE: "1"}) for name in ("hall", "cellar"))
+    hall, cellar = (_workload_of(name, 0, **{FORMER_REPLICAS_ANNOTATION: "1"}) for name in ("hall", "cellar"))
     fake_kubectl.workloads = [hall, cellar | {"kind": "StatefulSet"}]
-    delivery.wake([ROOMS, SHOP], EmbeddedProvider(), Steps())
+    delivery.scale_up([ROOMS, SHOP], EmbeddedProvider(), ProgressReporter())
     kinds = [
         command_line.split(" patch ")[1].split()[0] for command_line in fake_kubectl.calls if " patch " in command_line
     ]
@@ -77,16 +77,19 @@ def test_statefulsets_are_scaled_up_first(fake_kubectl, monkeypatch):
 def test_a_workload_scaled_to_zero_is_not_ready_for_a_run(
     fake_kubectl: FakeKubectl, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    fake_kubectl.workloads = [_workload_of("hall", 0, **{AWAKE_SIZE: "2"})]
+    fake_kubectl.workloads = [_workload_of("hall", 0, **{FORMER_REPLICAS_ANNOTATION: "2"})]
     monkeypatch.setattr(delivery._Deployer, "_awaited_objects", [])
     deployer = delivery._Deployer(ROOMS, EmbeddedProvider())
-    assert (deployer.not_ready(), deployer.not_ready(require_scaled_up=True)) == ([], ["hall is scaled to zero"])
+    assert (deployer.readiness_problems(), deployer.readiness_problems(require_scaled_up=True)) == (
+        [],
+        ["hall is scaled to zero"],
+    )
 
 
 def test_deploying_scales_up_before_checking_readiness(
     fake_kubectl: FakeKubectl, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    fake_kubectl.workloads = [_workload_of("hall", 0, **{AWAKE_SIZE: "2"})]
+    fake_kubectl.workloads = [_workload_of("hall", 0, **{FORMER_REPLICAS_ANNOTATION: "2"})]
 
     def look(_: object) -> bool:
         fake_kubectl.calls.append("(looked)")
@@ -94,8 +97,8 @@ def test_deploying_scales_up_before_checking_readiness(
 
     monkeypatch.setattr(delivery._Deployer, "manifests_unchanged", look)
     monkeypatch.setattr(delivery._Deployer, "wait", lambda _: fake_kubectl.calls.append("(waited)"))
-    monkeypatch.setattr(delivery._Deployer, "not_ready", lambda _: [])
-    delivery.deliver(ROOMS, EmbeddedProvider(), Steps())
+    monkeypatch.setattr(delivery._Deployer, "readiness_problems", lambda _: [])
+    delivery.deploy(ROOMS, EmbeddedProvider(), ProgressReporter())
     assert '"replicas": 2' in fake_kubectl.calls[-3]
     assert fake_kubectl.calls[-2:] == ["(looked)", "(waited)"]
 
@@ -103,6 +106,6 @@ def test_deploying_scales_up_before_checking_readiness(
 def test_nothing_is_scaled_down_on_an_existing_cluster(fake_kubectl: FakeKubectl) -> None:
     fake_kubectl.workloads = [_workload_of("hall", 2)]
     scheduler = hooks_for(ExistingProvider([], "")).scheduler([SHOP.name, ROOMS.name])
-    scheduler.make_for(SHOP.namespace)
-    scheduler.give_back()
+    scheduler.reserve_for(SHOP.namespace)
+    scheduler.release_capacity()
     assert fake_kubectl.calls == []

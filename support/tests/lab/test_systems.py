@@ -10,7 +10,7 @@ import pytest
 import yaml
 
 from holdfast.base.errors import ExitCode, Refusal
-from holdfast.base.progress import Steps
+from holdfast.base.progress import ProgressReporter
 from holdfast.clusters.base import ImageArchive
 from holdfast.profiles import load_profile
 from holdfast_lab import delivery, systems
@@ -48,13 +48,15 @@ def test_a_profile_merges_the_overrides_of_all_variants(tmp_path: Path) -> None:
 
 
 def test_only_example_systems_are_deployed() -> None:
-    assert systems.among(["orders", "jewelry-shop", "all", "/home/me/orders.yaml"]) == [ExampleSystem("jewelry-shop")]
+    assert systems.find_by_names(["orders", "jewelry-shop", "all", "/home/me/orders.yaml"]) == [
+        ExampleSystem("jewelry-shop")
+    ]
 
 
 def test_deployed_systems_are_read_from_the_cluster() -> None:
     cluster = MagicMock()
     cluster.list.return_value = [{"metadata": {"name": "rooms-b", "labels": {systems.LABEL: "two-rooms"}}}]
-    assert systems.delivered(cluster) == {"two-rooms": "rooms-b"}
+    assert systems.deployed_namespaces(cluster) == {"two-rooms": "rooms-b"}
     cluster.list.assert_called_once_with("namespaces", labels=systems.LABEL)
 
 
@@ -64,9 +66,9 @@ def test_common_images_are_archives_of_their_own(monkeypatch: pytest.MonkeyPatch
 
     monkeypatch.setattr(images, "archive", built)
     shop = [ExampleSystem("jewelry-shop")]
-    found = delivery.archives(shop * 2, Steps())
+    found = delivery.archives(shop * 2, ProgressReporter())
     assert [archive.family for archive in found] == ["observer", "common-postgres", "common-redis", "jewelry-shop"]
-    assert system_images.archives(ExampleSystem("two-rooms", SYSTEMS).folder, Steps()) == []
+    assert system_images.archives(ExampleSystem("two-rooms", SYSTEMS).folder, ProgressReporter()) == []
 
 
 def test_an_image_is_rebuilt_when_its_common_base_changes(tmp_path: Path) -> None:
@@ -83,8 +85,8 @@ def test_an_archive_is_rebuilt_when_an_image_gets_another_tag(monkeypatch: pytes
     monkeypatch.setattr(images, "archive", lambda _, __, key, *___, **____: key)
     one_tag = images.Recipe(["ours:1"], "FROM scratch")
     two_tags = replace(one_tag, names=["ours:1", "ours:blue"])
-    assert system_images._build_archive("ours", [one_tag], Steps()) != system_images._build_archive(
-        "ours", [two_tags], Steps()
+    assert system_images._build_archive("ours", [one_tag], ProgressReporter()) != system_images._build_archive(
+        "ours", [two_tags], ProgressReporter()
     )
 
 

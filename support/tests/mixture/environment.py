@@ -7,7 +7,7 @@ from unittest.mock import MagicMock
 from holdfast.base.errors import ExitCode, Refusal
 from holdfast.report import formatter
 from holdfast.report.attach import attach_text
-from holdfast.report.formatter import also_checked
+from holdfast.report.formatter import add_checked_promises
 from holdfast.report.redaction import mask_secrets
 
 # In parts: the line of code that raises an error is shown in its trace.
@@ -66,7 +66,7 @@ def after_scenario(context: Any, scenario: Any) -> None:
     if "attach.after" in scenario.tags:
         attach_text("after the scenario", "invariants read")
     if "invariant" in scenario.tags:
-        also_checked(["JS-1152", "JS-1152"])
+        add_checked_promises(["JS-1152", "JS-1152"])
         raise AssertionError("An instance was restarted without being asked.\njewelry-shop-db-0 restarted 1 time")
     if "hook.after" in scenario.tags:
         raise RuntimeError("events could not be read")
@@ -79,7 +79,7 @@ def after_step(context: Any, step: Any) -> None:
         refusal = Refusal("The cluster takes this run for dead.", "Start it again.", ExitCode.MISSING_RIGHT)
         from holdfast.runner import lifecycle  # a second of every start, and few runs come here
 
-        lifecycle.judge(MagicMock(check_lease=MagicMock(side_effect=refusal)), step)
+        lifecycle.validate_step_result(MagicMock(check_lease=MagicMock(side_effect=refusal)), step)
 
 
 def remove_shop(slug: str) -> None:

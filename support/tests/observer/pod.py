@@ -14,12 +14,12 @@ from ref_testing import PYTHON
 from holdfast.observer import agents
 from holdfast.observer.bundle import bundle_for
 from holdfast.profiles import Profile
-from holdfast.profiles.observer import Source
+from holdfast.profiles.observer import ObserverSection
 
 TOKEN = "key"
 
 
-def unpacked(files: Mapping[str, bytes], folder: Path) -> Path:
+def write_files(files: Mapping[str, bytes], folder: Path) -> Path:
     """Write the files into the folder, and return the folder."""
     for path, content in files.items():
         (folder / path).parent.mkdir(parents=True, exist_ok=True)
@@ -27,7 +27,7 @@ def unpacked(files: Mapping[str, bytes], folder: Path) -> Path:
     return folder
 
 
-def output_with(path: Path | str, *arguments: str) -> str:
+def python_output(path: Path | str, *arguments: str) -> str:
     """Run Python with only the standard library and this path, and return its output."""
     completed = subprocess.run(
         [PYTHON, "-S", *arguments], env={"PYTHONPATH": str(path)}, capture_output=True, text=True
@@ -38,15 +38,15 @@ def output_with(path: Path | str, *arguments: str) -> str:
 
 def output_in_pod(folder: Path, *arguments: str, profiles: Collection[Profile] = ()) -> str:
     """Run Python with only the standard library and the observer's bundle, and return its output."""
-    return output_with(unpacked(bundle_for(profiles).files, folder), *arguments)
+    return python_output(write_files(bundle_for(profiles).files, folder), *arguments)
 
 
 @contextlib.contextmanager
 def container(folder: Path, profiles: Collection[Profile] = ()) -> Iterator[int]:
     """Run the bootstrap server, and yield its port. Using the same folder again simulates a container restart."""
-    *_, config_map, daemon_set = agents.workload_for(profiles)._objects(Source())
+    *_, config_map, daemon_set = agents.workload_for(profiles)._objects(ObserverSection())
     spec = daemon_set["spec"]["template"]["spec"]["containers"][0]
-    unpacked({name: text.encode() for name, text in config_map["data"].items()}, folder / "mount/observer_agent")
+    write_files({name: text.encode() for name, text in config_map["data"].items()}, folder / "mount/observer_agent")
     (folder / "volume").mkdir(exist_ok=True)
     with socket.create_server(("127.0.0.1", 0)) as free:
         port = free.getsockname()[1]

@@ -85,11 +85,11 @@ def simulate(
         await asyncio.sleep(delay)
         backoff = {"spares": spares} if spares else {"yields": True}
         plan = {"probes": [{"name": name} for name in probes], "deadline_s": seconds - delay, **backoff, **plan_options}
-        run = runs.Run("simulated", plan, _SharedJournalWriter(journal, probes))
+        run = runs.AgentRun("simulated", plan, _SharedJournalWriter(journal, probes))
         run.brake(armed=True)
-        run.allow(most, dense=False)
+        run.set_max_rate(most, dense=False)
         loop.call_at(fault, run.mark, "fault")
-        loop.call_at(fault, lambda: run.allow(most, dense=True))
+        loop.call_at(fault, lambda: run.set_max_rate(most, dense=True))
         if keep_rate is not None:
             loop.call_at(keep_rate, run.keep_rate)
         await run.execute()
@@ -119,7 +119,7 @@ class Queue:
         return self._idle_at - now, OK
 
 
-class Probed(Queue):
+class QueueWithReadinessProbe(Queue):
     """A queueing server that is unready while its readiness probe, sent every 2 s, would wait more than 1 s."""
 
     _probed_at, _ready = -2.0, True
@@ -130,7 +130,7 @@ class Probed(Queue):
         return super().__call__(now) if self._ready else (0.002, BUSY)
 
 
-class Shedding:
+class LoadSheddingServer:
     """A server that immediately rejects the requests beyond its capacity."""
 
     def __init__(self, capacity, refusal=BUSY):
@@ -143,6 +143,6 @@ class Shedding:
         return 0.005, OK if allowed else self._refusal
 
 
-def from_the_fault(capacity, until=float("inf")):
+def capacity_during_fault(capacity, until=float("inf")):
     """Return a capacity function: `capacity` requests per second from the fault to `until`, and 1000 otherwise."""
     return lambda now: capacity if FAULT <= now < until else 1000

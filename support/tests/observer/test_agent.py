@@ -16,12 +16,12 @@ import pytest
 from holdfast.observer.agent.ledger_ids import read_note
 from holdfast.observer.agent.probes import Probe, probe_from
 from holdfast.observer.agent.result import Result
-from holdfast.observer.agent.sql import Account, Connection, Late
+from holdfast.observer.agent.sql import PostgresConnection, PostgresLogin, StatementTimedOut
 from holdfast.observer.plan import HttpProbe, ResponsePattern, StoreProbe, WriteProbe
 from holdfast.stores.postgres import probe as postgres_probe
-from holdfast.stores.postgres.writer import DirectProbe
+from holdfast.stores.postgres.writer import DirectProbeSpec
 from holdfast_examples.jewelry_shop.binding.customers import read_probe
-from support.tests.fakes.observers_fakes import NOBODY, Talk, cut, http, played, silent
+from support.tests.fakes.observers_fakes import CLOSED_PORT, ConnectionHandler, cut, http, run_with_server, silent
 
 REFUSED = (ResponsePattern(400, 499), ResponsePattern(503, 503, "outcome", "not_done"))
 
@@ -36,8 +36,8 @@ def sale(port: int, within: float = 0.5) -> Probe:
     return probe_from(spec.spec())
 
 
-def attempted(make: Callable[[int], Probe], talk: Talk) -> Result:
-    return played(lambda port: make(port).attempt(3), talk)
+def attempted(make: Callable[[int], Probe], talk: ConnectionHandler) -> Result:
+    return run_with_server(lambda port: make(port).attempt(3), talk)
 
 
 def test_a_write_with_a_client_chosen_id_needs_no_id_in_the_response() -> None:
@@ -103,7 +103,7 @@ CONFIRMED = {"X-Confirmed-By": "db-1/00000004", "X-Served-By": "django-1"}
         (cut, "info"),
     ],
 )
-def test_the_outcome_of_an_http_write(talk: Talk, outcome: str) -> None:
+def test_the_outcome_of_an_http_write(talk: ConnectionHandler, outcome: str) -> None:
     assert attempted(sale, talk).outcome == outcome
 
 
@@ -114,7 +114,7 @@ def test_a_confirmed_write_reports_its_server_and_values() -> None:
 
 
 def test_an_unsent_http_write_has_certainly_failed() -> None:
-    assert asyncio.run(sale(NOBODY).attempt(0)).outcome == "fail"
+    assert asyncio.run(sale(CLOSED_PORT).attempt(0)).outcome == "fail"
 
 
 def test_an_http_write_carries_its_ledger_id() -> None:
@@ -132,7 +132,7 @@ def test_an_http_write_carries_its_ledger_id() -> None:
     found = read_note(json.loads(seen[1])["notes"])
     assert found
     assert (found.ledger, found.client, found.seq) == ("r7", "sale", 3)
-    assert found.checksum == sale(NOBODY).intent(3)["checksum"]
+    assert found.checksum == sale(CLOSED_PORT).intent(3)["checksum"]
 
 
 @pytest.mark.parametrize(
@@ -145,7 +145,7 @@ def test_an_http_write_carries_its_ledger_id() -> None:
         (silent, "fail"),
     ],
 )
-def test_the_outcome_of_a_read(talk: Talk, outcome: str) -> None:
+def test_the_outcome_of_a_read(talk: ConnectionHandler, outcome: str) -> None:
     def make(port: int) -> Probe:
         return probe_from({**read_probe("read", 20, f"http://127.0.0.1:{port}", "ring", {}).spec(), "within": 0.3})
 
@@ -164,7 +164,7 @@ def test_the_outcome_of_a_read(talk: Talk, outcome: str) -> None:
         (cut, "info"),
     ],
 )
-def test_the_outcome_of_submitting_a_job(talk: Talk, outcome: str) -> None:
+def test_the_outcome_of_submitting_a_job(talk: ConnectionHandler, outcome: str) -> None:
     def make(port: int) -> Probe:
         url, told = f"http://127.0.0.1:{port}/jobs/", {"id": "id"}
         spec = WriteProbe(
@@ -177,7 +177,7 @@ def test_the_outcome_of_submitting_a_job(talk: Talk, outcome: str) -> None:
     assert result.facts == ({"id": "j1"} if outcome == "ok" else {})
 
 
-def redis(answers: Mapping[str, str]) -> Talk:
+def redis(answers: Mapping[str, str]) -> ConnectionHandler:
     """A watcher and a master at once; commands without an answer are answered by silence."""
 
     async def talk(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
@@ -211,7 +211,7 @@ def redis(answers: Mapping[str, str]) -> Talk:
 )
 def test_the_outcome_of_a_cache_write(answers: Mapping[str, str], outcome: str) -> None:
     def make(port: int) -> Probe:
-        watchers = [f"127.0.0.1:{NOBODY}", f"127.0.0.1:{port}"]  # one watcher is lost with its machine
+        watchers = [f"127.0.0.1:{CLOSED_PORT}", f"127.0.0.1:{port}"]  # one watcher is lost with its machine
         return probe_from(
             StoreProbe(
                 "holdfast.stores.redis.probe",
@@ -245,19 +245,19 @@ class FakeConnection:
 
 
 def direct() -> Probe:
-    return probe_from(DirectProbe("direct", 20, "db", "probe", "secret", "shop", "r7").spec())
+    return probe_from(DirectProbeSpec("direct", 20, "db", "probe", "secret", "shop", "r7").spec())
 
 
 def opening(monkeypatch: pytest.MonkeyPatch, *connections: FakeConnection | Exception) -> None:
     waiting = list(connections)
 
-    async def connect(account: Account, within: float, statement_s: float) -> FakeConnection:
+    async def connect(account: PostgresLogin, within: float, statement_s: float) -> FakeConnection:
         found = waiting.pop(0)
         if isinstance(found, Exception):
             raise found
         return found
 
-    monkeypatch.setattr(Connection, "open", connect)
+    monkeypatch.setattr(PostgresConnection, "open", connect)
 
 
 @pytest.mark.parametrize(
@@ -268,7 +268,7 @@ def opening(monkeypatch: pytest.MonkeyPatch, *connections: FakeConnection | Exce
         (psycopg.errors.InsufficientPrivilege("no"), "fail"),
         (psycopg.errors.AdminShutdown("terminating connection"), "info"),
         (psycopg.OperationalError("server closed the connection unexpectedly"), "info"),
-        (Late("no answer within 2 s"), "info"),
+        (StatementTimedOut("no answer within 2 s"), "info"),
     ],
 )
 def test_the_outcome_of_a_sql_write(monkeypatch: pytest.MonkeyPatch, answer: Exception | str, outcome: str) -> None:
@@ -291,14 +291,14 @@ def test_extra_writes_use_the_newest_connection_until_it_breaks_or_is_old(monkey
     made = [FakeConnection(f"db-{number}") for number in range(4)]
     opening(monkeypatch, *made)
     monkeypatch.setattr(postgres_probe, "time", clock := SimpleNamespace(monotonic=lambda: 0.0))
-    monkeypatch.setattr(postgres_probe.DirectProbe, "_unreachable", AsyncMock(return_value=""))
+    monkeypatch.setattr(postgres_probe.DirectProbe, "_check_tcp", AsyncMock(return_value=""))
     probe = direct()
 
     async def story() -> list[str]:
         seen = [(await probe.extra(seq)).answered_by for seq in range(2)]
         clock.monotonic = lambda: 0.1
         seen += [(await probe.attempt(2)).answered_by, (await probe.extra(3)).answered_by]
-        made[1].answer = Late("no answer")
+        made[1].answer = StatementTimedOut("no answer")
         seen += [(await probe.extra(4)).outcome]
         clock.monotonic = lambda: 0.7
         return [*seen, (await probe.extra(5)).answered_by]
@@ -309,13 +309,13 @@ def test_extra_writes_use_the_newest_connection_until_it_breaks_or_is_old(monkey
 
 def test_a_database_that_is_slow_to_accept_gets_no_flood_of_connections() -> None:
     async def story(port: int) -> Counter[str]:
-        probe, tasks = probe_from(DirectProbe("direct", 20, "127.0.0.1", "u", "p", port=port).spec()), []
+        probe, tasks = probe_from(DirectProbeSpec("direct", 20, "127.0.0.1", "u", "p", port=port).spec()), []
         for seq in range(20):
             tasks.append(asyncio.create_task(probe.extra(seq)))
             await asyncio.sleep(0.005)
         return Counter(result.outcome for result in await asyncio.gather(*tasks))
 
-    outcomes = played(story, silent)
+    outcomes = run_with_server(story, silent)
     assert 1 <= outcomes["fail"] <= 4 < outcomes["unsent"]
 
 
@@ -323,10 +323,10 @@ def test_a_database_that_accepts_but_never_responds_times_out() -> None:
     async def story(port: int) -> float:
         begin = asyncio.get_running_loop().time()
         with pytest.raises(TimeoutError):
-            await Connection.open(Account("127.0.0.1", port, "u", "p", "d"), 0.3, 2.0)
+            await PostgresConnection.open(PostgresLogin("127.0.0.1", port, "u", "p", "d"), 0.3, 2.0)
         return asyncio.get_running_loop().time() - begin
 
-    assert played(story, silent) < 1.9  # libpq itself would have waited for 2 s
+    assert run_with_server(story, silent) < 1.9  # libpq itself would have waited for 2 s
 
 
 @pytest.mark.parametrize(

@@ -165,6 +165,6 @@ def test_too_many_hanging_queries_raise_an_observer_error(monkeypatch):
         await until(lambda: not queries._THREADS.busy)
         assert await queries._in_thread(lambda *_: {"a": 1}, {}, HUNG_S) == {"a": 1}
 
-    monkeypatch.setattr(queries, "_THREADS", queries.Threads())
+    monkeypatch.setattr(queries, "_THREADS", queries.DaemonThreads())
     monkeypatch.setattr(queries, "_MOST_THREADS", 1)
     asyncio.run(run())

@@ -7,8 +7,8 @@ import asyncio
 import pytest
 
 from holdfast.observer.agent import bodies, queries
-from holdfast.observer.agent.bodies import Body, NoRoom
-from support.tests.fakes.observers_fakes import played
+from holdfast.observer.agent.bodies import BodyBuffer, BodyTooLarge
+from support.tests.fakes.observers_fakes import run_with_server
 
 
 @pytest.fixture(autouse=True)
@@ -24,13 +24,13 @@ def _little_room(monkeypatch: pytest.MonkeyPatch) -> None:
 
 def test_large_bodies_take_turns_and_small_ones_do_not_wait() -> None:
     async def story() -> None:
-        with Body(0) as second, Body(0) as third, Body(0) as small:
-            with Body(0) as first:
+        with BodyBuffer(0) as second, BodyBuffer(0) as third, BodyBuffer(0) as small:
+            with BodyBuffer(0) as first:
                 await first.add(bytes(100))
                 waiting = asyncio.create_task(second.add(bytes(20)))
                 await asyncio.sleep(0)
                 await small.add(b"ok")
-                with pytest.raises(NoRoom, match="too many large responses"):
+                with pytest.raises(BodyTooLarge, match="too many large responses"):
                     await third.add(bytes(20))
                 assert (second.content.tell(), first.waited, small.waited) == (0, False, False)
             await waiting
@@ -40,9 +40,14 @@ def test_large_bodies_take_turns_and_small_ones_do_not_wait() -> None:
 
 
 def test_uploads_in_flight_are_limited() -> None:
-    with Body(60_000), Body(100), pytest.raises(NoRoom, match="upload a smaller file"), Body(60_000):
+    with (
+        BodyBuffer(60_000),
+        BodyBuffer(100),
+        pytest.raises(BodyTooLarge, match="upload a smaller file"),
+        BodyBuffer(60_000),
+    ):
         pass
-    with Body(60_000), Body(40_000):
+    with BodyBuffer(60_000), BodyBuffer(40_000):
         assert sum(bodies._requests.values()) == 100_000
 
 
@@ -57,6 +62,6 @@ def test_the_status_is_returned_even_if_the_body_is_too_long(monkeypatch: pytest
         asked = [{"kind": "http", "url": f"http://127.0.0.1:{port}/{path}"} for path in ("binary", "a", "b")]
         return {"kind": "several", "at_once": 1, "questions": asked}
 
-    answers = played(lambda port: queries.ask(several(port)), talk)["answers"]
+    answers = run_with_server(lambda port: queries.run_query(several(port)), talk)["answers"]
     seen = [(answer["status"], answer["text"], answer["failure"]) for answer in answers]
     assert seen == [(200, "", "unreadable"), (200, "plain", ""), (200, "", "unreadable")]

@@ -19,15 +19,15 @@ from holdfast.observer import agents, bundle, distributions
 from holdfast.observer.agent import TOKEN_HEADER
 from holdfast.observer.distributions import PodPython
 from holdfast.observer.install import NotInstalled
-from holdfast.observer.instances import Instance
+from holdfast.observer.instances import SharedWorkload
 from holdfast.observer.observer import Observer, ObserverError
 from holdfast.observer.placement import Placement
 from holdfast.observer.plan import ProbePlan, StoreProbe
-from holdfast.profiles.observer import Source
+from holdfast.profiles.observer import ObserverSection
 from holdfast.profiles.stores import KINDS
-from support.tests.fakes.certificates import served
-from support.tests.fakes.kubelet_fake import _Forwarding, api_before
-from support.tests.observer.pod import TOKEN, container, unpacked
+from support.tests.fakes.certificates import running_http_server
+from support.tests.fakes.kubelet_fake import _Forwarding, forwarding_api_server
+from support.tests.observer.pod import TOKEN, container, write_files
 
 # `requests` blocks, and has dependencies with a data file (certifi) and optional native parts (charset-normalizer).
 QUERIES = """
@@ -69,7 +69,7 @@ class Hello(BaseHTTPRequestHandler):
 
 def forget():
     bundle._bundle.cache_clear()
-    distributions.installed.cache_clear()
+    distributions.find_distribution.cache_clear()
 
 
 @pytest.fixture
@@ -81,7 +81,7 @@ def install(tmp_path, monkeypatch):
         texts = {f"{info}/METADATA": "\n".join([f"Name: {name}", "Version: 1.0", *lines]), f"{name}.py": ""}
         texts |= files or {}
         texts[f"{info}/RECORD"] = "\n".join(f"{path},," for path in texts)
-        monkeypatch.syspath_prepend(unpacked({path: text.encode() for path, text in texts.items()}, tmp_path / name))
+        monkeypatch.syspath_prepend(write_files({path: text.encode() for path, text in texts.items()}, tmp_path / name))
         forget()
 
     yield installed
@@ -111,8 +111,10 @@ def toy(install, monkeypatch):
 @contextlib.contextmanager
 def observing(folder, monkeypatch, profiles=TOYS):
     monkeypatch.setattr(_Forwarding, "timeout", 120)  # seconds: on a busy machine the imports take long
-    with container(folder, profiles) as port, api_before(port, folder, TOKEN) as ways:
-        running = agents.Agents(Instance(ways.cluster, "daemonsets", "observer"), Placement([], {}), {"one"}, [], 1)
+    with container(folder, profiles) as port, forwarding_api_server(port, folder, TOKEN) as ways:
+        running = agents.Agents(
+            SharedWorkload(ways.cluster, "daemonsets", "observer"), Placement([], {}), {"one"}, [], 1
+        )
         monkeypatch.setattr(agents, "install", lambda *_, **__: running)
         yield Observer(ways.cluster, "run", profiles), ways
 
@@ -120,7 +122,7 @@ def observing(folder, monkeypatch, profiles=TOYS):
 @pytest.mark.process
 def test_a_plugin_brings_its_client_and_keeps_it_over_a_restart(toy, tmp_path, monkeypatch):
     toy("requests")
-    with served(Hello, None) as port:
+    with running_http_server(Hello, None) as port:
         page = {"url": f"http://127.0.0.1:{port}/"}
         with observing(tmp_path, monkeypatch) as (observer, _):
             answer = observer.ask_store("toy", "get", page, within=60)  # as of a pod that was replaced during a run
@@ -134,7 +136,7 @@ def test_a_plugin_brings_its_client_and_keeps_it_over_a_restart(toy, tmp_path, m
                 observer.ask_store("toy", "put", {})
         with observing(tmp_path, monkeypatch) as (observer, ways):
             ways.proxy = False  # this one passes on only JSON, and a journal is none
-            observer.ensure(Source(), 1)
+            observer.ensure(ObserverSection(), 1)
             assert ways.taken == ["forward"], "nothing is sent again"
             run = observer.start(ProbePlan([StoreProbe("toy_store.probe", "w", 5, "l", page | {"own_process": 1})], 60))
             while b'"outcome"' not in (lines := run.agent.lines(run.name, 0, 60)):
@@ -149,13 +151,13 @@ def test_a_client_that_needs_native_code_is_reported_with_a_remedy(toy, tmp_path
         ways.proxy = False  # the bundle goes by port-forward, too
         for _ in ("cold", "warm"):
             with pytest.raises(NotInstalled, match=r"pydantic_core\._pydantic_core.* List a pure-Python client"):
-                observer.ensure(Source(), 1)
+                observer.ensure(ObserverSection(), 1)
         assert "127.0.0.1" in observer.ask_dns("127.0.0.1", within=60)
 
 
 @pytest.mark.process
 def test_the_bootstrap_rejects_other_code_and_accepts_the_janitors_stop(tmp_path, monkeypatch):
-    other = distributions.zipped({"holdfast/__init__.py": b""})
+    other = distributions.zip_files({"holdfast/__init__.py": b""})
     piece = {"archive": "a", "number": 0, "of": 1, "data": base64.b64encode(other).decode()}
     with observing(tmp_path, monkeypatch, ()) as (observer, ways):
 
@@ -175,7 +177,7 @@ def test_the_bootstrap_rejects_other_code_and_accepts_the_janitors_stop(tmp_path
 
 def test_only_different_packages_need_a_separate_observer(toy, install):
     def name(profiles):
-        return agents.workload_for(profiles).name_for(Source())
+        return agents.workload_for(profiles).name_for(ObserverSection())
 
     toy("client")
     assert name([SimpleNamespace(section=lambda key: key in ("postgres", "redis"))]) == name([])
@@ -201,7 +203,10 @@ def test_a_missing_client_is_noticed_without_a_cluster(toy, install, monkeypatch
 
 def test_markers_are_read_for_the_pod(install):
     def names(requirement, *pythons):
-        return {found.name for found in distributions.needed([requirement], pythons or distributions.ANY_PYTHON)}
+        return {
+            found.name
+            for found in distributions.require_distributions([requirement], pythons or distributions.ANY_PYTHON)
+        }
 
     needs = ["newer; python_version >= '3.14'", "arm; platform_machine == 'aarch64'", "mac; sys_platform == 'darwin'"]
     install("client", "Requires-Python: >=3.12", *(f"Requires-Dist: {line}" for line in [*needs, "fast; extra == 'c'"]))
@@ -245,4 +250,4 @@ def test_a_package_of_the_operating_system_is_sent_without_a_list_of_its_files(i
     install("system", files={"other/__init__.py": "", "other/__pycache__/a.pyc": "", "stranger.py": "", **top_level})
     (tmp_path / "system/system-1.0.dist-info/RECORD").unlink()
     sent = {"system.py", "system-1.0.dist-info/METADATA", *(["other/__init__.py"] if top_level else [])}
-    assert distributions.pure_files(distributions.needed(["system"])).keys() == sent
+    assert distributions.pure_files(distributions.require_distributions(["system"])).keys() == sent

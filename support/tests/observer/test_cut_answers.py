@@ -10,7 +10,7 @@ import pytest
 
 from holdfast.kube import Cluster
 from holdfast.observer.agent import server
-from holdfast.observer.observer import Agent, ObserverError
+from holdfast.observer.observer import AgentClient, ObserverError
 from support.tests.fakes.kubelet_fake import real_agent
 
 ANSWER = {"text": "x" * 6000}
@@ -58,19 +58,19 @@ def asked(monkeypatch):
         questions.append(question)
         return ANSWER
 
-    monkeypatch.setattr(server, "ask", ask)
+    monkeypatch.setattr(server, "run_query", ask)
     return questions
 
 
 def test_a_truncated_response_is_fetched_without_repeating_the_query(tmp_path, asked):
     with real_agent(tmp_path) as port, cutting(port, ["POST"], tmp_path) as cluster:
-        assert Agent(cluster, "one", "agent").call("POST", "ask", {"kind": "sql"}, 60) == ANSWER
+        assert AgentClient(cluster, "one", "agent").call("POST", "ask", {"kind": "sql"}, 60) == ANSWER
     assert asked == [{"kind": "sql"}]
 
 
 def test_a_response_that_is_always_truncated_is_an_observer_error(tmp_path, asked):
     with real_agent(tmp_path) as port, cutting(port, ["POST", "GET"], tmp_path) as cluster:
-        agent = Agent(cluster, "one", "agent")
+        agent = AgentClient(cluster, "one", "agent")
         with pytest.raises(ObserverError, match="bytes are missing"):
             agent.call("POST", "ask", {"kind": "sql"}, 60)
     assert len(asked) == 1

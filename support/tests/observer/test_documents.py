@@ -8,8 +8,8 @@ from jsonpath import JSONPathMatch
 
 from holdfast.observer.agent import reading
 from holdfast.observer.agent.journeys import expectations
-from holdfast.observer.agent.journeys.documents import Cache, Document
-from holdfast.observer.agent.journeys.expectations import Answer
+from holdfast.observer.agent.journeys.documents import ParsedBody, ReplyCache
+from holdfast.observer.agent.journeys.expectations import StepResponse
 from holdfast.observer.agent.web import Reply
 
 PATHS = [
@@ -45,10 +45,10 @@ def values(number):
 
 @pytest.mark.parametrize("path", [*PATHS, *UNINDEXED, "$.rows[*].ref"])
 def test_the_index_finds_what_the_library_finds(path):
-    alone, shared = Document(listing(6)), Document(listing(6))
+    alone, shared = ParsedBody(listing(6)), ParsedBody(listing(6))
     shared.shared = True
-    assert [shared.at(path, values(n)) for n in range(8)] == [alone.at(path, values(n)) for n in range(8)]
-    assert alone.at(path, values(3))
+    assert [shared.find_json(path, values(n)) for n in range(8)] == [alone.find_json(path, values(n)) for n in range(8)]
+    assert alone.find_json(path, values(3))
 
 
 @pytest.mark.parametrize("form", ["json", "<ul>{}</ul>", "{}"])
@@ -56,15 +56,15 @@ def test_the_index_finds_the_same_record_ids_as_a_scan(form):
     key = str(uuid.UUID(int=7))
     text = "".join(f'<li><a href="/{name(n)}">{name(n)}</a>{key}' for n in (1, 3, 3))
     reply = listing(6) if form == "json" else Reply(200, {}, form.format(text).encode())
-    alone, shared = Document(reply), Document(reply)
+    alone, shared = ParsedBody(reply), ParsedBody(reply)
     shared.shared = True
     for record_id in (name(1), name(3), name(9), key, "ring"):
         seen = [
             (
                 document.count(record_id),
-                document.places(record_id),
-                document.has(record_id),
-                document.has(f">{record_id}<"),
+                document.locations_of(record_id),
+                document.contains_text(record_id),
+                document.contains_text(f">{record_id}<"),
             )
             for document in (alone, shared)
         ]
@@ -94,10 +94,10 @@ def test_the_work_is_linear_in_the_number_of_records(monkeypatch, path, wanted):
         monkeypatch.setitem(expectations._COMPARE, how, counted(expectations._COMPARE[how]))
 
     def work_for(length):
-        cache, reply = Cache(), listing(length)
+        cache, reply = ReplyCache(), listing(length)
         work.clear()
         for number in range(length):
-            answer = Answer("http://shop/rows", reply)
+            answer = StepResponse("http://shop/rows", reply)
             answer.document = cache.document_of(reply)
             assert list(expectations._at_path(answer, path, wanted, values(number))) == []
         return len(work)

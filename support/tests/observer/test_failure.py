@@ -9,7 +9,7 @@ import ssl
 import pytest
 
 from holdfast.observer.agent import queries
-from holdfast.observer.agent.failure import NetworkFailure, failure_of
+from holdfast.observer.agent.failure import NetworkFailure, classify_network_error
 
 
 @pytest.mark.parametrize(
@@ -32,14 +32,14 @@ from holdfast.observer.agent.failure import NetworkFailure, failure_of
     ],
 )
 def test_a_failure_to_connect_is_classified(error: Exception, failure: NetworkFailure) -> None:
-    assert failure_of(error, connected=False) is failure
+    assert classify_network_error(error, connected=False) is failure
 
 
 def test_a_closed_connection_is_distinguished_from_a_refused_one() -> None:
     async def failures() -> list[str]:
         async with await asyncio.start_server(lambda _, writer: writer.close(), "127.0.0.1", 0) as server:
             question = {"kind": "http", "url": f"http://127.0.0.1:{server.sockets[0].getsockname()[1]}/"}
-            cut = await queries.ask(question)
-        return [cut["failure"], (await queries.ask(question))["failure"]]
+            cut = await queries.run_query(question)
+        return [cut["failure"], (await queries.run_query(question))["failure"]]
 
     assert asyncio.run(failures()) == [NetworkFailure.CUT, NetworkFailure.REFUSED]

@@ -16,24 +16,24 @@ import pytest
 from holdfast.kube.errors import ApiError, Forbidden, Unreachable
 from holdfast.observer import agents
 from holdfast.observer.agent import TOKEN_HEADER
-from holdfast.observer.instances import Instance
+from holdfast.observer.instances import SharedWorkload
 from holdfast.observer.observer import Observer, ObserverError
 from holdfast.observer.placement import Placement
-from holdfast.profiles.observer import Source
-from support.tests.fakes.certificates import served
-from support.tests.fakes.kubelet_fake import Ways, api_before, real_agent
-from support.tests.fakes.observers_fakes import NOBODY
+from holdfast.profiles.observer import ObserverSection
+from support.tests.fakes.certificates import running_http_server
+from support.tests.fakes.kubelet_fake import PodRoutes, forwarding_api_server, real_agent
+from support.tests.fakes.observers_fakes import CLOSED_PORT
 
 
 @pytest.fixture
-def ways(tmp_path: Path) -> Iterator[Ways]:
-    with real_agent(tmp_path, token="key") as port, api_before(port, tmp_path, "key") as made:
+def ways(tmp_path: Path) -> Iterator[PodRoutes]:
+    with real_agent(tmp_path, token="key") as port, forwarding_api_server(port, tmp_path, "key") as made:
         yield made
 
 
 @pytest.fixture
-def observer(ways: Ways, monkeypatch: pytest.MonkeyPatch) -> Observer:
-    installed = agents.Agents(Instance(ways.cluster, "daemonsets", "observer"), Placement([], {}), {"one"}, [], 1)
+def observer(ways: PodRoutes, monkeypatch: pytest.MonkeyPatch) -> Observer:
+    installed = agents.Agents(SharedWorkload(ways.cluster, "daemonsets", "observer"), Placement([], {}), {"one"}, [], 1)
     monkeypatch.setattr(agents, "install", lambda *_, **__: installed)
     return Observer(ways.cluster)
 
@@ -59,31 +59,31 @@ class Echo(BaseHTTPRequestHandler):
 
 @pytest.mark.parametrize(("proxy", "way"), [(True, "proxy"), (False, "forward")])
 def test_the_observer_is_reached_by_proxy_or_port_forward(
-    ways: Ways, observer: Observer, proxy: bool, way: str
+    ways: PodRoutes, observer: Observer, proxy: bool, way: str
 ) -> None:
     ways.proxy = proxy
-    observer.ensure(Source(), 1)
-    with served(Echo, None) as port:
+    observer.ensure(ObserverSection(), 1)
+    with running_http_server(Echo, None) as port:
         answer = observer.ask_http(f"http://127.0.0.1:{port}/", method="POST", json={"item": "ring"})
     assert (answer.status, answer.json()) == (201, {"item": "ring"})
     assert ways.taken == [way, way]
 
 
-def test_the_observer_is_unreachable_if_proxy_and_port_forward_fail(ways: Ways, observer: Observer) -> None:
+def test_the_observer_is_unreachable_if_proxy_and_port_forward_fail(ways: PodRoutes, observer: Observer) -> None:
     ways.proxy = ways.forwarding = False
-    observer.ensure(Source(), 1)
+    observer.ensure(ObserverSection(), 1)
     with pytest.raises(ObserverError, match=r"the observer on one .*i/o timeout"):
         observer.ask_dns("localhost")
 
 
-def test_a_payload_larger_than_a_frame_arrives_intact_in_both_directions(ways: Ways) -> None:
+def test_a_payload_larger_than_a_frame_arrives_intact_in_both_directions(ways: PodRoutes) -> None:
     body = {"text": "0123456789" * 30_000}
-    with served(Echo, None) as ways.port:
+    with running_http_server(Echo, None) as ways.port:
         status, answer = ways.cluster.forward("holdfast", "one", 8088, "POST", "ask", body)
     assert (status, json.loads(answer)) == (201, body)
 
 
-def test_an_error_response_of_the_agent_is_passed_on(ways: Ways) -> None:
+def test_an_error_response_of_the_agent_is_passed_on(ways: PodRoutes) -> None:
     status, answer = ways.cluster.forward(
         "holdfast", "one", 8088, "GET", "runs/none/lines?from=0", headers={TOKEN_HEADER: "key"}
     )
@@ -95,13 +95,15 @@ def test_an_error_response_of_the_agent_is_passed_on(ways: Ways) -> None:
     "headers", [{}, {TOKEN_HEADER: "ke"}, {TOKEN_HEADER: "kéy"}, {"Authorization": "Bearer key"}], ids=str
 )
 @pytest.mark.parametrize("call", ["GET clock", "POST ask", "POST runs", "POST stop", "GET runs/a/lines", "POST ready"])
-def test_without_the_token_the_agent_answers_401(ways: Ways, call: str, headers: dict[str, str]) -> None:
+def test_without_the_token_the_agent_answers_401(ways: PodRoutes, call: str, headers: dict[str, str]) -> None:
     body = {"kind": "dns", "host": "localhost", "of": "a", "more": "x" * 70_000}
     assert ways.cluster.forward("holdfast", "one", 8088, *call.split(), body, 30, headers)[0] == 401
 
 
-def test_the_kubelets_probe_needs_no_token_and_learns_nothing(ways: Ways) -> None:
-    probe = agents.WORKLOAD._objects(Source())[-1]["spec"]["template"]["spec"]["containers"][0]["readinessProbe"]
+def test_the_kubelets_probe_needs_no_token_and_learns_nothing(ways: PodRoutes) -> None:
+    probe = agents.WORKLOAD._objects(ObserverSection())[-1]["spec"]["template"]["spec"]["containers"][0][
+        "readinessProbe"
+    ]
     assert ways.cluster.forward("holdfast", "one", 8088, "GET", probe["httpGet"]["path"]) == (200, b"{}")
 
 
@@ -117,24 +119,24 @@ def test_an_agent_does_not_start_without_a_token() -> None:
     )
 
 
-def test_a_truncated_response_is_an_error(ways: Ways) -> None:
-    with served(Echo, None) as ways.port, pytest.raises(ApiError, match="closed with no response"):
+def test_a_truncated_response_is_an_error(ways: PodRoutes) -> None:
+    with running_http_server(Echo, None) as ways.port, pytest.raises(ApiError, match="closed with no response"):
         ways.cluster.forward("holdfast", "one", 8088, "GET", "clock")
 
 
-def test_the_kubelets_error_message_is_passed_on(ways: Ways) -> None:
-    ways.port = NOBODY
+def test_the_kubelets_error_message_is_passed_on(ways: PodRoutes) -> None:
+    ways.port = CLOSED_PORT
     with pytest.raises(ApiError, match=r"error forwarding port: .*refused"):
         ways.cluster.forward("holdfast", "one", 8088, "GET", "clock")
 
 
-def test_a_missing_rbac_permission_is_reported(ways: Ways) -> None:
+def test_a_missing_rbac_permission_is_reported(ways: PodRoutes) -> None:
     ways.forwarding = False
     with pytest.raises(Forbidden, match="pods/portforward"):
         ways.cluster.forward("holdfast", "one", 8088, "GET", "clock")
 
 
-def test_an_unresponsive_pod_times_out(ways: Ways) -> None:
+def test_an_unresponsive_pod_times_out(ways: PodRoutes) -> None:
     with socket.create_server(("127.0.0.1", 0)) as silent:
         ways.port, begin = silent.getsockname()[1], time.monotonic()
         with pytest.raises(Unreachable):

@@ -10,25 +10,27 @@ import zlib
 
 import pytest
 
-from holdfast.base.hosts import bracketed, with_port
+from holdfast.base.hosts import bracket_ipv6, with_port
 from holdfast.observer.agent import bodies, web
 from holdfast.observer.agent.probes import probe_from
-from holdfast.observer.agent.queries import ask
+from holdfast.observer.agent.queries import run_query
 from holdfast.observer.agent.result import Result
 from holdfast.observer.plan import HttpProbe
 from holdfast.stores.redis.probe import CacheProbe
-from support.tests.fakes.observers_fakes import LOOPBACKS, NOBODY, Talk, http, played
+from support.tests.fakes.observers_fakes import CLOSED_PORT, LOOPBACKS, ConnectionHandler, http, run_with_server
 from support.tests.observer.test_agent import redis
 
 
-def looked(talk: Talk, host: str = "127.0.0.1", headers: dict[str, str] | None = None, words: str = "") -> Result:
+def looked(
+    talk: ConnectionHandler, host: str = "127.0.0.1", headers: dict[str, str] | None = None, words: str = ""
+) -> Result:
     def probe(port: int) -> HttpProbe:
         return HttpProbe("looks", 20, [f"http://{with_port(host, port)}/"], headers or {}, expect_words=words)
 
-    return played(lambda port: probe_from(probe(port).spec()).attempt(0), talk, host)
+    return run_with_server(lambda port: probe_from(probe(port).spec()).attempt(0), talk, host)
 
 
-def listening(heads: list[str]) -> Talk:
+def listening(heads: list[str]) -> ConnectionHandler:
     async def talk(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
         heads.extend((await reader.readuntil(b"\r\n\r\n")).decode().split("\r\n"))
         writer.write(b"HTTP/1.1 200 OK\r\nContent-Length: 0\r\n\r\n")
@@ -36,7 +38,7 @@ def listening(heads: list[str]) -> Talk:
     return talk
 
 
-def in_pieces(*pieces: bytes) -> Talk:
+def in_pieces(*pieces: bytes) -> ConnectionHandler:
     """As Jetty answers `Connection: close`: the body ends with the connection."""
 
     async def talk(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
@@ -59,7 +61,7 @@ def in_pieces(*pieces: bytes) -> Talk:
     ],
 )
 def test_only_a_bare_ipv6_address_gets_brackets(host: str, written: str) -> None:
-    assert bracketed(host) == written
+    assert bracket_ipv6(host) == written
 
 
 @pytest.mark.parametrize("host", LOOPBACKS)
@@ -72,7 +74,7 @@ def test_a_page_is_checked_over_ipv4_and_ipv6(host: str, status: int, outcome: s
 @pytest.mark.parametrize("host", LOOPBACKS)
 def test_a_cache_is_queried_over_ipv4_and_ipv6(host: str) -> None:
     question = {"kind": "redis", "host": host, "commands": [["PING"]]}
-    told = played(lambda port: ask(question | {"port": port}), redis({"PING": "+PONG\r\n"}), host)
+    told = run_with_server(lambda port: run_query(question | {"port": port}), redis({"PING": "+PONG\r\n"}), host)
     assert (told["error"], told["answers"]) == ("", ["PONG"])
 
 
@@ -99,7 +101,7 @@ def replied(raw: bytes, headers: dict[str, str] | None = None) -> web.Reply:
         await reader.readuntil(b"\r\n\r\n")
         writer.write(raw)
 
-    return played(lambda port: web.exchange(f"http://127.0.0.1:{port}/", "GET", headers or {}, None, 5), talk)
+    return run_with_server(lambda port: web.exchange(f"http://127.0.0.1:{port}/", "GET", headers or {}, None, 5), talk)
 
 
 def encoded(encoding: str, body: bytes) -> bytes:
@@ -223,13 +225,13 @@ def test_a_cache_gets_each_command_once_and_no_other(reply: bytes, answers: list
                 return
 
     question = {"kind": "redis", "host": "127.0.0.1", "commands": [["INFO"], ["INFO"]]}
-    answer = played(lambda port: ask(question | {"port": port}), talk)
+    answer = run_with_server(lambda port: run_query(question | {"port": port}), talk)
     assert (answer["answers"], answer["error"]) == (answers, error)
     assert heard == [b"*1\r\n$4\r\nINFO\r\n"] * (1 if error else 2)
 
 
 def test_a_cache_that_refuses_the_connection_is_named_by_its_errno() -> None:
-    answer = asyncio.run(ask({"kind": "redis", "host": "127.0.0.1", "port": NOBODY, "commands": [["PING"]]}))
+    answer = asyncio.run(run_query({"kind": "redis", "host": "127.0.0.1", "port": CLOSED_PORT, "commands": [["PING"]]}))
     assert (answer["error"].startswith("[Errno 111] "), answer["refused"]) == (True, False)
 
 
@@ -247,4 +249,4 @@ def test_a_write_on_a_reused_connection_that_was_reset_is_indeterminate(monkeypa
             probe._idle[0]._connection._writer.transport.abort()
             return [result.outcome for result in (first, await probe.attempt(1), await probe.attempt(2))]
 
-    assert played(story, talk) == ["ok", "info", "ok"]
+    assert run_with_server(story, talk) == ["ok", "info", "ok"]

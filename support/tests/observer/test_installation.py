@@ -19,8 +19,8 @@ from holdfast.observer.install import NAMESPACE, NotInstalled
 from holdfast.observer.observer import Observer, ObserverError
 from holdfast.observer.placement import CONTROL_PLANE
 from holdfast.profiles import Profile
-from holdfast.profiles.observer import Source
-from holdfast.runner.equipment import install_observer
+from holdfast.profiles.observer import ObserverSection
+from holdfast.runner.cluster_setup import install_observer
 from support.tests.fakes.nodes_fake import FULL, READY, Nodes, waiting
 
 NEVER = 600.0  # seconds: a test that waited for them would be noticed
@@ -47,7 +47,7 @@ def team(api: Nodes, name: str, *nodes: str) -> Profile:
 
 def install(api: Nodes, profile: Profile, image: str = GOOD, within: float = NEVER) -> Observer:
     observer = Observer(api.cluster(), "run", [profile])
-    observer.ensure(Source(image=image), within)
+    observer.ensure(ObserverSection(image=image), within)
     return observer
 
 
@@ -82,11 +82,11 @@ def test_of_150_nodes_only_those_of_the_profiles_pods_and_two_others_get_an_agen
     api.node("n005", status={})
     api.node("n070", status={**READY, "images": [{"names": [GOOD]}]})
     api.node("n149", {CONTROL_PLANE: ""})
-    told = agents.forecast(api.cluster(), Source(image=GOOD), [shop])
+    told = agents.describe_footprint(api.cluster(), ObserverSection(image=GOOD), [shop])
     assert (told, api.mutating) == (f"The observer runs on 4 of 150 nodes; 3 of them will pull {GOOD}.", [])
     assert install(api, shop).nodes() == ["n149", "n006", "n000", "n070"], "those that no fault aims at come first"
     assert sorted(api.agents()) == ["n000", "n006", "n070", "n149"]
-    assert "none of them will pull" in agents.forecast(api.cluster(), Source(image=GOOD), [shop])
+    assert "none of them will pull" in agents.describe_footprint(api.cluster(), ObserverSection(image=GOOD), [shop])
 
 
 def test_a_warm_start_changes_nothing_but_the_list_of_runs(api: Nodes) -> None:
@@ -102,7 +102,7 @@ def test_an_agent_follows_a_pod_that_has_moved_and_no_other_restarts(api: Nodes)
     observer.ask_dns("localhost", node="n020")
     assert api.agents() == before | {"n020": api.agents()["n020"]}
     assert api.agents()["n020"] in api.posts[-1][0]
-    assert agents.WORKLOAD._objects(Source())[-1]["spec"]["updateStrategy"] == {"type": "OnDelete"}
+    assert agents.WORKLOAD._objects(ObserverSection())[-1]["spec"]["updateStrategy"] == {"type": "OnDelete"}
 
 
 @pytest.mark.parametrize(("node", "why"), [("full", "cannot be scheduled"), ("windows", "not a Linux node")])
@@ -193,11 +193,11 @@ def test_a_failed_installation_that_cannot_be_removed_raises_a_refusal(api: Node
 
 def test_a_failed_janitor_leaves_the_working_one_and_a_new_one_replaces_it(api: Nodes) -> None:
     team(api, "shop")
-    first = janitor.ensure(api.cluster(), Source(image=GOOD), "shop", NEVER)
+    first = janitor.ensure(api.cluster(), ObserverSection(image=GOOD), "shop", NEVER)
     with pytest.raises(NotInstalled, match="janitor is not running, because no node can pull"):
-        janitor.ensure(api.cluster(), Source(image=ABSENT), "shop", NEVER)
+        janitor.ensure(api.cluster(), ObserverSection(image=ABSENT), "shop", NEVER)
     assert [*api.all("deployments"), *api.all("roles")] == [first, first]
-    second = janitor.ensure(api.cluster(), Source(image=OTHER), "shop", NEVER)
+    second = janitor.ensure(api.cluster(), ObserverSection(image=OTHER), "shop", NEVER)
     assert [*api.all("deployments"), *api.all("roles")] == [second, second]
 
 
@@ -205,7 +205,7 @@ def test_a_janitor_that_is_not_ready_stays_while_a_fault_is_open(api: Nodes) -> 
     team(api, "shop")
     api.put("configmaps", "intent-a-1", NAMESPACE, metadata={"labels": {"holdfast.dev/intent": "true"}})
     with pytest.raises(NotInstalled):
-        janitor.ensure(api.cluster(), Source(image=ABSENT), "shop", NEVER)
+        janitor.ensure(api.cluster(), ObserverSection(image=ABSENT), "shop", NEVER)
     assert len(api.all("deployments")) == 1
 
 
@@ -214,7 +214,7 @@ def test_every_call_carries_a_token_that_no_workload_or_log_shows(api: Nodes, la
     api.put("namespaces", NAMESPACE)
     api.forbidden |= lacking
     cluster = api.cluster()
-    Observer(cluster, "run", [team(api, "shop", "n010")]).ensure(Source(image=GOOD), NEVER)
+    Observer(cluster, "run", [team(api, "shop", "n010")]).ensure(ObserverSection(image=GOOD), NEVER)
     kept = api.all(kind)[f"{next(iter(api.all('daemonsets')))}-token"]["data"]["token"]
     token = base64.b64decode(kept).decode() if kind == "secrets" else kept
     assert len(token) >= 32
@@ -238,10 +238,10 @@ def test_a_pod_that_cannot_start_is_removed_without_waiting(
     api: Nodes, monkeypatch: pytest.MonkeyPatch, status: dict
 ) -> None:
     attached: list[tuple[str, ...]] = []
-    monkeypatch.setattr("holdfast.runner.equipment.attach_text", lambda *told: attached.append(told))
+    monkeypatch.setattr("holdfast.runner.cluster_setup.attach_text", lambda *told: attached.append(told))
     api.node("n020", status={})
     api.status_of = lambda _, node: {"n010": status, "n020": {}}.get(node, READY)
-    install_observer(api.cluster(), Source(), Limits(), "run", [team(api, "shop", "n010", "n020", "n030")])
+    install_observer(api.cluster(), ObserverSection(), Limits(), "run", [team(api, "shop", "n010", "n020", "n030")])
     assert attached == [("Nodes without an observer", "n010\nn020")]
     assert sorted(api.agents()) == ["n000", "n001", "n020", "n030"], "a node that is off may come back"
 
@@ -264,7 +264,7 @@ def test_the_janitor_waits_for_room_only_if_an_autoscaler_brings_a_node(
     api.put("events", "one", NAMESPACE, reason=event)
     api.status_of = lambda *_: FULL
     with pytest.raises(NotInstalled, match=told):
-        janitor.ensure(api.cluster(), Source(), "shop", 0)
+        janitor.ensure(api.cluster(), ObserverSection(), "shop", 0)
 
 
 @pytest.mark.parametrize("room", [True, False], ids=["an untainted node", "none"])
@@ -288,7 +288,7 @@ def test_the_janitor_follows_the_profiles_pods_onto_tainted_nodes_only_if_it_mus
             pod["status"] = READY if room or added() else FULL
 
     api.before = schedule
-    janitor.ensure(api.cluster(), Source(), "shop", NEVER)
+    janitor.ensure(api.cluster(), ObserverSection(), "shop", NEVER)
     assert added() == ([] if room else [pool | {"operator": "Equal"}])
 
 
@@ -340,11 +340,13 @@ def test_a_rejected_pod_is_reported_with_the_api_servers_message(
 
 @pytest.mark.parametrize("workload", [agents.WORKLOAD, janitor.WORKLOAD], ids=lambda workload: workload.role)
 def test_the_observer_and_the_janitor_run_on_linux_only(workload) -> None:
-    assert workload._objects(Source())[-1]["spec"]["template"]["spec"]["nodeSelector"] == {"kubernetes.io/os": "linux"}
+    assert workload._objects(ObserverSection())[-1]["spec"]["template"]["spec"]["nodeSelector"] == {
+        "kubernetes.io/os": "linux"
+    }
 
 
 def test_the_janitor_tolerates_only_the_control_planes_taint() -> None:
-    tolerated = janitor.WORKLOAD._objects(Source())[-1]["spec"]["template"]["spec"]["tolerations"]
+    tolerated = janitor.WORKLOAD._objects(ObserverSection())[-1]["spec"]["template"]["spec"]["tolerations"]
     assert [toleration["key"] for toleration in tolerated] == [CONTROL_PLANE]
 
 

@@ -10,7 +10,7 @@ from urllib.parse import quote, quote_plus
 
 import pytest
 
-from holdfast.observer.agent.masking import MASK, excerpt
+from holdfast.observer.agent.masking import MASK, redacted_excerpt
 from holdfast.report.redaction import Redactor
 
 SECRETS = ['k3y/&<ü>+ "it\'s"\N{GRINNING FACE}z', "50%41\\n&amp;\\x=y", "a/b&c"]
@@ -32,21 +32,21 @@ SPELLINGS: list[Callable[[str], str]] = [
 def test_only_the_secret_is_redacted(secret: str, spelt: Callable[[str], str]) -> None:
     (redactor := Redactor()).register(secret)
     text = '\\"a%20b\\":  &lt;{} is\\nunknown'
-    assert excerpt(text.format(spelt(secret)), [secret]) == text.format(MASK)
+    assert redacted_excerpt(text.format(spelt(secret)), [secret]) == text.format(MASK)
     assert redactor.redact(text.format(spelt(secret))) == text.format(MASK)
 
 
 @pytest.mark.parametrize("part", [slice(8), slice(-13, None), slice(5, 17)])
 def test_a_truncated_secret_is_redacted(part: slice) -> None:
     secret = "made/up&only-for-this-test"
-    assert excerpt(f"no key {quote(secret[part])}...", [secret]) == f"no key {MASK}..."
+    assert redacted_excerpt(f"no key {quote(secret[part])}...", [secret]) == f"no key {MASK}..."
 
 
 @pytest.mark.parametrize("user", ["a", "ab", "abc"])
 def test_a_secret_inside_base64_is_redacted(user: str) -> None:
     coded = base64.b64encode(f"{user}:~~~~~~~~~~~~~~~~~~".encode()).decode()
-    assert len(excerpt(quote(coded), ["~" * 18]).replace(MASK, "")) < 14
+    assert len(redacted_excerpt(quote(coded), ["~" * 18]).replace(MASK, "")) < 14
 
 
 def test_a_secret_is_redacted_if_its_start_forms_an_escape_with_the_preceding_text() -> None:
-    assert excerpt("100%abcdef", ["abcdef"]) == f"100%{MASK}"
+    assert redacted_excerpt("100%abcdef", ["abcdef"]) == f"100%{MASK}"

@@ -18,8 +18,8 @@ from holdfast.checks.web import rate_limits
 from holdfast.checks.workloads import fault_window, rollout
 from holdfast.clients.http import HttpRequest
 from holdfast.observer.agent import runs
-from holdfast.observer.agent.names import RecentNames
-from holdfast.observer.agent.pace import Pace
+from holdfast.observer.agent.names import DnsCache
+from holdfast.observer.agent.pace import RateController
 from holdfast.observer.observer import Observer
 from holdfast.report.folders import RUN_DIR_VARIABLE
 from holdfast.scenario import traffic
@@ -28,7 +28,7 @@ from holdfast.verdicts.attempts import Attempt
 from support.tests.checks.web.test_any_website import PROFILE, world_of
 from support.tests.checks.web.test_release_watched import Watched
 from support.tests.explained import raises_explained
-from support.tests.fakes.certificates import served
+from support.tests.fakes.certificates import running_http_server
 from support.tests.journeys.closed_loop import closed_loop
 from support.tests.observer.test_settling import SALES, Run
 
@@ -37,18 +37,18 @@ PAGE = ("page", False)
 
 def paces(latency, most=300, usual=50, seconds=5):
     """The pace after so long at a target whose latency depends on the rate, and the highest rate on the way."""
-    pace, now, highest = Pace(usual), 0.0, 0.0
-    pace.allow(most, now, dense=False)
+    pace, now, highest = RateController(usual), 0.0, 0.0
+    pace.set_max_rate(most, now, dense=False)
     while now < seconds:
-        rate = usual * (pace.steady + pace.extra)
+        rate = usual * (pace.steady_factor + pace.extra_factor)
         now, highest = now + 1 / rate, max(highest, rate)
-        pace.served(PAGE, now, now + latency(rate))
+        pace.record_response(PAGE, now, now + latency(rate))
     return pace, highest
 
 
 def test_a_quick_target_gets_the_cap_and_no_more():
     pace, highest = paces(lambda _: 0.002)
-    assert (highest, pace.extra) == (300, 5)
+    assert (highest, pace.extra_factor) == (300, 5)
 
 
 def test_a_distant_target_is_not_mistaken_for_an_overloaded_one():
@@ -57,42 +57,42 @@ def test_a_distant_target_is_not_mistaken_for_an_overloaded_one():
 
 def test_the_rate_during_a_fault_never_exceeds_the_proven_rate():
     pace, highest = paces(lambda rate: 0.01 if rate <= 120 else 0.2)
-    pace.allow(300, 6.0, dense=True)
+    pace.set_max_rate(300, 6.0, dense=True)
     assert highest <= 240
-    assert 100 <= 50 * (1 + pace.extra) <= 120
+    assert 100 <= 50 * (1 + pace.extra_factor) <= 120
 
 
 @pytest.mark.parametrize(("latency", "thinned"), [(0.002, False), (0.2, True), (2, False)], ids=str)
 def test_during_a_fault_slow_errors_lower_the_rate_but_timeouts_do_not(latency, thinned):
     pace, _ = paces(lambda _: 0.002)
-    pace.allow(300, 6.0, dense=True)
+    pace.set_max_rate(300, 6.0, dense=True)
     for moment in range(7, 40):
         pace.failed(PAGE, moment, moment + latency)
-    assert pace.extra == (0 if thinned else 5)
+    assert pace.extra_factor == (0 if thinned else 5)
     for moment in range(50, 80):
-        pace.served(PAGE, moment, moment + 0.002)
-    assert pace.extra == 5
+        pace.record_response(PAGE, moment, moment + 0.002)
+    assert pace.extra_factor == 5
 
 
 def test_an_error_without_a_fault_halves_the_peak_rate_but_not_the_steady_rate():
     pace, _ = paces(lambda _: 0.002)
     pace.failed(PAGE, 6.0, 6.0)
-    pace.allow(300, 7.0, dense=True)
-    assert (pace.steady, pace.extra) == (1, 2)
+    pace.set_max_rate(300, 7.0, dense=True)
+    assert (pace.steady_factor, pace.extra_factor) == (1, 2)
     for moment in range(8, 20):
-        pace.allow(300, moment, dense=False)
+        pace.set_max_rate(300, moment, dense=False)
         pace.failed(PAGE, moment, moment)
-    assert (pace.steady, pace.extra) == (1, 0)
+    assert (pace.steady_factor, pace.extra_factor) == (1, 0)
 
 
 def test_429_lowers_the_steady_rate_once_for_each_burst_and_not_below_five():
-    pace = Pace(50)
+    pace = RateController(50)
     for _ in range(10):
-        pace.throttled(1.0, 1.1)
-    assert pace.steady == 0.6
+        pace.record_throttling(1.0, 1.1)
+    assert pace.steady_factor == 0.6
     for moment in range(2, 20):
-        pace.throttled(moment, moment)
-    assert 50 * pace.steady == 5
+        pace.record_throttling(moment, moment)
+    assert 50 * pace.steady_factor == 5
 
 
 def quick_row(seconds):
@@ -135,12 +135,12 @@ class Limited(BaseHTTPRequestHandler):
 @pytest.fixture
 def limited(tmp_path, monkeypatch):
     """Makes the world of a real server with this rate limit, which the real observer watches."""
-    monkeypatch.setattr(fault_window, "_KNOWN_S", 1.5)
+    monkeypatch.setattr(fault_window, "_PROXY_UPDATE_S", 1.5)
     monkeypatch.setattr(sample, "longest_pause", lambda _: 0.0)  # this machine may be busy
     monkeypatch.setenv(RUN_DIR_VARIABLE, str(tmp_path / "run"))
     home = Watched(tmp_path)
     monkeypatch.setattr(Limited, "runs", lambda: [run for run in list(home.runs._live.values()) if run.running])
-    with closed_loop(), served(Limited, None) as port:
+    with closed_loop(), running_http_server(Limited, None) as port:
 
         def make(rate, more=""):
             Limited.rate, Limited.refused, Limited.filled, Limited.tokens = rate, 0, 0.0, 0.0
@@ -164,9 +164,9 @@ def test_a_rate_limit_does_not_fail_a_website(limited):
     world = limited(20)
     visitors = look(world, 40)
     world.things.put(rollout.release(world))
-    seen = judged.served(world)
+    seen = judged.collect_statistics(world)
     assert Limited.refused
-    assert seen.everybody.failed == 0
+    assert seen.all_requests.failed == 0
     assert seen.requests >= 40
     assert visitors.run.journal.rates["looks"] <= 20
     assert "most_per_second" in visitors.rate_limit()[0]
@@ -189,7 +189,7 @@ def test_single_requests_wait_for_a_rate_limit(limited):
 
 
 def test_a_website_that_returns_only_429_is_inconclusive(limited, monkeypatch):
-    monkeypatch.setattr(rate_limits, "_PATIENCE_S", 0.6)
+    monkeypatch.setattr(rate_limits, "_MAX_WAIT_S", 0.6)
     with raises_explained(Unknown, headline=r"with 429 .*exempt the observer"):
         limited(0).installation.customers("looking at pages")
 
@@ -201,7 +201,7 @@ def test_extra_attempts_never_wait_for_dns_and_cache_only_a_single_address(monke
     )
 
     async def story():
-        names = RecentNames()
+        names = DnsCache()
         first = [names.address(name) for name in known]
         await asyncio.gather(*names._lookups)
         return first, [names.address(name) for name in known]
@@ -214,5 +214,5 @@ def test_old_journals_make_room_oldest_first(tmp_path, monkeypatch):
     for age in range(3):
         (file := tmp_path / f"run-{age}.ndjson").write_text('{"event":"end"}\n')
         os.utime(file, (time.time() - age, time.time() - age))
-    runs.Runs(tmp_path)._forget_old()
+    runs.AgentRuns(tmp_path)._forget_old()
     assert sorted(file.stem for file in tmp_path.iterdir()) == ["run-0", "run-1"]

@@ -9,9 +9,9 @@ from pathlib import Path
 import pytest
 
 from holdfast.faults import janitor
-from holdfast.profiles.observer import Source
-from support.tests.fakes.observers_fakes import played
-from support.tests.observer.pod import output_in_pod, output_with, unpacked
+from holdfast.profiles.observer import ObserverSection
+from support.tests.fakes.observers_fakes import run_with_server
+from support.tests.observer.pod import output_in_pod, python_output, write_files
 
 pytestmark = pytest.mark.process
 
@@ -42,12 +42,12 @@ def test_the_observer_signs_in_to_a_database(tmp_path: Path) -> None:
     async def story(port: int) -> str:
         return await asyncio.to_thread(output_in_pod, tmp_path, "-c", SIGN_IN, str(port))
 
-    assert played(story, talk) == "python no answer within 0.2 s"
+    assert run_with_server(story, talk) == "python no answer within 0.2 s"
 
 
 def test_the_janitor_finds_its_package(tmp_path: Path) -> None:
-    *_, config_map, _ = janitor.WORKLOAD._objects(Source())
+    *_, config_map, _ = janitor.WORKLOAD._objects(ObserverSection())
     files = {name: text.encode() for name, text in config_map["data"].items()}
     files["packages.zip"] = base64.b64decode(config_map["binaryData"]["packages.zip"])
-    mount = unpacked(files, tmp_path / "janitor_agent")
-    output_with(f"{tmp_path}:{mount / 'packages.zip'}", "-c", "import janitor_agent.__main__")
+    mount = write_files(files, tmp_path / "janitor_agent")
+    python_output(f"{tmp_path}:{mount / 'packages.zip'}", "-c", "import janitor_agent.__main__")

@@ -14,14 +14,14 @@ import pytest
 
 from holdfast.observer.agent.probe_process import ProbeProcess, probe_or_subprocess
 from holdfast.observer.agent.probes import HttpProbe
-from holdfast.stores.postgres.writer import DirectProbe
+from holdfast.stores.postgres.writer import DirectProbeSpec
 from holdfast_examples.jewelry_shop.binding.customers import read_probe
 
 _NOBODY_S = 5.0  # seconds that an attempt may take in which nobody answers
 
 
 def probe(port: int) -> ProbeProcess:
-    spec = DirectProbe("direct", 20, "127.0.0.1", "u", "p", "d", "r7", port=port, connect_s=_NOBODY_S).spec()
+    spec = DirectProbeSpec("direct", 20, "127.0.0.1", "u", "p", "d", "r7", port=port, connect_s=_NOBODY_S).spec()
     made = probe_or_subprocess(spec)
     assert isinstance(made, ProbeProcess)
     return made

@@ -6,12 +6,12 @@ import pytest
 
 from holdfast.observer.agent import runs
 from holdfast.observer.agent.result import Result
-from holdfast.observer.plan import LONGEST_S, HttpProbe, ProbePlan, StoreProbe
+from holdfast.observer.plan import MAX_PROBE_RUN_S, HttpProbe, ProbePlan, StoreProbe
 from holdfast.observer.writer_limits import limit_writers
 from holdfast.scenario.traffic import slow_traffic, traffic_guard
-from holdfast.verdicts.attempts import Attempt, unwatched
+from holdfast.verdicts.attempts import Attempt, measure_unobserved_time
 from holdfast.verdicts.verdict import measure
-from support.tests.observer.simulated import BUSY, FAULT, OK, PAGE, REFUSED, Probed, Queue, simulate
+from support.tests.observer.simulated import BUSY, FAULT, OK, PAGE, REFUSED, Queue, QueueWithReadinessProbe, simulate
 
 FULL = Result("fail", "not connected: FATAL:  sorry, too many clients already")
 WRITER = StoreProbe("store.probe", "direct", 10, "ledger", {})
@@ -23,14 +23,14 @@ def most_in_flight(attempts):
 
 @pytest.mark.parametrize(("capacity", "rate"), [(2, 10), (2, 50), (8, 10), (30, 50)])
 def test_a_slow_worker_stays_ready_and_keeps_spare_capacity(capacity, rate):
-    journal = simulate(Probed(lambda _: capacity), 40, rate, most=300, fault=30, slow_start=True)
+    journal = simulate(QueueWithReadinessProbe(lambda _: capacity), 40, rate, most=300, fault=30, slow_start=True)
     attempts = journal.attempts()
     assert all(attempt.ok for attempt in attempts)
     assert most_in_flight(attempts[:3]) == 1
     assert journal.planned_rates[PAGE] == pytest.approx(0.4 * capacity, rel=0.02)
     assert sum(10 <= attempt.start < 30 for attempt in attempts) <= 0.75 * capacity * 20
     assert not any(attempt.extra for attempt in attempts if attempt.start > 30)
-    assert not unwatched(attempts, 1 / journal.planned_rates[PAGE]).too_much
+    assert not measure_unobserved_time(attempts, 1 / journal.planned_rates[PAGE]).invalidates_measurement
     assert "may have been missed" in slow_traffic.describe_low_rate(journal, PAGE, "the website")
 
 
@@ -81,7 +81,7 @@ def test_a_slow_target_gets_a_verdict_from_a_full_sample(outage, verdict):
 
 @pytest.mark.parametrize(("rate", "read_until", "end"), [(1, 20, 30), (1, 99, 40), (10, 99, 10)])
 def test_only_slow_traffic_outlasts_its_deadline_and_only_while_it_is_read(monkeypatch, rate, read_until, end):
-    monkeypatch.setattr(runs.Run, "_adapt", lambda run: runs.now() < read_until and run.renew())
+    monkeypatch.setattr(runs.AgentRun, "_adapt", lambda run: runs.now() < read_until and run.renew())
     journal = simulate(lambda _: (0.01, OK), 10, rate, slow_start=True, longest_s=40)
     assert journal.attempts()[-1].start == pytest.approx(end, abs=1.5)
 
@@ -106,16 +106,18 @@ def test_websites_and_stores_ramp_up_but_a_deliberate_load_does_not():
 
 def test_only_traffic_to_a_website_may_outlast_its_deadline():
     page = HttpProbe(PAGE, 1, ["http://127.0.0.1/"])
-    assert ProbePlan([page], LONGEST_S, yields=True).body("run")["longest_s"] > LONGEST_S
-    assert "longest_s" not in ProbePlan([WRITER], LONGEST_S).body("run")
+    assert ProbePlan([page], MAX_PROBE_RUN_S, yields=True).body("run")["longest_s"] > MAX_PROBE_RUN_S
+    assert "longest_s" not in ProbePlan([WRITER], MAX_PROBE_RUN_S).body("run")
 
 
 def test_a_writer_that_only_detects_uptime_is_light_and_patient():
     with limit_writers(light=True), limit_writers(connections=2):
-        body = ProbePlan([WRITER], LONGEST_S).body("run")
+        body = ProbePlan([WRITER], MAX_PROBE_RUN_S).body("run")
     assert (body["probes"][0]["rate"], body["probes"][0]["connect_s"], body["connections"]) == (2, 5, 2)
-    assert ProbePlan([WRITER], LONGEST_S).body("run")["probes"][0]["rate"] == 10
+    assert ProbePlan([WRITER], MAX_PROBE_RUN_S).body("run")["probes"][0]["rate"] == 10
 
 
 def test_the_pause_of_a_low_rate_is_not_mistaken_for_a_hanging_target():
-    assert not traffic_guard._silence([Attempt(PAGE, 0, 0, 0, 0.1, "ok"), Attempt(PAGE, 1, 5, 5, 99, "open")])
+    assert not traffic_guard._seconds_without_response(
+        [Attempt(PAGE, 0, 0, 0, 0.1, "ok"), Attempt(PAGE, 1, 5, 5, 99, "open")]
+    )

@@ -25,8 +25,8 @@ from holdfast.observer.agent.web import Reply
 )
 def test_words_are_found_as_a_reader_sees_them(text: str, there: str, absent: str) -> None:
     reply = Reply(200, {}, text.encode())
-    assert (reading.shows(text, there), reading.has(reply, there)) == (True, True)
-    assert (reading.shows(text, absent), reading.has(reply, absent)) == (False, False)
+    assert (reading.text_contains(text, there), reading.body_contains(reply, there)) == (True, True)
+    assert (reading.text_contains(text, absent), reading.body_contains(reply, absent)) == (False, False)
 
 
 @pytest.mark.parametrize(
@@ -47,4 +47,4 @@ def test_words_are_found_as_a_reader_sees_them(text: str, there: str, absent: st
 )
 def test_the_charset_is_found_as_by_a_browser(before: str, charset: str, content_type: str) -> None:
     reply = Reply(200, {"content-type": content_type}, f"{before}Größe €".encode(charset))
-    assert (reading.text_of(reply), reading.has(reply, "Größe €")) == (f"{before}Größe €", True)
+    assert (reading.decode_body(reply), reading.body_contains(reply, "Größe €")) == (f"{before}Größe €", True)

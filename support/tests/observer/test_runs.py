@@ -12,29 +12,29 @@ from typing import Any
 import pytest
 
 from holdfast.observer.agent import TOKEN_HEADER
-from holdfast.observer.agent.queries import ask
-from holdfast.observer.agent.runs import Runs
+from holdfast.observer.agent.queries import run_query
+from holdfast.observer.agent.runs import AgentRuns
 from holdfast.observer.agent.server import AgentServer
 from holdfast.observer.agent.web import exchange
 from holdfast.observer.plan import HttpProbe, ProbePlan, ProbeSpec, StoreProbe, WriteProbe
-from holdfast.stores.postgres.writer import DirectProbe
+from holdfast.stores.postgres.writer import DirectProbeSpec
 from holdfast.verdicts.attempts import Journal
-from support.tests.fakes.observers_fakes import NOBODY, http, played, silent
+from support.tests.fakes.observers_fakes import CLOSED_PORT, http, run_with_server, silent
 
 
 def test_attempts_begin_at_their_planned_times_while_others_hang(tmp_path: Path) -> None:
     async def story(port: int) -> Journal:
-        runs = Runs(tmp_path)
+        runs = AgentRuns(tmp_path)
         url = f"http://127.0.0.1:{port}/"
         run = runs.start(ProbePlan([HttpProbe("page", 50, [url], within=0.4)], 0.6).body("one"))
         run.mark("fault-1")
         while run.running:
             await asyncio.sleep(0.05)
         journal = Journal()
-        journal.feed(runs.lines("one", 0))
+        journal.feed(runs.read_journal("one", 0))
         return journal
 
-    journal = played(story, silent)
+    journal = run_with_server(story, silent)
     attempts = journal.attempts("page")
     assert len(attempts) > 10  # 50 per second for 0.6 s on a machine that may be busy; closed-loop it would be two
     assert [attempt.planned for attempt in attempts] == pytest.approx(
@@ -51,18 +51,18 @@ def test_attempts_begin_at_their_planned_times_while_others_hang(tmp_path: Path)
 
 def test_uneven_attempts_do_not_fall_into_step_with_a_round_robin(tmp_path: Path) -> None:
     async def story(port: int) -> Journal:
-        runs, probe = Runs(tmp_path), HttpProbe("page", 150, [f"http://127.0.0.1:{port}/"], within=0.1)
+        runs, probe = AgentRuns(tmp_path), HttpProbe("page", 150, [f"http://127.0.0.1:{port}/"], within=0.1)
         run = runs.start(ProbePlan([probe], 60, uneven=True).body("one"))
-        while runs.lines("one", 0).count(b'"intent"') < 400:
+        while runs.read_journal("one", 0).count(b'"intent"') < 400:
             await asyncio.sleep(0.1)
         run.stop()
         while run.running:
             await asyncio.sleep(0.05)
         journal = Journal()
-        journal.feed(runs.lines("one", 0))
+        journal.feed(runs.read_journal("one", 0))
         return journal
 
-    dense = sorted(attempt.planned for attempt in played(story, silent).attempts("page"))[:400]
+    dense = sorted(attempt.planned for attempt in run_with_server(story, silent).attempts("page"))[:400]
     assert 399 / (dense[-1] - dense[0]) == pytest.approx(150, rel=0.15)
     steady = [dense[0] + (n + 0.2) / 50 for n in range(110)]
     pods = [turn % 2 for turn, at in enumerate(sorted(dense + steady)) if at in steady]
@@ -72,14 +72,14 @@ def test_uneven_attempts_do_not_fall_into_step_with_a_round_robin(tmp_path: Path
 def test_a_run_that_was_cut_off_by_a_restart_says_so(tmp_path: Path) -> None:
     (tmp_path / "one.ndjson").write_text('{"event":"begin","at":0.0,"rates":{"a":1.0}}\n')
     journal = Journal()
-    journal.feed(Runs(tmp_path).lines("one", 0))
+    journal.feed(AgentRuns(tmp_path).read_journal("one", 0))
     assert journal.interrupted
     assert journal.end_reason == "the observer was restarted"
 
 
 def test_the_agents_http_api(tmp_path: Path) -> None:
     async def story(port: int) -> list[tuple[int, Any]]:
-        runs = Runs(tmp_path)
+        runs = AgentRuns(tmp_path)
         server = await AgentServer(runs, "node-1", "key").serve("127.0.0.1", 0)
         base = f"http://127.0.0.1:{server.sockets[0].getsockname()[1]}"
 
@@ -89,11 +89,11 @@ def test_the_agents_http_api(tmp_path: Path) -> None:
             return reply.status, reply.json()
 
         plan = ProbePlan([HttpProbe("page", 20, [f"http://127.0.0.1:{port}/"])], 5.0).body("one")
-        nowhere = DirectProbe("direct", 1, "127.0.0.1", "u", "p", port=NOBODY)
+        nowhere = DirectProbeSpec("direct", 1, "127.0.0.1", "u", "p", port=CLOSED_PORT)
         answers = [
             await call("GET", "clock"),
             await call("POST", "ask", {"kind": "http", "url": f"http://127.0.0.1:{port}/"}),
-            await call("POST", "ask", {"kind": "tcp", "host": "127.0.0.1", "port": NOBODY}),
+            await call("POST", "ask", {"kind": "tcp", "host": "127.0.0.1", "port": CLOSED_PORT}),
             await call("POST", "runs", plan),
             await call("POST", "runs", plan),
             await call("POST", "runs/one/mark", {"name": "x"}),
@@ -107,7 +107,7 @@ def test_the_agents_http_api(tmp_path: Path) -> None:
             await call("POST", "stop", {"of": "b"}),
             await call("POST", "stop", {"of": "a"}),
             await call("POST", "stop", {}),
-            await call("POST", "runs", {**plan, "id": "c-1", "left": [nowhere.asking("DROP TABLE t")]}),
+            await call("POST", "runs", {**plan, "id": "c-1", "left": [nowhere.query_spec("DROP TABLE t")]}),
             await call("POST", "stop", {"of": "c"}),
         ]
         async with asyncio.timeout(10.0):
@@ -118,7 +118,7 @@ def test_the_agents_http_api(tmp_path: Path) -> None:
         server.close()
         return answers
 
-    answers = played(story, http(200, {"a": 1}))
+    answers = run_with_server(story, http(200, {"a": 1}))
     assert [status for status, _ in answers] == [
         200,
         200,
@@ -149,9 +149,9 @@ def test_the_agents_http_api(tmp_path: Path) -> None:
 @pytest.mark.process
 def test_no_password_is_ever_written_to_the_journal(tmp_path: Path) -> None:
     async def story(port: int) -> bytes:
-        runs = Runs(tmp_path)
+        runs = AgentRuns(tmp_path)
         specs: list[ProbeSpec] = [
-            DirectProbe("direct", 20, "127.0.0.1", "u", "top-secret", "d", "r7", port=port, connect_s=0.1),
+            DirectProbeSpec("direct", 20, "127.0.0.1", "u", "top-secret", "d", "r7", port=port, connect_s=0.1),
             StoreProbe(
                 "holdfast.stores.redis.probe",
                 "cache",
@@ -174,15 +174,15 @@ def test_no_password_is_ever_written_to_the_journal(tmp_path: Path) -> None:
         while run.running:
             await asyncio.sleep(0.05)
         assert "top-secret" not in repr(specs)
-        return runs.lines("one", 0)
+        return runs.read_journal("one", 0)
 
-    assert b"top-secret" not in played(story, silent)
+    assert b"top-secret" not in run_with_server(story, silent)
 
 
 def test_a_sql_query_without_a_response_reports_a_timeout() -> None:
     question = {"kind": "sql", "port": 0, "host": "127.0.0.1", "user": "u", "password": "p", "database": "d"}
 
     async def story(port: int) -> dict[str, Any]:
-        return await ask({**question, "port": port, "statement": "SELECT 1", "within": 0.4})
+        return await run_query({**question, "port": port, "statement": "SELECT 1", "within": 0.4})
 
-    assert played(story, silent)["error"] == "not connected: timed out"
+    assert run_with_server(story, silent)["error"] == "not connected: timed out"

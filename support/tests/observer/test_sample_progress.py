@@ -7,7 +7,7 @@ import pytest
 
 from holdfast.base.terminal import current_activity
 from holdfast.checks.sample import await_requests
-from holdfast.checks.workloads.replacement import Taken
+from holdfast.checks.workloads.replacement import SampleStart
 from holdfast.observer import sample_progress
 from holdfast.observer.run import ProbeRun
 from holdfast.verdicts.attempts import Attempt
@@ -41,5 +41,5 @@ def test_the_wait_after_a_fault_shows_its_progress():
     world.traffic.run.journal.rates = {"page": 2.0}
     world.traffic.run.attempts.side_effect = ([success] * number for number in growing_counts(shown))
     world.eventually = lambda poll, *_, **__: [poll(None) for _ in EXPECTED]
-    await_requests(world, Taken(0.0, 3000), dense_count=False)
+    await_requests(world, SampleStart(0.0, 3000), dense_count=False)
     assert (shown, current_activity()) == (EXPECTED, "")

@@ -10,10 +10,10 @@ import pytest
 
 from holdfast.base.errors import Unknown
 from holdfast.base.explanation import Detail, Explanation
-from holdfast.base.timeline import Sight
+from holdfast.base.timeline import TimelineEntry
 from holdfast.observer.run import ProbeRun
 from holdfast.scenario.traffic import Traffic
-from holdfast.verdicts.attempts import Attempt, Journal, Outcome
+from holdfast.verdicts.attempts import Attempt, AttemptOutcome, Journal
 from holdfast_examples.jewelry_shop.binding.customers import SALES
 
 SLOT = 0.05  # seconds: twenty attempts a second
@@ -56,7 +56,7 @@ def test_attempts_in_flight_are_left_out_of_the_verdict() -> None:
 
 
 @pytest.mark.parametrize("outcome", ["fail", "info"])
-def test_a_failure_resets_the_streak(outcome: Outcome) -> None:
+def test_a_failure_resets_the_streak(outcome: AttemptOutcome) -> None:
     attempts = sales(250)
     attempts[100] = replace(attempts[100], outcome=outcome, end=attempts[240].start)
     # Nothing is left out of a verdict that has too little to say.
@@ -87,10 +87,12 @@ def test_customers_have_warmed_up_when_enough_were_served_in_a_row(failed: tuple
         attempts[number] = replace(attempts[number], outcome="fail", error="busy")
     run = Run(attempts)
     Traffic(cast(ProbeRun, run), "ledger", SALES).warm_up(0.0)
-    assert run.journal.steady_since == steady
+    assert run.journal.warm_up_ended_at == steady
 
 
-@pytest.mark.parametrize("fields", [{}, {"details": [Detail("Error", "busy")]}, {"timeline": [Sight(1.0, "was 3")]}])
+@pytest.mark.parametrize(
+    "fields", [{}, {"details": [Detail("Error", "busy")]}, {"timeline": [TimelineEntry(1.0, "was 3")]}]
+)
 def test_a_warm_up_that_times_out_names_the_rate_limit(fields: dict) -> None:
     timeout = Explanation("Too few.", **fields)
     run = Mock(journal=Journal())

@@ -8,7 +8,7 @@ from holdfast.faults import janitor
 from holdfast.observer.install import NAMESPACE
 from holdfast.observer.instances import users_of
 from holdfast.observer.observer import ObserverError
-from holdfast.profiles.observer import Source
+from holdfast.profiles.observer import ObserverSection
 from support.tests.fakes.nodes_fake import FULL, READY, Nodes
 from support.tests.observer.test_installation import GOOD, NEVER, OTHER, install, team
 
@@ -56,7 +56,7 @@ def test_deleted_namespaces_release_their_nodes_and_versions(api: Nodes) -> None
 def test_a_janitor_goes_when_its_last_two_teams_upgrade_at_once(api: Nodes) -> None:
     for name in ("shop", "blog"):
         team(api, name)
-        first = janitor.ensure(api.cluster(), Source(image=GOOD), name, NEVER)
+        first = janitor.ensure(api.cluster(), ObserverSection(image=GOOD), name, NEVER)
 
     def overtake(method: str, path: str) -> None:
         if method == "PATCH" and path.endswith(f"/deployments/{first}"):
@@ -64,7 +64,7 @@ def test_a_janitor_goes_when_its_last_two_teams_upgrade_at_once(api: Nodes) -> N
             del api.all("deployments")[first]["metadata"]["annotations"]["users.holdfast.dev/blog"]
 
     api.before = overtake
-    second = janitor.ensure(api.cluster(), Source(image=OTHER), "shop", NEVER)
+    second = janitor.ensure(api.cluster(), ObserverSection(image=OTHER), "shop", NEVER)
     assert [*api.all("deployments")] == [second]
 
 

@@ -6,7 +6,7 @@ import asyncio
 import json
 
 from holdfast.observer.agent import probes, server
-from holdfast.observer.agent.runs import Runs
+from holdfast.observer.agent.runs import AgentRuns
 from holdfast.observer.plan import ProbePlan, StoreProbe
 from holdfast.plugin.probe import LedgerProbe, Result
 from support.tests.observer.test_blocking import until
@@ -27,7 +27,7 @@ def test_a_skipped_attempt_does_not_count_as_hanging(tmp_path, monkeypatch):
         return Result("unsent")
 
     async def story():
-        run = started(Runs(tmp_path), monkeypatch, attempt)
+        run = started(AgentRuns(tmp_path), monkeypatch, attempt)
         await until(lambda: len(made) > 3)
         run.stop()
         await until(lambda: not run.running)
@@ -38,7 +38,7 @@ def test_a_skipped_attempt_does_not_count_as_hanging(tmp_path, monkeypatch):
 
 def test_the_janitor_must_retry_while_a_write_could_undo_the_cleanup(tmp_path, monkeypatch):
     async def story():
-        begun, gate, runs = asyncio.Event(), asyncio.Event(), Runs(tmp_path)
+        begun, gate, runs = asyncio.Event(), asyncio.Event(), AgentRuns(tmp_path)
 
         async def attempt(*_):
             begun.set()
@@ -46,7 +46,7 @@ def test_the_janitor_must_retry_while_a_write_could_undo_the_cleanup(tmp_path, m
             return Result("ok")
 
         async def stop():
-            status, *_, body = await agent.answer("POST /stop", b'{"of": "dead"}')
+            status, *_, body = await agent.handle_request("POST /stop", b'{"of": "dead"}')
             return status, json.loads(body)["left"]
 
         run = started(runs, monkeypatch, attempt, [{"kind": "dns", "host": "127.0.0.1", "within": HUNG_S}])

@@ -8,20 +8,20 @@ import time
 from collections import deque
 from typing import Any
 
-from holdfast.observer.agent.queries import ask
-from holdfast.observer.agent.web import Line, exchange
-from holdfast_lab.secret_values import missing
-from support.tests.fakes.observers_fakes import http, played
+from holdfast.observer.agent.queries import run_query
+from holdfast.observer.agent.web import StreamPair, exchange
+from holdfast_lab.secret_values import generate_missing
+from support.tests.fakes.observers_fakes import http, run_with_server
 
-MADE = missing({"ca": {"crt": "authority"}, "own": {"leaf": {"name": "door", "for": ["server"]}}}, {}, "test")
+MADE = generate_missing({"ca": {"crt": "authority"}, "own": {"leaf": {"name": "door", "for": ["server"]}}}, {}, "test")
 DOOR = {"certificate": MADE["own"]["tls.crt"], "key": MADE["own"]["tls.key"]}
 
 
 async def called_as(name: str) -> tuple[dict[str, Any], dict[str, Any]]:
-    place = await ask({"kind": "listen", "seconds": 10, "towards": "127.0.0.1", "tls": DOOR, "json": {"a": 1}})
+    place = await run_query({"kind": "listen", "seconds": 10, "towards": "127.0.0.1", "tls": DOOR, "json": {"a": 1}})
     url, tls = f"https://{place['address']}:{place['port']}/in", {"authority": MADE["ca"]["crt"], "name": name}
-    answer = await ask({"kind": "http", "url": url, "method": "POST", "text": "{broken", "tls": tls})
-    return answer, await ask({"kind": "heard", "port": place["port"]})
+    answer = await run_query({"kind": "http", "url": url, "method": "POST", "text": "{broken", "tls": tls})
+    return answer, await run_query({"kind": "heard", "port": place["port"]})
 
 
 def test_a_verified_server_receives_the_request_unchanged() -> None:
@@ -45,10 +45,10 @@ def test_a_connection_is_reused_until_the_server_closes_it() -> None:
         await http(200, headers={"Connection": "close"})(reader, writer)
 
     async def story(port: int) -> list[int]:
-        kept = deque[Line]()
+        kept = deque[StreamPair]()
         return [(await exchange(f"http://127.0.0.1:{port}/", "GET", {}, None, 5, kept=kept)).status for _ in range(4)]
 
-    assert played(story, talk) == [200] * 4
+    assert run_with_server(story, talk) == [200] * 4
     assert len(connections) == 2
 
 
@@ -63,7 +63,7 @@ def test_a_datagram_is_sent_at_its_scheduled_time_and_answered() -> None:
     async def story(at: float) -> dict[str, Any]:
         line, _ = await asyncio.get_running_loop().create_datagram_endpoint(Echo, ("127.0.0.1", 0))
         host, port = line.get_extra_info("sockname")
-        answer = await ask({"kind": "udp", "host": host, "port": port, "message": "aGk=", "at": at})
+        answer = await run_query({"kind": "udp", "host": host, "port": port, "message": "aGk=", "at": at})
         line.close()
         return answer
 

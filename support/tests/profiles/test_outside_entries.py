@@ -27,7 +27,7 @@ def test_an_external_store_has_no_pods_and_a_default_port(tmp_path: Path) -> Non
     profile = loaded(tmp_path, external={"host": "Orders.Example.org"}, fail_over=["move", "--port", 5432])
     entry = profile.stores["orders"]
     assert (str(entry.external), entry.fail_over) == (f"{HOST}:5432", ["move", "--port", "5432"])
-    assert (profile.entries, list(profile.outside), entry.services) == ({}, ["orders"], {})
+    assert (profile.entries, list(profile.external_stores), entry.services) == ({}, ["orders"], {})
     assert "move" not in repr(profile)
 
 
@@ -83,7 +83,7 @@ def test_a_kind_must_declare_support_for_external_stores() -> None:
 
 
 def test_what_needs_pods_is_skipped_with_the_reason(tmp_path: Path) -> None:
-    lacking = loaded(tmp_path).lacking
+    lacking = loaded(tmp_path).unmet_need
     needs = ["postgres.failover", "postgres.no_failover", "postgres.replication", "postgres.pods", "database.failover"]
     assert {lacking(need) for need in needs} == {NO_PODS}
     assert lacking("postgres.external") == ""
@@ -93,10 +93,10 @@ def test_what_needs_pods_is_skipped_with_the_reason(tmp_path: Path) -> None:
 @pytest.mark.parametrize(("key", "writes", "fails"), [("", 0, 0), ("test_data", 1, 0), ("fail_over", 1, 1)])
 def test_each_opt_in_allows_only_what_it_names(tmp_path: Path, key: str, writes: int, fails: int) -> None:
     profile = loaded(tmp_path, {"allow": {key: {HOST.upper(): WHY}}} if key else {}, fail_over=["move"])
-    assert (not profile.allow.why_no_test_data(HOST), not profile.lacking("postgres.fail_over")) == (writes, fails)
+    assert (not profile.allow.why_no_test_data(HOST), not profile.unmet_need("postgres.fail_over")) == (writes, fails)
     assert profile.allow.why_no_test_data("other.example.org")
 
 
 def test_a_store_that_is_only_queried_needs_no_fault_permissions(tmp_path: Path) -> None:
-    assert rbac.uses_promised(loaded(tmp_path)) == [rbac.ALWAYS]
-    assert "faults" in rbac.uses_promised(loaded(tmp_path, fail_over=["move"]))
+    assert rbac.groups_for_profile(loaded(tmp_path)) == [rbac.BASE_GROUP]
+    assert "faults" in rbac.groups_for_profile(loaded(tmp_path, fail_over=["move"]))

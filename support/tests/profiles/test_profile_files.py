@@ -14,7 +14,7 @@ from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.paths import project_dir
 from holdfast.kube.kinds import kind_of
 from holdfast.profiles import Profile, load_profile, profile_names
-from holdfast.profiles.differences import BY_HOST, Allow, Lacks
+from holdfast.profiles.overrides import PER_HOST_OPT_INS, Allow, Lacks
 from support.tests.patience import cpu_seconds
 
 SITE = """\
@@ -50,7 +50,7 @@ def refused(content: str | bytes) -> str:
 
 @pytest.mark.parametrize("word", ['"no"', "no", "No.", "false", "'off'", "yes", "true", "0", "'0'", '" "', ""])
 def test_yes_or_no_is_rejected_as_a_reason(word: str) -> None:
-    keys = [f"{key}:\n    db.example.org" if key in BY_HOST else key for key in Allow.model_fields]
+    keys = [f"{key}:\n    db.example.org" if key in PER_HOST_OPT_INS else key for key in Allow.model_fields]
     places = [f"allow:\n  {key}: " for key in keys] + [f"lacks:\n  {key}: " for key in Lacks.model_fields]
     assert [place for place in places if "write a reason in words" not in refused(SITE + place + word)] == []
 
@@ -58,7 +58,7 @@ def test_yes_or_no_is_rejected_as_a_reason(word: str) -> None:
 @pytest.mark.parametrize("words", ["not allowed", "Forbidden", "No, this is production", "no data loss", "n/a"])
 def test_a_denial_is_rejected_under_allow_but_accepted_under_lacks(words: str) -> None:
     assert "write a reason in words" in refused(f"{SITE}allow:\n  data_loss: {words}")
-    assert loaded(f"{SITE}lacks:\n  exec: {words}").lacking("exec") == f"not possible here: {words}"
+    assert loaded(f"{SITE}lacks:\n  exec: {words}").unmet_need("exec") == f"not possible here: {words}"
 
 
 @pytest.mark.parametrize("words", ["${WHY}", "$WHY", "$(WHY)", "{{ .Values.why }}", "<reason>", "TODO"])
@@ -125,8 +125,8 @@ def test_a_body_is_sent_as_it_was_typed(typed: str, sent: object) -> None:
 @pytest.mark.parametrize("word", ["no", '"no"', "off", "false"])
 def test_a_switch_of_a_system_is_off(word: str) -> None:
     shop = (project_dir() / "support/holdfast_examples/jewelry_shop/profile.yaml").read_text()
-    assert not loaded(shop).lacking("own.receipts")
-    assert loaded(shop.replace("  receipts: true", f"  receipts: {word}")).lacking("own.receipts")
+    assert not loaded(shop).unmet_need("own.receipts")
+    assert loaded(shop.replace("  receipts: true", f"  receipts: {word}")).unmet_need("own.receipts")
 
 
 def test_a_percentage_needs_no_space() -> None:
@@ -255,7 +255,7 @@ def test_many_entries_take_linear_time() -> None:
 
 def test_own_flags_use_their_defaults_and_skip_with_their_description() -> None:
     shop = (project_dir() / "support/holdfast_examples/jewelry_shop/profile.yaml").read_text()
-    assert ("platform_api" in shop, loaded(shop).lacking("own.platform_api")) == (False, "")
-    told = loaded(shop.replace("  receipts: true", "  receipts: false")).lacking("own.receipts")
+    assert ("platform_api" in shop, loaded(shop).unmet_need("own.platform_api")) == (False, "")
+    told = loaded(shop.replace("  receipts: true", "  receipts: false")).unmet_need("own.receipts")
     assert told.startswith("runs only where receipts are created in the background")
     assert told.endswith("(profile key own.receipts)")

@@ -44,7 +44,7 @@ def test_an_unreadable_value_is_refused_by_name(name: str, value: str) -> None:
     ("patience", "usual", "pace"), [("1", 50, 50), ("2", 50, 25), ("20", 50, 10), ("2", 5, 5), ("0.5", 20, 20)]
 )
 def test_request_rates_are_lower_on_a_slow_machine(patience: str, usual: float, pace: float) -> None:
-    assert settings_from({"HOLDFAST_PATIENCE": patience}).pace(usual) == pace
+    assert settings_from({"HOLDFAST_PATIENCE": patience}).scale_rate(usual) == pace
 
 
 def test_patience_scales_every_limit() -> None:
@@ -88,8 +88,8 @@ def test_ten_lines_describe_a_database(tmp_path: Path) -> None:
     profile = load_profile(written(tmp_path, ORDERS))
     assert list(profile.entries) == ["orders"]
     assert profile.entry("orders").services == {"orders-db": frozenset({5432})}
-    assert profile.lacking("postgres.patroni") == ""
-    assert profile.lacking("redis") == "the profile names no redis"
+    assert profile.unmet_need("postgres.patroni") == ""
+    assert profile.unmet_need("redis") == "the profile names no redis"
     with pytest.raises(ValueError, match='no "oven"; it has orders'):
         profile.entry("oven")
 

@@ -148,10 +148,10 @@ holdfast/commands/test/in_cluster.py:
 holdfast/runner/rbac.py:
   operations: .evict
   harmless: reads a field of that name
-holdfast/commands/uninstall/lingering.py:
+holdfast/commands/uninstall/stuck_namespace.py:
   operations: .delete
   mark: pods that are listed by their label
-holdfast/commands/uninstall/own.py:
+holdfast/commands/uninstall/team_objects.py:
   operations: .delete, .delete, .delete, .delete, .delete, .delete_all, .delete_all, .delete_all, delete
   mark: Removal.delete checks each object
   advice: names a checked object, or selects by the label
@@ -222,13 +222,13 @@ holdfast/stores/redis/kind.py:
 holdfast/stores/redis/memory.py:
   operations: SET
   random name: the scenario's ledger, or keys.unused_name
-holdfast/stores/redis/outside.py:
+holdfast/stores/redis/external.py:
   operations: .delete, SET
   random name: the scenario's ledger, or keys.unused_name
 holdfast/stores/redis/probe.py:
   operations: SET
   random name: the scenario's ledger, or keys.unused_name
-holdfast_examples/bud_stack/binding/accounts/rights.py:
+holdfast_examples/bud_stack/binding/accounts/authorization.py:
   operations: DELETE, DELETE, DELETE, DELETE
   random name: records that the scenario has created
 holdfast_examples/bud_stack/binding/accounts/sessions.py:
@@ -246,7 +246,7 @@ holdfast_examples/bud_stack/binding/health.py:
 holdfast_examples/bud_stack/binding/leftovers.py:
   operations: DELETE, DELETE, DELETE, DELETE, DELETE
   mark: a run id and a scenario's random part in a field of the record
-holdfast_examples/bud_stack/binding/questions/refused.py:
+holdfast_examples/bud_stack/binding/questions/invalid_inferences.py:
   operations: DELETE, UPDATE
   random name: records that the scenario has created
 holdfast_examples/bud_stack/binding/victims.py:
@@ -261,10 +261,10 @@ holdfast_examples/bud_stack/binding/work/operating.py:
 holdfast_examples/bud_stack/binding/work/targets.py:
   operations: .delete
   own place: the scenario's temporary namespace
-holdfast_examples/bud_stack/binding/work/troubles.py:
+holdfast_examples/bud_stack/binding/work/disruptions.py:
   operations: .delete
   own place: the scenario's temporary namespace
-holdfast_examples/bud_stack/binding/work/witnesses.py:
+holdfast_examples/bud_stack/binding/work/verification.py:
   operations: .delete
   own place: the scenario's temporary namespace
 holdfast_examples/hello_dd/binding/api.py:
@@ -294,7 +294,7 @@ holdfast_examples/persys_cloud/binding/engines.py:
 holdfast_examples/persys_cloud/binding/operating/leaks.py:
   operations: DELETE
   random name: records that the scenario has created
-holdfast_examples/persys_cloud/binding/operating/speed.py:
+holdfast_examples/persys_cloud/binding/operating/performance.py:
   operations: DELETE, DELETE, PUT
   random name: records that the scenario has created
 holdfast_examples/persys_cloud/binding/records.py:
@@ -303,7 +303,7 @@ holdfast_examples/persys_cloud/binding/records.py:
 holdfast_examples/persys_cloud/binding/victims.py:
   operations: .delete
   fault: the leader's entry, which the scheduler writes again
-holdfast_examples/persys_cloud/binding/workloads/mishaps.py:
+holdfast_examples/persys_cloud/binding/workloads/container_repairs.py:
   operations: .delete
   random name: records that the scenario has created
 holdfast_examples/persys_cloud/binding/workloads/ordering.py:

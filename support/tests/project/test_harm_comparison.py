@@ -4,8 +4,8 @@ import copy
 
 import pytest
 
-from holdfast.clusters.asleep import AWAKE_SIZE
-from holdfast_lab.delivery import STAMP
+from holdfast.clusters.asleep import FORMER_REPLICAS_ANNOTATION
+from holdfast_lab.delivery import MANIFESTS_ANNOTATION
 from support.tests.acceptance.harm.comparison import NEIGHBOUR, differences, excused, redelivered, states
 from support.tests.acceptance.harm.watch import may_inject
 
@@ -99,12 +99,14 @@ def test_an_autoscaler_may_resize_but_holdfast_may_not_keep_the_field():
 
 
 def test_only_other_manifests_excuse_a_whole_example():
-    old, new = ({"shop/namespaces/shop": {"metadata": {"annotations": {STAMP: stamp}}}} for stamp in "12")
+    old, new = (
+        {"shop/namespaces/shop": {"metadata": {"annotations": {MANIFESTS_ANNOTATION: stamp}}}} for stamp in "12"
+    )
     assert (redelivered(old, old), redelivered(old, new)) == ([], ["shop/*"])
 
 
 def test_an_example_may_be_put_to_sleep():
-    metadata = {"annotations": {AWAKE_SIZE: "2"}, "managedFields": owned("kubectl-patch")}
+    metadata = {"annotations": {FORMER_REPLICAS_ANNOTATION: "2"}, "managedFields": owned("kubectl-patch")}
     assert found(WEB, spec={"replicas": 0}, metadata=metadata) == []
 
 

@@ -238,7 +238,7 @@ def test_what_is_sent_to_a_pod_runs_there(
     pod = tmp_path_factory.mktemp("pod")
     (team / "secret.txt").touch()
     monkeypatch.chdir(team if of_team else shipped_dir())
-    with tarfile.open(fileobj=io.BytesIO(archives.packed(archives.suite("project", [])))) as archive:
+    with tarfile.open(fileobj=io.BytesIO(archives.pack_archive(archives.runner_files("project", [])))) as archive:
         archive.extractall(pod)
     code, text = run("behave --dry-run --tags @smoke", cwd=pod / "project", PYTHONPATH=str(pod / archives.PACKAGES))
     assert (code, "A website under" in text, "Our own promises" in text) == (ExitCode.OK, True, of_team), text

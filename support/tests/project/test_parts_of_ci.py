@@ -30,4 +30,4 @@ def test_the_part_with_the_most_changed_lines_is_chosen(changed: dict[str, objec
 
 
 def test_every_system_but_the_shop_is_a_part() -> None:
-    assert {*SYSTEMS, "jewelry-shop"} == set(systems.known())
+    assert {*SYSTEMS, "jewelry-shop"} == set(systems.system_names())

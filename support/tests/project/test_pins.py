@@ -27,7 +27,7 @@ def test_every_pin_that_is_gone_is_named_although_the_client_stops_at_the_first(
         if {"b", "e"} & set(some):
             raise CommandFailed(["uv"], 1, "not found")
 
-    assert [told.partition(":")[0] for told in pins.gone_among(list("abcde"), resolve)] == ["b", "e"]
+    assert [told.partition(":")[0] for told in pins.find_unavailable_pins(list("abcde"), resolve)] == ["b", "e"]
 
 
 def test_the_images_of_the_shop_count_for_the_first_command():

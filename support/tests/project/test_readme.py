@@ -20,10 +20,10 @@ from holdfast import cli
 from holdfast.base.errors import ExitCode
 from holdfast.base.paths import project_dir
 from holdfast.profiles import load_profile
-from holdfast.runner.tags import refuse_unknown_tags
+from holdfast.runner.tags import validate_tags
 from holdfast.verdicts.attempts import Lateness
 from holdfast.verdicts.downtime import Downtime
-from holdfast.verdicts.verdict import NEEDED, Evidence, judge
+from holdfast.verdicts.verdict import MIN_SUCCESSES, MeasurementEvidence, judge
 from holdfast_lab import systems
 from support.tests import profile_reference
 from support.tests.acceptance import first_report
@@ -140,7 +140,7 @@ def test_every_command_shown_is_understood() -> None:
             if len(words) > 1:  # one word alone names a command, and is checked below
                 cli._parse(words)  # ends the program when it does not know a word
         else:
-            refuse_unknown_tags(setup_parser().parse_args(words).tags or [])
+            validate_tags(setup_parser().parse_args(words).tags or [])
 
 
 def test_the_commands_shown_are_those_of_the_program() -> None:
@@ -163,7 +163,9 @@ def test_every_profile_shown_can_be_read(tmp_path: Path) -> None:
 
 def test_every_key_of_a_profile_is_explained_as_the_model_has_it() -> None:
     text = (DOCS / "profile-reference.md").read_text()
-    assert text == profile_reference.renewed(text), "python -m support.tests.profile_reference writes it anew"
+    assert text == profile_reference.with_regenerated_tables(text), (
+        "python -m support.tests.profile_reference writes it anew"
+    )
 
 
 def test_the_table_of_the_ledger_is_the_one_that_the_reference_system_makes() -> None:
@@ -189,7 +191,7 @@ def test_every_variable_shown_is_read_by_something() -> None:
 
 def test_the_answers_shown_are_those_of_a_run() -> None:
     text = FIRST.read_text() + (DOCS / "results.md").read_text()
-    good = Evidence(NEEDED, NEEDED, Lateness(), 0.05)
+    good = MeasurementEvidence(MIN_SUCCESSES, MIN_SUCCESSES, Lateness(), 0.05)
     for lower, upper in re.findall(r"away for ([\d.]+) to ([\d.]+) s", text):
         assert judge(Downtime(float(lower), float(upper), [], 0), 30, good).reason in text
     owner = re.search(r"^(.+): away for ", text, re.MULTILINE)
@@ -215,4 +217,4 @@ def test_the_workflow_runs_every_system_with_valid_arguments() -> None:
     (choice,) = (step["with"]["args"] for step in job["steps"] if step.get("uses") == "./.github/actions/holdfast")
     on_request, at_night = re.findall(r"(?:&&|\|\|) '([^']+)'", choice)
     for words in (on_request, at_night):
-        refuse_unknown_tags(setup_parser().parse_args(shlex.split(words)).tags)
+        validate_tags(setup_parser().parse_args(shlex.split(words)).tags)

@@ -6,10 +6,10 @@ import shlex
 import pytest
 import yaml
 
-from holdfast.base.catalogue import document
+from holdfast.base.catalogue import document_items
 from holdfast.base.paths import examples_dir
-from holdfast.runner.reading.selection import settings_of
-from holdfast_examples.common.tests.shut_doors import published, scenarios, shut_for
+from holdfast.runner.reading.selection import parse_behave_config
+from holdfast_examples.common.tests.scenario_coverage import published, scenarios, unmet_needs
 from support.tests.profile_reference import readme_of
 
 SYSTEMS = ["bud-stack", "hello-dd", "jewelry-shop", "persys-cloud", "svetu"]
@@ -17,7 +17,7 @@ FAULT_TAGS = {"disruptive", "destructive"}
 
 
 def selected(system, *arguments):
-    expression = settings_of(arguments).tag_expression
+    expression = parse_behave_config(arguments).tag_expression
     return [tags for _, tags in scenarios(system) if expression.check(tags)]
 
 
@@ -32,7 +32,7 @@ def test_the_readme_starts_with_the_scripts_and_tags_of_the_catalogue(system):
     for script, command, *_ in table_rows(system):
         if tag := re.search(rf"@({system}\.[\w-]+)", command):
             in_readme[tag[1]] = script.partition(",")[0].strip("`")
-    scripts = [part for part in document() if part.system == system and part.tag]
+    scripts = [part for part in document_items() if part.system == system and part.tag]
     assert scripts
     assert in_readme == {script.tag: re.split("[,;]", script.name)[0] for script in scripts}
 
@@ -49,7 +49,7 @@ def test_each_command_selects_as_many_scenarios_and_faults_as_the_readme_says(sy
 @pytest.mark.parametrize("system", SYSTEMS)
 def test_every_test_script_in_the_catalogue_has_a_tag(system):
     named, tagged = set(), set()
-    for part in document():
+    for part in document_items():
         if part.system == system:
             scripts = re.findall(r"make [\w-]+|[\w-]+\.(?:sh|js)\b|\btest_\w+\.py", part.name)
             (tagged if part.tag else named).update(scripts)
@@ -64,7 +64,7 @@ def test_the_script_for_a_whole_suite_selects_every_scenario(tag):
 
 
 def test_the_shops_smoke_has_every_scenario_of_its_eight_steps_and_no_fault():
-    steps = [part for part in document() if part.group == "Smoke steps"]
+    steps = [part for part in document_items() if part.group == "Smoke steps"]
     assert len(steps) == 8
     for step in steps:
         found = [tags for _, tags in scenarios("jewelry-shop") if tags.intersection(step.promises)]
@@ -77,8 +77,8 @@ def test_the_smoke_step_that_enters_pods_is_skipped_where_the_profile_forbids_it
     profile = published("jewelry-shop")
     strict = profile.model_copy(update={"lacks": profile.lacks.model_copy(update={key: "company policy"})})
     (tags,) = selected("jewelry-shop", "--tags=@JS-201")
-    assert shut_for(profile, tags) == set()
-    assert shut_for(strict, tags) == {key}
+    assert unmet_needs(profile, tags) == set()
+    assert unmet_needs(strict, tags) == {key}
 
 
 def test_no_template_for_a_real_deployment_switches_a_guard_off():

@@ -12,13 +12,13 @@ from functools import partial
 from pathlib import Path
 from types import SimpleNamespace
 
-from holdfast.base.catalogue import selections
+from holdfast.base.catalogue import promise_ids_by_tag
 from holdfast.base.feature_files import read
 from holdfast.report.labels import bare_name_of, history_id_of, name_of
 from holdfast.runner import shared_faults
-from holdfast.runner.order import is_chosen
-from holdfast.runner.reading.selection import choose_as_reported, settings_of
-from holdfast.runner.tags import spelt_out
+from holdfast.runner.order import is_scenario_selected
+from holdfast.runner.reading.selection import extend_name_filter, parse_behave_config
+from holdfast.runner.tags import expand_tag_aliases
 
 
 class Selector:
@@ -27,22 +27,24 @@ class Selector:
     def __init__(self, checkout):
         self.features = [read(file) for file in sorted(checkout.glob("features/**/*.feature"))]
         self.scenarios = [scenario for feature in self.features for scenario in feature.walk_scenarios()]
-        self._defaults = settings_of([])
+        self._defaults = parse_behave_config([])
 
     def select(self, option, value):
         """Describes each selected scenario by its history id. A selection can leave out some of its steps."""
         config = copy.copy(self._defaults)
         config.name = [value] if option == "--name" else []
         config.tags = [value] if option == "--tags" else []
-        choose_as_reported(spelt_out(config), self.features)
+        extend_name_filter(expand_tag_aliases(config), self.features)
         named = [scenario for scenario in self.scenarios if scenario.should_run_with_name_select(config)]
-        copies = [copy.copy(scenario) for scenario in named if is_chosen(scenario, config)]
+        copies = [copy.copy(scenario) for scenario in named if is_scenario_selected(scenario, config)]
         for scenario in copies:
             # behave's own method would also change the steps, which the copies share.
             scenario.mark_skipped = partial(setattr, scenario, "should_skip", True)
         with contextlib.redirect_stdout(io.StringIO()):
-            shared_faults.divide([SimpleNamespace(walk_scenarios=lambda: copies)], config)
-        return {history_id_of(scenario): describe(scenario) for scenario in copies if is_chosen(scenario, config)}
+            shared_faults.assign_steps_to_promises([SimpleNamespace(walk_scenarios=lambda: copies)], config)
+        return {
+            history_id_of(scenario): describe(scenario) for scenario in copies if is_scenario_selected(scenario, config)
+        }
 
 
 def describe(scenario):
@@ -57,7 +59,7 @@ def describe(scenario):
 def record(checkout):
     """Returns what every tag and every scenario name selects."""
     selector = Selector(checkout)
-    tags = set(selections())
+    tags = set(promise_ids_by_tag())
     for scenario in selector.scenarios:
         tags.update(scenario.effective_tags)
     names = {re.escape(bare_name_of(scenario)) for scenario in selector.scenarios}

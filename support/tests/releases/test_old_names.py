@@ -10,11 +10,11 @@ import pytest
 from holdfast import cli
 from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.feature_files import read
-from holdfast.base.releases import table
+from holdfast.base.releases import upgrade_table
 from holdfast.clusters import choice
 from holdfast.runner import formatter_setup, tags
 from holdfast.runner.reading import selection
-from holdfast_lab.commands import own_platform
+from holdfast_lab.commands import local_platform
 from support.tests.releases.frozen import CHECKOUT, known, python
 
 
@@ -26,14 +26,14 @@ def test_every_command_with_every_option_parses(release: Path) -> None:
 
 def test_every_tag_is_known(release: Path) -> None:
     words = [*known(release)["tags"], *known(release)["selections"]]
-    tags.refuse_unknown_tags([" or ".join(f"@{word}" for word in words)])
+    tags.validate_tags([" or ".join(f"@{word}" for word in words)])
 
 
 def test_an_old_tag_is_todays_need_and_selects_both_spellings(tmp_path: Path) -> None:
     (file := tmp_path / "a.feature").write_text("@needs.fences\nFeature: A\n  @needs.jobs\n  Scenario: B\n")
     written = read(file).scenarios[0].effective_tags
     assert [tag.name for tag in tags.needs(written)] == ["needs.network_policies", "needs.own.jobs"]
-    chosen = selection.settings_of(["--tags", "@needs.fences"]).tag_expression
+    chosen = selection.parse_behave_config(["--tags", "@needs.fences"]).tag_expression
     assert [chosen.check(tag_set) for tag_set in (written, {"needs.network_policies"}, {"smoke"})] == [
         True,
         True,
@@ -43,19 +43,19 @@ def test_an_old_tag_is_todays_need_and_selects_both_spellings(tmp_path: Path) ->
 
 def test_a_retired_promise_says_why_it_selects_nothing() -> None:
     with pytest.raises(Refusal, match="@JS-1202 selects nothing any more: a diagnosis"):
-        tags.refuse_unknown_tags(["@JS-1202"])
+        tags.validate_tags(["@JS-1202"])
 
 
 @pytest.mark.parametrize("line", ["", ":12"])
 def test_a_moved_feature_is_reported_with_its_new_path(line: str) -> None:
     with pytest.raises(Refusal, match=r"moved to features/jewelry-shop/selling/sign_in\.feature"):
-        selection.refuse_mistakes([f"features/jewelry-shop/sign_in.feature{line}"])
+        selection.validate_arguments([f"features/jewelry-shop/sign_in.feature{line}"])
 
 
 def test_the_new_places_exist(first: Path) -> None:
     old = {str(file.relative_to(first)) for file in first.glob("features/*/*.feature")}
-    assert old - set(table("features")) == {"features/jewelry-shop/verdict_and_diagnosis.feature"}  # retired
-    assert all((CHECKOUT / path).is_file() for new in table("features").values() for path in new.split(" and "))
+    assert old - set(upgrade_table("features")) == {"features/jewelry-shop/verdict_and_diagnosis.feature"}  # retired
+    assert all((CHECKOUT / path).is_file() for new in upgrade_table("features").values() for path in new.split(" and "))
 
 
 def test_no_feature_has_moved_since_15a9604(old: Path) -> None:
@@ -67,15 +67,17 @@ def test_auto_is_the_own_cluster_unless_a_kubeconfig_is_named_for_holdfast(tmp_p
         "current-context: a\ncontexts: [{name: a, context: {cluster: a, user: a}}]\n"
         "clusters: [{name: a, cluster: {server: 'https://cluster.invalid'}}]\nusers: [{name: a, user: {token: t}}]\n"
     )
-    assert choice.chosen().platform.name == "existing"  # without variables, as in 15a9604
+    assert choice.choose_cluster().platform.name == "existing"  # without variables, as in 15a9604
     os.environ["HOLDFAST_PLATFORM"] = "auto"
-    assert choice.chosen().platform.name == own_platform().name == "embedded"
+    assert choice.choose_cluster().platform.name == local_platform().name == "embedded"
     os.environ["HOLDFAST_KUBECONFIG"] = str(tmp_path / "kubeconfig")
-    assert choice.chosen().platform.name == "existing"
+    assert choice.choose_cluster().platform.name == "existing"
 
 
 def test_the_old_name_of_the_formatter_may_write_from_several_processes() -> None:
-    config = selection.settings_of(["-f", "support.evidence.formatter:HoldfastFormatter", "-o", "a", "-f", "json"])
+    config = selection.parse_behave_config(
+        ["-f", "support.evidence.formatter:HoldfastFormatter", "-o", "a", "-f", "json"]
+    )
     assert formatter_setup.single_process_formatters(config) == ["json"]
 
 

@@ -16,9 +16,9 @@ from behave.userdata import UserData
 from holdfast.base.feature_files import read
 from holdfast.report.labels import description_of, history_id_of
 from holdfast.runner import earlier_selections, rerun, shared_faults
-from holdfast.runner.order import harm_of, is_chosen
-from holdfast.runner.reading.selection import choose_as_reported, settings_of
-from holdfast.runner.tags import spelt_out
+from holdfast.runner.order import disruption_level_of, is_scenario_selected
+from holdfast.runner.reading.selection import extend_name_filter, parse_behave_config
+from holdfast.runner.tags import expand_tag_aliases
 from support.tests.releases.frozen import CHECKOUT, unpack
 
 RESTART, READ_BACK = "every database is restarted", "has confirmed is still there"
@@ -41,22 +41,22 @@ def then(tmp_path_factory: pytest.TempPathFactory) -> list[Any]:
 @pytest.fixture(scope="module")
 def select() -> Any:
     """Today's scenarios as a run with these names or tags has them."""
-    today, usual = general(CHECKOUT), settings_of([])
+    today, usual = general(CHECKOUT), parse_behave_config([])
 
     def chosen(*names: str, tags: str = "") -> list[Any]:
         config = copy.copy(usual)
         config.name, config.tags = list(names), [tags]
-        choose_as_reported(spelt_out(config) if tags else config, ())
+        extend_name_filter(expand_tag_aliases(config) if tags else config, ())
         some = [copy.copy(scenario) for scenario in today if scenario.should_run_with_name_select(config)]
         for scenario in some:
             scenario.mark_skipped = lambda scenario=scenario: setattr(
                 scenario, "should_skip", True
             )  # behave's changes the shared steps
-        shared_faults.divide([SimpleNamespace(walk_scenarios=lambda: some)], config)
+        shared_faults.assign_steps_to_promises([SimpleNamespace(walk_scenarios=lambda: some)], config)
         return [
             scenario
             for scenario in some
-            if is_chosen(scenario, config) and not {f"needs.{g}" for g in GATES} & scenario.effective_tags
+            if is_scenario_selected(scenario, config) and not {f"needs.{g}" for g in GATES} & scenario.effective_tags
         ]
 
     return chosen
@@ -69,7 +69,7 @@ def steps(scenarios: list[Any], kind: str) -> set[str]:
 
 
 def faults(scenarios: list[Any]) -> set[str]:
-    return steps([scenario for scenario in scenarios if harm_of(scenario.effective_tags)], "when")
+    return steps([scenario for scenario in scenarios if disruption_level_of(scenario.effective_tags)], "when")
 
 
 def checks(scenarios: list[Any]) -> set[str]:
@@ -88,7 +88,7 @@ def fragments(scenarios: list[Any]) -> set[str]:
 
 
 def test_the_table_has_the_names_of_that_release(then: list[Any]) -> None:
-    assert {*earlier_selections._earlier()["names"]} == {*map(title, then)}
+    assert {*earlier_selections._load_old_release()["names"]} == {*map(title, then)}
 
 
 def test_a_whole_name_does_and_checks_what_it_did(then: list[Any], select: Any) -> None:
@@ -99,7 +99,7 @@ def test_a_whole_name_does_and_checks_what_it_did(then: list[Any], select: Any) 
 
 
 def test_every_fragment_of_a_name_has_the_same_faults_and_loses_no_check(then: list[Any], select: Any) -> None:
-    for name in fragments([scenario for scenario in then if harm_of(scenario.effective_tags)]):
+    for name in fragments([scenario for scenario in then if disruption_level_of(scenario.effective_tags)]):
         before = [scenario for scenario in then if name in title(scenario) and "nightly" not in scenario.effective_tags]
         now = select(name)
         assert faults(now) == faults(before), name
@@ -151,9 +151,9 @@ def test_a_rerun_injects_the_same_faults_as_the_first_run(
     select: Any, monkeypatch: pytest.MonkeyPatch, name: str, outages: set[str]
 ) -> None:
     red = {history_id_of(scenario): {"description": description_of(scenario)} for scenario in select(name)}
-    monkeypatch.setattr(rerun, "red_results", lambda _: red)
+    monkeypatch.setattr(rerun, "read_failed_results", lambda _: red)
     again = select()
-    rerun.leave_out(
+    rerun.deselect_finished(
         [SimpleNamespace(walk_scenarios=lambda: again)], SimpleNamespace(userdata=UserData(only_failed="yes"))
     )
     assert steps([scenario for scenario in again if not scenario.should_skip], "when") == {

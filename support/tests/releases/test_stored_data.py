@@ -20,10 +20,10 @@ from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.feature_files import read
 from holdfast.faults import intents
 from holdfast.profiles import load_profile
-from holdfast.report.changes import compare_and_keep
+from holdfast.report.changes import compare_and_store
 from holdfast.report.verdict import read_results
 from holdfast.runner import rerun
-from holdfast.runner.conclusion import conclude
+from holdfast.runner.conclusion import finalize_run
 from holdfast.runner.reading import selection
 from support.tests.fakes.small_api import small_api
 from support.tests.releases.frozen import CHECKOUT, installed, known, unpack
@@ -86,7 +86,7 @@ def test_what_format_1_forbade_stays_forbidden_and_nothing_is_dropped_silently(
         expected={"JS-503": {"verdict": "fails", "reason": "known", "until": "2030-01-31"}},
     )
     profile = load_profile(name)
-    lacking = [bool(profile.lacking(need)) for need in ("destructive", "network_policies", "own.jobs", "exec")]
+    lacking = [bool(profile.unmet_need(need)) for need in ("destructive", "network_policies", "own.jobs", "exec")]
     assert lacking == [True, True, True, False]
     assert (profile.cluster.fingerprint, profile.site.scheme, profile.site.entrance) == ("abc", "https", "edge")
     assert profile.expected["JS-503"].reason == "known"
@@ -149,7 +149,7 @@ def test_results_and_history_make_a_report_and_a_catalogue(release: Path, wheel:
 def rerun_of(release: Path, features: Path) -> list[Any]:
     os.environ["HOLDFAST_RUN_DIR"] = str(release / RUN)
     found = [read(file) for file in sorted(features.rglob("*.feature"))]
-    rerun.leave_out(found, selection.settings_of(rerun.ARGUMENTS))
+    rerun.deselect_finished(found, selection.parse_behave_config(rerun.ARGUMENTS))
     return [scenario for feature in found for scenario in feature.walk_scenarios() if not scenario.should_skip]
 
 
@@ -167,7 +167,7 @@ def test_the_exports_of_92e8eda2_keep_their_keys_and_series(tmp_path: Path) -> N
     (unpack("92e8eda2", tmp_path) / "holdfast.yaml").touch()
     shutil.rmtree(tmp_path / "features")
     released = shutil.copytree(tmp_path / RUN, tmp_path / "released")
-    conclude(tmp_path / RUN)
+    finalize_run(tmp_path / RUN)
     before, after = (json.loads((run / "results.json").read_text()) for run in (released, tmp_path / RUN))
     for document in (before, after):  # result files have random names, and a later release adds promises
         document["checks"] = {check["id"]: check for check in document["checks"]}
@@ -186,9 +186,9 @@ def test_a_later_run_is_compared_with_the_stored_outcomes(name: str, tmp_path: P
         result = json.loads(file.read_text())
         status = "failed" if result["status"] == "passed" else result["status"]
         file.write_text(json.dumps(result | {"start": result.get("start", 0) + 3_600_000, "status": status}))
-    changes = compare_and_keep(tmp_path / RUN / "results")
-    assert (changes.trouble, changes.compared) == ("", len(stored))
-    assert {change.words.split()[0] for change in changes.found} == {"Newly"}
+    changes = compare_and_store(tmp_path / RUN / "results")
+    assert (changes.error, changes.compared) == ("", len(stored))
+    assert {change.message.split()[0] for change in changes.differences} == {"Newly"}
     kept = json.loads((tmp_path / "reports/latest/outcomes.json").read_text())["scenarios"]
     assert list(differences(stored, {key: outcomes[:1] for key, outcomes in kept.items()})) == []
 

@@ -14,7 +14,7 @@ import pytest
 from holdfast.base.errors import Unknown
 from holdfast.base.feature_files import read
 from holdfast.runner import vocabulary
-from holdfast_examples.common.binding.former_cells import mistakes_of
+from holdfast_examples.common.binding.mistake_tables import read_mistakes
 from support.tests.releases.frozen import CHECKOUT
 
 SYSTEMS = ("svetu", "persys-cloud", "bud-stack", "hello-dd")
@@ -39,7 +39,7 @@ def resolve(trial: Callable[..., object], table: Any) -> list[str]:
     found: list[str] = []
 
     def stop(*arguments: Any) -> None:
-        found.extend(mistakes_of(*arguments))
+        found.extend(read_mistakes(*arguments))
         raise Understood
 
     module = import_module(trial.__module__)

@@ -12,7 +12,7 @@ import pytest
 from holdfast import cli
 from holdfast.base.errors import ExitCode
 from holdfast.base.feature_files import read
-from holdfast.base.releases import table
+from holdfast.base.releases import upgrade_table
 from holdfast.commands.upgrade import upgrade
 from holdfast.old_names import module_today
 from holdfast.profiles import load_profile
@@ -95,7 +95,7 @@ def test_every_step_of_c1a437c_is_rewritten_to_an_existing_step_or_reported(firs
 
 
 def test_a_replacement_step_keeps_every_quantity() -> None:
-    for old, new in table("sentences").items():
+    for old, new in upgrade_table("sentences").items():
         amounts = set(re.findall(r"\{(limit|span|share|failed|number|rate|period|missing|total|price|tax)\}", old))
         assert all(f"{{{amount}}}" in " ".join(new) for amount in amounts), old
 

@@ -18,8 +18,8 @@ from holdfast.base.errors import Unknown
 from holdfast.base.limits import Limits
 from holdfast.base.waiting import SYSTEM_CLOCK
 from holdfast.checks import served
-from holdfast.checks.web.visitors import Visitors
-from holdfast.failover.writers import WayWriters
+from holdfast.checks.web.visitors import PageTraffic
+from holdfast.failover.writers import EndpointWriters
 from holdfast.faults.base import Injection
 from holdfast.observer.clock import ClockReading
 from holdfast.observer.run import ProbeRun
@@ -33,7 +33,12 @@ from holdfast.verdicts.recovery_budget import NOT_DERIVED
 
 RECORDINGS = Path(__file__).with_name("recordings")
 
-_TRAFFIC_CLASSES = {"Traffic": Traffic, "Visitors": Visitors, "WayWriters": WayWriters, "CacheWriters": CacheWriters}
+_TRAFFIC_CLASSES = {
+    "Traffic": Traffic,
+    "Visitors": PageTraffic,
+    "WayWriters": EndpointWriters,
+    "CacheWriters": CacheWriters,
+}
 _READ_S = 0.4  # the fake time that each read of the journal takes, so an additional read shows in the results
 _TIME_FIELDS = ("at", "planned", "start", "sent", "end")
 
@@ -131,7 +136,7 @@ class Replay:
         fault: Any = SimpleNamespace(kind="recorded", target="pod", seconds=self.scenario["fault_s"])
         incident = Incident(world, self.traffic, None)
         injection = Injection(fault, "", "", "recorded", "fault-1", "in-effect-1", "ended-1")
-        incident.injection, incident.bar = injection, NOT_DERIVED
+        incident.injection, incident.recovery_budget = injection, NOT_DERIVED
         incident.ends_early = bool(fault.seconds)
         world.things.put(Injector(world, MagicMock(), MagicMock(), {}, {}, [injection] if fault.seconds else []))
         world.incident = incident
@@ -150,7 +155,7 @@ class Replay:
             "verdict": verdict.kind,
             "bounds": [_rounded(measured.bounds.lower), _rounded(measured.bounds.upper)],
             "successes": [measured.evidence.confirmed_before, measured.evidence.confirmed_after],
-            "measured": [_rounded(self.traffic.run.journal.steady_since), _rounded(self.traffic.settled_until)],
+            "measured": [_rounded(self.traffic.run.journal.warm_up_ended_at), _rounded(self.traffic.settled_until)],
             "warm_up_ended": _rounded(self.warm_up_ended),
             "judged_at": _rounded(judged_at),
             "gave_up": self.traffic.given_up is not None,
@@ -162,19 +167,19 @@ class Replay:
         """Play the journal to its end, and return the statistics and the verdicts on errors, gaps and latency."""
         self.agent.skip_to(self.scenario["ended_at"])
         self.traffic.stop()
-        statistics = served.served(self.incident.world)
+        statistics = served.collect_statistics(self.incident.world)
         return {
-            "requests": [statistics.requests, statistics.everybody.requests],
-            "failed": [statistics.failed, statistics.everybody.failed],
+            "requests": [statistics.requests, statistics.all_requests.requests],
+            "failed": [statistics.failed, statistics.all_requests.failed],
             "gap": _rounded(statistics.gap),
             "p95": _rounded(statistics.p95),
-            "errors": {share: _verdict(served.turned_away_at_most(share), statistics) for share in (0, 1, 50)},
-            "gaps": {limit: _verdict(served.were_never_all_refused_for(limit), statistics) for limit in (0.1, 1, 10)},
+            "errors": {share: _verdict(served.has_error_rate_at_most(share), statistics) for share in (0, 1, 50)},
+            "gaps": {limit: _verdict(served.has_no_gap_longer_than(limit), statistics) for limit in (0.1, 1, 10)},
             "latency": {limit: _verdict(served.were_served_within(99, limit), statistics) for limit in (0.02, 1)},
         }
 
 
-def _verdict(matcher: Any, statistics: served.Served) -> str:
+def _verdict(matcher: Any, statistics: served.RequestStatistics) -> str:
     try:
         return "kept" if matcher.matches(statistics) else "broken"
     except Unknown:

@@ -1,7 +1,7 @@
 """The released functions that handle advice and errors as text keep working."""
 
 from holdfast.report.advice import Advice, Item, advice_of, advised, same_as, split
-from holdfast.report.outcome import NOT_JUDGED, findings, message_of, text_of
+from holdfast.report.outcome import INCONCLUSIVE_HEADLINE, findings, message_of, text_of
 
 _ADVICE = Advice(
     (Item("Add a budget.", "kubectl apply -f - <<'EOF'\nspec:\n  maxUnavailable: 1\nEOF"), Item("Add a node.")),
@@ -38,5 +38,5 @@ def test_the_other_functions_still_return_text():
     assert same_as("[a] Do.", "above").startswith("[a] ")
     assert same_as("Do.", "above") == ""
     assert text_of(OSError("gone")) == "OSError: gone"
-    assert message_of(OSError("gone")) == f"{NOT_JUDGED}\nOSError: gone"
+    assert message_of(OSError("gone")) == f"{INCONCLUSIVE_HEADLINE}\nOSError: gone"
     assert [line.split()[-1] for line in findings(["a"], ["b"])] == ["a", "b"]

@@ -15,7 +15,7 @@ import pytest
 
 from holdfast.base.errors import Refusal
 from holdfast.report import excerpt, first_page, outages, report
-from holdfast.report.outages import Failure, read_failures
+from holdfast.report.outages import FaultOutage, read_fault_outages
 from holdfast.report.summary import summary
 from holdfast.runner import lifecycle
 from holdfast.scenario.injection.injector import Injector
@@ -47,7 +47,7 @@ def built(tmp_path_factory: pytest.TempPathFactory) -> tuple[str, str]:
     write(folder / "results", "red", "failed", "red log " * 1000, stop=3, statusDetails={"message": TRACKER})
     first = first_page.render(run_with(replace(LOST, message=TRACKER)))
     with pytest.MonkeyPatch.context() as patch:
-        patch.setattr(excerpt, "copy", partial(excerpt.copy, room=20_000))
+        patch.setattr(excerpt, "copy_within_limit", partial(excerpt.copy_within_limit, max_bytes=20_000))
         how: dict[str, Any] = {"run_name": f'"{TRACKER}', "history": folder / "history", "first_page": first}
         text = report.build(folder / "results", folder / "index.html", **how).read_text()
     assert len(list((folder / "results").glob("*-attachment.txt"))) == 4
@@ -75,7 +75,7 @@ def test_a_large_run_keeps_every_scenario_and_the_evidence_of_the_red_ones(built
 def test_long_messages_and_charts_count_as_evidence(tmp_path: Path) -> None:
     long = {"statusDetails": {"message": "m" * 50_000, "trace": "t" * 50_000}, "descriptionHtml": "d" * 50_000}
     write(tmp_path / "results", "red", "failed", "", **long)
-    assert excerpt.copy(tmp_path / "results", tmp_path / "shown", room=10_000) == 1
+    assert excerpt.copy_within_limit(tmp_path / "results", tmp_path / "shown", max_bytes=10_000) == 1
     assert sum(file.stat().st_size for file in (tmp_path / "shown").iterdir()) < 2000
 
 
@@ -90,7 +90,7 @@ def test_a_report_that_fails_leaves_no_earlier_one_as_the_latest(
     assert not (tmp_path / "latest" / "index.html").exists()
 
 
-def failures(folder: Path, is_failing: Any, *, struck: bool = True) -> list[Failure]:
+def failures(folder: Path, is_failing: Any, *, struck: bool = True) -> list[FaultOutage]:
     """Return the outages of a release at second 5, at ten requests a second. `is_failing` picks the failed
     requests.
     """
@@ -103,7 +103,7 @@ def failures(folder: Path, is_failing: Any, *, struck: bool = True) -> list[Fail
     world = World(MagicMock(), "wb104")
     world.suite.cluster.mutations, world.suite.settings.keep = [], "none"
     world.traffic = Traffic(MagicMock(), "ledger", "look", journal)
-    world.things.put(Injector(world, MagicMock(), MagicMock(), {}, {}, struck=struck))
+    world.things.put(Injector(world, MagicMock(), MagicMock(), {}, {}, has_injected=struck))
     attached: list[dict[str, str]] = []
 
     def attach(name: str, value: object) -> None:
@@ -112,17 +112,17 @@ def failures(folder: Path, is_failing: Any, *, struck: bool = True) -> list[Fail
 
     with pytest.MonkeyPatch.context() as patch:
         patch.setattr(outages, "attach_json", attach)
-        lifecycle.finish(world, failed=False, abort=MagicMock())
+        lifecycle.finish_scenario(world, failed=False, abort=MagicMock())
     steps = [
         {"name": "When a new version is released"},
         {"name": "When x", "status": "skipped"},
     ]
     write(folder, "release", "failed", "", steps=steps, attachments=attached)
-    return read_failures(folder)
+    return read_fault_outages(folder)
 
 
-def rows(found: list[Failure]) -> list[str]:
-    return [f"{failure.what}: {outages.length_of(failure.outage)}" for failure in found]
+def rows(found: list[FaultOutage]) -> list[str]:
+    return [f"{failure.description}: {outages.format_outage_duration(failure.outage)}" for failure in found]
 
 
 def test_every_outage_of_a_release_is_on_the_first_page_and_in_the_summary(tmp_path: Path) -> None:
@@ -156,4 +156,4 @@ def test_traffic_without_a_fault_reports_no_outage(tmp_path: Path) -> None:
 
 
 def test_a_fault_without_traffic_is_reported_as_not_measured() -> None:
-    assert "no customers were observed through a failure" in page(replace(KEPT, harmful=True))
+    assert "no customers were observed through a failure" in page(replace(KEPT, is_disruptive=True))

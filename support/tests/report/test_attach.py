@@ -30,7 +30,7 @@ def shown(monkeypatch: pytest.MonkeyPatch) -> list[str]:
 def test_without_a_report_nothing_happens() -> None:
     attach.attach_text("name", "text")
     attach.attach_svg("name", "<svg/>")
-    attach.attach_figures([("a", "b", "c")])
+    attach.attach_measurements([("a", "b", "c")])
 
 
 def test_texts_and_json_are_redacted(attached: list[tuple[str, str, str]]) -> None:
@@ -56,7 +56,7 @@ def test_a_chart_is_attached_and_shown_without_its_secrets(
 def test_figures_are_a_table_of_escaped_and_redacted_cells(
     attached: list[tuple[str, str, str]], shown: list[str]
 ) -> None:
-    attach.attach_figures([("Down <for>", 21.4, "ttl 20 s"), ("Reads", 3, "password=hunter22")])
+    attach.attach_measurements([("Down <for>", 21.4, "ttl 20 s"), ("Reads", 3, "password=hunter22")])
     expected = "<td>Down &lt;for&gt;</td><td>21.4</td><td>ttl 20 s</td>"
     assert expected in attached[0][1]
     assert expected in shown[0]

@@ -12,10 +12,10 @@ from holdfast.base.paths import shipped_dir
 from holdfast.report import changes, first_page
 from holdfast.report.labels import description_of
 from holdfast.report.model import read_run
-from holdfast.report.outages import PublishedOutage, read_failures
+from holdfast.report.outages import PublishedOutage, read_fault_outages
 from holdfast.report.summary import summary
 from holdfast.runner.agreed_limits import apply_limits
-from holdfast.runner.conclusion import verdict_of
+from holdfast.runner.conclusion import read_run_verdict
 
 DAY = 86_400_000
 
@@ -53,14 +53,14 @@ def run(tmp_path, monkeypatch):
 
 
 def words(results):
-    return [change.words for change in changes.compare_and_keep(results).found]
+    return [change.message for change in changes.compare_and_store(results).differences]
 
 
 def test_a_promise_newly_broken_and_an_outage_that_grew_are_on_the_first_page_and_in_the_summary(run):
-    assert "not been run here before" in changes.compare_and_keep(run()).otherwise
+    assert "not been run here before" in changes.compare_and_store(run()).no_changes_message
     results = run("failed", (41.0, 41.1))
-    found, told = changes.compare_and_keep(results), read_run(results, verdict_of(results))
-    assert [change.words for change in found.found] == [
+    found, told = changes.compare_and_store(results), read_run(results, read_run_verdict(results))
+    assert [change.message for change in found.differences] == [
         "Newly broken (PG-102): Away for <too> long.",
         "Longer outage when the leader is killed: 41.00 to 41.10 s, last time 2.00 to 2.10 s",
     ]
@@ -68,16 +68,18 @@ def test_a_promise_newly_broken_and_an_outage_that_grew_are_on_the_first_page_an
     assert "Newly broken (PG-102): Away for &lt;too&gt; long." in page
     assert "Compared with 4 October 2024" in page
     assert "2 runs, 1 over the limit</small><small>before: 2.00 to 2.10 s" in page
-    assert "- Longer outage when" in summary(told, found.found)
-    assert words(results) == [change.words for change in found.found], "a report that is built again says the same"
+    assert "- Longer outage when" in summary(told, found.differences)
+    assert words(results) == [change.message for change in found.differences], (
+        "a report that is built again says the same"
+    )
     assert [line.split()[0] for line in words(run())] == ["Kept", "Shorter"]
 
 
 def test_a_failure_in_an_earlier_attempt_of_the_run_is_reported(run):
     red, results = run("failed", (41.0, 41.1)), run()
     (red / "a-result.json").rename(results / "b-result.json")
-    told = read_run(results, verdict_of(results))
-    page = first_page.render(told, changes.compare_and_keep(results))
+    told = read_run(results, read_run_verdict(results))
+    page = first_page.render(told, changes.compare_and_store(results))
     sentence = "1 check was red in an earlier attempt and run again, last on 5 October 2024, 00:00 UTC."
     assert sentence in page.partition("<section>")[0]
     assert sentence in summary(told)
@@ -89,8 +91,8 @@ def test_a_failure_in_an_earlier_attempt_of_the_run_is_reported(run):
 @pytest.mark.parametrize("away", [(2.4, 2.5), (1.0, 9.0), (2.0, None)])
 def test_a_difference_within_the_bounds_or_normal_variation_is_no_change(run, away):
     words(run())
-    found = changes.compare_and_keep(run(away=away))
-    assert (found.found, found.otherwise.split(":")[0]) == ([], "Nothing")
+    found = changes.compare_and_store(run(away=away))
+    assert (found.differences, found.no_changes_message.split(":")[0]) == ([], "Nothing")
 
 
 def test_each_endpoint_is_compared_with_itself(run):
@@ -120,7 +122,7 @@ def test_an_outage_from_an_earlier_release_counts_unless_it_was_inconclusive(run
 
 
 def trends(results):
-    found = changes.compare_and_keep(results).trends(read_failures(results))
+    found = changes.compare_and_store(results).trends(read_fault_outages(results))
     return [[(point.outage.least, point.outage.promised) for point in points] for points in found]
 
 
@@ -162,14 +164,14 @@ def test_other_targets_scenarios_and_skips_do_not_change_the_baseline(run):
 def test_a_file_that_cannot_be_read_is_named_and_left_alone(run, tmp_path, text):
     (tmp_path / "latest").mkdir()
     (file := tmp_path / "latest" / changes.FILE).write_text(text)
-    assert "Delete it" in changes.compare_and_keep(run()).otherwise
+    assert "Delete it" in changes.compare_and_store(run()).no_changes_message
     assert file.read_text() == text
 
 
 def test_a_limit_that_the_profile_has_changed_stands_beside_its_promise(run):
     file = run("failed") / "a-result.json"
     file.write_text(json.dumps(json.loads(file.read_text()) | {"description": agreed_description()}))
-    page = first_page.render(read_run(file.parent, verdict_of(file.parent)))
+    page = first_page.render(read_run(file.parent, read_run_verdict(file.parent)))
     assert "Agreed here: 1 second instead of 30 seconds." in page
 
 

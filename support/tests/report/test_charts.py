@@ -16,12 +16,12 @@ from holdfast.report.charts import (
     FAIL,
     INFO,
     OK,
-    Bounds,
+    ChartInterval,
+    ChartOutage,
     ChartPoint,
     ChartSeries,
     FailoverChart,
-    Span,
-    _brackets,
+    _duration_brackets,
     _merge_equal_outcomes,
     _time_range,
     failover_chart,
@@ -39,9 +39,9 @@ CHART = FailoverChart(
     series=[ChartSeries("sales <at> the entrance", points(20, (0.3, 21.7))), ChartSeries("reads", points(20, (0, 0)))],
     fault="holdfast-2 loses power",
     fault_until=40.0,
-    bounds=[Bounds("away", Span(0.3, 21.7), Span(-0.2, 21.9), "21.40 to 22.10 s")],
+    bounds=[ChartOutage("away", ChartInterval(0.3, 21.7), ChartInterval(-0.2, 21.9), "21.40 to 22.10 s")],
     limit=30,
-    bar=29,
+    allowed_by_settings=29,
     leader_before="db-0",
     leader_after="db-2",
     marks=[(20.4, "db-2 takes over")],
@@ -79,9 +79,9 @@ def test_bounds_limit_and_bar_are_labelled_lengths(svg: str) -> None:
 
 
 def test_limit_and_bar_are_measured_from_the_last_success_like_the_upper_bound() -> None:
-    spans = {name: span for name, _, span, _ in _brackets(CHART)}
-    assert spans["promised at most"] == Span(-0.2, 29.8)
-    assert spans["its settings allow"] == Span(-0.2, 28.8)
+    spans = {name: span for name, _, span, _ in _duration_brackets(CHART)}
+    assert spans["promised at most"] == ChartInterval(-0.2, 29.8)
+    assert spans["its settings allow"] == ChartInterval(-0.2, 28.8)
 
 
 def test_the_axis_ends_soon_after_what_happened() -> None:
@@ -133,7 +133,11 @@ def test_equal_outcomes_are_merged_but_not_across_a_gap() -> None:
         FailoverChart(title="Nothing was seen", series=[ChartSeries("sales", [])], fault="cut off"),
         FailoverChart(title="One attempt", series=[ChartSeries("sales", [ChartPoint(1, FAIL, 0)])], fault="cut off"),
         FailoverChart(
-            title="No probes", series=[], fault="cut off", limit=30, bounds=[Bounds("away", Span(0, 0), Span(0, 3), "")]
+            title="No probes",
+            series=[],
+            fault="cut off",
+            limit=30,
+            bounds=[ChartOutage("away", ChartInterval(0, 0), ChartInterval(0, 3), "")],
         ),
         FailoverChart(title="No outage", series=[ChartSeries("sales", points(5, (0, 0)))], fault="deleted", limit=30),
     ],

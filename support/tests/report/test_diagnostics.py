@@ -7,7 +7,7 @@ from typing import Any
 
 from holdfast.kube.errors import ApiError, Forbidden, NotFound
 from holdfast.report.attach import Attachment
-from holdfast.report.diagnostics import collect
+from holdfast.report.diagnostics import collect_diagnostics
 
 NOW = datetime.now(UTC)
 
@@ -88,7 +88,7 @@ def test_events_come_in_the_order_in_which_they_happened() -> None:
         {"regarding": {"kind": "Node", "name": "n"}, "reason": "Lost", "eventTime": stamp(40), "note": "gone"},
         {"reason": "Series", "series": {"lastObservedTime": stamp(20), "count": 7}, "eventTime": stamp(200)},
     ]
-    lines = named(collect(FakeCluster(events=events), "shop"))["events, in order"].splitlines()
+    lines = named(collect_diagnostics(FakeCluster(events=events), "shop"))["events, in order"].splitlines()
     assert [line.split(": ")[0].split()[-1] for line in lines] == ["Unhealthy", "Lost", "Series", "Killing"]
     assert lines[0].endswith("Unhealthy: password=[redacted] refused (3 times)")
     assert "pod/jewelry-shop-db-0" in lines[0]
@@ -100,7 +100,9 @@ def test_events_come_in_the_order_in_which_they_happened() -> None:
 def test_pod_and_node_tables_show_reasons() -> None:
     killed = {"lastState": {"terminated": {"reason": "OOMKilled", "exitCode": 137, "finishedAt": stamp(5)}}}
     waiting = {"state": {"waiting": {"reason": "CrashLoopBackOff", "message": "back-off 10s"}}}
-    found = named(collect(FakeCluster(pods=[pod("db-0", restarts=2, ready=False, **killed, **waiting)]), "shop"))
+    found = named(
+        collect_diagnostics(FakeCluster(pods=[pod("db-0", restarts=2, ready=False, **killed, **waiting)]), "shop")
+    )
     assert "CrashLoopBackOff" in found["pods"]
     assert "main was OOMKilled, exit code 137" in found["pods"]
     assert "0 of 1" in found["pods"]
@@ -111,7 +113,7 @@ def test_pod_and_node_tables_show_reasons() -> None:
 
 def test_logs_of_present_and_former_containers_are_redacted() -> None:
     cluster = FakeCluster(pods=[pod("db-0", restarts=1), pod("db-1")], log="password=hunter22", previous="old words")
-    found = named(collect(cluster, "shop", since_s=60))
+    found = named(collect_diagnostics(cluster, "shop", since_s=60))
     assert found["log of db-0 / main"] == "password=[redacted]"
     assert found["log of db-0 / main before its restart"] == "old words"
     assert "log of db-1 / main before its restart" not in found
@@ -122,14 +124,14 @@ def test_logs_of_present_and_former_containers_are_redacted() -> None:
 def test_only_selected_pods_are_collected_each_once() -> None:
     pods = {"app=db": [pod("db-0"), pod("db-1")], "role=leader": [pod("db-0")]}
     cluster = FakeCluster(pods=pods)
-    collect(cluster, "shop", ["app=db", "role=leader"])
+    collect_diagnostics(cluster, "shop", ["app=db", "role=leader"])
     assert [name for name, _, _ in cluster.asked] == ["db-0", "db-1"]
 
 
 def test_unhealthy_pods_come_first_and_omitted_logs_are_listed() -> None:
     pods = [pod(f"db-{number}") for number in range(5)] + [pod("db-9", ready=False)]
     ticks = iter(range(100))
-    found = collect(FakeCluster(pods=pods), "shop", within=3, clock=lambda: float(next(ticks)))
+    found = collect_diagnostics(FakeCluster(pods=pods), "shop", within=3, clock=lambda: float(next(ticks)))
     logs = [attachment.name for attachment in found if attachment.name.startswith("log of")]
     assert logs == ["log of db-9 / main", "log of db-0 / main"]
     assert found[-1].name == "logs left out"
@@ -141,7 +143,7 @@ def test_unhealthy_pods_come_first_and_omitted_logs_are_listed() -> None:
 
 def test_a_long_log_keeps_its_end_and_says_so() -> None:
     log = "".join(f"line {number} {'x' * 100}\n" for number in range(1000))
-    body = named(collect(FakeCluster(pods=[pod("db-0")], log=log), "shop"))["log of db-0 / main"]
+    body = named(collect_diagnostics(FakeCluster(pods=[pod("db-0")], log=log), "shop"))["log of db-0 / main"]
     assert len(body) < 41_000
     assert body.startswith("(the beginning is left out)\nline ")
     assert body.endswith(f"line 999 {'x' * 100}\n")
@@ -149,14 +151,14 @@ def test_a_long_log_keeps_its_end_and_says_so() -> None:
 
 def test_all_logs_together_are_bounded() -> None:
     pods = [pod(f"db-{number:02}") for number in range(40)]
-    found = collect(FakeCluster(pods=pods, log="y" * 100_000), "shop")
+    found = collect_diagnostics(FakeCluster(pods=pods, log="y" * 100_000), "shop")
     assert sum(len(attachment.body) for attachment in found) < 700_000
     assert "logs left out" in named(found)
 
 
 def test_api_errors_are_not_raised() -> None:
     refused = Forbidden(403, "Forbidden", "pods is forbidden")
-    found = named(collect(FakeCluster(events=refused, nodes=refused, pods=refused), "shop"))
+    found = named(collect_diagnostics(FakeCluster(events=refused, nodes=refused, pods=refused), "shop"))
     assert found == {
         "events": "could not be read: Forbidden (403): pods is forbidden",
         "nodes": "could not be read: Forbidden (403): pods is forbidden",
@@ -168,15 +170,15 @@ def test_a_log_that_is_gone_is_left_out_and_one_that_fails_is_named() -> None:
     gone = FakeCluster(
         pods=[pod("db-0", restarts=1)], log=NotFound(404, "NotFound", "gone"), previous=ApiError(400, "", "")
     )
-    assert not [name for name in named(collect(gone, "shop")) if name.startswith("log")]
+    assert not [name for name in named(collect_diagnostics(gone, "shop")) if name.startswith("log")]
     broken = FakeCluster(pods=[pod("db-0")], log=ApiError(500, "InternalError", "kubelet is away"))
     assert (
-        named(collect(broken, "shop"))["log of db-0 / main"]
+        named(collect_diagnostics(broken, "shop"))["log of db-0 / main"]
         == "could not be read: InternalError (500): kubelet is away"
     )
 
 
 def test_empty_events_and_logs_get_a_note() -> None:
-    found = named(collect(FakeCluster(pods=[pod("db-0")], log=""), "shop"))
+    found = named(collect_diagnostics(FakeCluster(pods=[pod("db-0")], log=""), "shop"))
     assert found["events, in order"] == "none in the last 300 s"
     assert found["log of db-0 / main"] == "(no log output in this period)"

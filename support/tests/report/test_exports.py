@@ -22,7 +22,7 @@ from holdfast.commands.test import run
 from holdfast.report import folders
 from holdfast.report.exports.files import METRICS
 from holdfast.report.outages import PublishedOutage
-from holdfast.report.restores import RestoreFigure
+from holdfast.report.restores import RestoreMeasurement
 from holdfast.report.stored_explanation import to_json
 from holdfast.runner import conclusion
 from support.tests.report.test_one_outcome import result, test  # noqa: F401 (a fixture)
@@ -73,7 +73,9 @@ def three_scenarios() -> None:
             step(status, "Writes confirmed and lost", {"primary": {"confirmed": 500, "lost": lost}}),
         ]
         for what in ("time", "loss") if status == "passed" else ():
-            steps.append(step(status, "What the restore cost", asdict(RestoreFigure(what, 1.0, 2.0, 60.0, "kept"))))
+            steps.append(
+                step(status, "What the restore cost", asdict(RestoreMeasurement(what, 1.0, 2.0, 60.0, "kept")))
+            )
         told = result(status) | {"name": ODD, "historyId": status, "uuid": status, "steps": steps}
         told["statusDetails"] = {} if status == "passed" else {"message": str(DOWN), "explanation": to_json(DOWN)}
         (folders.results_dir() / f"{status}-result.json").write_text(json.dumps(told))
@@ -118,13 +120,13 @@ def test_a_crashed_run_is_not_green_and_no_report_makes_it_so(play, tmp_path, mo
         raise MemoryError
 
     play(0, result("passed"))
-    assert (run.report_again(), state(tmp_path / "latest")) == (0, (True, True))
+    assert (run.rebuild_report(), state(tmp_path / "latest")) == (0, (True, True))
     monkeypatch.setenv(folders.RUN_DIR_VARIABLE, str(tmp_path / "next"))
     with pytest.raises(MemoryError):
         play(0, meanwhile=crash)
     assert state(tmp_path / "latest") == (False, False)
     assert 'errors="1"' in (tmp_path / "latest/TESTS-holdfast.xml").read_text()
-    assert (run.report_again(), state(tmp_path / "latest")) == (0, (False, False))
+    assert (run.rebuild_report(), state(tmp_path / "latest")) == (0, (False, False))
 
 
 def test_rerunning_failures_does_not_finish_a_killed_run(play, tmp_path, monkeypatch) -> None:

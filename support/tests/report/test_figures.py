@@ -9,10 +9,10 @@ from dataclasses import asdict
 from pathlib import Path
 from unittest import mock
 
-from holdfast.checks.quota.during_run import _added_up, use_measured
+from holdfast.checks.quota.during_run import _summarize_usage, record_resource_usage
 from holdfast.kube import Cluster, Forbidden, NotFound
 from holdfast.profiles import Profile
-from holdfast.report.metrics import Answers, Used, read_answers, read_use
+from holdfast.report.metrics import LatencyStats, RunUsage, read_latencies, read_resource_usage
 from holdfast.scenario.traffic.response_times import attach_response_times
 from support.tests.controls.customers import FAULT, RATE, attempts, ended
 from support.tests.fakes.faults_fakes import FakeCluster
@@ -24,32 +24,32 @@ def test_percentiles_are_computed_over_all_responses(tmp_path: Path) -> None:
     """They cannot be averaged: here that would give 505 ms for 95 % of the answers."""
     slow, quick = ({1000: 10}, {10: 990})
     for number, took in enumerate((slow, quick)):
-        (tmp_path / f"{number}.json").write_text(json.dumps(asdict(Answers("sales", "always", 5.0, number, took))))
+        (tmp_path / f"{number}.json").write_text(json.dumps(asdict(LatencyStats("sales", "always", 5.0, number, took))))
         attached = [{"name": "How long answers took", "source": f"{number}.json"}]
         told = {"name": f"{number}", "status": "passed", "stop": number, "attachments": attached}
         (tmp_path / f"{number}-result.json").write_text(json.dumps(told))
-    (both,) = read_answers(tmp_path)
+    (both,) = read_latencies(tmp_path)
     assert (both.served, both.failed, both.seconds, both.average) == (1000, 1, 10.0, 19.9)
-    assert (both.within(95), both.within(99), both.within(100)) == (10, 10, 1000)
+    assert (both.percentile_ms(95), both.percentile_ms(99), both.percentile_ms(100)) == (10, 10, 1000)
 
 
 def test_failed_requests_have_no_latency() -> None:
-    nobody = Answers.of("sales", "always", 1.0, [None, None])
-    assert (nobody.failed, nobody.served, nobody.average, nobody.within(95)) == (2, 0, 0, 0)
+    nobody = LatencyStats.from_latencies("sales", "always", 1.0, [None, None])
+    assert (nobody.failed, nobody.served, nobody.average, nobody.percentile_ms(95)) == (2, 0, 0, 0)
 
 
 def test_latencies_before_and_after_a_fault_are_separate(monkeypatch) -> None:
     run = ended(attempts("sales", away=12.0))
     run.journal.marks = {"after": FAULT + 1, "before": FAULT}
     attached = []
-    monkeypatch.setattr(Answers, "attach", lambda answers: attached.append(answers))
+    monkeypatch.setattr(LatencyStats, "attach", lambda answers: attached.append(answers))
     attach_response_times(run.journal, "sales", "sales at the entrance")
     before, since = attached
     assert (before.who, before.served, before.failed) == ("sales at the entrance", FAULT * RATE, 0)
     assert (since.failed, since.within(99)) == (12 * RATE, 50)
 
 
-def measured(folder: Path, connect: Callable[[], Cluster], profiles: Mapping[str, Profile]) -> Used:
+def measured(folder: Path, connect: Callable[[], Cluster], profiles: Mapping[str, Profile]) -> RunUsage:
     """What is left of a run that is over as soon as somebody has begun to look."""
     begun = threading.Event()
 
@@ -57,14 +57,16 @@ def measured(folder: Path, connect: Callable[[], Cluster], profiles: Mapping[str
         begun.set()
         return connect()
 
-    with use_measured(folder, connecting, profiles):
+    with record_resource_usage(folder, connecting, profiles):
         assert begun.wait(HUNG_S)
-    return read_use(folder)
+    return read_resource_usage(folder)
 
 
 def test_a_part_that_was_missing_from_a_sample_is_no_larger_than_the_total() -> None:
     web, cache = (0.4, 90.0), (0.1, 10.0)
-    found = _added_up([{"web": web, "cache": cache, "altogether": (0.5, 100.0)}, {"cache": cache, "altogether": cache}])
+    found = _summarize_usage(
+        [{"web": web, "cache": cache, "altogether": (0.5, 100.0)}, {"cache": cache, "altogether": cache}]
+    )
     assert [(usage.part, usage.memory) for usage in found] == [("cache", 10), ("web", 45), ("altogether", 55)]
 
 
@@ -97,4 +99,4 @@ def test_unmeasurable_usage_has_a_reason_and_does_not_stop_the_run(tmp_path: Pat
     absent = mock.Mock(**{"list.side_effect": NotFound(404, "no Kubernetes answer", "404 page not found")})
     assert "has no metrics API" in measured(tmp_path, lambda: absent, {"jewelry-shop": SHOP}).missing
     assert measured(tmp_path, FakeCluster().as_cluster, {"jewelry-shop": SHOP}).missing.endswith("for any pod")
-    assert read_use(tmp_path / "elsewhere").missing == "only `holdfast test` measures it"
+    assert read_resource_usage(tmp_path / "elsewhere").missing == "only `holdfast test` measures it"

@@ -22,16 +22,16 @@ from holdfast.base.explanation import (
     Explanation,
     Suggestion,
 )
-from holdfast.report.environment import COMMAND
-from holdfast.report.first_page import render, without_results
-from holdfast.report.metrics import Answers, Use, Used
-from holdfast.report.model import Check, Run, run_of
-from holdfast.report.outages import Failure, PublishedOutage, read_failures
-from holdfast.report.outcome import Outcome, explained
-from holdfast.report.page.matrix import matrices
-from holdfast.report.subjects import named
-from holdfast.report.verdict import Result, RunVerdict, judge
-from holdfast.report.writes import Writes, writes_of
+from holdfast.report.environment import FULL_RUN_COMMAND_PROPERTY
+from holdfast.report.first_page import render, render_without_results
+from holdfast.report.metrics import LatencyStats, RunUsage, WorkloadUsage
+from holdfast.report.model import RunReport, ScenarioReport, build_run_report
+from holdfast.report.outages import FaultOutage, PublishedOutage, read_fault_outages
+from holdfast.report.outcome import AllureOutcome, with_diagnosis
+from holdfast.report.page.matrix import render_matrices
+from holdfast.report.subjects import name_targets
+from holdfast.report.verdict import RunVerdict, ScenarioResult, judge
+from holdfast.report.writes import WriteCounts, writes_of
 from holdfast.verdicts.recovery_budget import budget
 
 PROMISES = {
@@ -40,11 +40,11 @@ PROMISES = {
 }
 WAITED = PublishedOutage("sales at the entrance", 20.1, 20.4, 30.0, tried=400)
 ANSWERS = [
-    Answers("sales", "in normal operation", 20.0, 0, {20: 380, 100: 20}),
-    Answers("sales", "while something was broken", 40.0, 8, {20: 390, 3000: 2}),
+    LatencyStats("sales", "in normal operation", 20.0, 0, {20: 380, 100: 20}),
+    LatencyStats("sales", "while something was broken", 40.0, 8, {20: 390, 3000: 2}),
 ]
-USED = Used([Use("database", 0.5, 1.25, 2**30, 2**31)], 12)
-KEPT = Result("Sales go on", "passed", ["JS-1"], folder="shop", subject="shop", stop=60_000, start=1_000)
+USED = RunUsage([WorkloadUsage("database", 0.5, 1.25, 2**30, 2**31)], 12)
+KEPT = ScenarioResult("Sales go on", "passed", ["JS-1"], folder="shop", subject="shop", stop=60_000, start=1_000)
 MISSING_RING = Explanation("A ring is missing.", causes=["nobody copies"], observations=["9 rings"])
 LOST = replace(
     KEPT,
@@ -53,31 +53,31 @@ LOST = replace(
     promises=["JS-2"],
     message=str(MISSING_RING),
     explanations={str(MISSING_RING): MISSING_RING},
-    again="holdfast test --context staging --tags @JS-2",
+    rerun_command="holdfast test --context staging --tags @JS-2",
 )
 PATCH = "kubectl apply -f - <<'END'\nspec:\n  copies: \"1\"  # ``` & <more>\nEND"
 FIX = Advice((Suggestion("Turn copies on.", PATCH),), "holdfast test --tags '@JS-1 or @JS-2'")
 
 
-def result_with(explanation: Explanation, **changes) -> Result:
+def result_with(explanation: Explanation, **changes) -> ScenarioResult:
     """Return a result like `LOST` that has stored this explanation."""
     return replace(LOST, message=str(explanation), explanations={str(explanation): explanation}, **changes)
 
 
-def verdict(*results: Result) -> RunVerdict:
+def verdict(*results: ScenarioResult) -> RunVerdict:
     return judge({promise.id: promise.system for promise in PROMISES.values()}, {"JS-1": 1, "JS-2": 1}, results)
 
 
-def run_with(*results: Result, failures=(), writes=None) -> Run:
+def run_with(*results: ScenarioResult, failures=(), writes=None) -> RunReport:
     """The failures and the writes are those of the first result."""
-    checks = [Check(result) for result in results]
+    checks = [ScenarioReport(result) for result in results]
     if failures or writes:
-        checks[0] = Check(results[0], "the database crashes", failures, writes)
-    return run_of(verdict(*results), checks, {"holdfast": "1.2", "Images of shop": "shop:<7>"}, PROMISES)
+        checks[0] = ScenarioReport(results[0], "the database crashes", failures, writes)
+    return build_run_report(verdict(*results), checks, {"holdfast": "1.2", "Images of shop": "shop:<7>"}, PROMISES)
 
 
-def page(*results: Result, outage: PublishedOutage | None = None, writes=None) -> str:
-    failures = [Failure("the database crashes", KEPT, outage)] if outage else []
+def page(*results: ScenarioResult, outage: PublishedOutage | None = None, writes=None) -> str:
+    failures = [FaultOutage("the database crashes", KEPT, outage)] if outage else []
     return render(run_with(*results, failures=failures, writes=writes), None, ANSWERS, USED).split("</style>")[1]
 
 
@@ -97,11 +97,11 @@ def test_a_broken_promise_comes_first_with_its_cause_and_rerun_command() -> None
 
 
 def test_no_command_is_made_up_for_a_result_that_does_not_name_its_cluster() -> None:
-    assert "Run again" not in page(KEPT, replace(LOST, again=""))
+    assert "Run again" not in page(KEPT, replace(LOST, rerun_command=""))
 
 
 def test_requests_of_which_none_was_answered_have_no_response_time() -> None:
-    rendered = render(run_with(KEPT), None, [Answers("sales", "while something was broken", 20.0, 400, {})])
+    rendered = render(run_with(KEPT), None, [LatencyStats("sales", "while something was broken", 20.0, 400, {})])
     assert "0.0 no answer no answer no answer 100.00 %" in words_of(rendered)
 
 
@@ -135,31 +135,33 @@ def test_an_old_result_is_shown_without_the_entries_of_the_ledger() -> None:
     ],
 )
 def test_subjects_have_plain_names_and_their_profile_only_where_it_tells_them_apart(subjects, names) -> None:
-    assert [target.name for target in named(subjects).values()] == names
+    assert [target.name for target in name_targets(subjects).values()] == names
 
 
 def test_one_failure_can_keep_one_promise_and_break_another() -> None:
-    both = replace(LOST, promises=["JS-1", "JS-2"], apart={"JS-1": ("passed", "")})
-    matrix = re.search('<table class="matrix">.*?</table>', page(both, writes=Writes(4927, 51)))[0]
+    both = replace(LOST, promises=["JS-1", "JS-2"], outcomes_by_promise={"JS-1": ("passed", "")})
+    matrix = re.search('<table class="matrix">.*?</table>', page(both, writes=WriteCounts(4927, 51)))[0]
     assert words_of(matrix) == (
         "Promise The database crashes Sales go on within 30 seconds. JS-1 ✓ kept No <ring> is lost. JS-2 ✕ broken"
     )
 
 
 def test_a_green_row_of_the_matrix_says_that_another_check_has_broken_its_promise() -> None:
-    run = run_with(KEPT, replace(LOST, promises=["JS-1"], uuid="harmless"), writes=Writes(1, 0))
-    assert words_of(next(matrices(run, "shop"))).endswith("JS-1 With its other checks: ✕ broken ✓ kept")
+    run = run_with(KEPT, replace(LOST, promises=["JS-1"], uuid="harmless"), writes=WriteCounts(1, 0))
+    assert words_of(next(render_matrices(run, "shop"))).endswith("JS-1 With its other checks: ✕ broken ✓ kept")
 
 
 def test_many_failures_make_several_matrices_and_none_is_left_out() -> None:
     results = [replace(KEPT, uuid=str(number)) for number in range(19)]
-    run = run_of(verdict(*results), [Check(result, f"fault {result.uuid}") for result in results], {}, PROMISES)
-    assert [matrix.count("</i> kept") for matrix in matrices(run, "shop")] == [4, 5, 5, 5]
+    run = build_run_report(
+        verdict(*results), [ScenarioReport(result, f"fault {result.uuid}") for result in results], {}, PROMISES
+    )
+    assert [matrix.count("</i> kept") for matrix in render_matrices(run, "shop")] == [4, 5, 5, 5]
 
 
 def test_an_auditor_finds_writes_skips_and_versions_and_no_claim_of_compliance() -> None:
     skipped = replace(LOST, status="skipped", message="it needs three nodes")
-    rendered = words_of(page(KEPT, skipped, outage=WAITED, writes=Writes(4927, 0)))
+    rendered = words_of(page(KEPT, skipped, outage=WAITED, writes=WriteCounts(4927, 0)))
     for words in (
         "none of 4,927 lost",
         "Rings stay JS-2 it needs three nodes",
@@ -174,15 +176,15 @@ def test_the_words_of_users_and_servers_are_escaped_and_redacted() -> None:
     bad = '"><img src=x> password=hunter2hunter2'
     explanation = Explanation(bad, causes=[bad], advice=Advice((Suggestion(bad, bad),), bad))
     red = result_with(explanation, name=bad, subject=bad)
-    checks = [Check(red, bad, [Failure(bad, red, replace(WAITED, who=bad, after=bad, risk=bad))])]
-    run = replace(run_of(verdict(red), checks, {"Kubernetes": bad, "run": bad}, PROMISES), caveats=[bad])
-    for rendered in (render(run), without_results(bad)):
+    checks = [ScenarioReport(red, bad, [FaultOutage(bad, red, replace(WAITED, who=bad, after=bad, risk=bad))])]
+    run = replace(build_run_report(verdict(red), checks, {"Kubernetes": bad, "run": bad}, PROMISES), caveats=[bad])
+    for rendered in (render(run), render_without_results(bad)):
         assert ("&lt;img" in rendered, "<img" in rendered, "hunter2" in rendered) == (True, False, False)
 
 
 @pytest.mark.parametrize(
     ("statuses", "lost"),
-    [(["passed"], Writes(12, 0)), (["passed", "failed"], Writes(12, 0)), (["broken"], None), ([], None)],
+    [(["passed"], WriteCounts(12, 0)), (["passed", "failed"], WriteCounts(12, 0)), (["broken"], None), ([], None)],
 )
 def test_writes_count_as_they_were_last_read_by_a_step_that_judged_them(tmp_path, statuses, lost) -> None:
     for name, missing in (("early", 3), ("last", 0)):
@@ -192,7 +194,7 @@ def test_writes_count_as_they_were_last_read_by_a_step_that_judged_them(tmp_path
 
 
 def test_slow_settings_are_listed_before_the_effects_of_the_fault() -> None:
-    cause = budget("takeover", ("down-after", 60)).cause(30)
+    cause = budget("takeover", ("down-after", 60)).describe_excess(30)
     rendered = page(result_with(Explanation("It took too long.", causes=["2 of 3 replicas"], observations=[cause])))
     assert rendered.index("down-after 60") < rendered.index("2 of 3 replicas")
 
@@ -208,7 +210,7 @@ def test_slow_settings_are_listed_before_the_effects_of_the_fault() -> None:
         ([], "No promise was checked"),
     ],
 )
-def test_the_headline_is_true_for_every_run(results: list[Result], headline: str) -> None:
+def test_the_headline_is_true_for_every_run(results: list[ScenarioResult], headline: str) -> None:
     rendered = page(*results)
     assert f"</i>{headline}</h1>" in rendered
     assert ('<h1 class="kept">' in rendered) == (headline == "Every promise is kept")
@@ -247,35 +249,44 @@ def test_an_outage_without_a_limit_has_no_bar_and_says_what_it_is() -> None:
 
 
 def test_two_outages_of_one_fault_each_name_their_start() -> None:
-    later = Failure("the database crashes (after it was back)", KEPT, replace(WAITED, after="it was back"))
-    whole = Failure("the database crashes", KEPT, replace(WAITED, promised=None))
+    later = FaultOutage("the database crashes (after it was back)", KEPT, replace(WAITED, after="it was back"))
+    whole = FaultOutage("the database crashes", KEPT, replace(WAITED, promised=None))
     rendered = render(run_with(KEPT, failures=[later, whole]))
     assert re.findall("counted from [^<]*", rendered) == ["counted from when it was back", "counted from the failure"]
 
 
 def test_two_checks_of_one_failure_are_told_apart() -> None:
-    checks = [Check(result, "it crashes", [Failure("it crashes", result, WAITED)]) for result in (KEPT, LOST)]
-    rendered = render(run_of(verdict(KEPT, LOST), checks, {}, PROMISES))
+    checks = [
+        ScenarioReport(result, "it crashes", [FaultOutage("it crashes", result, WAITED)]) for result in (KEPT, LOST)
+    ]
+    rendered = render(build_run_report(verdict(KEPT, LOST), checks, {}, PROMISES))
     assert re.findall("In the check: ([^<]*)", rendered) == ["Sales go on", "Rings stay"]
 
 
 def test_missing_measurements_are_explained() -> None:
     rendered = page(KEPT)
     assert "Not measured: nothing was broken on purpose" in rendered
-    unmeasured = render(run_with(KEPT), used=Used(missing="the account may not <look>"))
+    unmeasured = render(run_with(KEPT), used=RunUsage(missing="the account may not <look>"))
     assert "Not measured: nobody came often enough" in unmeasured
     assert "Not measured: the account may not &lt;look&gt;." in unmeasured
 
 
 @pytest.mark.parametrize("commands", [[], ["holdfast test --context staging"]])
 def test_the_full_run_command_is_shown_only_if_it_was_recorded(commands) -> None:
-    rendered = render(run_of(verdict(KEPT), [Check(KEPT)], {COMMAND: commands[0]} if commands else {}, PROMISES))
+    rendered = render(
+        build_run_report(
+            verdict(KEPT),
+            [ScenarioReport(KEPT)],
+            {FULL_RUN_COMMAND_PROPERTY: commands[0]} if commands else {},
+            PROMISES,
+        )
+    )
     assert "A whole run adds those that fit this platform" in rendered
     assert re.findall("<pre>(.*?)</pre>", rendered) == commands
 
 
 def test_identical_failures_share_a_card_and_a_fix_but_are_both_counted() -> None:
-    def red(name: str, status: str, words: str) -> Result:
+    def red(name: str, status: str, words: str) -> ScenarioResult:
         steps = (
             Suggestion("[no-copy] Save first.", codes=["no-copy"]),
             Suggestion("[no-copy] Turn copies on.", "copies: 1", codes=["no-copy"]),
@@ -297,7 +308,7 @@ def test_a_later_error_appears_once_and_does_not_hide_the_observations() -> None
     restart = "web-1 has restarted once"
     first = Explanation("Turned away.", observations=["no preStop hook"])
     both = first.followed_by(Explanation("A restart.", observations=[restart]), AFTERWARDS)
-    diagnosed = explained(Outcome("failed", both), [restart]).explanation
+    diagnosed = with_diagnosis(AllureOutcome("failed", both), [restart]).explanation
     assert str(diagnosed).count(restart) == 1
     assert f"{SEEN} no preStop hook {WHY} {restart}" in words_of(page(result_with(diagnosed)))
 
@@ -327,7 +338,7 @@ def test_response_times_errors_and_use_have_their_units_and_the_number_of_sample
 
 def test_failures_with_one_reason_are_one_recommendation() -> None:
     risky = replace(WAITED, risk="the settings allow 63 s")
-    failures = [Failure("the database crashes", KEPT, risky), Failure("its machine stops", KEPT, risky)]
+    failures = [FaultOutage("the database crashes", KEPT, risky), FaultOutage("its machine stops", KEPT, risky)]
     rendered = render(run_with(KEPT, failures=failures))
     assert "When the database crashes, or when its machine stops, the settings allow 63 s." in rendered
 
@@ -339,5 +350,5 @@ def test_a_fault_is_described_by_its_when_steps(tmp_path: Path) -> None:
     steps = [{"name": name} for name in names]
     rendered = {"name": "Sales go on", "status": "passed", "steps": [*steps[:3], steps[3] | {"steps": [attached]}]}
     (tmp_path / "1-result.json").write_text(json.dumps(rendered))
-    (failure,) = read_failures(tmp_path)
-    assert (failure.what, failure.outage) == ("the database crashes, then a machine crashes", WAITED)
+    (failure,) = read_fault_outages(tmp_path)
+    assert (failure.description, failure.outage) == ("the database crashes, then a machine crashes", WAITED)

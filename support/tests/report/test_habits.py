@@ -18,7 +18,7 @@ from holdfast.base.paths import project_dir
 from holdfast.report import folders, report
 from holdfast.report.labels import labels_of, links_of
 from holdfast.runner import conclusion
-from holdfast.runner.runner import HoldfastRunner, refuse_foreign_start
+from holdfast.runner.runner import HoldfastRunner, require_holdfast_runner
 from support.tests import forked
 from support.tests.report.test_formatter import FORMATTER, MIXTURE, RUNNER, Run
 
@@ -117,7 +117,7 @@ def test_behave_runs_in_a_subfolder_of_the_checkout() -> None:
 def test_a_copied_checkout_does_not_test_with_the_code_of_the_first(tmp_path: Path) -> None:
     (tmp_path / "support/holdfast").mkdir(parents=True)
     with pytest.raises(Refusal, match=f"belongs to another checkout, {project_dir()}"):
-        refuse_foreign_start(HoldfastRunner, tmp_path)
+        require_holdfast_runner(HoldfastRunner, tmp_path)
 
 
 def test_a_report_of_plain_behave_leaves_no_file_that_git_sees(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
@@ -127,7 +127,7 @@ def test_a_report_of_plain_behave_leaves_no_file_that_git_sees(tmp_path: Path, m
     (tmp_path / "reports/results/1-result.json").write_text(json.dumps(told))
     monkeypatch.setattr(report, "build_run", MagicMock(side_effect=Refusal("No Node.", "", ExitCode.BUILD_FAILED)))
     with pytest.raises(Refusal, match="No Node"):  # the catalogue needs none
-        conclusion.build_report(tmp_path / "reports", conclusion.conclude(tmp_path / "reports"))
+        conclusion.build_report(tmp_path / "reports", conclusion.finalize_run(tmp_path / "reports"))
     assert {path.name for path in (tmp_path / "reports").iterdir()} == {"results", "latest"}
     assert (tmp_path / "reports/latest/catalogue.html").exists()
 

@@ -6,9 +6,9 @@ from dataclasses import asdict
 
 import pytest
 
-from holdfast.observer.leftovers import Record
+from holdfast.observer.leftovers import LeftoverRecord
 from holdfast.report.caveats import read_caveats
-from holdfast.report.folders import unfinished_mark
+from holdfast.report.folders import unfinished_marker_file
 from holdfast.runner.console.left_data import print_left_data
 
 
@@ -18,7 +18,9 @@ def results(tmp_path):
     folder = tmp_path / "results"
     folder.mkdir()
     for attempt, (least, most) in enumerate([(200, 1219), (25, 25)]):
-        record = Record("the website", "pages", f"hf{attempt}", "Remove them.", "r1", attempt, least, most, ended=True)
+        record = LeftoverRecord(
+            "the website", "pages", f"hf{attempt}", "Remove them.", "r1", attempt, least, most, ended=True
+        )
         (folder / f"{attempt}.json").write_text(json.dumps({"namespace": "cms", "record": asdict(record)}))
         attachment = {"name": "Test data that was left", "source": f"{attempt}.json"}
         result = {
@@ -40,7 +42,7 @@ def test_one_caveat_has_the_records_and_the_unknown_writes_of_all_attempts(resul
 @pytest.mark.parametrize("plain_behave", [True, False])
 def test_behave_prints_leftover_data_unless_holdfast_test_will(results, plain_behave):
     if not plain_behave:
-        unfinished_mark(results.parent).touch()
+        unfinished_marker_file(results.parent).touch()
     console = io.StringIO()
     print_left_data(results, console)
     assert ("about 225 pages" in console.getvalue()) is plain_behave

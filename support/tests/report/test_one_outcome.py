@@ -21,8 +21,8 @@ from holdfast.base.waiting import eventually
 from holdfast.commands.test import run
 from holdfast.report import changes, folders, report
 from holdfast.report.chat import messages
-from holdfast.report.environment import LEFT, write_environment
-from holdfast.report.outages import Failure
+from holdfast.report.environment import LEFTOVER_DATA_PROPERTY, write_environment
+from holdfast.report.outages import FaultOutage
 from holdfast.report.summary import summary
 from holdfast.runner import conclusion, lifecycle
 from support.tests.report.test_first_page import KEPT, LOST, WAITED, result_with, run_with, verdict
@@ -54,11 +54,11 @@ def test(tmp_path: Path, monkeypatch: pytest.MonkeyPatch, chat: str) -> Test:  #
     """`holdfast test` after a green run, without a cluster and a renderer; behave ends as it is told."""
     for name in ("choice", "hooks_for"):
         monkeypatch.setattr(run, name, MagicMock())
-    monkeypatch.setattr("holdfast.checks.quota.during_run.use_measured", lambda *_: contextlib.nullcontext())
+    monkeypatch.setattr("holdfast.checks.quota.during_run.record_resource_usage", lambda *_: contextlib.nullcontext())
     for module in (folders, changes):
         monkeypatch.setattr(module, "reports_dir", lambda: tmp_path)
     monkeypatch.setattr(conclusion, "build_report", lambda *_: tmp_path / "index.html")
-    monkeypatch.setattr(report, "prepare", MagicMock())
+    monkeypatch.setattr(report, "preload_renderer", MagicMock())
     monkeypatch.setattr(conclusion, "scenarios_by_promise", lambda: {"WB-101": ["a"]})
     (latest := tmp_path / "latest").mkdir()
     (latest / "summary.md").write_text("**Every check is green**")
@@ -108,7 +108,11 @@ def test_all_outputs_agree_on_whether_the_run_passed(test: Test, code: int, told
 
 def test_the_notice_about_leftover_data_is_not_repeated(test: Test, monkeypatch, capfd) -> None:
     monkeypatch.setattr(run, "read_caveats", lambda _: ["Keys are left.", "Doubles were not seen."])
-    test(0, result("passed"), meanwhile=lambda: write_environment(folders.results_dir(), {LEFT: "Keys are left."}))
+    test(
+        0,
+        result("passed"),
+        meanwhile=lambda: write_environment(folders.results_dir(), {LEFTOVER_DATA_PROPERTY: "Keys are left."}),
+    )
     assert [line for line in "".join(capfd.readouterr()).splitlines() if "Note:" in line] == [
         "Note: Doubles were not seen."
     ]
@@ -127,7 +131,7 @@ def test_the_renderer_loads_beside_the_scenarios_and_the_verdict_does_not_wait_f
 ) -> None:
     before = []
     monkeypatch.setattr(conclusion, "build_report", lambda *_: before.append(capfd.readouterr().err) or tmp_path)
-    test(1, result("failed"), meanwhile=lambda: report.prepare.assert_called_once())
+    test(1, result("failed"), meanwhile=lambda: report.preload_renderer.assert_called_once())
     assert "1 promise is broken" in before[0]
     after = capfd.readouterr().err
     assert (f"report: {tmp_path}\n" in after, "promise is broken" in after) == (True, False)
@@ -148,7 +152,9 @@ def test_the_chat_is_notified_once_when_faults_begin(test: Test, monkeypatch: py
 
     def break_things() -> None:
         for _ in range(2):  # workers
-            lifecycle._faults(cluster, profile, MagicMock(), settings_from({"HOLDFAST_RUN": "r1"}), MagicMock())()
+            lifecycle._lazy_fault_session(
+                cluster, profile, MagicMock(), settings_from({"HOLDFAST_RUN": "r1"}), MagicMock()
+            )()
         eventually(lambda _: bool(Chat.told), is_(True), 30, "the chat was not told")
 
     first, last = test(0, result("passed"), meanwhile=break_things).chat
@@ -157,7 +163,9 @@ def test_the_chat_is_notified_once_when_faults_begin(test: Test, monkeypatch: py
 
 
 def test_the_chat_gets_its_own_markup() -> None:
-    told = messages.outcome(verdict(KEPT, LOST), [Failure("the database | its machine crashes", KEPT, WAITED)])
+    told = messages.run_result_message(
+        verdict(KEPT, LOST), [FaultOutage("the database | its machine crashes", KEPT, WAITED)]
+    )
     assert told.splitlines() == [
         "*1 promise is broken*",
         "1 of 2 checks are green; 1 promise is kept, 1 is broken.",
@@ -171,7 +179,7 @@ def test_the_chat_gets_its_own_markup() -> None:
 
 
 def test_a_message_stays_short_with_many_failures() -> None:
-    told = messages.outcome(verdict(*(replace(LOST, message=f"{n} {'x' * 100_000}") for n in range(50))), [])
+    told = messages.run_result_message(verdict(*(replace(LOST, message=f"{n} {'x' * 100_000}") for n in range(50))), [])
     assert len(told) < 12_000
     assert told.endswith("The report has 40 more.")
 
@@ -181,16 +189,16 @@ def test_a_message_stays_short_with_many_failures() -> None:
 )
 def test_names_and_messages_cause_no_formatting_or_mentions(sign: str) -> None:
     red = result_with(Explanation(f"a {sign} b", causes=[f"c {sign}"]), subject=f"one {sign}")
-    judged, failures = verdict(KEPT, red), [Failure(f"d {sign}", red, WAITED)]
+    judged, failures = verdict(KEPT, red), [FaultOutage(f"d {sign}", red, WAITED)]
     for told in (
         summary(run_with(red, KEPT, failures=failures)),
-        messages.outcome(judged, failures),
-        messages.text(sign),
+        messages.run_result_message(judged, failures),
+        messages.escape_slack(sign),
     ):
         assert sign not in told
 
 
 def test_ordinary_words_stay_readable() -> None:
     words = 'synchronous_commit is "off" on db-1 (1.5 s)'
-    assert messages.text(words) == words
+    assert messages.escape_slack(words) == words
     assert f"** {words}\n" in summary(run_with(replace(LOST, message=words)))

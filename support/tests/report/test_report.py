@@ -16,7 +16,7 @@ from holdfast.base.catalogue import promises
 from holdfast.base.errors import ExitCode, Refusal
 from holdfast.programs import toolchain
 from holdfast.report import first_page, folders, report
-from holdfast.report.metrics import read_answers, read_use
+from holdfast.report.metrics import read_latencies, read_resource_usage
 from holdfast.report.model import read_run
 from holdfast.report.verdict import judge, read_results
 from support.tests.marks import marks_tests
@@ -40,7 +40,9 @@ def page_file(run: Run) -> Path:
     report.write_environment(results, {"Kubernetes": "v1.36.0", "limits: scale": 1.0, "database": f"password={SECRET}"})
     history, known = run.folder / "history.jsonl", promises()
     verdict = judge({promise.id: promise.system for promise in known.values()}, {"JS-505": 2}, read_results(results))
-    first = first_page.render(read_run(results, verdict), None, read_answers(results), read_use(run.folder))
+    first = first_page.render(
+        read_run(results, verdict), None, read_latencies(results), read_resource_usage(run.folder)
+    )
     return report.build(
         results, run.folder / "index.html", run_name="holdfast: mixture", history=history, first_page=first
     )
@@ -172,7 +174,7 @@ def test_a_preloaded_renderer_is_used_and_a_dead_one_is_replaced(
     shutil.copy(next(run.folder.glob("results/*-result.json")), results)
     home = report.install()
     for dies in (False, True):
-        report.prepare()
+        report.preload_renderer()
         waiting = report._IDLE_RENDERERS[home]
         if dies:
             waiting.kill()

@@ -5,12 +5,12 @@ import re
 
 import pytest
 
-from holdfast.base.catalogue import Part, document, promises, selections
+from holdfast.base.catalogue import DocumentItem, document_items, promise_ids_by_tag, promises
 from holdfast.report import first_page, folders
-from holdfast.report.model import Check, run_of
+from holdfast.report.model import ScenarioReport, build_run_report
 from holdfast.report.scripts import ScriptResult
 from holdfast.report.summary import summary
-from holdfast.report.verdict import Result, judge
+from holdfast.report.verdict import ScenarioResult, judge
 from holdfast.runner import conclusion
 
 
@@ -23,10 +23,10 @@ def run_with(statuses):
     """Build a run with one scenario for each of these promises."""
     systems = {promise.id: promise.system for promise in promises().values()}
     results = [
-        Result(promise, status, [promise], folder=systems[promise], subject=systems[promise], uuid=promise)
+        ScenarioResult(promise, status, [promise], folder=systems[promise], subject=systems[promise], uuid=promise)
         for promise, status in statuses.items()
     ]
-    return run_of(judge(systems, dict.fromkeys(systems, 1), results), map(Check, results), {})
+    return build_run_report(judge(systems, dict.fromkeys(systems, 1), results), map(ScenarioReport, results), {})
 
 
 def visible_text(page):
@@ -47,14 +47,16 @@ def visible_text(page):
     ],
 )
 def test_a_script_is_kept_only_if_all_its_promises_are(first, second, combined):
-    assert ScriptResult(Part("shop", "scripts", "a.sh", ("A", "B")), {"A": first, "B": second}).verdict == combined
+    assert (
+        ScriptResult(DocumentItem("shop", "scripts", "a.sh", ("A", "B")), {"A": first, "B": second}).verdict == combined
+    )
 
 
 def test_both_pages_list_the_18_tests_by_name_with_their_results():
-    run = run_with(dict.fromkeys(selections()["jewelry-shop.e2e"], "passed") | {"JS-502": "failed"})
+    run = run_with(dict.fromkeys(promise_ids_by_tag()["jewelry-shop.e2e"], "passed") | {"JS-502": "failed"})
     page = first_page.render(run)
     first, catalogue = visible_text(page), visible_text(conclusion.catalogue_page(run.verdict, "run"))
-    names = [part.name for part in document() if part.group == "E2E groups"]
+    names = [part.name for part in document_items() if part.group == "E2E groups"]
     assert len(names) == 18
     for name in names:
         verdict = "broken" if name == "8. PostgreSQL Automatic Failover" else "kept"
@@ -62,7 +64,7 @@ def test_both_pages_list_the_18_tests_by_name_with_their_results():
         assert f"{name} {verdict}" in catalogue
     for report in (first, catalogue, summary(run)):
         assert "17 of 18 tests kept, 1 broken" in report
-    assert f'href="#{run.verdict.of("JS-502").results[0].page}">8. PostgreSQL' in page
+    assert f'href="#{run.verdict.for_promise("JS-502").results[0].page}">8. PostgreSQL' in page
 
 
 def test_a_test_that_ran_in_part_names_what_is_missing():
@@ -72,7 +74,7 @@ def test_a_test_that_ran_in_part_names_what_is_missing():
 
 
 def test_every_script_is_listed_for_its_own_system_only():
-    scripts = [part for part in document() if part.tag]
+    scripts = [part for part in document_items() if part.tag]
     for script in scripts:
         page = visible_text(first_page.render(run_with(dict.fromkeys(script.promises, "passed"))))
         assert f"✓ kept {script.name} @{script.tag}" in page
@@ -85,7 +87,7 @@ def test_a_run_of_general_features_lists_no_scripts():
 
 
 def test_the_catalogue_claims_nothing_for_what_has_never_run():
-    page, console = conclusion.catalogue_page(None, "none"), conclusion.text_of_catalogue()
+    page, console = conclusion.catalogue_page(None, "none"), conclusion.render_catalogue_text()
     assert "proved by" not in page + console
     assert re.search(r"HF-09 +partly covered", console)
     for word in ("k3d", "setup-kind", "pdb", "GitHub Actions", "docker-compose", "7.5 minutes", "24 hours", "race det"):

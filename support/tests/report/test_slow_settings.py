@@ -12,7 +12,7 @@ from holdfast.verdicts.recovery_budget import budget
 @pytest.mark.parametrize(
     ("complaint", "blames_settings"),
     [
-        (budget("takeover", ("ttl", 60)).cause(30), True),
+        (budget("takeover", ("ttl", 60)).describe_excess(30), True),
         (SlowSettings("in other words"), True),
         ("the settings allow anonymous access", False),
     ],

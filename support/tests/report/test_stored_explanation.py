@@ -11,9 +11,9 @@ from holdfast.base.explanation import SEEN, WHY, Detail, Explanation, RunStop
 from holdfast.base.plain_text import parse_message
 from holdfast.report.console import redact_error
 from holdfast.report.first_page import render
-from holdfast.report.issues import _reasons, issues
+from holdfast.report.issues import _reasons, issues_with_status
 from holdfast.report.model import read_run
-from holdfast.report.outcome import FAILED, Outcome
+from holdfast.report.outcome import FAILED, AllureOutcome
 from holdfast.report.stored_explanation import (
     StoredFinding,
     explanation_in,
@@ -23,9 +23,9 @@ from holdfast.report.stored_explanation import (
     status_details,
     to_json,
 )
-from holdfast.report.verdict import result_of
+from holdfast.report.verdict import parse_result
 from holdfast.runner import transfer
-from holdfast.runner.conclusion import verdict_of
+from holdfast.runner.conclusion import read_run_verdict
 from holdfast.runner.console.events import Event, EventFile
 from holdfast.verdicts.recovery_budget import RecoveryBudget, Term
 from support.tests.base.test_explanation import FINDING, FULL
@@ -75,7 +75,7 @@ def test_every_complaint_reaches_the_first_page_from_a_worker(tmp_path):
     stored = [result["statusDetails"]["explanation"]["observations"] for result in run.results]
     assert sorted(stored) == sorted(cases), run.text
     results = tmp_path / "results"
-    first_page = words_of(render(read_run(results, verdict_of(results))))
+    first_page = words_of(render(read_run(results, read_run_verdict(results))))
     for complaints in cases:
         assert "; ".join(complaints) in first_page
 
@@ -86,18 +86,20 @@ def test_the_complaints_in_an_old_result_reach_the_first_page(complaints):
     assert observed in words_of(page(replace(LOST, message=f"It is down.\nSeen:      {observed}")))
 
 
-@pytest.mark.parametrize("observation", [FINDING, RecoveryBudget("takeover", (Term("ttl", 90),), "ttl", 90).cause(30)])
+@pytest.mark.parametrize(
+    "observation", [FINDING, RecoveryBudget("takeover", (Term("ttl", 90),), "ttl", 90).describe_excess(30)]
+)
 def test_slow_settings_are_shown_before_a_diagnosed_cause(observation):
     explanation = Explanation("Late.", observations=[observation], causes=["db-0 is not ready"])
-    (issue,) = issues(verdict(result_with(explanation)), FAILED)
+    (issue,) = issues_with_status(verdict(result_with(explanation)), FAILED)
     assert [reason.label for reason in issue.reasons] == [SEEN, WHY]
 
 
 def test_a_stop_is_recognised_by_its_field_and_in_an_old_result_by_its_words():
-    assert verdict(result_with(EVERY_FIELD)).stops == ["Halted"]
+    assert verdict(result_with(EVERY_FIELD)).stop_messages == ["Halted"]
     old_message = "Not judged: The run was stopped, because x."
-    assert verdict(replace(LOST, message=old_message)).stops == ["The run was stopped, because x"]
-    assert verdict(result_with(Explanation(old_message))).stops == []
+    assert verdict(replace(LOST, message=old_message)).stop_messages == ["The run was stopped, because x"]
+    assert verdict(result_with(Explanation(old_message))).stop_messages == []
 
 
 def test_every_field_is_stored_and_unknown_ones_are_ignored():
@@ -111,7 +113,7 @@ def test_every_field_is_stored_and_unknown_ones_are_ignored():
 def test_every_field_crosses_from_a_worker():
     events = EventFile()
     events.send(Event("end", message=EVERY_FIELD))
-    assert events.take()[0].message == EVERY_FIELD
+    assert events.read_new_events()[0].message == EVERY_FIELD
     events.close()
 
     in_worker, in_parent = (parse_feature("Feature: A\n Scenario: B\n  Then c") for _ in range(2))
@@ -149,7 +151,7 @@ def test_a_message_that_a_hook_has_rewritten_replaces_the_fields():
 
 
 def test_an_outcome_still_takes_a_message():
-    outcome = Outcome(FAILED, message="Down.\nCause:     no disk")
+    outcome = AllureOutcome(FAILED, message="Down.\nCause:     no disk")
     assert outcome.explanation.causes == ("no disk",)
     assert replace(outcome, message="Other.").message == "Other."
 
@@ -173,7 +175,7 @@ def test_the_message_counts_if_the_stored_fields_do_not_fit(document):
     details = {"message": str(explanation), "explanation": document}
     stored = {"name": "A", "status": FAILED, "statusDetails": details, "steps": [{"statusDetails": details}]}
     assert explanation_in(stored) == explanation
-    assert result_of(stored).explanations == {}
+    assert parse_result(stored).explanations == {}
 
 
 def test_a_page_is_built_from_values_of_other_types():

@@ -18,16 +18,16 @@ from holdfast.base.explanation import CHANGE, WHY, Explanation
 from holdfast.clusters import choice
 from holdfast.commands.test import run
 from holdfast.report import folders
-from holdfast.report.outages import Failure
-from holdfast.report.summary import post, summary
-from holdfast.report.writes import Writes
+from holdfast.report.outages import FaultOutage
+from holdfast.report.summary import post_to_webhook, summary
+from holdfast.report.writes import WriteCounts
 from support.tests.report.test_first_page import FIX, KEPT, LOST, MISSING_RING, PATCH, WAITED, result_with, run_with
 
 
 def test_the_summary_has_the_verdict_each_cause_its_fix_and_what_the_failure_cost() -> None:
     red = result_with(replace(MISSING_RING, advice=FIX), uuid="red")
-    failures = [Failure("the database | its machine crashes", KEPT, WAITED)]
-    assert summary(run_with(KEPT, red, failures=failures, writes=Writes(400, 0))).split("\n\n") == [
+    failures = [FaultOutage("the database | its machine crashes", KEPT, WAITED)]
+    assert summary(run_with(KEPT, red, failures=failures, writes=WriteCounts(400, 0))).split("\n\n") == [
         "**1 promise is broken**",
         "- shop: 1 broken, 1 kept",
         "**✕ Broken:** A ring is missing.",
@@ -83,10 +83,10 @@ def chat() -> Iterator[str]:
 
 
 def test_the_webhook_is_called_and_no_error_reveals_its_url(chat: str) -> None:
-    assert post("All is well.", f"{chat}/open") == ""
-    assert post("All is well.", f"{chat}/closed") == "the webhook returned HTTP 403"
+    assert post_to_webhook("All is well.", f"{chat}/open") == ""
+    assert post_to_webhook("All is well.", f"{chat}/closed") == "the webhook returned HTTP 403"
     assert Chat.told == ["All is well."] * 2
-    assert post("All is well.", "http://127.0.0.1:1/secret") == "ConnectError"
+    assert post_to_webhook("All is well.", "http://127.0.0.1:1/secret") == "ConnectError"
 
 
 def test_the_chat_is_notified_of_a_run_that_cannot_start(
@@ -95,7 +95,7 @@ def test_the_chat_is_notified_of_a_run_that_cannot_start(
     def refuse(_: object) -> None:
         raise Refusal("No cluster answers.", "Start one.", ExitCode.NO_PLATFORM)
 
-    monkeypatch.setattr(choice, "settle", refuse)
+    monkeypatch.setattr(choice, "choose_and_export", refuse)
     monkeypatch.setattr(folders, "reports_dir", lambda: tmp_path)
     with pytest.raises(Refusal):
         run.test([], nodes=1, jobs=1, seed=None, notify=chat, failed=False, in_cluster=False)

@@ -2,7 +2,7 @@
 
 import pytest
 
-from holdfast.report.verdict import result_of
+from holdfast.report.verdict import parse_result
 
 STEPS = [
     ("Then the cache accepts new data again within 30 seconds", "RD-102"),
@@ -21,6 +21,6 @@ def test_the_step_that_decides_the_promise_about_data(statuses, decisive):
     for (name, promise), status in zip(STEPS, statuses, strict=True):
         parameters = [{"name": "promise", "value": promise}]
         steps.append({"name": name, "status": status, "statusDetails": {"message": name}, "parameters": parameters})
-    result = result_of({"name": "failover", "status": "failed", "steps": steps})
-    assert result.apart["RD-102"][0] == statuses[0]
-    assert result.apart["RD-104"] == (statuses[decisive], STEPS[decisive][0])
+    result = parse_result({"name": "failover", "status": "failed", "steps": steps})
+    assert result.outcomes_by_promise["RD-102"][0] == statuses[0]
+    assert result.outcomes_by_promise["RD-104"] == (statuses[decisive], STEPS[decisive][0])

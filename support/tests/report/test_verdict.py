@@ -11,20 +11,20 @@ from pathlib import Path
 
 import pytest
 
-from holdfast.base.catalogue import document, promises
+from holdfast.base.catalogue import document_items, promises
 from holdfast.base.paths import project_dir
 from holdfast.report import catalogue_page
-from holdfast.report.catalogue_page import Breakage, Entry
-from holdfast.report.proofs import Proof, keep_proof, read_proofs
-from holdfast.report.verdict import Judged, Result, RunVerdict, judge, read_results, shapes_in
+from holdfast.report.catalogue_page import CatalogueRow, SabotageSummary
+from holdfast.report.proofs import Proof, read_proofs, store_proof
+from holdfast.report.verdict import PromiseResults, RunVerdict, ScenarioResult, judge, read_results, required_topologies
 from holdfast.runner import conclusion
 
 
-def result(status: str, *ids: str, message: str = "") -> Result:
-    return Result(f"{status} {ids}", status, ids, message, folder="shop", subject="shop")
+def result(status: str, *ids: str, message: str = "") -> ScenarioResult:
+    return ScenarioResult(f"{status} {ids}", status, ids, message, folder="shop", subject="shop")
 
 
-def verdict(*results: Result, written: Mapping[str, int] | None = None) -> RunVerdict:
+def verdict(*results: ScenarioResult, written: Mapping[str, int] | None = None) -> RunVerdict:
     return judge({"JS-1": "shop", "JS-2": "shop", "PG-1": "postgres"}, written or {"JS-1": 1, "JS-2": 2}, results)
 
 
@@ -44,7 +44,7 @@ def verdict(*results: Result, written: Mapping[str, int] | None = None) -> RunVe
     ],
 )
 def test_the_state_of_a_promise(statuses: list[str], written: int, state: str) -> None:
-    judged = Judged("JS-1", written, [result(status, "JS-1") for status in statuses])
+    judged = PromiseResults("JS-1", written, [result(status, "JS-1") for status in statuses])
     assert judged.state == state
     assert (judged.why == "") == (state == "kept") or statuses
 
@@ -68,7 +68,7 @@ def test_the_line_says_what_was_checked_and_how_each_promise_stands(statuses: li
 
 
 def test_a_run_of_quick_checks_says_so() -> None:
-    quick = replace(result("passed", "JS-1", "JS-2"), quick=True)
+    quick = replace(result("passed", "JS-1", "JS-2"), is_smoke_test=True)
     assert verdict(quick).lines() == ["1 of 1 quick check is green; 1 promise is kept in part"]
 
 
@@ -79,23 +79,23 @@ def test_a_subject_without_a_check_is_not_called_green() -> None:
 def test_a_run_passes_only_with_a_check_and_nothing_broken_or_inconclusive() -> None:
     assert verdict(result("passed", "JS-1")).green
     assert not verdict().green
-    assert verdict().complaint == "no promise was checked"
+    assert verdict().failure_reasons == "no promise was checked"
     assert not verdict(result("skipped", "JS-1")).green
     for status in ("failed", "broken"):
         red = verdict(result("passed", "JS-1"), result(status, "JS-2", message="Why.\nMore"))
         assert not red.green
-        assert "JS-2" in red.complaint
-        assert "Why." in red.complaint
+        assert "JS-2" in red.failure_reasons
+        assert "Why." in red.failure_reasons
 
 
 def test_an_error_outside_the_scenarios_fails_the_run() -> None:
     found = verdict(result("passed", "JS-1"), result("broken", message="The run was stopped."))
     assert not found.green
-    assert "The run was stopped." in found.complaint
+    assert "The run was stopped." in found.failure_reasons
 
 
-def about(subject: str, status: str, *ids: str) -> Result:
-    return Result(subject, status, ids, "Why." * (status == "failed"), folder="postgres", subject=subject)
+def about(subject: str, status: str, *ids: str) -> ScenarioResult:
+    return ScenarioResult(subject, status, ids, "Why." * (status == "failed"), folder="postgres", subject=subject)
 
 
 def test_a_promise_is_kept_when_it_is_kept_for_every_subject() -> None:
@@ -105,12 +105,12 @@ def test_a_promise_is_kept_when_it_is_kept_for_every_subject() -> None:
         "orders: 1 of 1 check is green; 1 promise is kept, 1 was not run",
         "users: 1 of 2 checks are green; 1 promise is kept, 1 is broken",
     ]
-    assert (found.of("PG-1").state, found.of("PG-2").state) == ("broken", "kept in part")
-    assert found.complaint == "PG-1 for users broken: Why."
+    assert (found.for_promise("PG-1").state, found.for_promise("PG-2").state) == ("broken", "kept in part")
+    assert found.failure_reasons == "PG-1 for users broken: Why."
 
 
 def test_a_system_that_is_not_deployed_does_not_count() -> None:
-    absent = Result("x", "skipped", ["JS-1"], "not delivered", folder="shop")
+    absent = ScenarioResult("x", "skipped", ["JS-1"], "not delivered", folder="shop")
     found = judge({"PG-1": "postgres", "JS-1": "shop"}, {"PG-1": 1}, [absent, about("orders", "passed", "PG-1")])
     assert found.lines() == ["1 of 1 check is green; 1 promise is kept"]
 
@@ -143,11 +143,11 @@ def test_every_part_of_the_owners_documents_has_a_promise_that_is_checked_or_is_
     names = conclusion.scenarios_by_promise()
     idle = [
         part
-        for part in document()
+        for part in document_items()
         if not any(names.get(promise_id) or promises()[promise_id].tests for promise_id in part.promises)
     ]
     assert not [(part.name, part.promises) for part in idle]
-    assert Counter(part.group for part in document() if part.system == "jewelry-shop") == {
+    assert Counter(part.group for part in document_items() if part.system == "jewelry-shop") == {
         "scripts": 2,
         "E2E groups": 18,
         "Smoke steps": 8,
@@ -155,7 +155,7 @@ def test_every_part_of_the_owners_documents_has_a_promise_that_is_checked_or_is_
 
 
 def test_what_the_report_says_of_the_document() -> None:
-    told = [Result("x", "passed", ["JS-101", "JS-201"], folder="jewelry-shop", subject="jewelry-shop")]
+    told = [ScenarioResult("x", "passed", ["JS-101", "JS-201"], folder="jewelry-shop", subject="jewelry-shop")]
     found = judge({promise.id: promise.system for promise in promises().values()}, {}, told)
     assert conclusion.coverage_lines(found)[1].startswith(
         "E2E groups with a checked promise: 3 of 18; not checked: 3. Service"
@@ -175,7 +175,7 @@ def test_every_scenario_of_the_features_counts_for_its_promises() -> None:
 
 
 def test_proofs_are_kept_and_read(tmp_path: Path) -> None:
-    keep_proof("JS-S-01", True, ["Authorization: Bearer abcdefghijklmnop"], tmp_path)
+    store_proof("JS-S-01", True, ["Authorization: Bearer abcdefghijklmnop"], tmp_path)
     read = read_proofs(tmp_path)["JS-S-01"]
     assert read.caught
     assert "abcdefgh" not in read.words[0]
@@ -184,9 +184,17 @@ def test_proofs_are_kept_and_read(tmp_path: Path) -> None:
 
 
 def test_the_page_shows_promise_scenarios_result_and_proofs() -> None:
-    judged = Judged("JS-1", 1, [result("failed", "JS-1", message="A <ring> is missing.")])
-    entry = Entry(
-        "JS-1", "No ring is lost.", "Stock", "0", "Smoke step 8", ["Stock: x"], judged, "run 7", [Breakage("S", "y")]
+    judged = PromiseResults("JS-1", 1, [result("failed", "JS-1", message="A <ring> is missing.")])
+    entry = CatalogueRow(
+        "JS-1",
+        "No ring is lost.",
+        "Stock",
+        "0",
+        "Smoke step 8",
+        ["Stock: x"],
+        judged,
+        "run 7",
+        [SabotageSummary("S", "y")],
     )
     page = catalogue_page.render([entry], {"S": Proof("S", "2026-01-01 10:00", True, ["red"])}, ["1 promises"], "run 7")
     for words in (
@@ -203,7 +211,7 @@ def test_the_page_shows_promise_scenarios_result_and_proofs() -> None:
 def test_the_page_of_this_catalogue_names_every_promise() -> None:
     page = conclusion.catalogue_page(None, "none")
     assert all(f'id="{promise}"' in page for promise in promises())
-    assert all(f"<td>{html.escape(part.name)}</td>" in page for part in document()), (
+    assert all(f"<td>{html.escape(part.name)}</td>" in page for part in document_items()), (
         "and what the owners' documents name"
     )
 
@@ -212,10 +220,15 @@ def test_the_page_of_this_catalogue_names_every_promise() -> None:
     ("needs", "state"), [("no_leader", "kept"), ("leader", "kept in part"), ("pods", "kept in part")]
 )
 def test_a_scenario_for_another_store_topology_does_not_count(needs: str, state: str) -> None:
-    def ended(status: str, need: str) -> Result:
-        return Result(
-            "a", status, ["DB-1"], folder="database", subject="db", shapes=shapes_in([f"needs.database.{need}"])
+    def ended(status: str, need: str) -> ScenarioResult:
+        return ScenarioResult(
+            "a",
+            status,
+            ["DB-1"],
+            folder="database",
+            subject="db",
+            topologies=required_topologies([f"needs.database.{need}"]),
         )
 
     verdict = judge({"DB-1": "database"}, {"DB-1": 2}, [ended("passed", "leader"), ended("skipped", needs)])
-    assert verdict.of("DB-1").state == state
+    assert verdict.for_promise("DB-1").state == state

@@ -5,7 +5,7 @@ from pathlib import Path
 
 import pytest
 
-from holdfast.report.verdict import result_of
+from holdfast.report.verdict import parse_result
 from holdfast_lab.prove import outcomes
 from support.tests.runner.test_parallel import PLAIN, behave
 
@@ -31,10 +31,10 @@ def test_the_message_is_short_and_the_full_text_is_attached_to_the_step(tmp_path
     (steps / "much_steps.py").write_text(STEPS)
     (steps.parent / "long.feature").write_text(FEATURE)
     (result,) = behave(tmp_path / "project", tmp_path, PLAIN, "features").results
-    assert result_of(result).again == "holdfast test --context staging"
+    assert parse_result(result).rerun_command == "holdfast test --context staging"
     assert "trace" not in result["statusDetails"]
     assert "thing 0 is wrong" in result["statusDetails"]["message"]
     assert "thing 89" not in json.dumps(result)
     assert [attachment["name"] for attachment in result["steps"][0]["attachments"]] == ["Everything that was seen"]
-    (whole,) = outcomes(tmp_path / "results")["WB-101"].cut
+    (whole,) = outcomes(tmp_path / "results")["WB-101"].full_messages
     assert "thing 89 is wrong" in whole

@@ -12,7 +12,7 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from holdfast.base.errors import ExitCode
-from holdfast.base.settings import new_run
+from holdfast.base.settings import new_run_id
 from holdfast.report import folders
 from holdfast.report.verdict import RunVerdict, judge, read_results
 from holdfast.runner import conclusion
@@ -23,14 +23,14 @@ _TIMEOUT_S = 300.0  # a run takes seconds, or 180 s if a workload never becomes 
 
 
 @dataclass(frozen=True, slots=True)
-class OwnRun:
+class NestedRun:
     """The outputs of a finished run: its exit code, console text, results and verdict."""
 
     code: int
     text: str
     folder: str  # name of the folder with its results
     statuses: Mapping[str, int]  # results of its report, by status
-    told: str  # what its report says of the promises
+    environment_page: str  # what its report says of the promises
     verdict: RunVerdict
 
     def disagreements(self) -> list[str]:
@@ -44,17 +44,19 @@ class OwnRun:
             "passed": (int(summary[1]), self.statuses.get("passed", 0)),
             "red": (failed, in_report),
             "green": (self.code == ExitCode.OK, self.verdict.green),
-            "told": (all(line in self.told for line in self.verdict.lines()), True),
+            "told": (all(line in self.environment_page for line in self.verdict.lines()), True),
         }
         return [f"{aspect}: {left} and {right}" for aspect, (left, right) in pairs.items() if left != right]
 
 
-def run(home: Path, project: Path, selection: Sequence[str], promises: Mapping[str, str], written: int = 0) -> OwnRun:
+def run(
+    home: Path, project: Path, selection: Sequence[str], promises: Mapping[str, str], written: int = 0
+) -> NestedRun:
     """Run behave in `project`, with results under `home`, and judge these promises (id -> feature folder).
 
     `written` is the number of scenarios that each promise should have. With 0, they are counted in the features.
     """
-    folder = folders.new_run_dir(new_run(), home)
+    folder = folders.new_run_dir(new_run_id(), home)
     environment = {**os.environ, folders.RUN_DIR_VARIABLE: str(folder), "HOLDFAST_RUN": folder.name.split("-")[1]}
     command = [sys.executable, "-m", "behave", *selection]
     process = subprocess.run(
@@ -64,5 +66,7 @@ def run(home: Path, project: Path, selection: Sequence[str], promises: Mapping[s
     scenarios = conclusion.scenarios_by_promise(project / "features")
     verdict = judge(promises, {promise: written or len(scenarios.get(promise, ())) for promise in promises}, results)
     statuses = Counter(result.status for result in results)
-    environment_page = conclusion.tell(folder, verdict)
-    return OwnRun(process.returncode, process.stdout + process.stderr, folder.name, statuses, environment_page, verdict)
+    environment_page = conclusion.record_verdict_in_report(folder, verdict)
+    return NestedRun(
+        process.returncode, process.stdout + process.stderr, folder.name, statuses, environment_page, verdict
+    )

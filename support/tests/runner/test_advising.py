@@ -21,7 +21,7 @@ from holdfast.checks.web.generic_system import GenericSystem
 from holdfast.checks.workloads import replacement
 from holdfast.discovery import namespace
 from holdfast.report.advice import Advice, Item
-from holdfast.report.outcome import BROKEN, FAILED, Outcome, with_advice
+from holdfast.report.outcome import BROKEN, FAILED, AllureOutcome, with_advice
 from holdfast.runner import advising
 from holdfast.scenario.world import World
 from support.tests.checks.web.test_any_website import CUT, PROFILE, SPACE, Home, world_of
@@ -36,7 +36,9 @@ def home(monkeypatch):
     monkeypatch.setattr(advising, "attach_text", lambda _, error: pytest.fail(error))
     kinds = ("deployments", "replicasets", "pods", "services", "poddisruptionbudgets")
     monkeypatch.setattr(
-        namespace, "read", lambda *_: namespace.Namespace(SPACE, {kind: home.list(kind, SPACE) for kind in kinds})
+        namespace,
+        "read_namespace",
+        lambda *_: namespace.Namespace(SPACE, {kind: home.list(kind, SPACE) for kind in kinds}),
     )
     home.objects["deployments", SPACE, "notes"]["spec"]["template"]["spec"]["containers"][1].pop("readinessProbe")
     return home
@@ -48,8 +50,8 @@ def red(world, tags, check=lambda: None, file="features/mine.feature", error=Non
     world.tags, (step,) = frozenset(scenario.tags), scenario.steps
     check()
     step.status, step.exception = Status.failed, error or Broken("It is not there.")
-    advising.note_blame(world, step)
-    with advising.advising_after(world, scenario):
+    advising.attach_blamed_findings(world, step)
+    with advising.advise_after_cleanup(world, scenario):
         pass
     return scenario
 
@@ -65,13 +67,13 @@ def test_only_a_finding_that_explains_the_promise_is_offered(tmp_path, home):
 
 
 def test_a_teams_own_scenario_gets_what_its_check_has_blamed_and_no_earlier_steps_blame(tmp_path, home, monkeypatch):
-    monkeypatch.setattr(advising, "is_own", lambda _: True)
+    monkeypatch.setattr(advising, "is_user_feature", lambda _: True)
     world = world_of(tmp_path, home, PROFILE)
     scenario = red(world, "", lambda: causes_of_errors(world, CUT))
     assert codes(scenario) == {"[no-readiness-probe]"}
     assert scenario.advice[""].prove == "holdfast test features/mine.feature:3"
     causes_of_errors(world, CUT)
-    advising.note_blame(world, SimpleNamespace())
+    advising.attach_blamed_findings(world, SimpleNamespace())
     advice = red(world, "").advice[""]
     assert not advice.changes
     assert f"kubectl -n {SPACE} logs -l " in advice.look_at[0].copy
@@ -87,7 +89,7 @@ def test_the_logs_to_read_are_of_the_website_whose_actions_were_done(tmp_path, h
 
 
 def test_the_rerun_command_selects_a_shipped_scenario_by_name(tmp_path, home, monkeypatch):
-    monkeypatch.setattr(advising, "is_own", lambda _: False)
+    monkeypatch.setattr(advising, "is_user_feature", lambda _: False)
     words = shlex.split(red(world_of(tmp_path, home, PROFILE), "@WB-112 @nightly").advice[""].prove)
     assert words[2:] == ["--tags", "@nightly and (@WB-112)", "--name", r"It's there \(really\)"]
 
@@ -95,26 +97,30 @@ def test_the_rerun_command_selects_a_shipped_scenario_by_name(tmp_path, home, mo
 def test_a_pass_is_unstable_until_the_finding_is_gone(tmp_path, home, monkeypatch):
     world = world_of(tmp_path, home, PROFILE)
     scenario = red(world, "@WB-108")
-    monkeypatch.setattr(advising, "settings_before", lambda _: scenario.settings)
+    monkeypatch.setattr(advising, "settings_at_last_failure", lambda _: scenario.settings)
     world.contradiction = "Unstable"
-    advising.heed_fix(world, scenario)
+    advising.accept_pass_if_fixed(world, scenario)
     assert world.contradiction
     everybody = {"selector": {"matchLabels": {}}, "maxUnavailable": 1}
     home.put("poddisruptionbudgets", {"metadata": {"name": "all"}, "spec": everybody}, SPACE)
-    advising.heed_fix(world, scenario)
+    advising.accept_pass_if_fixed(world, scenario)
     assert not world.contradiction
 
 
 @pytest.mark.parametrize(
     ("outcome", "changes", "told"),
     [
-        (Outcome(FAILED, "Away."), (Item("Do."),), Advice((Item("Do."),), "it")),
-        (Outcome(FAILED, "Away."), (), Advice(look_at=(Item('in the report: "pods"'), Item("the log")))),
-        (Outcome(BROKEN, Explanation("Refused.", advice=Advice((Item("Do."),)))), (), Advice((Item("Do."),), "it")),
-        (Outcome(BROKEN, Explanation("Not judged.", remedies=["Wait."])), (), Advice()),
-        (Outcome(BROKEN, "Cordoned. Wait.", error=unsafe_target("Cordoned.", "Wait.")), (), Advice()),
+        (AllureOutcome(FAILED, "Away."), (Item("Do."),), Advice((Item("Do."),), "it")),
+        (AllureOutcome(FAILED, "Away."), (), Advice(look_at=(Item('in the report: "pods"'), Item("the log")))),
         (
-            Outcome(BROKEN, "Too few.", error=Unknown()),
+            AllureOutcome(BROKEN, Explanation("Refused.", advice=Advice((Item("Do."),)))),
+            (),
+            Advice((Item("Do."),), "it"),
+        ),
+        (AllureOutcome(BROKEN, Explanation("Not judged.", remedies=["Wait."])), (), Advice()),
+        (AllureOutcome(BROKEN, "Cordoned. Wait.", error=unsafe_target("Cordoned.", "Wait.")), (), Advice()),
+        (
+            AllureOutcome(BROKEN, "Too few.", error=Unknown()),
             (),
             Advice(look_at=(Item('in the report: "pods"'), Item("the log"))),
         ),
@@ -149,6 +155,6 @@ def test_a_sidecars_hook_does_not_clear_the_server(tmp_path, home):
     sidecar, server = home.objects["deployments", SPACE, "notes"]["spec"]["template"]["spec"]["containers"]
     sidecar["lifecycle"], server["lifecycle"] = {"preStop": {"sleep": {"seconds": 5}}}, {}
     system = world_of(tmp_path, home, PROFILE).installation
-    assert "no preStop hook" in "".join(causes._early_exit(system, "server"))
+    assert "no preStop hook" in "".join(causes._early_exit_findings(system, "server"))
     sidecar["lifecycle"], server["lifecycle"] = {}, sidecar["lifecycle"]
-    assert not causes._early_exit(system, "server")
+    assert not causes._early_exit_findings(system, "server")

@@ -15,7 +15,7 @@ def test_a_refusal_is_one_line_with_its_own_exit_code(
     def refuse() -> None:
         raise Refusal("The disk is full.", "Free some space.", ExitCode.NO_DISK_SPACE)
 
-    monkeypatch.setattr(choice, "chosen", refuse)
+    monkeypatch.setattr(choice, "choose_cluster", refuse)
     assert cli.main(["status"]) == ExitCode.NO_DISK_SPACE
     assert capsys.readouterr().err == "holdfast: The disk is full. Free some space.\n"
 
@@ -29,7 +29,7 @@ def test_ctrl_c_says_how_to_go_on(capsys: pytest.CaptureFixture[str], monkeypatc
     def interrupt() -> None:
         raise KeyboardInterrupt
 
-    monkeypatch.setattr(choice, "chosen", interrupt)
+    monkeypatch.setattr(choice, "choose_cluster", interrupt)
     assert cli.main(["status"]) == ExitCode.INTERRUPTED
     assert "You can run the same command again" in capsys.readouterr().err
 
@@ -58,6 +58,6 @@ def test_a_full_disk_prints_no_traceback(capsys: pytest.CaptureFixture[str], mon
     def fill() -> None:
         raise OSError(28, "No space left on device", "some-file")  # 28: ENOSPC
 
-    monkeypatch.setattr(choice, "chosen", fill)
+    monkeypatch.setattr(choice, "choose_cluster", fill)
     assert cli.main(["status"]) == ExitCode.NO_DISK_SPACE
     assert "disk is full (some-file)" in capsys.readouterr().err

@@ -16,13 +16,13 @@ from holdfast.faults import janitor
 from holdfast.kube.errors import ApiError, Unreachable
 from holdfast.observer import agents, install
 from holdfast.observer.install import NAMESPACE, NotInstalled
-from holdfast.observer.probe_pods import ProbePods, remove_left
+from holdfast.observer.probe_pods import ProbePods, remove_abandoned_namespaces
 from holdfast.profiles import Profile, load_profile
-from holdfast.profiles.differences import Allow
-from holdfast.profiles.observer import Source
-from holdfast.runner.equipment import source_of_pods
+from holdfast.profiles.observer import ObserverSection
+from holdfast.profiles.overrides import Allow
+from holdfast.runner.cluster_setup import resolve_pod_source
 from holdfast.runner.in_cluster import job
-from holdfast.runner.rbac import rights_of
+from holdfast.runner.rbac import permissions_in_groups
 from holdfast.scenario.suite import Lazy
 from support.tests.controls.control import fake
 from support.tests.fakes.api_fake import FakeApi
@@ -31,7 +31,7 @@ from support.tests.fakes.faults_fakes import FakeCluster
 REFUSED = 'pods "observer-x" is forbidden: violates PodSecurity "restricted:latest"'
 
 
-def shop(source: Source = Source()) -> Profile:  # noqa: B008 (nobody can change it)
+def shop(source: ObserverSection = ObserverSection()) -> Profile:  # noqa: B008 (nobody can change it)
     return load_profile("jewelry-shop").model_copy(update={"observer": source})
 
 
@@ -45,16 +45,16 @@ def test_the_reason_for_a_rejected_pod_is_reported(monkeypatch: pytest.MonkeyPat
     api.put("jobs", "suite", NAMESPACE)
     api.put("events", "suite.1", NAMESPACE, message=f"Error creating: {REFUSED}")
     with pytest.raises(Refusal, match=f"may not run in the namespace holdfast: {REFUSED}"):
-        job.Job(api.cluster(), "suite").await_pod([], 1)
+        job.RunnerJob(api.cluster(), "suite").await_pod([], 1)
     api.failing["events"] = ApiError(403, "Forbidden", "events")
     with pytest.raises(Refusal, match="no pod was created"):
-        job.Job(api.cluster(), "suite").await_pod([], 0.1)
+        job.RunnerJob(api.cluster(), "suite").await_pod([], 0.1)
 
 
 def test_a_deployment_that_cannot_create_pods_is_explained_without_events() -> None:
     failure = {"type": "ReplicaFailure", "status": "True", "message": "exceeded quota: pods"}
     owner = {"metadata": {"uid": "u"}, "status": {"conditions": [failure]}}
-    assert install.why_refused(fake(list=lambda *_, **__: []), owner) == "exceeded quota: pods"
+    assert install.pod_rejection_reason(fake(list=lambda *_, **__: []), owner) == "exceeded quota: pods"
 
 
 @pytest.mark.parametrize(
@@ -97,7 +97,7 @@ def test_a_failed_installation_is_not_waited_for_again(
 
 
 def test_the_agents_code_fits_into_config_maps() -> None:
-    bodies = [*agents.WORKLOAD._objects(Source()), *janitor.WORKLOAD._objects(Source())]
+    bodies = [*agents.WORKLOAD._objects(ObserverSection()), *janitor.WORKLOAD._objects(ObserverSection())]
     sizes = [len(json.dumps(body)) for body in bodies if body["kind"] == "ConfigMap"]
     assert len(sizes) == 2
     assert max(sizes) < 2**20, "bytes that Kubernetes takes"
@@ -106,13 +106,13 @@ def test_the_agents_code_fits_into_config_maps() -> None:
 @pytest.mark.parametrize(
     ("platform", "told", "image"),
     [
-        ("existing", Source(), "docker.io/library/python:3.11"),
-        ("embedded", Source(), "holdfast/observer:1"),
-        ("existing", Source(image="registry.example/python", pull_secret="key"), "registry.example/python"),
+        ("existing", ObserverSection(), "docker.io/library/python:3.11"),
+        ("embedded", ObserverSection(), "holdfast/observer:1"),
+        ("existing", ObserverSection(image="registry.example/python", pull_secret="key"), "registry.example/python"),
     ],
 )
-def test_the_pods_use_the_profiles_image_and_pull_secret(platform: str, told: Source, image: str) -> None:
-    source = source_of_pods([shop(told), shop(told)], fake(name=platform))
+def test_the_pods_use_the_profiles_image_and_pull_secret(platform: str, told: ObserverSection, image: str) -> None:
+    source = resolve_pod_source([shop(told), shop(told)], fake(name=platform))
     *_, body = janitor.WORKLOAD._objects(source)
     spec = body["spec"]["template"]["spec"]
     assert [container["image"] for container in spec["containers"]] == [image]
@@ -123,7 +123,7 @@ def test_the_pods_use_the_profiles_image_and_pull_secret(platform: str, told: So
 
 @pytest.mark.parametrize("namespace", [NAMESPACE, "shop"])
 def test_a_probe_pod_pulls_its_image_in_any_namespace_and_leaves_no_secret(namespace: str) -> None:
-    cluster, clean_ups, source = FakeCluster(), CleanUps(), Source(image="own/python", pull_secret="key")
+    cluster, clean_ups, source = FakeCluster(), CleanUps(), ObserverSection(image="own/python", pull_secret="key")
     key = {"type": "kubernetes.io/dockerconfigjson", "data": {".dockerconfigjson": "e30="}}
     cluster.put("secrets", {"metadata": {"name": "key"}, **key}, NAMESPACE)
     before = set(cluster.objects)
@@ -140,21 +140,23 @@ def test_a_probe_pod_pulls_its_image_in_any_namespace_and_leaves_no_secret(names
 
 def test_another_run_removes_probe_pods_only_when_their_run_cannot_need_them() -> None:
     cluster = FakeCluster()
-    old, new = (ProbePods(cluster.as_cluster(), run, CleanUps().add, Source()).namespace() for run in ("old", "new"))
+    old, new = (
+        ProbePods(cluster.as_cluster(), run, CleanUps().add, ObserverSection()).namespace() for run in ("old", "new")
+    )
     cluster.objects["namespaces", None, new]["metadata"]["creationTimestamp"] = cluster.now().isoformat()
     cluster.put("namespaces", {"metadata": {"name": "shop"}})
-    assert remove_left(cluster.as_cluster()) == [f"{old} (run old): removed with its pods"]
+    assert remove_abandoned_namespaces(cluster.as_cluster()) == [f"{old} (run old): removed with its pods"]
     assert {name for _, _, name in cluster.objects} == {new, "shop"}
 
 
 def test_only_a_profile_with_a_pull_secret_needs_permission_to_copy_it() -> None:
-    def kinds(source: Source) -> set[str]:
+    def kinds(source: ObserverSection) -> set[str]:
         allowing = shop(source).model_copy(update={"allow": Allow(namespaces="a test")})
-        return {right.kind for right in rights_of(allowing, ["fences"])}
+        return {right.kind for right in permissions_in_groups(allowing, ["fences"])}
 
-    assert kinds(Source(pull_secret="key")) - kinds(Source()) == {"secrets"}
+    assert kinds(ObserverSection(pull_secret="key")) - kinds(ObserverSection()) == {"secrets"}
 
 
 def test_profiles_that_name_several_images_are_refused() -> None:
     with pytest.raises(Refusal, match="only one observer"):
-        source_of_pods([shop(), shop(Source(image="other"))], fake(name="existing"))
+        resolve_pod_source([shop(), shop(ObserverSection(image="other"))], fake(name="existing"))

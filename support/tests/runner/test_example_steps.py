@@ -15,7 +15,7 @@ STEPS = shipped_dir().resolve() / "steps"
 
 
 def test_a_plugins_glob_finds_files_in_both_folders() -> None:
-    files = vocabulary._step_files(vocabulary.Scope([], [System("bakery", steps=["s[ae]*_steps.py"])]))
+    files = vocabulary._step_files(vocabulary.StepScope([], [System("bakery", steps=["s[ae]*_steps.py"])]))
     named = {file for file, systems in files.items() if systems == ["bakery"]}
     assert named == {STEPS / "examples/sale_steps.py", STEPS / "session_steps.py"}
 
@@ -41,5 +41,5 @@ def test_a_teams_own_examples_folder_is_not_searched(tmp_path: Path, monkeypatch
 
 
 def test_the_steps_about_logs_and_refusals_are_loaded_without_any_example() -> None:
-    files = vocabulary._step_files(vocabulary.Scope([], []))
+    files = vocabulary._step_files(vocabulary.StepScope([], []))
     assert files[STEPS / "examples/health_steps.py"] == files[STEPS / "examples/refusal_steps.py"] == []

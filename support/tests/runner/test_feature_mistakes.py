@@ -14,13 +14,13 @@ from behave.step_registry import StepRegistry
 
 from holdfast.base import feature_files
 from holdfast.base.errors import ExitCode, Refusal
-from holdfast.base.feature_files import Unreadable, read
+from holdfast.base.feature_files import UnreadableFeature, read
 from holdfast.base.paths import project_dir
-from holdfast.profiles.differences import ChangedLimit
+from holdfast.profiles.overrides import ChangedLimit
 from holdfast.report.labels import history_id_of, separate_duplicates
 from holdfast.runner import agreed_limits, vocabulary
 from holdfast.runner.reading import mistakes, selection
-from holdfast.runner.reading.spelling import respell
+from holdfast.runner.reading.spelling import normalize_undefined_steps
 from support.tests import forked
 from support.tests.fakes.small_api import small_api
 
@@ -53,7 +53,7 @@ def parsed(folder: Path, text: str, encoding: str = "utf-8", name: str = "my") -
 
 
 def found(*features: Any) -> str:
-    return "\n".join([*mistakes.of_form(features), *mistakes.steps_in_descriptions(features, known())])
+    return "\n".join([*mistakes.find_structure_errors(features), *mistakes.steps_in_descriptions(features, known())])
 
 
 @pytest.mark.parametrize(
@@ -148,7 +148,7 @@ def test_invisible_characters_are_ignored(tmp_path: Path, text: str, encoding: s
     ],
 )
 def test_a_file_that_behave_would_truncate_is_rejected(tmp_path: Path, text: str, encoding: str, why: str) -> None:
-    with pytest.raises(Unreadable, match=why):
+    with pytest.raises(UnreadableFeature, match=why):
         parsed(tmp_path, text, encoding)
 
 
@@ -171,21 +171,21 @@ def test_a_file_that_behave_would_truncate_is_rejected(tmp_path: Path, text: str
 )
 def test_a_step_is_normalised_or_stays_undefined(tmp_path: Path, typed: str, value: float | None) -> None:
     (scenario,) = parsed(tmp_path, f"{HEAD}  Scenario: a\n    Then {typed}\n").scenarios
-    respell([scenario], known())
+    normalize_undefined_steps([scenario], known())
     match = known().find_match(scenario.steps[0])
     assert (match.arguments[0].value if match else scenario.steps[0].name) == (value or typed)
 
 
 def test_what_is_in_quotes_stays_as_it_is(tmp_path: Path) -> None:
     (scenario,) = parsed(tmp_path, f"{HEAD}  Scenario: a\n    When The Shop \u201cGold  5%\u201d opens.\n").scenarios
-    respell([scenario], known())
+    normalize_undefined_steps([scenario], known())
     assert scenario.steps[0].name == 'the shop "Gold  5%" opens'
 
 
 @pytest.mark.parametrize("words", ["1%", "1 %"])
 def test_a_custom_limit_applies_however_the_step_spells_it(tmp_path: Path, words: str) -> None:
     feature = parsed(tmp_path, f"{HEAD}  @WB-103\n  Scenario: a\n    Then at most 1% are turned away\n")
-    respell(feature.scenarios, known())
+    normalize_undefined_steps(feature.scenarios, known())
     agreed_limits.apply_limits(feature, {"WB-103": ChangedLimit.model_validate({words: "5 %", "reason": "slow"})})
     assert feature.scenarios[0].steps[0].name == "at most 5 % are turned away"
 
@@ -201,7 +201,7 @@ def test_a_name_from_a_profile_is_matched_literally(name: str) -> None:
 @pytest.mark.parametrize("words", [["--tags", "@smoke and"], ["--tags", "(@smoke"], ["--include", "("], ["no.feature"]])
 def test_a_selection_that_cannot_be_read_is_refused(words: list[str]) -> None:
     with pytest.raises(Refusal) as refused:
-        selection.refuse_mistakes(selection.checked(words))
+        selection.validate_arguments(selection.prepare_behave_arguments(words))
     assert refused.value.exit_code == ExitCode.USAGE
 
 
@@ -221,7 +221,7 @@ def test_a_name_selects_by_displayed_name_or_as_a_pattern(
     (tmp_path / "features").mkdir()
     feature = parsed(tmp_path / "features", HEAD + ROWS + ONE.replace("It sells", "It is whole (EU)"))
     monkeypatch.setattr(feature_files, "feature_dirs", lambda: [tmp_path / "features"])
-    config = selection.settings_of(selection.checked(words))
+    config = selection.parse_behave_config(selection.prepare_behave_arguments(words))
     assert [
         scenario.name for scenario in feature.walk_scenarios() if scenario.should_run_with_name_select(config)
     ] == chosen

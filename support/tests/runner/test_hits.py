@@ -25,16 +25,16 @@ from holdfast.faults.drain import NodeDrained
 from holdfast.faults.node_agent.effects import PodsCutOff
 from holdfast.faults.nodes import ClusterPowerOff, NodeFault
 from holdfast.faults.pods import PodDeleted
-from holdfast.faults.processes import Place, ProcessesFrozen
-from holdfast.faults.releases import Released
+from holdfast.faults.processes import ContainerRef, ProcessesFrozen
+from holdfast.faults.releases import RolloutFault
 from holdfast.kube.workloads import ZONE
 from holdfast.profiles import Profile, load_profile
 from holdfast.profiles.systems import SYSTEMS
 from holdfast.runner import hooks, step_faults, vocabulary
+from holdfast.runner.feature_targets import FeatureTarget, substitute_store
 from holdfast.runner.grammar import is_disruptive, when
+from holdfast.runner.inapplicable_steps import find_inapplicable_steps
 from holdfast.runner.installations import installation_for
-from holdfast.runner.misfits import misfits
-from holdfast.runner.subjects import Subject, worded_for
 from holdfast.scenario.injection.hits import Hit, Hits, Whom
 from holdfast.scenario.injection.injector import Injector
 from holdfast.scenario.suite import Suite
@@ -76,15 +76,15 @@ def world_of(api: FakeApi, profile: Profile, subject: str, *, powered: bool = Tr
 
 def disruptive_steps(folder: str, profile: Profile, subject: str) -> Iterator[tuple[str, Hits]]:
     """Each with its hits. Raises Unknown for one of which every fault would be refused."""
-    with vocabulary.only(scope_of(profile)):
+    with vocabulary.temporary_scope(scope_of(profile)):
         world = world_of(FakeApi(), profile, subject)
         for _, feature in features_of(shipped_dir() / "features" / folder):
             for step in (step for scenario in feature.walk_scenarios() for step in scenario.all_steps):
-                name = worded_for(Subject(store="orders" if subject else ""), profile, step.name)
+                name = substitute_store(FeatureTarget(store="orders" if subject else ""), profile, step.name)
                 match = registry.find_match(SimpleNamespace(step_type=step.step_type, name=name))
                 assert match, f"{step.location}: no such step"
                 if is_disruptive(match.func):
-                    yield name, step_faults.located(match, world)
+                    yield name, step_faults.resolve_step_faults(match, world)
 
 
 @pytest.mark.parametrize("folder", FOLDERS)
@@ -106,39 +106,39 @@ def test_every_disruptive_step_of_an_example_system_is_described(name: str) -> N
 
 
 def test_every_shipped_step_and_word_is_described_and_one_that_is_not_is_named(monkeypatch: pytest.MonkeyPatch) -> None:
-    with vocabulary.everything():
-        assert step_faults.undescribed(registry) == []
+    with vocabulary.all_steps_loaded():
+        assert step_faults.undeclared_fault_errors(registry) == []
         monkeypatch.setitem(postgres.VICTIMS[0].troubles, "melts", lambda *_: None)
         release = registry.find_match(SimpleNamespace(step_type="when", name=RELEASE)).func
         monkeypatch.delattr(release, "hits")
-        lines = misfits([], registry)
+        lines = find_inapplicable_steps([], registry)
     named = ["{release:Release} is released", "the watchdog of the leading database melts for ... seconds"]
     assert [line.split('"')[1] for line in lines] == named
 
 
 def test_the_steps_of_an_earlier_release_are_not_refused_and_are_held_to_their_words() -> None:
-    with vocabulary.only(scope_of(PROFILE)):
+    with vocabulary.temporary_scope(scope_of(PROFILE)):
         for definition in (candidate for kind in registry.steps.values() for candidate in kind):
             vars(definition.func).pop("hits", None)
         world = world_of(FakeApi(), PROFILE, "orders")
         frozen, rush = (
-            step_faults.announced(SimpleNamespace(step_type="when", name=name), world).hits
+            step_faults.declared_faults_of(SimpleNamespace(step_type="when", name=name), world).hits
             for name in (FREEZES, "a rush of customers comes for 5 seconds")
         )
-        assert step_faults.undescribed(registry) == []
+        assert step_faults.undeclared_fault_errors(registry) == []
     assert frozen == [Hit(means.FREEZE, Whom.PRIMARY, seconds=60, entries=("database",))]
     assert rush is None
 
 
 def test_the_node_that_a_scenario_drains_is_known_before_its_first_step() -> None:
     steps = [SimpleNamespace(step_type="when", name=name) for name in ("the price list is torn up", DRAINED)]
-    with vocabulary.only(scope_of(PROFILE)):
-        (hit,) = step_faults.named_in(steps, world_of(FakeApi(), PROFILE, "orders"))
+    with vocabulary.temporary_scope(scope_of(PROFILE)):
+        (hit,) = step_faults.faults_named_in(steps, world_of(FakeApi(), PROFILE, "orders"))
     assert (hit.means, hit.whom) == (means.DRAIN, Whom.NODE_OF_PRIMARY)
 
 
-def place(pod: str) -> Place:
-    return Place(NS, pod, "server")
+def place(pod: str) -> ContainerRef:
+    return ContainerRef(NS, pod, "server")
 
 
 def attempt(
@@ -147,10 +147,10 @@ def attempt(
     """Why the fault is refused in this step; empty when it is passed on to the guards."""
     api = databases()
     for name in ("site", "mailer"):
-        made.run(api, "Deployment", name, {}, 2)
+        made.add_workload(api, "Deployment", name, {}, 2)
     for number, zone in enumerate("aab"):
         api.put("nodes", f"machine-{number}", metadata={"labels": {ZONE: zone}})
-    with vocabulary.only(scope_of(PROFILE)):
+    with vocabulary.temporary_scope(scope_of(PROFILE)):
         world, runner = (
             world_of(api, PROFILE, subject, powered=powered),
             mock.Mock(**{"inject.return_value.proof": "seen"}),
@@ -176,7 +176,7 @@ def attempt(
             injector.inject(fault, [], [])
     except Refusal as error:
         refusal = error
-    assert runner.inject.called is injector.struck is bool(api.mutating) is (refusal is None)
+    assert runner.inject.called is injector.has_injected is bool(api.mutating) is (refusal is None)
     assert refusal is None or refusal.exit_code == ExitCode.UNSAFE_TARGET
     return str(refusal or "")
 
@@ -195,7 +195,7 @@ POWERLESS, RELEASE = "the machine of the leading database loses its power", "a n
         ("orders", "every database is killed without warning", PodsKilled(NS, ["orders-db-0", "orders-db-1"])),
         ("orders", "every database is killed without warning", PodsKilled(NS, ["orders-db-0", "gone-meanwhile"])),
         ("orders", POWERLESS, NodeFault(POWER, "machine-1", 300, "power-off")),
-        ("notes", RELEASE, Released(NS, "site", {}, "the same version", 400)),
+        ("notes", RELEASE, RolloutFault(NS, "site", {}, "the same version", 400)),
         ("", "the price list is torn up", PodDeleted(NS, "mailer-0")),  # a team's own step
         ("", OWN, PodDeleted(NS, "mailer-0")),  # and one that describes its fault
     ],
@@ -208,7 +208,7 @@ def test_what_is_announced_is_injected(subject: str, sentence: str, fault: Fault
     ("subject", "sentence", "fault", "why"),
     [
         ("orders", FREEZES, ProcessesFrozen([place("site-0")], [], 60), "site-0 is not a pod of database"),
-        ("orders", FREEZES, ProcessesFrozen([Place("other", "orders-db-0", "")], [], 60), "is not a pod of"),
+        ("orders", FREEZES, ProcessesFrozen([ContainerRef("other", "orders-db-0", "")], [], 60), "is not a pod of"),
         ("orders", FREEZES, ProcessesFrozen([place("orders-db-0")], [], 61), "lasts 61 s, but the step declares 60 s"),
         ("orders", FREEZES, ProcessesFrozen([place("orders-db-0"), place("orders-db-1")], [], 60), "2 pods, not 1"),
         ("orders", FREEZES, PodsKilled(NS, ["orders-db-0"]), "a different kind of fault"),
@@ -219,7 +219,7 @@ def test_what_is_announced_is_injected(subject: str, sentence: str, fault: Fault
         (
             "notes",
             RELEASE,
-            Released(NS, "site", {}, "the same", 400, others=["mailer"]),
+            RolloutFault(NS, "site", {}, "the same", 400, other_workloads=["mailer"]),
             "mailer does not belong to site",
         ),
     ],

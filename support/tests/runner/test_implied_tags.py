@@ -11,10 +11,10 @@ from behave.runner_util import parse_features
 
 from holdfast.base import own_needs
 from holdfast.base.errors import Refusal
-from holdfast.base.feature_files import Unreadable, read
+from holdfast.base.feature_files import UnreadableFeature, read
 from holdfast.base.paths import project_dir
 from holdfast.runner import runner
-from holdfast.runner.order import is_chosen
+from holdfast.runner.order import is_scenario_selected
 from holdfast.runner.reading import selection
 from support.tests import forked
 
@@ -68,7 +68,7 @@ def test_the_table_tags_a_feature_a_scenario_and_examples(tmp_path: Path) -> Non
     ],
 )
 def test_a_table_that_does_not_fit_is_named(tmp_path: Path, table: str, why: str) -> None:
-    with pytest.raises(Unreadable, match=why) as error:
+    with pytest.raises(UnreadableFeature, match=why) as error:
         read(written(tmp_path, table))
     assert own_needs.FILE in str(error.value)
 
@@ -76,14 +76,16 @@ def test_a_table_that_does_not_fit_is_named(tmp_path: Path, table: str, why: str
 def test_the_shipped_tables_name_files_that_exist_and_no_shipped_feature_has_such_a_tag() -> None:
     tables = [file.parent for file in SHIPPED.rglob(own_needs.FILE)]
     assert tables
-    assert [name for folder in tables for name in own_needs.table_in(folder) if not (folder / name).is_file()] == []
+    assert [
+        name for folder in tables for name in own_needs.read_needs_file(folder) if not (folder / name).is_file()
+    ] == []
     assert [file for file in SHIPPED.rglob("*.feature") if "@needs.own." in file.read_text()] == []
 
 
 def test_a_file_is_checked_for_mistakes_when_only_the_table_has_the_chosen_tag(tmp_path: Path) -> None:
     file = written(tmp_path)
-    assert selection.may_be_meant(file, selection.settings_of(["--tags=@needs.own.export"]))
-    assert not selection.may_be_meant(file, selection.settings_of(["--tags=@needs.own.receipts"]))
+    assert selection.may_be_selected(file, selection.parse_behave_config(["--tags=@needs.own.export"]))
+    assert not selection.may_be_selected(file, selection.parse_behave_config(["--tags=@needs.own.receipts"]))
 
 
 @pytest.mark.process
@@ -114,11 +116,15 @@ def test_a_topic_that_a_team_uses_itself_selects_no_shipped_fault(
     (tmp_path / "features").mkdir()
     (tmp_path / "features/a.feature").write_text(f"{own}\nFeature: own\n  Scenario: Ours\n    Then it is so\n")
     monkeypatch.chdir(tmp_path)
-    config = selection.settings_of([f"--tags={tags}", "features/a.feature", f"{SHIPPED}/postgres/failover.feature"])
+    config = selection.parse_behave_config(
+        [f"--tags={tags}", "features/a.feature", f"{SHIPPED}/postgres/failover.feature"]
+    )
     said: list[str] = []
     features: list[Any] = parse_features(selection.locations(config, said.append))
     found = [
-        feature for feature in features if any(is_chosen(scenario, config) for scenario in feature.walk_scenarios())
+        feature
+        for feature in features
+        if any(is_scenario_selected(scenario, config) for scenario in feature.walk_scenarios())
     ]
     assert {"own" if feature.name == "own" else "shipped" for feature in found} == chosen
     assert ("@all.failover adds the shipped ones" in "".join(said)) == told
@@ -136,7 +142,7 @@ def whose(tmp_path: Path, monkeypatch: pytest.MonkeyPatch):
         monkeypatch.setattr(sys, "stdout", sys.stdout)
         monkeypatch.setattr(runner.HoldfastRunner, "_dry_run", lambda _: False)
         words = ["--dry-run", f"--tags={tags}", place, f"{SHIPPED}/postgres/failover.feature"]
-        tried = runner.HoldfastRunner(selection.settings_of(words))
+        tried = runner.HoldfastRunner(selection.parse_behave_config(words))
         tried.features = parse_features(tried.feature_locations())
         tried.run_model()
         return {"own" if scenario.name == "Ours" else "shipped" for scenario in tried._selected_scenarios()}

@@ -16,13 +16,13 @@ import pytest
 from hamcrest import equal_to
 
 from holdfast.base.paths import cache_dir, project_dir
-from holdfast.base.progress import Steps
+from holdfast.base.progress import ProgressReporter
 from holdfast.base.waiting import eventually
 from holdfast.clusters import load_generator
 from holdfast.commands.test import archives
 from holdfast.commands.test import in_cluster as run
 from holdfast.runner.in_cluster import agent
-from holdfast.runner.in_cluster.job import Job
+from holdfast.runner.in_cluster.job import RunnerJob
 from support.tests.controls.control import fake
 from support.tests.fakes.faults_fakes import PARTS, FakeCluster, ready_pod, shop
 from support.tests.marks import marks_tests
@@ -59,7 +59,7 @@ def pod(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[Pod]:
     monkeypatch.chdir(tmp_path)
     with subprocess.Popen([sys.executable, agent.__file__]) as first:
         try:
-            archive = archives.packed({f"{agent.PROJECT}/run.py": _RUN})
+            archive = archives.pack_archive({f"{agent.PROJECT}/run.py": _RUN})
             ask("unpack", archive, size=len(archive))
             ask("begin", words=["run.py"], variables={})
             eventually(lambda _: base64.b64decode(news()["output"]), equal_to(b"begun"), HUNG_S, "It must begin")
@@ -95,16 +95,18 @@ def test_a_pod_that_nobody_polls_cleans_up_and_completes_its_job(pod: Pod) -> No
 def run_in(cluster: FakeCluster, *words: str) -> run._Run:
     web = {"shop": fake(actions={})}
     profile = fake(web=web, cluster=fake(namespace="shop"), entries=PARTS, stores={}, section=lambda _: {})
-    return run._Run(Job(cluster.as_cluster(), "suite"), {"shop": profile}, words, {}, Path("no results"), Steps())
+    return run._Run(
+        RunnerJob(cluster.as_cluster(), "suite"), {"shop": profile}, words, {}, Path("no results"), ProgressReporter()
+    )
 
 
 @pytest.mark.parametrize(("tag", "sent"), [("@smoke", False), ("@WB-109", True), ("@HD-321", True)])
 def test_a_run_that_breaks_nothing_builds_no_load_generator(
     monkeypatch: pytest.MonkeyPatch, tag: str, sent: bool
 ) -> None:
-    monkeypatch.setattr(load_generator, "built_for", lambda *_: (cache_dir() / "vegeta", "arm64"))
-    monkeypatch.setattr(archives, "packed", lambda contents: " ".join(contents).encode())
-    assert (b"vegeta" in run_in(shop(), "--tags", tag)._own("server", {})) == sent
+    monkeypatch.setattr(load_generator, "build_for_cluster", lambda *_: (cache_dir() / "vegeta", "arm64"))
+    monkeypatch.setattr(archives, "pack_archive", lambda contents: " ".join(contents).encode())
+    assert (b"vegeta" in run_in(shop(), "--tags", tag)._build_archive("server", {})) == sent
 
 
 @pytest.mark.parametrize(("owner", "waited_for"), [("StatefulSet", 1), ("Job", 0)])
@@ -114,7 +116,7 @@ def test_after_a_lost_pod_only_own_instances_are_waited_for(
     cluster, seen = shop(), list[int]()
     cluster.put("pods", ready_pod("unready", ready=False, owner=owner), "shop")
     monkeypatch.setattr(run, "eventually", lambda look, *_, **__: seen.append(look(None)))
-    run_in(cluster)._await_repair()
+    run_in(cluster)._wait_for_recovery()
     assert seen == [waited_for]
 
 
@@ -164,13 +166,13 @@ class TwoPods:
 def test_a_failed_step_is_still_reported_when_its_pod_is_lost(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     feature = f"{FEATURE}  Scenario: not begun\n    Given nothing\n"
     files = {"environment.py": _HOOKS, "steps/a.py": STEPS, "features/a.feature": feature}
-    project = archives.packed({f"{agent.PROJECT}/{name}": text for name, text in files.items()})
-    monkeypatch.setattr(archives, "packages", lambda *_: project)
-    monkeypatch.setattr(archives, "suite", lambda *_: {})
-    monkeypatch.setattr(run, "_EVERY_S", 0.0)
-    monkeypatch.setattr(run._Run, "_await_repair", lambda _: None)
+    project = archives.pack_archive({f"{agent.PROJECT}/{name}": text for name, text in files.items()})
+    monkeypatch.setattr(archives, "dependencies_archive", lambda *_: project)
+    monkeypatch.setattr(archives, "runner_files", lambda *_: {})
+    monkeypatch.setattr(run, "_POLL_INTERVAL_S", 0.0)
+    monkeypatch.setattr(run._Run, "_wait_for_recovery", lambda _: None)
     job: Any = TwoPods(tmp_path, monkeypatch)
-    code = run._Run(job, {}, ["features"], {}, tmp_path / "results", Steps()).to_its_end()
+    code = run._Run(job, {}, ["features"], {}, tmp_path / "results", ProgressReporter()).run_to_completion()
     results = Ran(code, "", tmp_path).results
     assert sorted((result["name"], result["status"]) for result in results) == [
         ("always green", "passed"),
@@ -183,9 +185,11 @@ def test_a_failed_step_is_still_reported_when_its_pod_is_lost(tmp_path: Path, mo
 
 @pytest.mark.parametrize("signals", [0, 1], ids=["| head", "Ctrl-C ends tee, too"])
 def test_a_closed_pipe_stops_the_run_with_only_one_signal(monkeypatch, signals) -> None:
-    monkeypatch.setattr(run, "_EVERY_S", 0.0)
+    monkeypatch.setattr(run, "_POLL_INTERVAL_S", 0.0)
     monkeypatch.setattr(run, "write", MagicMock(side_effect=[False, True, True]))
     job, codes = MagicMock(living=lambda: ["pod"]), iter([None, None, 1])
     job.ask.side_effect = lambda _, what, **__: what == "news" and {"output": "YQ==", "files": {}, "code": next(codes)}
-    assert run._Run(job, {}, [], {}, Path("no results"), Steps(), signals=signals)._follow("pod") == 1
+    assert (
+        run._Run(job, {}, [], {}, Path("no results"), ProgressReporter(), signals=signals)._stream_results("pod") == 1
+    )
     assert [call.args[1] for call in job.ask.call_args_list].count("stop") == 1

@@ -9,7 +9,7 @@ import pytest
 
 from holdfast.base.errors import Unknown
 from holdfast.runner import lifecycle
-from holdfast.scenario.injection.injector import Injector, after_a_loss
+from holdfast.scenario.injection.injector import Injector, require_fault_injected
 from holdfast.scenario.world import World
 from support.tests.explained import raises_explained
 
@@ -47,7 +47,7 @@ def test_an_invariant_is_recorded_only_if_the_scenario_is_evidence_for_it(
     def note(promises: Iterable[str]) -> None:
         seen.extend(promises)
 
-    monkeypatch.setattr(lifecycle, "also_checked", note)
+    monkeypatch.setattr(lifecycle, "add_checked_promises", note)
     monkeypatch.setattr(lifecycle, "_collect_diagnostics", lambda _: None)
     monkeypatch.setattr(lifecycle, "attach_text", lambda *_: None)
     suite = MagicMock()
@@ -57,7 +57,7 @@ def test_an_invariant_is_recorded_only_if_the_scenario_is_evidence_for_it(
     world.clean_ups.add("look", clean_up)
     outcome: BaseException | None = None
     try:
-        lifecycle.finish(world, failed=failed, abort=MagicMock())
+        lifecycle.finish_scenario(world, failed=failed, abort=MagicMock())
     except Exception as error:
         outcome = error
     assert (outcome is None) == (clean_up not in (broken, unable))
@@ -67,10 +67,10 @@ def test_an_invariant_is_recorded_only_if_the_scenario_is_evidence_for_it(
 def test_recovery_is_not_recorded_if_nothing_was_lost() -> None:
     world = World(MagicMock(), "js1152")
     with raises_explained(Unknown, headline="needs the injector from an earlier step"):
-        after_a_loss(world)
+        require_fault_injected(world)
     made = Injector(world, MagicMock(), MagicMock(), {}, {})
     world.things.put(made)
     with raises_explained(Unknown, headline="no earlier step has injected a fault"):
-        after_a_loss(world)
-    made.struck = True
-    assert after_a_loss(world) is made
+        require_fault_injected(world)
+    made.has_injected = True
+    assert require_fault_injected(world) is made

@@ -6,7 +6,7 @@ import pytest
 
 from holdfast.faults import intents
 from holdfast.profiles import load_profile
-from holdfast.runner.lanes import lanes_of, room_in
+from holdfast.runner.lanes import parallel_capacity, plan_lanes
 from holdfast.runner.order import _make_unit
 
 NAMES = ("patroni", "patroni", "sentinel", "notes")
@@ -14,7 +14,7 @@ NAMES = ("patroni", "patroni", "sentinel", "notes")
 
 def lanes(width=2, tags=("disruptive",), **changed):
     profiles = {name: load_profile(name).model_copy(update=changed.get(name, {})) for name in NAMES}
-    return lanes_of({_make_unit(0, number, tags): name for number, name in enumerate(NAMES)}, profiles, lambda: width)
+    return plan_lanes({_make_unit(0, number, tags): name for number, name in enumerate(NAMES)}, profiles, lambda: width)
 
 
 def test_each_profile_runs_one_scenario_at_a_time_within_the_capacity():
@@ -52,7 +52,9 @@ def test_the_cores_of_a_shared_host_are_counted_once(machines, room):
     cluster = SimpleNamespace(
         list=lambda _: [{"metadata": {"name": "n"}, "spec": {}, "status": status} for status in states]
     )
-    assert room_in(SimpleNamespace(platform=SimpleNamespace(name="existing"), connect=lambda: cluster)) == room
+    assert (
+        parallel_capacity(SimpleNamespace(platform=SimpleNamespace(name="existing"), connect=lambda: cluster)) == room
+    )
 
 
 @pytest.mark.parametrize(
@@ -60,5 +62,5 @@ def test_the_cores_of_a_shared_host_are_counted_once(machines, room):
     [("r", "caches", True), ("r", "shop", False), ("r", "", False), ("x", "caches", False)],
 )
 def test_only_a_fault_of_the_same_run_in_another_namespace_may_overlap(run, namespace, elsewhere):
-    intent = SimpleNamespace(run=run, name=intents.name_of(run, 1, namespace))
-    assert intents.is_elsewhere(intent, "r", "shop") is elsewhere
+    intent = SimpleNamespace(run=run, name=intents.intent_name(run, 1, namespace))
+    assert intents.is_in_other_namespace(intent, "r", "shop") is elsewhere

@@ -6,14 +6,14 @@ import pytest
 
 from holdfast.base.ownership import MANAGED_SELECTOR, NotOwned
 from holdfast.clusters import fault_log
-from holdfast.commands.uninstall.removal import Removal
+from holdfast.commands.uninstall.removal import Uninstaller
 from holdfast.faults import drain, janitor
 from holdfast.faults.intents import ByRemoval
 from holdfast.kube.owned import apply_owned
 from holdfast.observer.install import NAMESPACE, ensure_namespace
-from holdfast.observer.leftovers import Leftover, Note
+from holdfast.observer.leftovers import Leftover, LeftoverTracker
 from holdfast.observer.presence import Presence
-from holdfast.profiles.observer import Source
+from holdfast.profiles.observer import ObserverSection
 from support.tests.fakes.nodes_fake import Nodes
 from support.tests.observer.test_installation import GOOD, NEVER, team
 from support.tests.runner.test_uninstall import equipped, run
@@ -35,11 +35,11 @@ def put_teams(api, kind, name, namespace):
 
 
 def install_janitor(cluster):
-    janitor.ensure(cluster, Source(image=GOOD), "shop", NEVER, machines=True)
+    janitor.ensure(cluster, ObserverSection(image=GOOD), "shop", NEVER, node_faults=True)
 
 
 def grant_uncordon(cluster):
-    for body in drain.account():
+    for body in drain.uncordon_account_manifests():
         apply_owned(cluster, body)
 
 
@@ -52,19 +52,24 @@ def grant_uncordon(cluster):
         ("deployments", "{janitor}", NAMESPACE, install_janitor),
         ("configmaps", "{janitor}", NAMESPACE, install_janitor),
         ("clusterroles", "holdfast-uncordon", None, grant_uncordon),
-        ("roles", "holdfast-janitor-copy", "shop", lambda cluster: janitor.lend(cluster, COPY)),
+        ("roles", "holdfast-janitor-copy", "shop", lambda cluster: janitor.grant_removal_role(cluster, COPY)),
         ("configmaps", "runs", NAMESPACE, lambda cluster: Presence(cluster, "r1").renew()),
-        ("configmaps", "faults-of-late", NAMESPACE, lambda cluster: fault_log.remember(cluster, "a pod", 1)),
-        ("configmaps", "leftovers-x", NAMESPACE, lambda cluster: Note(cluster, "x", "r1", Leftover("", "", "", ""))),
+        ("configmaps", "faults-of-late", NAMESPACE, lambda cluster: fault_log.log_fault(cluster, "a pod", 1)),
+        (
+            "configmaps",
+            "leftovers-x",
+            NAMESPACE,
+            lambda cluster: LeftoverTracker(cluster, "x", "r1", Leftover("", "", "", "")),
+        ),
     ],
 )
 def test_a_run_does_not_overwrite_a_teams_object(api, kind, name, namespace, action):
     team(api, "shop", "n004")
-    name = name.format(janitor=janitor.WORKLOAD.name_for(Source(image=GOOD)))
+    name = name.format(janitor=janitor.WORKLOAD.name_for(ObserverSection(image=GOOD)))
     before = put_teams(api, kind, name, namespace)
     with pytest.raises(NotOwned, match=name):
         action(api.cluster())
-    COPY.release(api.cluster())
+    COPY.revoke_janitor_role(api.cluster())
     assert api.all(kind, namespace)[name] == before
 
 
@@ -107,6 +112,6 @@ def test_the_unmarked_service_account_of_an_earlier_release_is_used_and_removed(
 
 def test_a_command_for_an_object_that_cannot_be_read_selects_by_the_mark(api):
     api.forbidden |= {("get", "roles"), ("patch", "roles")}
-    removal = Removal(api.cluster(), print, dry_run=False)
+    removal = Uninstaller(api.cluster(), print, dry_run=False)
     assert not removal.delete("roles", "holdfast-janitor", "shop")
-    assert f"-l {MANAGED_SELECTOR} --field-selector metadata.name=holdfast-janitor" in removal.commands[0]
+    assert f"-l {MANAGED_SELECTOR} --field-selector metadata.name=holdfast-janitor" in removal.admin_commands[0]

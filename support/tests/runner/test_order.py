@@ -2,7 +2,7 @@
 
 import pytest
 
-from holdfast.runner.order import Order
+from holdfast.runner.order import RunOrder
 
 
 @pytest.mark.parametrize(
@@ -15,4 +15,4 @@ from holdfast.runner.order import Order
     ],
 )
 def test_the_plan_omits_empty_groups(beside, alone, words):
-    assert str(Order(7, [None] * beside, [None] * alone)).startswith(f"{words}; shuffled with seed 7")
+    assert str(RunOrder(7, [None] * beside, [None] * alone)).startswith(f"{words}; shuffled with seed 7")

@@ -10,7 +10,7 @@ import pytest
 
 from holdfast.base.errors import ExitCode
 from support.tests.runner import own_run
-from support.tests.runner.own_run import OwnRun
+from support.tests.runner.own_run import NestedRun
 
 pytestmark = pytest.mark.process
 
@@ -21,22 +21,22 @@ PROMISES = dict.fromkeys(["JS-101", "JS-102", "JS-103", "JS-104", "JS-201", "JS-
 
 
 @pytest.fixture(scope="module")
-def sample(tmp_path_factory: pytest.TempPathFactory) -> OwnRun:
+def sample(tmp_path_factory: pytest.TempPathFactory) -> NestedRun:
     return own_run.run(tmp_path_factory.mktemp("sample"), SAMPLE, FORMATS, PROMISES)
 
 
-def test_broken_inconclusive_and_unchecked_promises_never_count_as_kept(sample: OwnRun) -> None:
+def test_broken_inconclusive_and_unchecked_promises_never_count_as_kept(sample: NestedRun) -> None:
     assert sample.disagreements() == []
     assert sample.verdict.lines() == [
         "3 of 5 checks are green; 1 promise is kept, 1 is broken, 1 is inconclusive, "
         "1 is kept in part, 1 was skipped, 1 has no test yet"
     ]
     assert sample.code == ExitCode.PROMISE_BROKEN
-    assert "JS-103 broken: A ring is missing." in sample.verdict.complaint
-    assert "JS-104 inconclusive: Nobody could count the rings." in sample.verdict.complaint
+    assert "JS-103 broken: A ring is missing." in sample.verdict.failure_reasons
+    assert "JS-104 inconclusive: Nobody could count the rings." in sample.verdict.failure_reasons
 
 
-def test_results_are_kept_in_a_folder_with_the_time_of_the_run(sample: OwnRun) -> None:
+def test_results_are_kept_in_a_folder_with_the_time_of_the_run(sample: NestedRun) -> None:
     assert re.fullmatch(r"\d{8}T\d{6}Z-\w+", sample.folder)
 
 
@@ -56,5 +56,7 @@ def test_a_run_that_checks_nothing_is_not_green(tmp_path: Path) -> None:
         ({"told": "Promises = all kept"}, "told: False and True"),
     ],
 )
-def test_every_disagreement_between_outputs_is_detected(sample: OwnRun, spoil: dict[str, object], words: str) -> None:
+def test_every_disagreement_between_outputs_is_detected(
+    sample: NestedRun, spoil: dict[str, object], words: str
+) -> None:
     assert words in replace(sample, **spoil).disagreements()  # type: ignore[arg-type]

@@ -34,7 +34,7 @@ def runs_own(sentence: str, file: str = "/shop/features/my.feature") -> bool:
 
 
 def test_a_step_with_a_shipped_wording_wins_in_the_teams_features_and_is_still_defined_only_once() -> None:
-    with vocabulary.only(scope_of(PROFILE)):
+    with vocabulary.temporary_scope(scope_of(PROFILE)):
         for sentence in ("one database crashes", "a new version is released"):
             behave.when(sentence)(of_team)
             behave.when(sentence)(of_team)  # as when one step file imports another
@@ -45,7 +45,7 @@ def test_a_step_with_a_shipped_wording_wins_in_the_teams_features_and_is_still_d
 
 
 def test_a_teams_pattern_keeps_its_steps_when_a_release_adds_a_victim() -> None:
-    with vocabulary.only(scope_of(PROFILE)):
+    with vocabulary.temporary_scope(scope_of(PROFILE)):
         behave.when("{somebody} crashes")(of_team)
         behave.step("one cache server is killed without warning")(of_team)
         assert runs_own("one database crashes")

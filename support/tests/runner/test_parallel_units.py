@@ -13,15 +13,15 @@ from behave.parser import parse_feature
 
 from holdfast.base.errors import Refusal
 from holdfast.runner import lifecycle
-from holdfast.runner.order import harm_of, narrowed, order_of, seed_from
-from holdfast.runner.worker import Console
-from holdfast_examples.jewelry_shop.binding.shops import Naming
+from holdfast.runner.order import disruption_level_of, plan_run_order, seed_from, with_only_scenario
+from holdfast.runner.worker import WorkerOutput
+from holdfast_examples.jewelry_shop.binding.shops import SlugGenerator
 
 
 def test_the_disruption_level_decides_which_scenarios_run_alone() -> None:
-    assert harm_of({"smoke", "JS-101"}) == 0
-    assert harm_of({"serial"}) == harm_of({"disruptive"}) == 1
-    assert harm_of({"disruptive", "destructive"}) == 2
+    assert disruption_level_of({"smoke", "JS-101"}) == 0
+    assert disruption_level_of({"serial"}) == disruption_level_of({"disruptive"}) == 1
+    assert disruption_level_of({"disruptive", "destructive"}) == 2
 
 
 FEATURE = """
@@ -44,7 +44,7 @@ Feature: One
 def test_a_feature_is_narrowed_to_one_scenario_inside_its_rule_and_outline() -> None:
     feature = parse_feature(FEATURE)
     rows = feature.walk_scenarios()
-    small = narrowed(feature, rows[2])
+    small = with_only_scenario(feature, rows[2])
     assert [scenario.name for scenario in small.walk_scenarios(with_outlines=True)] == ["Row <n>", rows[2].name]
     assert [item.type for item in small.run_items] == ["rule"]
     assert len(feature.walk_scenarios()) == 4, "the feature itself is as it was"
@@ -52,9 +52,9 @@ def test_a_feature_is_narrowed_to_one_scenario_inside_its_rule_and_outline() -> 
 
 def test_every_row_of_an_outline_is_a_unit_of_its_own() -> None:
     everything = SimpleNamespace(check=lambda tags: True)
-    order = order_of([parse_feature(FEATURE)], SimpleNamespace(tag_expression=everything, name=None), 1)
-    assert sorted(unit.key for unit in order.beside) == [(0, 0), (0, 1), (0, 2)]
-    assert [unit.key for unit in order.alone] == [(0, 3)]
+    order = plan_run_order([parse_feature(FEATURE)], SimpleNamespace(tag_expression=everything, name=None), 1)
+    assert sorted(unit.key for unit in order.parallel) == [(0, 0), (0, 1), (0, 2)]
+    assert [unit.key for unit in order.serial] == [(0, 3)]
 
 
 def test_a_seed_that_is_no_number_is_refused() -> None:
@@ -69,20 +69,20 @@ def test_two_scenarios_of_one_promise_never_share_a_name() -> None:
 
     def world(worker: str) -> Any:
         suite: Any = MagicMock(settings=SimpleNamespace(worker=worker), cluster=SimpleNamespace(mutations=[]))
-        return lifecycle.begin(suite, {"JS-205", "smoke"})
+        return lifecycle.begin_scenario(suite, {"JS-205", "smoke"})
 
     names = [world(worker).scenario for worker in ("1", "2", "1", "", "12") for _ in range(20)]
     assert len(set(names)) == len(names)
     assert all(re.fullmatch(r"js205w\d*n\d+", name) for name in names)
-    naming = Naming("abcdef", names[0])
+    naming = SlugGenerator("abcdef", names[0])
     slugs = [naming.slug() for _ in range(500)]
     assert len(set(slugs)) == len(slugs)
     assert all(re.fullmatch(r"e2e-abcdef-js205w\d*n\d+-[a-z]{4}", slug) and len(slug) <= 60 for slug in slugs)
 
 
 def test_reading_a_workers_output_leaves_no_gap_in_the_buffer() -> None:
-    console = Console()
+    console = WorkerOutput()
     os.write(console._file.fileno(), b"first")
-    assert console.take() == "first"
+    assert console.read_and_clear() == "first"
     os.write(console._file.fileno(), b"second")
-    assert console.take() == "second"
+    assert console.read_and_clear() == "second"

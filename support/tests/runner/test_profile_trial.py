@@ -14,9 +14,9 @@ import pytest
 from holdfast import cli
 from holdfast.base.errors import ExitCode, Refusal, Unknown
 from holdfast.clusters.existing import ExistingProvider
-from holdfast.commands.profile_check import trial as profile_trial
-from holdfast.commands.profile_check.check import Checked
-from holdfast.commands.profile_check.trial import observer_for, tried
+from holdfast.commands.profile_check import connection_tests as profile_trial
+from holdfast.commands.profile_check.check import ProfileCheckResult
+from holdfast.commands.profile_check.connection_tests import add_connection_results, try_install_observer
 from holdfast.failover.led_store import LedStore
 from holdfast.findings import rules
 from holdfast.findings.finding import as_findings
@@ -25,8 +25,8 @@ from holdfast.observer.observer import Observer
 from holdfast.profiles import Profile
 from support.tests.checks.web.test_any_website import SPACE, Home
 from support.tests.checks.web.test_pages import pages
-from support.tests.fakes.certificates import served
-from support.tests.fakes.kubelet_fake import api_before, real_agent
+from support.tests.fakes.certificates import running_http_server
+from support.tests.fakes.kubelet_fake import forwarding_api_server, real_agent
 from support.tests.fakes.nodes_fake import Nodes
 from support.tests.fakes.small_api import small_api
 
@@ -37,7 +37,7 @@ WARNING = "server: the NetworkPolicy deny blocks holdfast's pods from port 8000"
 
 @pytest.fixture
 def observer(tmp_path: Path) -> Iterator[Observer]:
-    with real_agent(tmp_path) as port, api_before(port, tmp_path) as ways:
+    with real_agent(tmp_path) as port, forwarding_api_server(port, tmp_path) as ways:
         yield Observer(ways.cluster)
 
 
@@ -50,32 +50,34 @@ def site(port: int = 1, **more: Any) -> Profile:
     return profile_of(workloads={"server": {"deployment": "notes", "replicas": 2}}, web={"notes": web})
 
 
-def fitting(profile: Profile) -> Checked:
-    return Checked(["server"], "", [], [("Serving", {"WB-101"})], {}, [], [], warnings=[WARNING], profile=profile)
+def fitting(profile: Profile) -> ProfileCheckResult:
+    return ProfileCheckResult(
+        ["server"], "", [], [("Serving", {"WB-101"})], {}, [], [], warnings=[WARNING], profile=profile
+    )
 
 
-def trial(checked: Checked, observer: Observer | str) -> Checked:
+def trial(checked: ProfileCheckResult, observer: Observer | str) -> ProfileCheckResult:
     home = Home()
-    found = tried(checked, home.as_cluster(), PLATFORM, observer)
+    found = add_connection_results(checked, home.as_cluster(), PLATFORM, observer)
     assert home.mutations == []
     return found
 
 
 def test_a_responding_page_is_reported_and_clears_the_warning(observer: Observer) -> None:
-    with served(pages({"/": (200, "")}), None) as port:
+    with running_http_server(pages({"/": (200, "")}), None) as port:
         found = trial(fitting(site(port)), observer)
-    assert found.tried[1:] == [f"  notes: http://127.0.0.1:{port}/ responds"]
+    assert found.connection_lines[1:] == [f"  notes: http://127.0.0.1:{port}/ responds"]
     assert (found.exit_code, found.warnings) == (ExitCode.OK, [])
 
 
 @pytest.mark.parametrize(("more", "told"), [({"page": "/gone"}, "set `page`"), ({"contains": "Notes"}, "without")])
 def test_a_wrong_page_is_a_difference(observer: Observer, more: dict[str, str], told: str) -> None:
-    with served(pages({"/": (200, "")}), None) as port:
+    with running_http_server(pages({"/": (200, "")}), None) as port:
         found = trial(fitting(site(port, **more)), observer)
     (difference,) = found.differences
     assert difference.startswith("notes: through 127.0.0.1")
     assert told in difference
-    assert (found.exit_code, found.tried) == (ExitCode.USAGE, [])
+    assert (found.exit_code, found.connection_lines) == (ExitCode.USAGE, [])
 
 
 def test_a_website_that_cannot_be_reached_is_a_difference(observer: Observer) -> None:
@@ -86,7 +88,7 @@ def test_a_website_that_cannot_be_reached_is_a_difference(observer: Observer) ->
 
 @pytest.mark.parametrize(("asleep", "why"), [("", "--read-only"), ("holdfast up", "the system is scaled to zero")])
 def test_an_unchecked_target_is_reported_and_keeps_its_warning(asleep: str, why: str) -> None:
-    found = trial(replace(fitting(site()), asleep=asleep), "--read-only")
+    found = trial(replace(fitting(site()), wake_command=asleep), "--read-only")
     assert f"Passwords, ports and pages were not tested: {why}." in found.lines()
     assert (found.exit_code, found.warnings) == (ExitCode.OK, [WARNING])
 
@@ -94,7 +96,7 @@ def test_an_unchecked_target_is_reported_and_keeps_its_warning(asleep: str, why:
 def test_checks_that_time_out_are_counted_and_not_called_healthy(
     observer: Observer, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(profile_trial, "_BEGIN_S", 0.0)
+    monkeypatch.setattr(profile_trial, "_START_DEADLINE_S", 0.0)
     found = trial(fitting(site()), observer)
     assert "not tested, because the check ran out of time" in "\n".join(found.lines())
     assert (found.differences, found.warnings) == ([], [WARNING])
@@ -103,7 +105,7 @@ def test_checks_that_time_out_are_counted_and_not_called_healthy(
 def store(monkeypatch: pytest.MonkeyPatch, try_out: Any, *risks: str) -> None:
     found = as_findings(risks, rules.UNSAFE_SETTING, "PG-104")
     made = mock.Mock(LedStore, try_out=try_out, leading=lambda: "orders-0", findings=lambda _: found)
-    monkeypatch.setattr(profile_trial, "any_store_of", lambda *_: made)
+    monkeypatch.setattr(profile_trial, "find_any_store", lambda *_: made)
 
 
 @pytest.mark.parametrize("risks", [(), ("fsync is off",)])
@@ -112,7 +114,7 @@ def test_a_store_reports_its_primary_and_why_no_run_would_stop_it(
 ) -> None:
     store(monkeypatch, list, *risks)
     found = trial(fitting(profile_of(**DATABASE)), observer)
-    assert (found.tried[1:], found.exit_code) == (["  orders: orders-0 is the primary"], ExitCode.OK)
+    assert (found.connection_lines[1:], found.exit_code) == (["  orders: orders-0 is the primary"], ExitCode.OK)
     warned = "  orders: fsync is off (PG-104) [unsafe-setting]\n    So no member that takes writes is hit without"
     assert (warned in "\n".join(found.lines())) == bool(risks)
 
@@ -131,7 +133,7 @@ def test_an_observer_that_no_node_starts_is_not_waited_for(monkeypatch: pytest.M
     api = Nodes()
     api.status_of = lambda *_: None
     api.put("events", "earlier", install.NAMESPACE, message="looking up service account")
-    told = observer_for(api.cluster(), PLATFORM, site())
+    told = try_install_observer(api.cluster(), PLATFORM, site())
     assert str(told).startswith("no node is starting holdfast's observer")
     assert not api.all("daemonsets")
 
@@ -142,7 +144,7 @@ def workspace(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[mock.
     monkeypatch.chdir(tmp_path)
     Path("own.yaml").write_text("promises: [web]\ncluster: {namespace: site}\nweb: {site: {url: 'http://site'}}\n")
     monkeypatch.setattr("holdfast.commands.profile_check.check.check", lambda *_: fitting(site()))
-    monkeypatch.setattr(profile_trial, "observer_for", installing := mock.Mock(return_value="no room"))
+    monkeypatch.setattr(profile_trial, "try_install_observer", installing := mock.Mock(return_value="no room"))
     monkeypatch.setattr("holdfast.commands.profile_check.admission.dry_runs_for", lambda *_: None)
     with small_api() as api:
         own = {"PATH": os.environ["PATH"], "HOME": str(tmp_path), "HOLDFAST_STATE": str(tmp_path / "state")}
@@ -171,7 +173,9 @@ def test_nothing_is_installed_where_no_run_could_begin(workspace: mock.Mock, mon
 def test_a_profile_without_workloads_is_tried_but_none_whose_workloads_are_all_absent(
     workspace: mock.Mock, monkeypatch: pytest.MonkeyPatch, profile: Profile, is_tried: bool
 ) -> None:
-    monkeypatch.setattr("holdfast.commands.profile_check.check.check", lambda *_: replace(fitting(profile), present=[]))
+    monkeypatch.setattr(
+        "holdfast.commands.profile_check.check.check", lambda *_: replace(fitting(profile), matching_entries=[])
+    )
     cli.main(["profile", "check", "own.yaml"])
     assert workspace.called == is_tried
 

@@ -135,9 +135,9 @@ def test_the_command_continues_the_last_run_and_tells_chat_and_workflow_how_it_e
     monkeypatch.setattr(folders, "workspace_dir", lambda: home)
     monkeypatch.setattr(command, "choice", MagicMock(settle=lambda _: where, settle_profiles=lambda _: {}))
     monkeypatch.setattr(command, "behave", at_home)
-    monkeypatch.setattr(command, "post", lambda text, _: told.append(text))
+    monkeypatch.setattr(command, "post_to_webhook", lambda text, _: told.append(text))
     monkeypatch.setattr(report, "build_run", lambda folder, **_: folder)  # Allure takes seconds
-    monkeypatch.setattr(report, "prepare", lambda: None)
+    monkeypatch.setattr(report, "preload_renderer", lambda: None)
     assert test("first", failed=False) == ExitCode.PROMISE_BROKEN
     variables |= {"LUCK": "yes", "SET_UP": "mended"}
     assert test("second", failed=True) == ExitCode.OK

@@ -10,9 +10,9 @@ import yaml
 
 from holdfast.base.limits import Limits
 from holdfast.faults import janitor
-from holdfast.faults.releases import Released
+from holdfast.faults.releases import RolloutFault
 from holdfast.profiles import Profile
-from holdfast.runner import equipment, rbac
+from holdfast.runner import cluster_setup, rbac
 from support.tests.fakes.api_fake import FakeApi
 from support.tests.runner.test_rights import granted
 
@@ -47,7 +47,7 @@ def test_optional_permissions_are_printed_only_where_they_apply() -> None:
 def test_an_account_without_optional_permissions_is_accepted() -> None:
     api, profile = FakeApi(), site_on("daemonset")
     api.forbidden.add(("*", "*"))
-    rbac.demand(api.cluster(), profile, rbac.uses_of([{"disruptive", "needs.rollout"}]))
+    rbac.require_permissions(api.cluster(), profile, rbac.groups_for_tags([{"disruptive", "needs.rollout"}]))
     asked = {
         (review["namespace"], review["verb"], review["resource"], review.get("subresource", ""))
         for review in api.reviews
@@ -61,8 +61,8 @@ def test_an_account_without_optional_permissions_is_accepted() -> None:
 
 @pytest.mark.parametrize("kind", ["Deployment", "StatefulSet", "DaemonSet"])
 def test_the_printed_roles_allow_a_release_and_all_that_the_janitor_needs_for_it(kind: str) -> None:
-    profile, fault = site_on(kind.lower()), Released("shop", "till", {}, "", 9, workload=f"{kind.lower()}s")
-    assert set(fault.rights()) <= set(rbac.rights_of(profile, ["look", "faults", "rollouts"]))
+    profile, fault = site_on(kind.lower()), RolloutFault("shop", "till", {}, "", 9, workload=f"{kind.lower()}s")
+    assert set(fault.rights()) <= set(rbac.permissions_in_groups(profile, ["look", "faults", "rollouts"]))
     given, usual = (set(granted(yaml.safe_dump_all(janitor._role("shop", some)))) for some in ([kind], []))
     assert given <= printed(profile, "faults")
     more = {"StatefulSet": {"delete pods"}, "DaemonSet": {"get daemonsets", "patch daemonsets"}}
@@ -76,8 +76,8 @@ def test_the_janitor_is_not_given_what_the_account_lacks(
     api = FakeApi()
     api.forbidden |= {("*", "*"), (forbidden, "daemonsets")}
     for name in ("guards_of", "RunLease"):
-        monkeypatch.setattr(equipment, name, Mock())
+        monkeypatch.setattr(cluster_setup, name, Mock())
     monkeypatch.setattr(janitor, "ensure", ensure := Mock(side_effect=InterruptedError))
     with pytest.raises(InterruptedError):
-        equipment.open_fault_session(api.cluster(), site_on("daemonset"), Limits(), "run")
+        cluster_setup.open_fault_session(api.cluster(), site_on("daemonset"), Limits(), "run")
     assert ensure.call_args.kwargs["released"] == released

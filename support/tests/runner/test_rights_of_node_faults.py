@@ -8,16 +8,16 @@ import pytest
 import yaml
 
 from holdfast.faults import drain
-from holdfast.faults.node_agent.fault import RIGHTS
+from holdfast.faults.node_agent.fault import NODE_AGENT_PERMISSIONS
 from holdfast.kube.kinds import kind_of
 from holdfast.kube.rbac import Permission
 from holdfast.profiles import Profile
 from holdfast.runner import rbac
-from holdfast.runner.needs import Needs
+from holdfast.runner.needs import NeedsChecker
 from holdfast.runner.tags import needs
 from support.tests.controls.control import fake
-from support.tests.fakes.faults_fakes import machine
-from support.tests.fakes.jobs_fake import WithJobs
+from support.tests.fakes.faults_fakes import node_object
+from support.tests.fakes.jobs_fake import FakeJobCluster
 from support.tests.runner.test_rights import granted
 
 AGENT, EVERYBODY = {"node_agent": "a test cluster"}, {"drain": "a test cluster"}
@@ -56,16 +56,16 @@ def test_the_node_agent_adds_exec_in_the_own_namespace_and_its_label_and_nothing
     assert of_suite(allowed) - of_suite(plain) == {
         ("holdfast", "", "pods/exec", verb, "") for verb in ("get", "create")
     }
-    assert all(allows(allowed, right) for right in RIGHTS)
+    assert all(allows(allowed, right) for right in NODE_AGENT_PERMISSIONS)
     manifests = (plain, allowed, printed("look", allow=AGENT))
     labels = [next(yaml.safe_load_all(manifest))["metadata"]["labels"].get(ENFORCE) for manifest in manifests]
     assert labels == [None, "privileged", None]
 
 
 def test_evicting_other_teams_pods_needs_an_opt_in() -> None:
-    assert all(allows(printed(allow=CORDON), right) for right in drain.rights_of("shop"))
+    assert all(allows(printed(allow=CORDON), right) for right in drain.drain_permissions("shop"))
     assert not allows(printed(allow=CORDON), Permission("create", "pods", "team", "eviction"))
-    assert all(allows(printed(allow=EVERYBODY), right) for right in drain.rights_of(None))
+    assert all(allows(printed(allow=EVERYBODY), right) for right in drain.drain_permissions(None))
     assert "name: holdfast-uncordon" in printed(allow=CORDON)
 
 
@@ -86,23 +86,23 @@ def test_a_profile_that_forbids_drains_gets_no_node_permissions(how: Any) -> Non
 
 
 def lacking(tags: str, denied: set[str] = frozenset(), machines: bool = False, zones: str = "", **more: Any) -> str:
-    cluster = WithJobs()
+    cluster = FakeJobCluster()
     cluster.denied = denied
     for number, zone in enumerate(zones):
-        node = machine(f"node-{number}") | {"spec": {"unschedulable": zone.isupper()}}
+        node = node_object(f"node-{number}") | {"spec": {"unschedulable": zone.isupper()}}
         node["metadata"]["labels"] = {"topology.kubernetes.io/zone": zone.lower()}
         cluster.put("nodes", node)
     platform = fake(name="existing", node_faults=object() if machines else None)
     asked = needs(f"needs.{name}" for name in tags.split())
     assert len(asked) == len(tags.split())
-    return Needs(cluster.as_cluster(), platform, profile(**more)).lacking(asked)
+    return NeedsChecker(cluster.as_cluster(), platform, profile(**more)).why_unmet(asked)
 
 
 def test_an_old_account_is_accepted_and_skips_only_what_needs_new_permissions() -> None:
-    cluster = WithJobs()
+    cluster = FakeJobCluster()
     cluster.denied = NEW
     tags = [{"disruptive", "needs.drain"}, {"destructive", "needs.node_agent", "needs.node_loss", "needs.zones"}]
-    rbac.demand(cluster.as_cluster(), profile(allow=AGENT | EVERYBODY), rbac.uses_of(tags))
+    rbac.require_permissions(cluster.as_cluster(), profile(allow=AGENT | EVERYBODY), rbac.groups_for_tags(tags))
     assert "may not patch nodes, which a drain needs: `holdfast rights`" in lacking("drain", NEW, allow=CORDON)
     assert "may not create pods/exec in holdfast: `holdfast rights`" in lacking("node_agent", NEW, allow=AGENT)
     assert lacking("node_power node_loss", NEW, machines=True) == ""

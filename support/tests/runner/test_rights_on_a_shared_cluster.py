@@ -13,11 +13,11 @@ from holdfast.base.paths import examples_dir, shipped_dir
 from holdfast.commands.rights import is_privileged_for_others
 from holdfast.observer.probe_pods import ProbePods
 from holdfast.profiles import Profile, load_profile
-from holdfast.profiles.differences import Allow, Lacks
-from holdfast.profiles.observer import Source
+from holdfast.profiles.observer import ObserverSection
+from holdfast.profiles.overrides import Allow, Lacks
 from holdfast.runner import rbac
-from holdfast.runner.rbac_manifest import RIGHTS_FOR
-from support.tests.fakes.jobs_fake import WithJobs
+from holdfast.runner.rbac_manifest import TESTED_NAMESPACE_LABEL
+from support.tests.fakes.jobs_fake import FakeJobCluster
 from support.tests.fakes.nodes_fake import Nodes
 from support.tests.runner.test_rights import granted
 from support.tests.runner.test_rights_of_node_faults import AGENT, CORDON, lacking, profile
@@ -43,7 +43,7 @@ def loaded(name: str) -> Profile:
 
 def changes(team_profile: Profile) -> set[tuple[str, str]]:
     """Verb and resource of each cluster-wide right that does more than read, if every use is asked for."""
-    rights = granted(rbac.manifest([(team_profile, rbac.uses())]))
+    rights = granted(rbac.manifest([(team_profile, rbac.permission_groups())]))
     wide = {(verb, resource) for place, _, resource, verb, _ in rights if place is None}
     return {(verb, resource) for verb, resource in wide if verb not in ("get", "list") or resource == "pods/exec"}
 
@@ -94,14 +94,18 @@ def test_the_janitors_role_for_nodes_is_printed_since_the_account_cannot_make_it
 )
 @pytest.mark.parametrize("allowed", [False, True])
 def test_an_account_that_cannot_create_namespaces_is_accepted_and_skips(need: str, more: Any, allowed: bool) -> None:
-    cluster, more = WithJobs(), more | {"allow": {"namespaces": "a test"} if allowed else {}}
+    cluster, more = FakeJobCluster(), more | {"allow": {"namespaces": "a test"} if allowed else {}}
     cluster.denied = {"create namespaces", "patch namespaces", "create clusterroles", "patch clusterroles"}
-    rbac.demand(cluster.as_cluster(), profile(**more), rbac.uses_of([{f"needs.{need}", "needs.node_power"}]))
+    rbac.require_permissions(
+        cluster.as_cluster(), profile(**more), rbac.groups_for_tags([{f"needs.{need}", "needs.node_power"}])
+    )
     why = lacking(need, cluster.denied, **more)
     assert "may not create namespaces in the whole cluster: `holdfast rights` prints" in why
     assert ("allow: {namespaces: ...}" in why) is not allowed
     with pytest.raises(Skipped, match="may not create namespaces"):
-        ProbePods(cluster.as_cluster(), "run", lambda *_: pytest.fail("nothing is to be removed"), Source()).namespace()
+        ProbePods(
+            cluster.as_cluster(), "run", lambda *_: pytest.fail("nothing is to be removed"), ObserverSection()
+        ).namespace()
 
 
 def test_an_account_that_has_the_permissions_needs_no_opt_in() -> None:
@@ -110,7 +114,7 @@ def test_an_account_that_has_the_permissions_needs_no_opt_in() -> None:
 
 def objects(namespace: str, user: str = "", **more: Any) -> dict[tuple[str, str, str], Any]:
     team_profile = profile(cluster={"namespace": namespace}, **more)
-    bodies = yaml.load_all(rbac.manifest([(team_profile, rbac.uses())], user), yaml.CSafeLoader)
+    bodies = yaml.load_all(rbac.manifest([(team_profile, rbac.permission_groups())], user), yaml.CSafeLoader)
     return {(body["kind"], body["metadata"].get("namespace"), body["metadata"]["name"]): body for body in bodies}
 
 
@@ -121,11 +125,13 @@ def objects(namespace: str, user: str = "", **more: Any) -> dict[tuple[str, str,
 def test_what_two_teams_both_apply_is_the_same(first: Any, second: Any) -> None:
     ours, theirs = objects(*first, allow={"drain": "a test", "namespaces": "a test"}), objects(*second, allow=CORDON)
     assert [key for key in ours.keys() & theirs.keys() if ours[key] != theirs[key]] == []
-    assert {ours[key]["metadata"]["labels"][RIGHTS_FOR] for key in ours.keys() - theirs.keys()} == {first[0]}
+    assert {ours[key]["metadata"]["labels"][TESTED_NAMESPACE_LABEL] for key in ours.keys() - theirs.keys()} == {
+        first[0]
+    }
 
 
 def test_the_label_that_another_teams_node_agent_needs_is_kept() -> None:
-    cluster = WithJobs()
+    cluster = FakeJobCluster()
     for (kind, namespace, _), body in objects("shop", allow=AGENT).items():
         cluster.put(f"{kind.lower()}s", body, namespace)
     assert is_privileged_for_others(cluster.as_cluster(), ["holdfast-suite.blog"])

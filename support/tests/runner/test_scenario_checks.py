@@ -16,7 +16,7 @@ from behave.step_registry import StepRegistry
 from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.paths import project_dir
 from holdfast.runner import runner
-from holdfast.runner.scenario_checks import refuse_hidden_harm, unknown_sentences
+from holdfast.runner.scenario_checks import describe_undefined_steps, reject_untagged_faults
 from holdfast.scenario.injection.injector import injector
 from holdfast.scenario.world import World
 from support.tests import forked
@@ -43,7 +43,7 @@ def test_an_undefined_step_is_reported_with_similar_steps(tmp_path: Path) -> Non
     (tmp_path / "one.feature").write_text(TEXT)
     mine = TEXT.replace("the database crashes", "the databse crashs").replace("a shop", "xyz")
     undefined = parse_feature(mine, filename="my.feature").scenarios[0].steps[:2]
-    first, second = unknown_sentences(undefined, known(), tmp_path)
+    first, second = describe_undefined_steps(undefined, known(), tmp_path)
     assert first == "my.feature:4: this step is undefined: Given xyz\n"
     assert second.splitlines() == [
         "my.feature:5: this step is undefined: When the databse crashs",
@@ -102,9 +102,9 @@ def test_a_scenario_that_breaks_something_needs_a_tag_that_says_so(tag: str, dec
     registry.steps["when"][0].func.disruptive = declared
     if refused:
         with pytest.raises(Refusal, match=r"my\.feature:6: .* no tag that says so"):
-            refuse_hidden_harm([feature], config, registry)
+            reject_untagged_faults([feature], config, registry)
     else:
-        refuse_hidden_harm([feature], config, registry)
+        reject_untagged_faults([feature], config, registry)
 
 
 def test_an_undeclared_fault_is_refused_before_the_cluster_is_touched() -> None:

@@ -6,7 +6,7 @@ import pytest
 
 from holdfast.base import catalogue
 from holdfast.base.errors import Refusal
-from holdfast.runner.reading.selection import settings_of
+from holdfast.runner.reading.selection import parse_behave_config
 from support.tests.releases.frozen import unpack
 
 TAG = "jewelry-shop.e2e"
@@ -28,7 +28,7 @@ def write(tmp_path, monkeypatch):
 
     def forget_catalogues():
         catalogue.promises.cache_clear()
-        catalogue._catalogues.cache_clear()
+        catalogue._load_catalogues.cache_clear()
 
     def write_file(name, text):
         (tmp_path / name).parent.mkdir(parents=True, exist_ok=True)
@@ -44,7 +44,7 @@ def write(tmp_path, monkeypatch):
 
 
 def expression(tags, *paths):
-    return settings_of([f"--tags={tags}", *paths]).tag_expression
+    return parse_behave_config([f"--tags={tags}", *paths]).tag_expression
 
 
 def test_the_tag_selects_shipped_scenarios_where_the_team_does_not_use_it(write):
@@ -102,7 +102,7 @@ def test_a_released_tag_keeps_its_meaning_beside_a_teams_own(write):
 
 def test_exactly_the_tags_added_after_92e8eda2_are_fallbacks(tmp_path):
     released = json.loads((unpack("92e8eda2", tmp_path) / "selections.json").read_text())["--tags"]
-    for part in catalogue.document():
+    for part in catalogue.document_items():
         if part.tag:
             assert part.tag_is_fallback == (f"@{part.tag}" not in released), part.tag
 
@@ -114,4 +114,4 @@ def test_exactly_the_tags_added_after_92e8eda2_are_fallbacks(tmp_path):
 def test_a_mistake_in_a_script_is_rejected(tmp_path, part, message):
     (tmp_path / "a.yaml").write_text(f"requirements: [{{id: X-1, title: x}}]\ndocument: {{a: {{b: {part}}}}}")
     with pytest.raises(Refusal, match=message):
-        catalogue.document(tmp_path)
+        catalogue.document_items(tmp_path)

@@ -12,11 +12,11 @@ from holdfast.base.catalogue import promises
 from holdfast.base.explanation import ALSO
 from holdfast.base.feature_files import features_of, read
 from holdfast.base.paths import shipped_dir
-from holdfast.report.issues import issues
+from holdfast.report.issues import issues_with_status
 from holdfast.runner import shared_faults
-from holdfast.runner.conclusion import verdict_of
-from holdfast.runner.order import is_chosen
-from holdfast.runner.reading.selection import settings_of
+from holdfast.runner.conclusion import read_run_verdict
+from holdfast.runner.order import is_scenario_selected
+from holdfast.runner.reading.selection import parse_behave_config
 from holdfast_lab import prove
 from support.tests.runner.test_own_run import FORMATS
 
@@ -62,13 +62,13 @@ def test_a_failed_then_neither_hides_nor_fails_the_other_promises(tmp_path):
     statuses, diary = run(tmp_path, "and only one leads", red=KEPT, unknown=ACCEPTS)
     assert statuses == {"PG-103": ["broken"], "PG-104": ["failed"], "PG-105": ["passed"]}
     assert ONE in diary
-    verdict = verdict_of(tmp_path / "results")
+    verdict = read_run_verdict(tmp_path / "results")
     (check,) = verdict.checks
     assert check.status == "failed"
     assert ACCEPTS in check.explanation.texts(ALSO)[0]
-    (broken,), (unknown,) = issues(verdict, "failed"), issues(verdict, "broken")
-    assert (KEPT in broken.words, broken.results[0].promises) == (True, ["PG-104"])
-    assert (ACCEPTS in unknown.words, unknown.results[0].promises) == (True, ["PG-103"])
+    (broken,), (unknown,) = issues_with_status(verdict, "failed"), issues_with_status(verdict, "broken")
+    assert (KEPT in broken.headline, broken.results[0].promises) == (True, ["PG-104"])
+    assert (ACCEPTS in unknown.headline, unknown.results[0].promises) == (True, ["PG-103"])
 
 
 @pytest.mark.process
@@ -90,9 +90,9 @@ def test_another_fault_follows_only_for_a_promise_that_has_not_failed(tmp_path, 
 
 def chosen(*arguments):
     """For each selected scenario its promises, and its steps."""
-    feature, config = read(FILE), settings_of(arguments)
-    shared_faults.divide([feature], config)
-    found = [scenario for scenario in feature.walk_scenarios() if is_chosen(scenario, config)]
+    feature, config = read(FILE), parse_behave_config(arguments)
+    shared_faults.assign_steps_to_promises([feature], config)
+    found = [scenario for scenario in feature.walk_scenarios() if is_scenario_selected(scenario, config)]
     return [
         ([tag for tag in scenario.tags if tag in promises()], [f"{s.keyword} {s.name}" for s in scenario.steps])
         for scenario in found

@@ -5,7 +5,7 @@ from unittest.mock import MagicMock
 import pytest
 
 from holdfast.base.explanation import MEANWHILE, labelled
-from holdfast.runner import lifecycle, steal
+from holdfast.runner import cpu_steal, lifecycle
 from holdfast.scenario.world import Things
 
 BEFORE = "cpu  700 0 200 50 0 0 0 50 0 0\ncpu0 1 2 3\n"
@@ -26,10 +26,10 @@ TOLD = labelled(MEANWHILE, "the cluster's host lost 20 % of its CPU time to its 
 def test_cpu_steal_is_reported_above_the_threshold(tmp_path, monkeypatch, capfd, after, told):
     for name in ("faults_of_others", "unexplained_restarts", "known_causes", "logged_errors", "collect"):
         monkeypatch.setattr(lifecycle, name, lambda *_: [])
-    monkeypatch.setattr(steal, "_STAT", stat := tmp_path / "stat")
+    monkeypatch.setattr(cpu_steal, "_STAT", stat := tmp_path / "stat")
     stat.write_text(BEFORE)
     world = MagicMock(things=Things(), contradiction="")
-    world.things.put(steal.CpuTicks.now())
+    world.things.put(cpu_steal.CpuTicks.now())
     stat.write_text(after) if after else stat.unlink()
-    lifecycle.finish(world, failed=True, abort=str)
+    lifecycle.finish_scenario(world, failed=True, abort=str)
     assert capfd.readouterr().out.strip() == told

@@ -19,10 +19,16 @@ from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.paths import project_dir
 from holdfast.profiles import Profile, load_profile
 from holdfast.report.labels import full_name_of, history_id_of, labels_of
-from holdfast.report.outcome import FAILED, PASSED, Outcome, explained
+from holdfast.report.outcome import FAILED, PASSED, AllureOutcome, with_diagnosis
 from holdfast.runner import agreed_limits
-from holdfast.runner.order import order_of
-from holdfast.runner.subjects import Subject, for_every_subject, may_run, subject_of, subjects_of
+from holdfast.runner.feature_targets import (
+    FeatureTarget,
+    expand_for_targets,
+    may_run,
+    target_of_feature,
+    targets_of_file,
+)
+from holdfast.runner.order import plan_run_order
 from support.tests import forked
 from support.tests.explained import raises_explained
 
@@ -55,19 +61,19 @@ OTHER = profile(f"promises: [postgres]\npostgres: {{orders: {DATABASE}}}")
 
 
 def names(found: list[Any]) -> list[tuple[str, str]]:
-    return [(bound.name, subject_of(bound).missing) for bound in found]
+    return [(bound.name, target_of_feature(bound).skip_reason) for bound in found]
 
 
 def test_a_single_platform_keeps_the_names_of_its_features() -> None:
     (before,) = feature("shop").walk_scenarios()
-    (made,) = for_every_subject([feature("shop")], {"shop": SHOP})
+    (made,) = expand_for_targets([feature("shop")], {"shop": SHOP})
     (after,) = made.walk_scenarios()
     assert (full_name_of(after), history_id_of(after)) == (full_name_of(before), history_id_of(before))
-    assert subject_of(made) == Subject("shop", title="shop")
+    assert target_of_feature(made) == FeatureTarget("shop", title="shop")
 
 
 def test_a_general_feature_runs_for_every_entry_of_every_profile() -> None:
-    found = for_every_subject([feature("postgres"), feature("shop")], {"shop": SHOP, "/home/me/other.yaml": OTHER})
+    found = expand_for_targets([feature("postgres"), feature("shop")], {"shop": SHOP, "/home/me/other.yaml": OTHER})
     assert [name for name, _ in names(found)] == [
         "Failover (orders of shop)",
         "Failover (users of shop)",
@@ -89,35 +95,39 @@ def test_a_general_feature_runs_for_every_entry_of_every_profile() -> None:
 
 
 def test_two_platforms_of_one_system_are_told_apart() -> None:
-    found = for_every_subject([feature("shop")], {"a/shop.yaml": SHOP, "b/shop.yaml": SHOP})
+    found = expand_for_targets([feature("shop")], {"a/shop.yaml": SHOP, "b/shop.yaml": SHOP})
     assert [name for name, _ in names(found)] == ["Failover (a/shop.yaml)", "Failover (b/shop.yaml)"]
 
 
 def test_a_folder_without_a_profile_gets_a_skip_reason() -> None:
-    ((name, missing),) = names(for_every_subject([feature("hello-dd")], {"shop": SHOP}))
+    ((name, missing),) = names(expand_for_targets([feature("hello-dd")], {"shop": SHOP}))
     assert (name, missing) == ("Failover", "hello-dd is not tested: no profile of this run lists it under `promises`")
 
 
 def test_disruptive_scenarios_run_system_by_system() -> None:
-    found = for_every_subject([feature("postgres") for _ in range(8)], {"shop": SHOP, "other": OTHER})
+    found = expand_for_targets([feature("postgres") for _ in range(8)], {"shop": SHOP, "other": OTHER})
     config = SimpleNamespace(tag_expression=SimpleNamespace(check=lambda _: True), name=None, name_re=None)
-    platforms = [subject_of(found[unit.feature]).profile for unit in order_of(found, config, 7).alone]
+    platforms = [target_of_feature(found[unit.feature]).profile for unit in plan_run_order(found, config, 7).serial]
     assert platforms == ["shop"] * 16 + ["other"] * 8
 
 
 def test_a_worker_starts_with_scenarios_that_have_a_target() -> None:
     files = [f"features/{folder}/a.feature" for folder in ("hello-dd", "postgres") * 4]
     harmless = [parse_feature("Feature: F\n  Scenario: S\n    Given x\n", filename=file) for file in files]
-    found = for_every_subject(harmless, {"shop": SHOP})
+    found = expand_for_targets(harmless, {"shop": SHOP})
     config = SimpleNamespace(tag_expression=SimpleNamespace(check=lambda _: True), name=None, name_re=None)
-    skipped = [bool(subject_of(found[unit.feature]).missing) for unit in order_of(found, config, 7).beside]
+    skipped = [
+        bool(target_of_feature(found[unit.feature]).skip_reason) for unit in plan_run_order(found, config, 7).parallel
+    ]
     assert skipped == [False] * 8 + [True] * 4
 
 
 @pytest.mark.parametrize("folder", ["postgres/", "hello-dd/", ""])
 def test_the_steps_of_every_feature_that_runs_are_checked(folder: str) -> None:
     file = f"features/{folder}a.feature"
-    assert may_run(file, [SHOP]) == (not subjects_of(file, {"shop": SHOP})[0].missing) == (folder != "hello-dd/")
+    assert (
+        may_run(file, [SHOP]) == (not targets_of_file(file, {"shop": SHOP})[0].skip_reason) == (folder != "hello-dd/")
+    )
 
 
 AGREED = 'limits: {JS-503: {"30 seconds": "60 seconds", reason: "Our machines are slow."}}'
@@ -126,7 +136,7 @@ AGREED = 'limits: {JS-503: {"30 seconds": "60 seconds", reason: "Our machines ar
 def test_a_custom_limit_changes_the_step_only_for_its_platform() -> None:
     slow = profile(f"promises: [postgres]\npostgres: {{orders: {DATABASE}}}\n{AGREED}")
     made, usual = (
-        bound.walk_scenarios()[0] for bound in for_every_subject([feature("postgres")], {"a": slow, "b": OTHER})
+        bound.walk_scenarios()[0] for bound in expand_for_targets([feature("postgres")], {"a": slow, "b": OTHER})
     )
     assert [step.name for step in made.steps] == [
         'it is lost for "30 seconds"',
@@ -156,10 +166,10 @@ def test_a_known_defect_is_noted_until_it_expires_and_the_result_still_fails() -
     assert told == ["JS-503 is known to be broken, until 2026-06-30: Copies are late."]
     assert agreed_limits.known_defects(known, {"JS-503"}, date(2026, 7, 1)) == []
     assert agreed_limits.known_defects(known, {"JS-502"}, date(2026, 6, 1)) == []
-    red = explained(Outcome(FAILED, "A sale is missing.\nLast seen: x"), [], told)
+    red = with_diagnosis(AllureOutcome(FAILED, "A sale is missing.\nLast seen: x"), [], told)
     assert red.status == FAILED
     assert (red.explanation.headline, red.explanation.known_defects) == ("A sale is missing.", (told[0],))
-    assert explained(Outcome(PASSED), [], told) == Outcome(PASSED)
+    assert with_diagnosis(AllureOutcome(PASSED), [], told) == AllureOutcome(PASSED)
 
 
 @pytest.mark.parametrize(
@@ -181,7 +191,7 @@ def test_promises_that_do_not_exist_are_mistakes(tmp_path: Path, line: str, told
 
 HOOKS = """
 from holdfast.runner.lifecycle import for_whom as before_features
-from holdfast.runner.subjects import subject_of
+from holdfast.runner.feature_targets import subject_of
 def before_scenario(context, scenario):
     subject = subject_of(scenario.feature)
     context.entry = subject.entry

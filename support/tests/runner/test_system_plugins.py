@@ -20,7 +20,7 @@ from pathlib import Path
 from behave.step_registry import registry
 from holdfast.base.feature_files import read
 from holdfast.runner import vocabulary
-from holdfast.runner.misfits import misfits
+from holdfast.runner.inapplicable_steps import misfits
 
 vocabulary.load(sys.argv[1:])
 print("imported", sorted({name.split(".")[1] for name in sys.modules if name.startswith("holdfast_examples.")}))
@@ -33,8 +33,8 @@ from behave.step_registry import registry
 from holdfast.base.feature_files import read
 from holdfast.profiles import load_profile, profile_names
 from holdfast.runner import vocabulary
-from holdfast.runner.misfits import misfits
-from holdfast.runner.subjects import runs_for
+from holdfast.runner.inapplicable_steps import misfits
+from holdfast.runner.feature_targets import runs_for
 
 files, profile = list(Path("features").rglob("*.feature")), load_profile(*profile_names())
 vocabulary.load([file for file in files if runs_for(str(file), profile)])

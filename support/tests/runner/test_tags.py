@@ -16,11 +16,11 @@ from behave.parser import parse_feature
 
 from holdfast.base.catalogue import promises
 from holdfast.base.errors import ExitCode, Refusal
-from holdfast.base.feature_files import unreadable
+from holdfast.base.feature_files import find_parse_errors
 from holdfast.base.paths import project_dir
 from holdfast.runner import tags
 from holdfast.runner.conclusion import scenarios_by_promise
-from holdfast.runner.guard import NothingRunGuard
+from holdfast.runner.empty_run_guard import NothingRunGuard
 from holdfast.runner.reporters import TimedSummary
 from support.tests import forked
 from support.tests.lint import check_features
@@ -112,9 +112,9 @@ HALF = GOOD.replace("      When", "      Given a\n      Wehn")
 def test_a_half_written_feature_costs_only_itself(tmp_path: Path, body: bytes, why: str) -> None:
     (tmp_path / "half.feature").write_bytes(body)
     (tmp_path / "whole.feature").write_text(GOOD)
-    assert [str(error) for error in unreadable(tmp_path)] == [f"{tmp_path / 'half.feature'}{why}"]
+    assert [str(error) for error in find_parse_errors(tmp_path)] == [f"{tmp_path / 'half.feature'}{why}"]
     assert scenarios_by_promise(tmp_path) == {"JS-101": ["The outcome is told in a sentence"]}
-    tags.refuse_unknown_tags(["@smoke"], tmp_path)
+    tags.validate_tags(["@smoke"], tmp_path)
     assert any("cannot be read" in str(finding) for finding in check_features(tmp_path))
 
 
@@ -192,17 +192,17 @@ def test_a_known_tag_is_found_and_an_unknown_one_refused_with_the_closest() -> N
     assert tags.find("smoke")
     assert tags.find("JS-205")
     with pytest.raises(Refusal) as refusal:
-        tags.refuse_unknown_tags(["@smok"])
+        tags.validate_tags(["@smok"])
     assert "Did you mean @smoke?" in str(refusal.value)
     assert refusal.value.exit_code == ExitCode.UNKNOWN_TAG
 
 
 def test_only_a_misspelt_need_imports_the_kinds_of_stores(monkeypatch: pytest.MonkeyPatch) -> None:
     with pytest.raises(Refusal, match=r"Did you mean @needs\.postgres\.restore\?"):
-        tags.refuse_unknown(["needs.postgre.restore"], "here")
+        tags.require_known_tags(["needs.postgre.restore"], "here")
     monkeypatch.setattr(type(tags.KINDS), "__getitem__", lambda _, name: pytest.fail(f"{name} was imported"))
     with pytest.raises(Refusal, match="Did you mean @smoke"):
-        tags.refuse_unknown(["smok"], "here")
+        tags.require_known_tags(["smok"], "here")
 
 
 @pytest.mark.parametrize(
@@ -222,16 +222,16 @@ def test_allures_tags_are_known(word: str, known: bool) -> None:
 
 def test_a_team_declares_its_tags_in_pyproject(tmp_path: Path) -> None:
     with pytest.raises(Refusal, match=r'below \[tool\.holdfast\.tags\]: "team-till" = "what it means"'):
-        tags.refuse_unknown(["team-till"], "own.feature")
+        tags.require_known_tags(["team-till"], "own.feature")
     (tmp_path / "pyproject.toml").write_text('[tool.holdfast.tags]\n"team-till" = "whom to ask"\n')
-    assert [(tag.name, tag.meaning) for tag in tags.own_tags(tmp_path)] == [("team-till", "whom to ask")]
+    assert [(tag.name, tag.meaning) for tag in tags.declared_team_tags(tmp_path)] == [("team-till", "whom to ask")]
 
 
 def test_a_selection_from_a_file_of_settings_names_the_file(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     (tmp_path / ".behaverc").write_text("[behave]\ntags = ~@wipp\n")
     monkeypatch.chdir(tmp_path)
     with pytest.raises(Refusal, match=r"in \./\.behaverc"):
-        tags.refuse_unknown_tags(["~@wipp"], tmp_path)
+        tags.validate_tags(["~@wipp"], tmp_path)
 
 
 @pytest.mark.process
@@ -245,28 +245,28 @@ def test_a_dry_run_refuses_unknown_tags_too() -> None:
 @pytest.mark.parametrize("expression", ["@smoke,@JS-101 and @slow", "~@smoke or @slow", "(-@smoke)"])
 def test_a_mix_of_old_and_new_syntax_is_refused(expression: str) -> None:
     with pytest.raises(Refusal, match="mixes the old"):
-        tags.words_of_selection([expression])
+        tags.tag_names_in_expressions([expression])
 
 
 def test_words_of_a_selection_are_its_tags() -> None:
     selection = ["@smoke and not (@wip or @JS-101)", "@JS-5*"]
-    assert tags.words_of_selection(selection) == ["smoke", "wip", "JS-101"]
+    assert tags.tag_names_in_expressions(selection) == ["smoke", "wip", "JS-101"]
 
 
 def test_an_unknown_tag_in_a_feature_refuses_the_run(tmp_path: Path) -> None:
     (tmp_path / "one.feature").write_text(GOOD.replace("@smoke", "@smokey"))
     with pytest.raises(Refusal, match=r"one\.feature"):
-        tags.refuse_unknown_tags([], tmp_path)
+        tags.validate_tags([], tmp_path)
 
 
 def test_work_in_progress_and_quarantine_are_skipped_until_their_day() -> None:
     today = date(2026, 5, 1)
-    assert tags.waived({"wip"}, today)
-    assert tags.waived({"smoke"}, today) == ""
+    assert tags.why_disabled({"wip"}, today)
+    assert tags.why_disabled({"smoke"}, today) == ""
     held = {"quarantine.until.2026-05-01", "issue.7"}
-    assert "issue.7" in tags.waived(held, today)
+    assert "issue.7" in tags.why_disabled(held, today)
     with pytest.raises(Refusal, match="ended"):
-        tags.waived(held, date(2026, 5, 2))
+        tags.why_disabled(held, date(2026, 5, 2))
 
 
 def test_needs_and_promises_are_told_apart() -> None:

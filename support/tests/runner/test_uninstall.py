@@ -13,16 +13,16 @@ import yaml
 
 from holdfast.base.errors import ExitCode, Refusal
 from holdfast.clusters.existing import ExistingProvider
-from holdfast.commands.uninstall import data, own
+from holdfast.commands.uninstall import data, team_objects
 from holdfast.commands.uninstall.command import uninstall
-from holdfast.commands.uninstall.removal import Removal
-from holdfast.commands.uninstall.runs import Runs
+from holdfast.commands.uninstall.removal import Uninstaller
+from holdfast.commands.uninstall.runs import ClusterRuns
 from holdfast.faults import intents, janitor
 from holdfast.faults.intents import ByItself, ByJob, ByPlatform, InContainer, Intent
 from holdfast.observer import agents, presence
-from holdfast.observer.install import MANAGED, NAMESPACE, USER
+from holdfast.observer.install import MANAGED, NAMESPACE, USER_ANNOTATION_PREFIX
 from holdfast.profiles import Profile
-from holdfast.profiles.observer import Source
+from holdfast.profiles.observer import ObserverSection
 from holdfast.runner import rbac
 from support.tests.fakes.nodes_fake import Nodes
 from support.tests.observer.test_installation import EARLIER_LOOK, GOOD, NEVER, OTHER, another_run, install, team
@@ -41,7 +41,7 @@ def equipped(api: Nodes, name: str, node: str, image: str = GOOD) -> Profile:
     for body in yaml.load_all(rbac.manifest([(profile, ["look", "faults"])]), yaml.CSafeLoader):
         api.cluster().apply(body)
     install(api, profile, image)
-    janitor.ensure(api.cluster(), Source(image=image), name, NEVER, machines=True)
+    janitor.ensure(api.cluster(), ObserverSection(image=image), name, NEVER, node_faults=True)
     api.put("configmaps", "faults-of-late", NAMESPACE, metadata=UNLABELLED)
     return profile
 
@@ -70,7 +70,7 @@ def earlier(api: Nodes, *homes: str) -> None:
 
 def run(api: Nodes, *profiles: Profile, dry_run: bool = False) -> tuple[int, str]:
     said: list[str] = []
-    code = uninstall(Removal(api.cluster(), said.append, dry_run), ExistingProvider([], ""), profiles)
+    code = uninstall(Uninstaller(api.cluster(), said.append, dry_run), ExistingProvider([], ""), profiles)
     return code, "\n".join(said)
 
 
@@ -79,7 +79,10 @@ def ours(api: Nodes) -> set[str]:
 
 
 def lease(api: Nodes, name: str, *homes: str, silent: float = 0) -> None:
-    metadata = {"labels": {"holdfast.dev/run-lease": "true"}, "annotations": {f"{USER}{home}": "" for home in homes}}
+    metadata = {
+        "labels": {"holdfast.dev/run-lease": "true"},
+        "annotations": {f"{USER_ANNOTATION_PREFIX}{home}": "" for home in homes},
+    }
     renewed = (api.now() - timedelta(seconds=silent)).isoformat()
     api.put("leases", f"run-{name}", NAMESPACE, metadata=metadata, spec={"renewTime": renewed})
 
@@ -192,7 +195,7 @@ def test_a_fault_of_an_earlier_release_is_known_by_what_it_hits(
 ) -> None:
     api.put("namespaces", NAMESPACE, metadata={"labels": dict(MANAGED)})
     fault(api, "a", target, remedy)
-    assert bool(Runs.of(api.cluster(), ["shop"]).own_faults) is is_own
+    assert bool(ClusterRuns.read(api.cluster(), ["shop"]).own_faults) is is_own
 
 
 def test_nothing_is_removed_while_a_fault_cannot_be_reverted(api: Nodes) -> None:
@@ -205,7 +208,7 @@ def test_nothing_is_removed_while_a_fault_cannot_be_reverted(api: Nodes) -> None
 
 
 def test_its_own_run_is_halted_and_waited_for(api: Nodes, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(own, "_HALTED_S", 0.0)
+    monkeypatch.setattr(team_objects, "_HALTED_S", 0.0)
     shop = equipped(api, "shop", "n004")
     lease(api, "mine", "shop")
     before = ours(api)
@@ -224,7 +227,7 @@ def test_a_run_that_begins_while_a_killed_one_is_waited_for_keeps_its_fault(api:
         lease(api, "retry", "shop")
         fault(api, "retry", "shop/db-0", ByItself("it is replaced"))
 
-    monkeypatch.setattr(own, "SYSTEM_CLOCK", mock.Mock(sleep=retry))
+    monkeypatch.setattr(team_objects, "SYSTEM_CLOCK", mock.Mock(sleep=retry))
     with pytest.raises(Refusal, match="run retry is still active"):
         run(api, shop)
     assert [intent.run for intent in intents.read_all(api.cluster())] == ["retry"]
@@ -256,7 +259,9 @@ def test_unreachable_data_of_a_killed_run_fails_the_uninstall(api: Nodes) -> Non
 def test_an_account_for_faults_without_nodes_gets_its_janitor_where_nodes_could_fail(api: Nodes) -> None:
     team(api, "shop")
     api.forbidden |= {("list", "clusterroles")}
-    assert janitor.ensure(api.cluster(), Source(image=GOOD), "shop", NEVER, machines=True) in api.all("deployments")
+    assert janitor.ensure(api.cluster(), ObserverSection(image=GOOD), "shop", NEVER, node_faults=True) in api.all(
+        "deployments"
+    )
 
 
 def test_a_live_run_of_an_earlier_release_keeps_the_roles_that_it_may_need(api: Nodes) -> None:
@@ -282,27 +287,27 @@ def test_a_foreign_object_keeps_the_namespace(api: Nodes) -> None:
 def test_what_an_earlier_release_has_installed_goes_with_its_last_team(api: Nodes) -> None:
     shop, blog = team(api, "shop"), team(api, "blog")
     earlier(api, "shop", "blog")
-    assert "without a token" in agents.open_observer(api.cluster())[0]
+    assert "without a token" in agents.legacy_observer_warnings(api.cluster())[0]
     assert "observer of an earlier release, which is open to every pod, because it is used" in run(api, shop)[1]
     api.probing = 1
     assert "because a run of an earlier release is probing" in run(api, blog)[1]
     api.probing = 0
     assert run(api, blog)[0] == ExitCode.OK
-    assert (ours(api), agents.open_observer(api.cluster())) == (set(), [])
+    assert (ours(api), agents.legacy_observer_warnings(api.cluster())) == (set(), [])
 
 
 def test_the_open_observer_goes_when_all_other_teams_have_upgraded(api: Nodes) -> None:
     earlier(api, "shop", "blog")
     shop, _ = team(api, "shop"), equipped(api, "blog", "n005")
     run(api, shop)
-    assert not agents.open_observer(api.cluster())
+    assert not agents.legacy_observer_warnings(api.cluster())
     assert (len(api.all("deployments")), "janitor" in api.all("serviceaccounts")) == (1, True)
 
 
 def test_an_account_is_told_what_an_administrator_has_to_remove(api: Nodes) -> None:
     api.put("namespaces", NAMESPACE, metadata={"labels": dict(MANAGED)})
     api.forbidden |= EARLIER_LOOK | {("list", "rolebindings"), ("list", "deployments")}
-    api.forbidden |= {("deletecollection", kind) for kind in own.RBAC_KINDS}
+    api.forbidden |= {("deletecollection", kind) for kind in team_objects.RBAC_KINDS}
     install(api, shop := team(api, "shop", "n004"))
     (name,) = api.all("daemonsets")
     code, said = run(api, shop)
@@ -333,7 +338,7 @@ def test_another_cluster_than_the_profiles_is_left_alone(api: Nodes) -> None:
 def test_the_account_that_lifts_a_cordon_stays_until_its_pod_has_ended(
     api: Nodes, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(own, "_STOPPING_S", 0.0)
+    monkeypatch.setattr(team_objects, "_STOPPING_S", 0.0)
     shop = equipped(api, "shop", "n004")
     lease(api, "dead", "shop", silent=60)
     fault(api, "dead", "node n004 with shop/db-0", ByJob(NAMESPACE, "uncordon-1"))
@@ -398,6 +403,6 @@ def test_no_table_is_dropped_under_a_harmless_run_of_an_earlier_release(
     team(api, "shop")
     earlier(api, "shop")
     api.probing = 1
-    monkeypatch.setattr(data, "any_store_of", lambda *_: pytest.fail("the store was asked"))
+    monkeypatch.setattr(data, "find_any_store", lambda *_: pytest.fail("the store was asked"))
     stores = {"promises": ["redis"], "cluster": {"namespace": "shop"}, "redis": {"cache": {"statefulset": "cache"}}}
     assert "table and keys, if there are any, because a run of an" in run(api, Profile.model_validate(stores))[1]

@@ -5,8 +5,8 @@ from __future__ import annotations
 import pytest
 
 from holdfast.base.errors import ExitCode
-from holdfast.commands.uninstall import lingering, shared
-from holdfast.commands.uninstall.removal import Removal
+from holdfast.commands.uninstall import shared, stuck_namespace
+from holdfast.commands.uninstall.removal import Uninstaller
 from holdfast.kube.errors import ApiError, error_for
 from holdfast.observer.install import MANAGED, NAMESPACE, ROLE
 from support.tests.fakes.nodes_fake import Nodes
@@ -20,7 +20,7 @@ HELD = [
 
 
 def test_a_namespace_that_stays_terminating_is_a_failure_with_its_reason(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(shared, "_GONE_S", 0.0)
+    monkeypatch.setattr(shared, "_DELETION_TIMEOUT_S", 0.0)
     api = Nodes(6)
     shop = equipped(api, "shop", "n004")
 
@@ -67,5 +67,5 @@ def test_only_deleted_observers_and_janitors_on_a_lost_node_are_forced_out() -> 
     }
     for name, (role, node, more) in pods.items():
         api.put("pods", name, NAMESPACE, metadata={"labels": {ROLE: role, **MANAGED}, **more}, spec={"nodeName": node})
-    lingering.release_stranded(Removal(api.cluster(), print, dry_run=False))
+    stuck_namespace.force_delete_stranded_pods(Uninstaller(api.cluster(), print, dry_run=False))
     assert pods.keys() - api.all("pods").keys() == {"stranded"}

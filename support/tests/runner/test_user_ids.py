@@ -13,24 +13,24 @@ from holdfast.kube import Json
 from holdfast.kube.errors import error_for
 from holdfast.observer import agents
 from holdfast.observer.probe_pods import ProbePods
-from holdfast.profiles.observer import Source
-from holdfast.runner.equipment import source_of_pods
-from holdfast.runner.in_cluster.job import Job
+from holdfast.profiles.observer import ObserverSection
+from holdfast.runner.cluster_setup import resolve_pod_source
+from holdfast.runner.in_cluster.job import RunnerJob
 from support.tests.controls.control import fake
 from support.tests.fakes.api_fake import FakeApi
 from support.tests.fakes.faults_fakes import FakeCluster
 from support.tests.runner.test_equipment import shop
 
 
-def stranger(source: Source) -> Json:
+def stranger(source: ObserverSection) -> Json:
     cluster = FakeCluster()
     probe_pod = ProbePods(cluster.as_cluster(), "run", CleanUps().add, source).add("a stranger", "shop", "plain")
     return cluster.get("pods", probe_pod.name, "shop")
 
 
-def suite(source: Source) -> Json:
+def suite(source: ObserverSection) -> Json:
     cluster = FakeCluster()
-    with Job(cluster.as_cluster(), "suite").running(source):
+    with RunnerJob(cluster.as_cluster(), "suite").running(source):
         return dict(cluster.get("jobs", "suite", "holdfast")["spec"]["template"])
 
 
@@ -39,13 +39,16 @@ PODS: dict[str, Any] = {
     "janitor": lambda source: janitor.WORKLOAD._objects(source)[-1]["spec"]["template"],
     "stranger": stranger,
     "suite": suite,
-    "newcomer": lambda source: quota._pod("newcomer", "run", [{}], "image", source),
+    "newcomer": lambda source: quota._unschedulable_pod("newcomer", "run", [{}], "image", source),
 }
 
 
 @pytest.mark.parametrize("name", PODS)
-@pytest.mark.parametrize(("source", "ids"), [(Source(), {10001}), (Source(user=2000), {2000}), (Source(user=0), set())])
-def test_every_pod_keeps_the_strictest_rules_with_any_user(name: str, source: Source, ids: set[int]) -> None:
+@pytest.mark.parametrize(
+    ("source", "ids"),
+    [(ObserverSection(), {10001}), (ObserverSection(user=2000), {2000}), (ObserverSection(user=0), set())],
+)
+def test_every_pod_keeps_the_strictest_rules_with_any_user(name: str, source: ObserverSection, ids: set[int]) -> None:
     context = dict(PODS[name](source)["spec"]["securityContext"])
     assert (context.pop("runAsNonRoot"), context.pop("seccompProfile")) == (True, {"type": "RuntimeDefault"})
     assert set(context.values()) == ids
@@ -53,11 +56,18 @@ def test_every_pod_keeps_the_strictest_rules_with_any_user(name: str, source: So
 
 @pytest.mark.parametrize(
     ("status", "source", "user"),
-    [(200, Source(), 0), (200, Source(user=10001), 10001), (404, Source(), 10001), (403, Source(), 10001)],
+    [
+        (200, ObserverSection(), 0),
+        (200, ObserverSection(user=10001), 10001),
+        (404, ObserverSection(), 10001),
+        (403, ObserverSection(), 10001),
+    ],
     ids=["OpenShift", "named in the profile", "elsewhere", "may not ask"],
 )
-def test_openshift_assigns_the_user_unless_the_profile_names_one(status: int, source: Source, user: int) -> None:
+def test_openshift_assigns_the_user_unless_the_profile_names_one(
+    status: int, source: ObserverSection, user: int
+) -> None:
     api = FakeApi()
     api.objects["/apis/security.openshift.io", "v1"] = {"kind": "APIResourceList"}
     api.failing |= {} if status == 200 else {"openshift": error_for(status, "", "")}
-    assert source_of_pods([shop(source)], fake(name="existing"), api.cluster()).user == user
+    assert resolve_pod_source([shop(source)], fake(name="existing"), api.cluster()).user == user

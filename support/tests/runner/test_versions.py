@@ -6,14 +6,14 @@ from types import SimpleNamespace
 from holdfast.kube.errors import error_for
 from holdfast.profiles import load_profile
 from holdfast.runner import versions
-from holdfast.runner.subjects import Subject
+from holdfast.runner.feature_targets import FeatureTarget
 from support.tests.patience import HUNG_S
 
 
 def recorded(monkeypatch, pods, *entries):
-    monkeypatch.setattr(versions, "instances", pods)
+    monkeypatch.setattr(versions, "list_owned_pods", pods)
     suites = {"p": SimpleNamespace(profile=load_profile("jewelry-shop"), cluster=None)}
-    features = [SimpleNamespace(subject=Subject("p", entry, entry or "all")) for entry in entries]
+    features = [SimpleNamespace(subject=FeatureTarget("p", entry, entry or "all")) for entry in entries]
     return versions.versions_of(features, suites)
 
 

@@ -2,7 +2,7 @@
 
 from typing import Any
 
-from holdfast.runner.guard import NothingRunGuard
+from holdfast.runner.empty_run_guard import NothingRunGuard
 
 
 def before_all(context: Any) -> None:

@@ -9,18 +9,18 @@ from typing import Any
 
 import pytest
 
-from holdfast.base.cleaning import raise_first
+from holdfast.base.cleaning import raise_cleanup_errors
 from holdfast.base.errors import Broken, Unknown
 from holdfast.base.explanation import Explanation
 from holdfast.base.limits import Limits
 from holdfast.base.waiting import SYSTEM_CLOCK
-from holdfast.checks import completeness
-from holdfast.checks.completeness import demand_complete
+from holdfast.checks import full_recovery
+from holdfast.checks.full_recovery import assert_fully_recovered
 from holdfast.clients.sql import SqlError
 from holdfast.failover import failover, ledger, split_brain
 from holdfast.faults.pods import PodDeleted
 from holdfast.scenario.injection import injector as fault_injection
-from holdfast.scenario.injection.injector import comeback_of, injector
+from holdfast.scenario.injection.injector import injector, recovery_tracker_of
 from holdfast.scenario.traffic import DIRECT, Writers
 from holdfast.stores.postgres import ledger as rows
 from holdfast.stores.postgres.kind import PostgresStore
@@ -29,7 +29,7 @@ from holdfast.verdicts.ledger import StoredRow
 from support.tests.controls.control import fake
 from support.tests.explained import raises_explained
 from support.tests.profiles.test_settings import ORDERS, written
-from support.tests.stores.test_one_database import NAMES, SPACE, Members, Orders, over
+from support.tests.stores.test_one_database import NAMES, SPACE, Members, Orders, build_world
 
 FAULT, RATE, STORE = 25.0, 10, "orders"
 
@@ -85,8 +85,8 @@ class Story(Members):
         patch.setattr(SYSTEM_CLOCK, "now", lambda: FAULT + self.time, raising=False)
         patch.setattr(SYSTEM_CLOCK, "sleep", self._sleep, raising=False)
         patch.setattr(fault_injection, "read_system_health", self._counted(fault_injection.read_system_health))
-        patch.setattr(rows, "rows_at", self._stored)
-        self.world: Any = over(Recording(), self, written(folder, ORDERS))
+        patch.setattr(rows, "read_test_rows", self._stored)
+        self.world: Any = build_world(Recording(), self, written(folder, ORDERS))
         self.world.suite.limits, self.world.installation.subject = Limits(), STORE
         self.world.traffic = Writers(Run(lambda: self.away), "ledger", DIRECT)  # type: ignore[arg-type]
 
@@ -107,7 +107,7 @@ class Story(Members):
         return NAMES[2] if self.missing(self.time) else ""
 
     def ask_sql(self, host: str, *question: Any, **more: Any) -> Any:
-        if "caught_up" in question[4] or question[4] == rows.WRITTEN:
+        if "caught_up" in question[4] or question[4] == rows.CURRENT_LSN_SQL:
             return fake(columns=["told"], rows=[[not (self.apart and host == "10.0.0.2")]], error="", sqlstate="")
         return super().ask_sql(host, *question, **more)
 
@@ -116,17 +116,17 @@ class Story(Members):
         self.world.incident = store.incident(self.world).strike(fault or store.lost(store.leading_pod()))
 
     def writes_again(self, limit: float = 30) -> None:
-        failover.demand_writes_again(self.world, "database", limit)
+        failover.require_writes_resume(self.world, "database", limit)
 
     def complete(self, limit: float = 120) -> None:
-        demand_complete(self.world, STORE, limit)
+        assert_fully_recovered(self.world, STORE, limit)
 
     def data(self) -> list[str]:
-        return list(ledger.confirmed_data(self.world).differences)
+        return list(ledger.check_confirmed_data(self.world).differences)
 
     def clean_up(self) -> None:
         try:
-            raise_first(self.world.clean_ups.run())
+            raise_cleanup_errors(self.world.clean_ups.run())
         finally:
             assert injector(self.world).runner.open == []
 
@@ -174,7 +174,7 @@ def test_a_failed_health_check_in_the_clean_up_resets_the_stable_period(story: S
         lambda story: story._sleep(6),
         lambda story: story.world.register("put a setting back", bool),
         lambda story: story.world.suite.cluster.mutations.append(f"patch deployments other in {SPACE}"),
-        lambda story: injector(story.world).once(PodDeleted(SPACE, NAMES[1]), []),
+        lambda story: injector(story.world).inject_once(PodDeleted(SPACE, NAMES[1]), []),
     ],
     ids=["a pause", "a clean-up", "a change", "a fault"],
 )
@@ -245,7 +245,7 @@ def test_a_shortened_wait_adds_the_earlier_time_and_keeps_the_observations(story
         raise Broken(Explanation("Not back.", observations=["db-0 is not ready", "no leader"], remedies=["Wait."]))
 
     with pytest.raises(Broken) as broken:
-        comeback_of(story.world).demand_in_time(wait, 120)
+        recovery_tracker_of(story.world).wait_if_overdue(wait, 120)
     explanation = broken.value.explanation
     assert explanation.headline.startswith("Not back.")
     assert "500 s" in explanation.headline
@@ -265,7 +265,7 @@ def test_checks_that_need_a_missing_member_are_inconclusive(story: Story) -> Non
     with raises_explained(Unknown, headline="database.*not all.*read"):
         story.data()
     with raises_explained(Unknown, headline="cannot be checked for a second primary"):
-        split_brain.signs(story.world)
+        split_brain.find_split_brain_evidence(story.world)
     assert story.time <= 140
 
 
@@ -306,7 +306,7 @@ def test_the_time_of_earlier_steps_counts_towards_the_limit(story: Story, subjec
 
 def test_a_first_check_after_the_limit_is_marked_as_inferred(story: Story, monkeypatch: pytest.MonkeyPatch) -> None:
     sources: list[str] = []
-    monkeypatch.setattr(completeness, "attach_inference", lambda _, source: sources.append(source))
+    monkeypatch.setattr(full_recovery, "attach_inference", lambda _, source: sources.append(source))
     green(story)
     assert sources == []
     story.time = 200.0

@@ -9,7 +9,7 @@ from unittest.mock import MagicMock
 
 import pytest
 
-from holdfast.scenario.cleanup.drift import Arrangement, arrangement, is_as_before, surroundings
+from holdfast.scenario.cleanup.drift import ConfigSnapshot, has_no_drift_from, snapshot_config, snapshot_related_objects
 
 SHOP: dict[str, list[dict[str, Any]]] = {
     "deployments": [
@@ -30,12 +30,12 @@ def told(change: Callable[[Objects], object]) -> list[str]:
     """What is said of a shop that was changed so."""
     now = copy.deepcopy(SHOP)
     change(now)
-    return list(is_as_before(read(SHOP)).complaints(read(now)))
+    return list(has_no_drift_from(read(SHOP)).complaints(read(now)))
 
 
-def read(objects: Objects) -> Arrangement:
+def read(objects: Objects) -> ConfigSnapshot:
     """The arrangement of a shop of these objects."""
-    return arrangement(MagicMock(cluster=MagicMock(list=lambda kind, _: objects.get(kind, []))))
+    return snapshot_config(MagicMock(cluster=MagicMock(list=lambda kind, _: objects.get(kind, []))))
 
 
 @pytest.mark.parametrize(
@@ -84,7 +84,7 @@ def test_a_changed_setting_is_named_without_its_value(change: Callable[[Objects]
 def test_a_fix_to_a_related_object_counts_as_a_change_but_a_status_update_does_not(kind: str) -> None:
     def seen(version: str, **body: Any) -> list[object]:
         objects = {kind: [{"metadata": {"name": "a", "resourceVersion": version}, **body}]}
-        return surroundings(MagicMock(cluster=MagicMock(list=lambda asked, _: objects.get(asked, []))))
+        return snapshot_related_objects(MagicMock(cluster=MagicMock(list=lambda asked, _: objects.get(asked, []))))
 
     if kind == "secrets":
         assert seen("1", data={"password": "hush"}) == [("a", "1")] != seen("2", data={"password": "other"})

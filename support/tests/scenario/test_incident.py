@@ -13,7 +13,7 @@ from holdfast.base.limits import Limits
 from holdfast.base.matchers.base import mismatch
 from holdfast.checks import served
 from holdfast.failover import ledger
-from holdfast.failover.failover import SecondFailure, judge_second
+from holdfast.failover.failover import SecondFailure, judge_second_failure
 from holdfast.scenario.incident import Incident
 from holdfast.scenario.traffic import DIRECT, Traffic
 from holdfast.scenario.world import Things, World
@@ -41,7 +41,7 @@ from support.tests.explained import raises_explained
 def seen_by(incident: Any) -> Any:
     """The incident in a world of its own, whose Redis is not whole."""
     system = MagicMock()
-    system.cache.entry.least = system.cache.entry.sentinel.least = 3
+    system.cache.entry.min_pods = system.cache.entry.sentinel.min_pods = 3
     system.cache.view.return_value = CACHE
     system.cache.unsettled.return_value = ["redis-0 has 0 online replicas instead of 2"]
     incident.world = fake(installation=system, suite=fake(limits=Limits()), things=Things(), blamed_findings=[])
@@ -79,7 +79,7 @@ def test_a_database_without_customers_is_judged_by_holdfasts_writers(away: float
 
 def test_recovery_from_a_second_failure_is_timed_from_that_failure() -> None:
     second = SecondFailure(POD, INJECTION, Moment(FAULT + 10, FAULT + 10.5))
-    judged = judge_second(seen_by(failover(attempts(SALES, 35.0))), second, 30)
+    judged = judge_second_failure(seen_by(failover(attempts(SALES, 35.0))), second, 30)
     assert judged.verdict.kept
     assert dict(judged.figures)["downtime of customers"] == "24.40 to 25.05 s"
     assert dict(judged.figures)["final primary"] == "db-1 in term 5"
@@ -123,10 +123,10 @@ def test_added_latency_is_measured_against_the_latency_before_the_fault(longer: 
     ]
     incident = happened(Incident(NO_WORLD, customers(slow), None))
     incident.world = fake(things=fake(get=lambda _: fake(open=[])))  # the failure is over
-    assert served.grew_by(0.45, 0.75).matches(served.waits(incident)) is kept
+    assert served.latency_grew_by(0.45, 0.75).matches(served.measure_median_latencies(incident)) is kept
     few = happened(Incident(incident.world, customers(slow[200:]), None))
     with raises_explained(Unknown, headline="too few.* 101 before"):
-        served.waits(few)
+        served.measure_median_latencies(few)
 
 
 @pytest.mark.parametrize(("longer", "kept"), [(0.5, True), (0.9, False)])
@@ -141,7 +141,7 @@ def test_slow_responses_just_before_the_fault_are_not_the_baseline(longer: float
     )
     incident.injection = fake(fault=fake(seconds=20), before=INJECTION.before, after=INJECTION.after)
     incident.world = fake(things=fake(get=lambda _: fake(open=[])))
-    assert served.grew_by(0.45, 0.75).matches(served.waits(incident)) is kept
+    assert served.latency_grew_by(0.45, 0.75).matches(served.measure_median_latencies(incident)) is kept
 
 
 def test_failed_requests_are_reported_when_only_a_delay_is_expected() -> None:
@@ -151,7 +151,9 @@ def test_failed_requests_are_reported_when_only_a_delay_is_expected() -> None:
     ]
     incident = happened(Incident(NO_WORLD, customers(away), None))
     incident.world = fake(things=fake(get=lambda _: fake(open=[])))
-    assert "requests failed: 504" in mismatch(served.grew_by(0.45, 0.75), served.waits(incident))
+    assert "requests failed: 504" in mismatch(
+        served.latency_grew_by(0.45, 0.75), served.measure_median_latencies(incident)
+    )
 
 
 def test_the_slowest_kind_of_traffic_decides_the_recovery_time() -> None:

@@ -7,16 +7,16 @@ from types import SimpleNamespace
 import pytest
 
 from holdfast.base.errors import Broken
-from holdfast.failover.failover import demand_writes
+from holdfast.failover.failover import require_write_downtime_within
 from holdfast.report import outages as published
-from holdfast.report.charts import FAIL, LOST, _brackets
-from holdfast.report.outages import PublishedOutage, length_of
+from holdfast.report.charts import FAIL, LOST, _duration_brackets
+from holdfast.report.outages import PublishedOutage, format_outage_duration
 from holdfast.scenario.incident import Incident
 from holdfast.scenario.judging import judgement, lost_writes
 from holdfast.scenario.judging.outages import publish
 from holdfast.verdicts.downtime import Moment
-from holdfast.verdicts.gaps import gaps, longest
-from holdfast.verdicts.ledger import LedgerVerdict, name_of
+from holdfast.verdicts.gaps import find_success_gaps, longest_success_gap
+from holdfast.verdicts.ledger import LedgerVerdict, format_write_id
 from holdfast_examples.jewelry_shop.binding.customers import SALES
 from support.tests.controls.customers import FAULT, INJECTION, NO_WORLD, attempts, customers, happened
 from support.tests.scenario.test_incident import seen_by
@@ -37,7 +37,7 @@ def report(monkeypatch):
     monkeypatch.setattr(judgement, "attach_table", lambda _, __, rows: made.figures.extend(rows))
 
     def end(incident):
-        publish(incident.traffic, struck=True)
+        publish(incident.traffic, fault_injected=True)
         return made
 
     return end
@@ -63,7 +63,7 @@ def failed_early(found):
 
 
 def lose(incident, since, until):
-    names = [name_of(SALES, seq) for seq in range(int(since * 10), int(until * 10))]
+    names = [format_write_id(SALES, seq) for seq in range(int(since * 10), int(until * 10))]
     return lost_writes.record_store_losses(incident, [LedgerVerdict("db-1", 1200, 300, 0, names, (), (), (), 0, 0)])
 
 
@@ -78,8 +78,8 @@ def test_verdict_table_and_chart_have_the_same_figure(report, sales):
     told = report(incident)
     (row,), (chart,) = told.rows, told.charts
     (drawn,) = chart.bounds
-    assert f"down for {length_of(row)}" in verdict.reason
-    assert (chart.title, drawn.words) == (f"Sales: {verdict.reason}", length_of(row))
+    assert f"down for {format_outage_duration(row)}" in verdict.reason
+    assert (chart.title, drawn.words) == (f"Sales: {verdict.reason}", format_outage_duration(row))
     assert (drawn.lower.length, drawn.upper.length) == pytest.approx((row.least, row.most or inf))
 
 
@@ -95,7 +95,7 @@ def test_an_outage_knows_how_many_requests_failed(report, judged, away, failed):
 
 def test_requests_that_only_hang_are_not_reported_as_failures(report):
     rows = report(crash(slow(slow(attempts(SALES), FAULT, 3), FAULT + 20, 2))).rows
-    told = [(row.another, published.figure_of(row).partition(" for ")[0]) for row in rows]
+    told = [(row.another, published.describe_outage(row).partition(" for ")[0]) for row in rows]
     assert told == [
         (False, "no request failed, but responses stalled"),
         (True, "no request failed, but responses stalled"),
@@ -106,9 +106,9 @@ def test_a_time_from_a_later_moment_has_its_own_limit_beside_the_whole_outage(re
     incident = crash(attempts(SALES, 35))
     incident.judge(10, Moment(FAULT + 30, FAULT + 30.5), after="it had ended")
     told = report(incident)
-    rows = [(row.after, length_of(row), row.promised) for row in told.rows]
+    rows = [(row.after, format_outage_duration(row), row.promised) for row in told.rows]
     assert rows == [("it had ended", "4.40 to 5.05 s", 10), ("", "34.85 to 35.15 s", None)]
-    drawn = {name: (span.start, words) for name, _, span, words in _brackets(told.charts[0])}
+    drawn = {name: (span.start, words) for name, _, span, words in _duration_brackets(told.charts[0])}
     assert drawn == {
         "down after it had ended": (30, "4.40 to 5.05 s"),
         "down in total": (pytest.approx(-0.1), "34.85 to 35.15 s"),
@@ -175,7 +175,7 @@ def test_lost_writes_count_into_the_outage_and_are_marked(report, judged_first):
     if not judged_first:
         assert "18.85 to 19.15 s" in incident.judge(30).verdict.reason
     told = report(incident)
-    assert [(length_of(row), row.lost) for row in told.rows] == [("18.85 to 19.15 s", 160)]
+    assert [(format_outage_duration(row), row.lost) for row in told.rows] == [("18.85 to 19.15 s", 160)]
     assert "18.85 to 19.15 s" in told.charts[0].title
     assert sum(point.outcome == LOST for point in told.charts[0].series[0].points) == 165
 
@@ -198,12 +198,12 @@ def test_the_response_to_a_lost_write_is_shortened_and_redacted():
 def test_one_slow_response_among_fast_ones_is_not_an_outage():
     found = attempts(SALES)
     found[400] = replace(found[400], end=found[400].start + 1.1)
-    seen = longest(gaps(found, FAULT))
+    seen = longest_success_gap(find_success_gaps(found, FAULT))
     assert (seen.lower, seen.upper) == (0, pytest.approx(0.25))
 
 
 def test_requests_that_all_hang_are_an_outage():
-    seen = longest(gaps(slow(attempts(SALES), 40, 3), FAULT))
+    seen = longest_success_gap(find_success_gaps(slow(attempts(SALES), 40, 3), FAULT))
     assert (seen.lower, seen.upper) == pytest.approx((2.95, 3.1))
 
 
@@ -215,7 +215,7 @@ def test_a_request_that_was_open_at_the_verdict_does_not_fail_when_writes_turn_o
     assert incident.judge(30).verdict.kept
     journal._attempts[SALES, sales[-1].seq], journal.end_reason = sales[-1], "over"
     lose(incident, FAULT + 5, FAULT + 7)
-    assert length_of(report(incident).rows[0]) == "6.85 to 7.15 s"
+    assert format_outage_duration(report(incident).rows[0]) == "6.85 to 7.15 s"
 
 
 @pytest.mark.parametrize(("proxied", "covered"), [((), True), ([SALES], True), (["proxy"], False)])
@@ -233,7 +233,7 @@ def test_a_failure_message_has_no_repetitions():
         for attempt in attempts(SALES, 44)
     ]
     with pytest.raises(Broken) as broken:
-        demand_writes(crash(sales), "cache", 30)
+        require_write_downtime_within(crash(sales), "cache", 30)
     explanation = broken.value.explanation
     (observation,) = explanation.observations
     assert observation.endswith("error 0 | error 1")

@@ -6,8 +6,8 @@ from dataclasses import replace
 
 import pytest
 
-from holdfast.report.outages import figure_of, length_of
-from holdfast.scenario.judging.outages import outages_of
+from holdfast.report.outages import describe_outage, format_outage_duration
+from holdfast.scenario.judging.outages import unreported_outages
 from holdfast.scenario.traffic import Traffic
 from holdfast.verdicts.attempts import Attempt
 from support.tests.controls.customers import FAULT, attempts, ended
@@ -30,32 +30,32 @@ def traffic_with(failing: dict[str, list[tuple[float, float]]]) -> Traffic:
 
 
 def test_a_release_and_its_rollback_are_two_outages() -> None:
-    release, rollback = outages_of(traffic_with({"looks": [*FLAPPING, (110, 112), (113, 120)]}))
-    assert (length_of(release), release.successes_between) == ("12.85 to 13.15 s", 35)
-    assert "failed, on and off for 12.85" in figure_of(release)
-    assert length_of(rollback) == "at least 9.85 s with no recovery observed"
+    release, rollback = unreported_outages(traffic_with({"looks": [*FLAPPING, (110, 112), (113, 120)]}))
+    assert (format_outage_duration(release), release.successes_between) == ("12.85 to 13.15 s", 35)
+    assert "failed, on and off for 12.85" in describe_outage(release)
+    assert format_outage_duration(rollback) == "at least 9.85 s with no recovery observed"
 
 
 @pytest.mark.parametrize(("success_s", "count"), [(4.5, 1), (5.5, 2)])
 def test_five_seconds_of_success_end_an_outage(success_s: float, count: int) -> None:
-    assert len(outages_of(traffic_with({"looks": [(30, 32), (32 + success_s, 40)]}))) == count
+    assert len(unreported_outages(traffic_with({"looks": [(30, 32), (32 + success_s, 40)]}))) == count
 
 
 def test_paths_of_one_endpoint_share_an_outage_and_another_endpoint_has_its_own() -> None:
-    outages = outages_of(traffic_with({"looks": [(30, 34)], "looks-2": [(33, 38)], "outside": [(30, 32)]}))
-    rows = [(outage.who, length_of(outage)) for outage in outages]
+    outages = unreported_outages(traffic_with({"looks": [(30, 34)], "looks-2": [(33, 38)], "outside": [(30, 32)]}))
+    rows = [(outage.who, format_outage_duration(outage)) for outage in outages]
     assert rows == [("looks and looks-2", "7.85 to 8.15 s"), ("outside", "1.85 to 2.15 s")]
 
 
 def test_a_judged_gap_keeps_its_figure_and_names_the_outage_around_it() -> None:
     traffic = traffic_with({"looks": FLAPPING})
     traffic.promised_gap = 3.0
-    (outage,) = outages_of(traffic)
-    assert (length_of(outage), outage.intermittent_s) == ("2.35 to 2.65 s", pytest.approx(12.85))
+    (outage,) = unreported_outages(traffic)
+    assert (format_outage_duration(outage), outage.intermittent_s) == ("2.35 to 2.65 s", pytest.approx(12.85))
 
 
 @pytest.mark.parametrize("limit", [None, 1.0])
 def test_only_one_outage_of_a_probe_is_not_over(limit: float | None) -> None:
     traffic = traffic_with({"looks": [(30, 40), (118, 120)]})
     traffic.promised_gap = limit
-    assert sum(outage.most is None for outage in outages_of(traffic)) == 1
+    assert sum(outage.most is None for outage in unreported_outages(traffic)) == 1

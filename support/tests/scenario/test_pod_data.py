@@ -14,20 +14,20 @@ from pydantic import ValidationError
 from holdfast.base.errors import Refusal
 from holdfast.clusters.existing import ExistingProvider
 from holdfast.commands.profile_check.check import check
-from holdfast.commands.profile_check.fault_plan.listing import with_faults
+from holdfast.commands.profile_check.fault_plan.listing import add_fault_list
 from holdfast.discovery.discover import discover
-from holdfast.faults.releases import Released
+from holdfast.faults.releases import RolloutFault
 from holdfast.faults.sizes import ReplicasSet
-from holdfast.findings.printing import in_order
+from holdfast.findings.printing import ordered_changes
 from holdfast.kube import Cluster, Unreachable
 from holdfast.kube.execution import ExecResult
 from holdfast.profiles import Profile
-from holdfast.profiles.live import completed
+from holdfast.profiles.live import complete_from_cluster
 from holdfast.scenario.guards.pod_data.data_folders import is_meant_for_data
 from holdfast.scenario.guards.pod_data.guard import restart_erases_store
 from holdfast.scenario.guards.pod_data.scan import parse_scan, scan_command
 from holdfast.scenario.guards.pod_data.settings import read_settings
-from holdfast.scenario.guards.safety import demand_harmless
+from holdfast.scenario.guards.safety import require_safe_fault
 from holdfast.scenario.platform.installation import Installation
 from holdfast.scenario.world import World
 from support.tests.discovery.arrangements import NS
@@ -74,18 +74,20 @@ def fault(kind, seconds=0, **target):
 def refusal(api, injected=None, **keys):
     """Return why the guard refuses a fault, or an empty string."""
     cluster = api.cluster()
-    suite = SimpleNamespace(cluster=cluster, profile=completed(profile(**keys), cluster), run="run", observer=None)
+    suite = SimpleNamespace(
+        cluster=cluster, profile=complete_from_cluster(profile(**keys), cluster), run="run", observer=None
+    )
     world = World(suite, "test")
     world.installation = Installation(world)
     try:
-        demand_harmless(world, injected or fault("pod-deleted"), [], "nothing was stopped")
+        require_safe_fault(world, injected or fault("pod-deleted"), [], "nothing was stopped")
     except Refusal as error:
         return str(error)
     return ""
 
 
 def findings(api, drafted=None):
-    found = discover(api.cluster(), NS, "test", drafted).found
+    found = discover(api.cluster(), NS, "test", drafted).components
     return {finding.rule.code: finding for entry in found for finding in entry.findings}
 
 
@@ -94,7 +96,7 @@ def findings(api, drafted=None):
     [
         *map(fault, ("pod-deleted", "pods-killed", "pods-evicted", "node-drained", "instances-stopped")),
         fault("machine-power-off", machine="node-1"),
-        Released(NS, "books", {}, "a new version", 60),
+        RolloutFault(NS, "books", {}, "a new version", 60),
         ReplicasSet(NS, "books", 2),
     ],
     ids=lambda injected: injected.kind,
@@ -220,14 +222,14 @@ def test_the_scan_in_a_real_shell(tmp_path):
 def test_profile_check_lists_the_fault_as_not_injected():
     cluster, platform = install(EMPTY_DIR, command=SQLITE).cluster(), ExistingProvider([], "")
     checked = check(cluster, platform, "books.yaml", profile(lacks={"exec": "Forbidden by policy."}))
-    lines = [line.strip() for line in with_faults(checked, platform, "no observer").lines()]
+    lines = [line.strip() for line in add_fault_list(checked, platform, "no observer").lines()]
     position = lines.index("WB-102: an instance of the website is shut down")
     assert lines[position + 2] == "not injected, because of [database-in-pod]"
 
 
 def test_no_advice_can_be_pasted_that_splits_or_empties_the_data():
-    assert any("--replicas=2" in change.copy for change, _ in in_order(findings(install()).values()))
-    changes = [change for change, _ in in_order(findings(install(EMPTY_DIR, command=SQLITE)).values())]
+    assert any("--replicas=2" in change.copy for change, _ in ordered_changes(findings(install()).values()))
+    changes = [change for change, _ in ordered_changes(findings(install(EMPTY_DIR, command=SQLITE)).values())]
     assert [change.copy for change in changes if change.copy] == []
     assert any("THIS EMPTIES books" in change.text for change in changes)
 

@@ -14,7 +14,7 @@ from holdfast.faults.base import Injection
 from holdfast.runner import lifecycle
 from holdfast.scenario.cleanup import recovery
 from holdfast.scenario.injection.injector import Injector
-from holdfast.scenario.platform.workloads import PartState, Workload, read_pod
+from holdfast.scenario.platform.workloads import Workload, WorkloadState, read_pod
 from holdfast.scenario.world import Things
 from support.tests.checks.test_views import POD
 from support.tests.fakes.shop_profile import SHOP
@@ -23,10 +23,10 @@ from support.tests.fakes.shop_profile import SHOP
 FAILED = "Liveness probe failed: HTTP probe failed: 503"
 SILENT = "Liveness probe failed: context deadline exceeded"
 KILLED = "Container django failed liveness probe, will be restarted"
-APPLICATION = PartState("application", "django", True, 3, 3, False, "r1", [POD] * 3, None)
+APPLICATION = WorkloadState("application", "django", True, 3, 3, False, "r1", [POD] * 3, None)
 
 
-def problems(state: PartState, before: int = 3, **others: Sequence[str]) -> Sequence[str]:
+def problems(state: WorkloadState, before: int = 3, **others: Sequence[str]) -> Sequence[str]:
     """Of a system whose application is as `state`; `others` have these problems."""
     system = MagicMock(profile=SHOP)
     system.parts.state.return_value = state
@@ -48,7 +48,7 @@ def test_a_system_with_all_pods_ready_has_recovered() -> None:
     ],
     ids=["an instance leaves", "it has grown"],
 )
-def test_a_system_that_is_still_changing_has_not_recovered(application: PartState, why: str) -> None:
+def test_a_system_that_is_still_changing_has_not_recovered(application: WorkloadState, why: str) -> None:
     assert problems(application) == [why]
 
 
@@ -67,7 +67,7 @@ def test_an_unexplained_restart_says_how_the_container_ended() -> None:
     system = MagicMock(profile=SHOP, parts=parts)
     restarts = recovery.Restarts({POD.uid: ("background worker", POD.name, 1)})
     assert restarts.unexpected(system) == [f"{POD.name} has restarted once (OOMKilled, exit code 137)"]
-    restarts.explained.add(POD.name)
+    restarts.hit_pods.add(POD.name)
     assert restarts.unexpected(system) == []
 
 
@@ -117,7 +117,7 @@ def test_a_restart_that_no_fault_explains_is_the_cause_of_a_red_scenario(
     world = MagicMock(things=Things(), installation=system, contradiction="")
     restarts = recovery.Restarts({"u0": ("database", "db-0", 0)}, {"db-0"})
     world.things.put(Injector(world, MagicMock(), restarts, {}, {}, lasting))
-    lifecycle.finish(world, failed=True, abort=str)
+    lifecycle.finish_scenario(world, failed=True, abort=str)
     why = f"django-1 has restarted once (its liveness probe failed after the database was hit: {FAILED})"
     assert capfd.readouterr().out.split() == labelled(CAUSE, why).split()
 

@@ -12,13 +12,13 @@ from holdfast.base.matchers.base import mismatch
 from holdfast.checks.web.request_logs import CustomerRequests
 from holdfast.clients.http import HttpResponse
 from holdfast.scenario.inspections.refusals import RejectionReason
-from holdfast_examples.common.binding.former_cells import mistakes_of
+from holdfast_examples.common.binding.mistake_tables import read_mistakes
 from holdfast_examples.common.binding.rejections import (
     InvalidRequest,
     InvalidRequests,
-    demand_unchanged,
-    is_explained,
-    is_refused_because,
+    have_clear_error_messages,
+    is_rejected_because,
+    require_data_unchanged,
 )
 from support.tests.explained import raises_explained
 
@@ -43,24 +43,24 @@ def attempt(status: int, text: str = '{"error": "taken"}', path: str = "/x", con
     ],
 )
 def test_a_request_that_is_not_rejected_for_the_expected_reason_is_reported(seen: InvalidRequests, words: str) -> None:
-    matcher = is_refused_because(TAKEN)
+    matcher = is_rejected_because(TAKEN)
     assert matcher.matches(attempt(409))
     assert matcher.matches(attempt(400, path="/sale"))
     assert words in mismatch(matcher, seen)
 
 
 def test_side_effects_are_reported_and_unchecked_ones_are_inconclusive() -> None:
-    demand_unchanged(InvalidRequests("Taking a name", [], list))
+    require_data_unchanged(InvalidRequests("Taking a name", [], list))
     with raises_explained(Broken, headline="Taking a name.*changed"):
-        demand_unchanged(InvalidRequests("Taking a name", [], lambda: ["1 row is new"]))
+        require_data_unchanged(InvalidRequests("Taking a name", [], lambda: ["1 row is new"]))
     with raises_explained(Unknown, headline="no earlier step took a snapshot"):
-        demand_unchanged(attempt(409))
+        require_data_unchanged(attempt(409))
 
 
 @pytest.mark.parametrize("table", [None, [], [{"mistake": "something else"}]])
 def test_a_table_may_list_only_known_mistakes(table: Any) -> None:
     with raises_explained(Unknown, headline="table of mistakes"):
-        mistakes_of(table, ["a quantity of zero"])
+        read_mistakes(table, ["a quantity of zero"])
 
 
 @pytest.mark.parametrize(
@@ -76,7 +76,7 @@ def test_a_table_may_list_only_known_mistakes(table: Any) -> None:
 def test_a_refusal_is_explained_without_technical_details(sentence: str, words: str) -> None:
     told = {"error": {"code": "pricing_error", "message": sentence}, "requestId": "r1"}
     asked = CustomerRequests([HttpResponse("POST", "/x", 502, json.dumps(told), sent_id="r1")])
-    assert words in mismatch(is_explained(), asked)
-    assert is_explained().matches(asked) == (not words)
+    assert words in mismatch(have_clear_error_messages(), asked)
+    assert have_clear_error_messages().matches(asked) == (not words)
     nameless = CustomerRequests([HttpResponse("POST", "/x", 502, json.dumps(told), sent_id="r2")])
-    assert "without the request ID" in mismatch(is_explained(), nameless)
+    assert "without the request ID" in mismatch(have_clear_error_messages(), nameless)

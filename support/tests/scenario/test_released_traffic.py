@@ -11,13 +11,13 @@ import pytest
 from holdfast.scenario.traffic import DIRECT, Traffic, Writers
 from holdfast.scenario.traffic.compat import MOVED_FIELDS
 from holdfast.scenario.traffic.spec import TrafficSpec
-from holdfast.scenario.world import Blamed, World
+from holdfast.scenario.world import BlamedFindings, World
 from holdfast.verdicts.attempts import Attempt, Journal
 
 
 def healthy_run():
     attempts = [Attempt(DIRECT, seq, seq, seq, seq + 0.1, "ok") for seq in range(300)]
-    journal = Journal().of(attempts)
+    journal = Journal().with_attempts(attempts)
     return MagicMock(journal=journal, attempts=journal.attempts, read=lambda: journal)
 
 
@@ -104,7 +104,7 @@ def test_an_override_is_called_and_can_call_the_original(method, in_mixin):
     traffic.warm_up(0.0)
     traffic.raise_rate_for_fault()
     traffic.attempts(DIRECT)
-    traffic.observed()
+    traffic.journal_for_verdict()
     assert calls
     assert [call.args[0] for call in traffic.run.allow.call_args_list] == [50.0, 0.0, 50.0]
 
@@ -112,8 +112,8 @@ def test_an_override_is_called_and_can_call_the_original(method, in_mixin):
 def test_blamed_findings_are_also_among_the_things():
     world = World(MagicMock(), "test")
     world.blamed_findings.append("first")
-    assert world.things.get(Blamed).findings == ["first"]
-    world.things.put(Blamed(["second"]))
+    assert world.things.get(BlamedFindings).findings == ["first"]
+    world.things.put(BlamedFindings(["second"]))
     assert world.blamed_findings == ["second"]
 
 

@@ -8,8 +8,8 @@ import pytest
 
 from holdfast.kube import Json
 from holdfast.profiles import Profile
-from holdfast.scenario.platform.services import Addresses
-from holdfast.scenario.platform.workloads import Parts
+from holdfast.scenario.platform.services import ServiceReader
+from holdfast.scenario.platform.workloads import WorkloadReader
 from support.tests.fakes.faults_fakes import FakeCluster, ready_pod
 
 PLAIN = {"statefulset": "db", "replicas": 2, "port": 5432, "service": "db"}
@@ -41,7 +41,7 @@ def told(section: str, selector: Json | None, *slices: Mapping[str, str], ips: S
         }
         cluster.put("endpointslices", {"metadata": metadata, **body}, "shop")
     profile = Profile.model_validate({"promises": [], "cluster": {"namespace": "shop"}, **SECTIONS[section]})
-    (address,) = Addresses(cluster.as_cluster(), profile, Parts(cluster.as_cluster(), profile)).read()
+    (address,) = ServiceReader(cluster.as_cluster(), profile, WorkloadReader(cluster.as_cluster(), profile)).read()
     return address.complaints()
 
 

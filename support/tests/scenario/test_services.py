@@ -10,8 +10,8 @@ import pytest
 from holdfast.checks.workloads import readiness
 from holdfast.kube import Json
 from holdfast.profiles import Profile
-from holdfast.scenario.platform.services import Addresses
-from holdfast.scenario.platform.workloads import Parts, Workload
+from holdfast.scenario.platform.services import ServiceReader
+from holdfast.scenario.platform.workloads import Workload, WorkloadReader
 from support.tests.controls.control import fake
 from support.tests.fakes.faults_fakes import FakeCluster, ready_pod
 
@@ -44,7 +44,7 @@ def system_of(listening: Collection[int], spec: Json, ports: Any) -> Any:
         return "" if port in listening else "answers not connected"
 
     return fake(
-        addresses=Addresses(cluster.as_cluster(), PROFILE, Parts(cluster.as_cluster(), PROFILE)),
+        addresses=ServiceReader(cluster.as_cluster(), PROFILE, WorkloadReader(cluster.as_cluster(), PROFILE)),
         the=lambda *_: fake(silence=silence, entry=fake(health="/health")),
         observer=fake(refusing=lambda places: {(ip, port) for ip, port in places if port not in listening}),
     )
@@ -58,13 +58,13 @@ def system_of(listening: Collection[int], spec: Json, ports: Any) -> Any:
     ],
 )
 def test_pods_are_checked_at_the_services_target_port(spec: Json, ports: Any) -> None:
-    seen = readiness.look_up(system_of([8000], spec, ports))
+    seen = readiness.read_service_endpoints(system_of([8000], spec, ports))
     assert [service.complaints() for service in seen.addresses] == [[]]
     assert seen.late_or_failed(5) == []
 
 
 def test_a_target_port_without_a_listener_is_reported_although_the_pods_are_healthy() -> None:
-    seen = readiness.look_up(system_of([8000], {"ports": [HTTP]}, [{"name": "http", "port": 8001}]))
+    seen = readiness.read_service_endpoints(system_of([8000], {"ports": [HTTP]}, [{"name": "http", "port": 8001}]))
     assert seen.late_or_failed(5) == [
         "till routes to port 8001, where no process listens: 10.0.0.0, 10.0.0.1",
         "till: 10.0.0.0:8001 answers not connected",
@@ -76,18 +76,18 @@ def test_a_missing_listener_is_also_reported_without_a_health_page() -> None:
     system = system_of([8000], {"ports": [HTTP]}, [{"name": "http", "port": 8001}])
     system.profile = fake(entry=lambda _: fake(health="", grpc=0))
     system.the = lambda _, name: Workload(system, name)
-    assert readiness.look_up(system).late_or_failed(5) == [
+    assert readiness.read_service_endpoints(system).late_or_failed(5) == [
         "till routes to port 8001, where no process listens: 10.0.0.0, 10.0.0.1"
     ]
 
 
 def test_a_target_port_that_no_pod_has_is_reported() -> None:
-    seen = readiness.look_up(system_of([8000], {"ports": [HTTP]}, None))
+    seen = readiness.read_service_endpoints(system_of([8000], {"ports": [HTTP]}, None))
     assert seen.addresses[0].complaints() == ["till maps 80 to a targetPort that no pod has"]
     assert seen.late_or_failed(5) == ["no Service has an endpoint"]
 
 
 def test_a_headless_service_is_checked_at_the_service_port() -> None:
     spec = {"clusterIP": "None", "ports": [HTTP]}
-    seen = readiness.look_up(system_of([8000], spec, [{"name": "http", "port": 8000}]))
+    seen = readiness.read_service_endpoints(system_of([8000], spec, [{"name": "http", "port": 8000}]))
     assert seen.late_or_failed(5)[0] == "till routes to port 80, where no process listens: 10.0.0.0, 10.0.0.1"

@@ -10,17 +10,17 @@ from unittest.mock import MagicMock
 import pytest
 
 from holdfast.base.errors import Skipped, Unknown
-from holdfast.checks.autoscaler import sizes
+from holdfast.checks.autoscaler import manual_scaling
 from holdfast.failover import failures
 from holdfast.faults import means
 from holdfast.faults.base import Fault
 from holdfast.faults.crashes import PodsKilled, ProcessesKilled
 from holdfast.faults.nodes import NodeFailure, NodeFault
 from holdfast.faults.pods import PodDeleted
-from holdfast.runner.vocabulary import closed_lists
+from holdfast.runner.vocabulary import phrases_by_type
 from holdfast.scenario.injection import lost_nodes
 from holdfast.scenario.injection.hits import Whom
-from holdfast.scenario.injection.victim import LOSS_BY, LOSSES, Victim, strike
+from holdfast.scenario.injection.victim import LOSS_BY, LOSSES, Victim, incident_action
 from holdfast.scenario.platform.workloads import Pod, PodLoss, Workload
 
 POD = Pod("db-0", "uid", "10.0.0.1", "node-1", True, "", {}, 0, False, "")
@@ -43,7 +43,7 @@ def incident(monkeypatch: pytest.MonkeyPatch) -> MagicMock:
     """Return the incident that every fault of a store begins with. Its `strike` returns the fault."""
     mock = MagicMock(leader=POD, store=OldPlugin(MagicMock(), "database"))
     mock.strike.side_effect = lambda fault, *_: fault
-    monkeypatch.setattr(failures, "begin", lambda *_: mock)
+    monkeypatch.setattr(failures, "prepare_failover", lambda *_: mock)
     return mock
 
 
@@ -78,7 +78,7 @@ def test_the_words_reach_an_override_as_a_member_that_acts_as_the_old_string(
     incident: MagicMock, words: str, loss: PodLoss, old_string: str, fault_class: type
 ) -> None:
     world = MagicMock()
-    VICTIMS["the leading database"].lose(world, words)
+    VICTIMS["the leading database"].inject_one_off(world, words)
     received = incident.store.received
     assert isinstance(world.incident, fault_class)
     assert received is loss
@@ -90,7 +90,9 @@ def test_the_words_reach_an_override_as_a_member_that_acts_as_the_old_string(
 @pytest.mark.parametrize(("loss", "fault_class"), [("killed", ProcessesKilled), ("retired", PodDeleted)])
 def test_a_plugins_victim_may_pass_any_string_that_its_store_knows(loss: str, fault_class: type) -> None:
     world = MagicMock()
-    Victim("the boss", losses={"goes": strike(failures.lose_leader, "database", loss)}).lose(world, "goes")
+    Victim("the boss", losses={"goes": incident_action(failures.lose_leader, "database", loss)}).inject_one_off(
+        world, "goes"
+    )
     assert isinstance(world.incident, fault_class)
 
 
@@ -102,7 +104,7 @@ def test_a_single_server_without_a_service_is_not_replaced(incident: MagicMock, 
 
 
 def test_a_teams_step_receives_the_words_as_they_are_written() -> None:
-    parameter_types = closed_lists()
+    parameter_types = phrases_by_type()
     assert parameter_types["Loss"]["is killed without warning"] == "is killed without warning"
     assert parameter_types["Trouble"]["is cut off from the name service"] == "is cut off from the name service"
 
@@ -113,7 +115,7 @@ def test_a_teams_step_receives_the_words_as_they_are_written() -> None:
 def test_a_role_selects_the_pods_to_freeze(incident: MagicMock, whom: Any, expected: list[object]) -> None:
     incident.store = MagicMock(followers=lambda: ["db-1"], ready_pods=lambda: [POD, "db-1"])
     failures.freeze(NO_WORLD, "database", whom, 9)
-    incident.store.frozen.assert_called_once_with(expected, 9)
+    incident.store.freeze_fault.assert_called_once_with(expected, 9)
 
 
 @pytest.mark.parametrize(
@@ -136,9 +138,9 @@ def test_no_member_is_frozen_that_an_earlier_release_spared(incident: MagicMock,
 )
 def test_a_node_fails_as_its_old_string_says(failure: NodeFailure, old_string: str, method: str) -> None:
     provider = MagicMock()
-    fault = NodeFault(provider, "node-1", 9, way=old_string)
+    fault = NodeFault(provider, "node-1", 9, failure=old_string)
     fault.inject(MagicMock())
-    assert fault.way is failure
+    assert fault.failure is failure
     assert fault.kind == f"machine-{old_string}"
     getattr(provider, method).assert_called_once_with("node-1", back_after=9)
 
@@ -149,11 +151,11 @@ def test_a_node_fails_as_its_old_string_says(failure: NodeFailure, old_string: s
         (lambda value: Workload(MagicMock(), "database").lost(POD, value), "PodLoss.SHUTDOWN"),
         (lambda value: PodLoss.for_means(means.Means(value)), "PodLoss.CRASH"),
         (lambda value: NodeFault(MagicMock(), "node-1", 9, value), "NodeFailure.CUT_OFF"),
-        (lambda value: lost_nodes.node_lost(NO_WORLD, "node-1", 9, value), "NodeFailure.POWER_OFF"),
+        (lambda value: lost_nodes.node_loss_fault(NO_WORLD, "node-1", 9, value), "NodeFailure.POWER_OFF"),
         (lambda value: failures.freeze(NO_WORLD, "database", value, 9), "Whom.PRIMARY"),
         (lambda value: failures.freeze_members(NO_WORLD, "database", value, 9), "Whom.ONE"),
         (lambda value: failures.freeze_follower(NO_WORLD, "database", value, 9), "ReplicaRole.OTHER"),
-        (lambda value: sizes.set_by_hand(NO_WORLD, value), "WrongSize.TOO_FEW"),
+        (lambda value: manual_scaling.scale_out_of_bounds(NO_WORLD, value), "WrongSize.TOO_FEW"),
     ],
 )
 def test_an_unknown_string_is_an_error_with_a_remedy(select: Callable[[str], object], suggestion: str) -> None:

@@ -10,7 +10,7 @@ from holdfast.base.errors import Unknown
 from holdfast.base.feature_files import read
 from holdfast.base.paths import project_dir
 from holdfast.runner.vocabulary import all_victims
-from holdfast.scenario.injection.victim import IN_THE_NETWORK, Victim
+from holdfast.scenario.injection.victim import PACKET_FAULT_TEXT, Victim
 from support.tests.explained import raises_explained
 
 VICTIMS = sorted(all_victims(), key=lambda candidate: len(candidate.name), reverse=True)
@@ -30,7 +30,7 @@ def happenings() -> Iterator[tuple[str, Victim, str]]:
 
 
 def trouble(what: str) -> str:
-    return IN_THE_NETWORK if " its packets" in what else FOR_SOME_TIME.sub("", what)
+    return PACKET_FAULT_TEXT if " its packets" in what else FOR_SOME_TIME.sub("", what)
 
 
 def test_every_feature_uses_only_supported_faults() -> None:
@@ -38,7 +38,9 @@ def test_every_feature_uses_only_supported_faults() -> None:
     wrong = [
         name
         for name, hit, what in found
-        if (hit.impossible(trouble=trouble(what)) if FOR_SOME_TIME.search(what) else hit.impossible(loss=what))
+        if (
+            hit.why_unsupported(trouble=trouble(what)) if FOR_SOME_TIME.search(what) else hit.why_unsupported(loss=what)
+        )
     ]
     assert found
     assert wrong == []
@@ -47,6 +49,6 @@ def test_every_feature_uses_only_supported_faults() -> None:
 def test_an_unsupported_fault_is_rejected_with_the_alternatives() -> None:
     machine = next(candidate for candidate in VICTIMS if candidate.name == "every machine")
     with raises_explained(Unknown, headline="is full.*not supported for every machine.*Use.*without power"):
-        machine.suffer(NO_WORLD, "is full", 5)
+        machine.inject_timed(NO_WORLD, "is full", 5)
     with raises_explained(Unknown, headline="crashes.*not supported for every machine"):
-        machine.lose(NO_WORLD, "crashes")
+        machine.inject_one_off(NO_WORLD, "crashes")

@@ -7,12 +7,12 @@ from unittest import mock
 
 import pytest
 
-from holdfast.base.cleaning import CleanUpFailed, CleanUps, raise_first
+from holdfast.base.cleaning import CleanUpFailed, CleanUps, raise_cleanup_errors
 from holdfast.base.errors import Broken, Unknown
 from holdfast.runner import vocabulary
 from holdfast.runner.vocabulary import Duration
 from holdfast.scenario.world import Things, World
-from holdfast_examples.jewelry_shop.binding.shops import Naming
+from holdfast_examples.jewelry_shop.binding.shops import SlugGenerator
 from support.tests.explained import raises_explained
 from support.tests.fakes.shop_profile import SHOP
 
@@ -66,16 +66,16 @@ def test_clean_ups_run_in_reverse_order_and_continue_after_a_failure() -> None:
     assert order == ["third", "first"]
     assert [entry.name for entry in done] == ["third", "second", "first"]
     with pytest.raises(CleanUpFailed, match="could not second: stuck"):
-        raise_first(done)
+        raise_cleanup_errors(done)
     assert clean_ups.run() == []
 
 
 def test_a_renewed_clean_up_runs_first() -> None:
     order: list[str] = []
     clean_ups = CleanUps()
-    clean_ups.renew("end the fault", lambda: order.append("old"))
+    clean_ups.add_or_replace("end the fault", lambda: order.append("old"))
     clean_ups.add("remove the shop", lambda: order.append("shop"))
-    clean_ups.renew("end the fault", lambda: order.append("new"))
+    clean_ups.add_or_replace("end the fault", lambda: order.append("new"))
     clean_ups.run()
     assert order == ["new", "shop"]
 
@@ -85,7 +85,7 @@ def test_a_promise_broken_during_clean_up_is_raised_unchanged() -> None:
     clean_ups.add("close", lambda: fail(OSError("stuck")))
     clean_ups.add("read the books", lambda: fail(Broken("stock is off")))
     with raises_explained(Broken, headline="stock is off"):
-        raise_first(clean_ups.run())
+        raise_cleanup_errors(clean_ups.run())
 
 
 def test_keeping_test_data_still_ends_the_faults() -> None:
@@ -98,7 +98,7 @@ def test_keeping_test_data_still_ends_the_faults() -> None:
 
 
 def test_shop_names_are_short_and_unique() -> None:
-    names = {Naming("run123", "js205").slug() for _ in range(50)}
+    names = {SlugGenerator("run123", "js205").slug() for _ in range(50)}
     assert all(name.startswith("e2e-run123-js205-") and len(name) <= 60 for name in names)
     assert len(names) > 45
 

@@ -8,13 +8,13 @@ from pathlib import Path
 import pytest
 
 from support.tests.marks import marks_tests
-from support.tests.stores.postgres_lab import Members, running
-from support.tests.stores.redis_lab import Servers, lab
+from support.tests.stores.postgres_lab import PostgresServers, running
+from support.tests.stores.redis_lab import LocalRedis, lab
 
 
 @pytest.fixture(scope="session")
 @marks_tests("servers")
-def members() -> Iterator[Members]:
+def members() -> Iterator[PostgresServers]:
     """Start a PostgreSQL primary and its synchronous replica, shared by the whole session."""
     with running() as postgres:
         for member in (0, 1):
@@ -23,7 +23,7 @@ def members() -> Iterator[Members]:
 
 
 @pytest.fixture
-def servers(tmp_path: Path) -> Iterator[Servers]:
+def servers(tmp_path: Path) -> Iterator[LocalRedis]:
     """Provide a launcher for Redis servers, and kill whatever it has started after the test."""
     with lab(tmp_path) as launcher:
         yield launcher

@@ -17,19 +17,26 @@ from unittest.mock import patch
 
 import yaml
 
-from holdfast.base.cleaning import raise_first
+from holdfast.base.cleaning import raise_cleanup_errors
 from holdfast.observer.plan import ProbePlan
 from holdfast.stores.kafka import brokers, probe
-from holdfast.stores.kafka.queries import Line
+from holdfast.stores.kafka.queries import BrokerConnection
 from holdfast.verdicts.attempts import Attempt
 from holdfast_lab.embedded.system_images import packages_of
 from support.tests.profiles.test_settings import written
-from support.tests.stores.lab import SPACE, Namespace, NearObserver, SteppedRun, address, until
+from support.tests.stores.lab import (
+    STORES_NAMESPACE,
+    FakeStoreCluster,
+    InProcessObserver,
+    SteppedRun,
+    address,
+    wait_until,
+)
 from support.tests.stores.programs import from_debian
-from support.tests.stores.test_one_database import over
+from support.tests.stores.test_one_database import build_world
 
 OPEN, CONTROLLER = 19092, 19093  # ports without TLS and SASL
-NOBODY = {"user": "", "tls": None}
+ANONYMOUS_LOGIN = {"user": "", "tls": None}
 _BASE_SETTINGS = {
     "controller.listener.names": "CONTROLLER",
     "inter.broker.listener.name": "OPEN",
@@ -53,7 +60,7 @@ def _java() -> list[str]:
 
 
 @contextmanager
-def node(folder: Path, number: int, settings: Mapping[str, object], *format_options: str) -> Iterator[Any]:
+def running_node(folder: Path, number: int, settings: Mapping[str, object], *format_options: str) -> Iterator[Any]:
     """Format and start a Kafka node at `address(number)`. Yield its process, which may not be listening yet."""
     properties = {**_BASE_SETTINGS, "node.id": number, "log.dirs": folder / f"data-{number}", **settings}
     file = folder / f"{number}.properties"
@@ -67,7 +74,7 @@ def node(folder: Path, number: int, settings: Mapping[str, object], *format_opti
             process.kill()
 
 
-def roles(number: int, process_roles: str, voter: int, **extra_listeners: int) -> dict[str, object]:
+def role_settings(number: int, process_roles: str, voter: int, **extra_listeners: int) -> dict[str, object]:
     """Return a node's settings for these comma-separated roles, with `voter` as the only controller."""
     ports = {"OPEN": OPEN} if "broker" in process_roles else {}
     if "controller" in process_roles:
@@ -80,17 +87,17 @@ def roles(number: int, process_roles: str, voter: int, **extra_listeners: int) -
     }
 
 
-def asked(number: int, request: Any) -> Any:
+def admin_request(number: int, request: Any) -> Any:
     """Send a request to broker `number` as a superuser, and return the response."""
 
     async def send() -> Any:
-        with closing(Line(NOBODY, address(number), OPEN)) as connection:
-            return await asyncio.wait_for(connection.ask(request), 30)
+        with closing(BrokerConnection(ANONYMOUS_LOGIN, address(number), OPEN)) as connection:
+            return await asyncio.wait_for(connection.send_request(request), 30)
 
     return asyncio.run(send())
 
 
-class KeptRun(SteppedRun):
+class PersistentConnectionRun(SteppedRun):
     """A run whose attempts share one event loop, so that the probe's connections stay open between them."""
 
     def __init__(self, loop: asyncio.AbstractEventLoop, *specs: Mapping[str, Any]) -> None:
@@ -104,7 +111,7 @@ class KeptRun(SteppedRun):
 
     def overlapping(self, count: int) -> list[Attempt]:
         """Make `count` attempts concurrently, and return them."""
-        kafka_probe, first, start = self._probe, len(self._made), time.monotonic()
+        kafka_probe, first, start = self._probe, len(self._attempts), time.monotonic()
 
         async def make_attempt(seq: int) -> Attempt:
             fields = {**kafka_probe.intent(seq), **(await kafka_probe.attempt(seq)).line()}
@@ -113,31 +120,31 @@ class KeptRun(SteppedRun):
         async def make_all() -> list[Attempt]:
             return await asyncio.gather(*map(make_attempt, range(first, first + count)))
 
-        self._made += self._loop.run_until_complete(make_all())
-        return self._made[first:]
+        self._attempts += self._loop.run_until_complete(make_all())
+        return self._attempts[first:]
 
     def next_ok(self) -> Attempt:
         """Repeat attempts until one succeeds, and return it. A new topic, group or leader takes a moment."""
-        until(lambda: self.attempt().ok, "an attempt succeeds")
-        return self._made[-1]
+        wait_until(lambda: self.attempt().ok, "an attempt succeeds")
+        return self._attempts[-1]
 
     def close(self) -> None:
         """Close the probe's connections."""
         self._probe.close()
 
 
-class KeepingObserver(NearObserver):
+class PersistentConnectionObserver(InProcessObserver):
     """An in-process observer whose probes keep their connections between attempts."""
 
     def __init__(self, behind_service: str) -> None:
         super().__init__({"kafka": behind_service})
-        self.loop, self.runs = asyncio.new_event_loop(), list[KeptRun]()
+        self.loop, self.runs = asyncio.new_event_loop(), list[PersistentConnectionRun]()
 
-    def start(self, plan: ProbePlan, node: str | None = None) -> KeptRun:
+    def start(self, plan: ProbePlan, node: str | None = None) -> PersistentConnectionRun:
         """Create a run for the plan's only probe. It makes attempts only when the test asks for them."""
         (spec,) = json.loads(json.dumps(plan.body("run")))["probes"]
         spec["brokers"] = [(self._resolved(host), port) for host, port in spec["brokers"]]
-        self.runs.append(KeptRun(self.loop, spec))
+        self.runs.append(PersistentConnectionRun(self.loop, spec))
         return self.runs[-1]
 
     def close(self) -> None:
@@ -149,10 +156,10 @@ class KeepingObserver(NearObserver):
 
 
 @contextmanager
-def stores(folder: Path, numbers: Sequence[int]) -> Iterator[Any]:
+def store_factory(folder: Path, numbers: Sequence[int]) -> Iterator[Any]:
     """Yield a factory that takes profile keys, and returns a Kafka store whose pods are these nodes."""
-    cluster = Namespace()
-    cluster.run("kafka", [address(number) for number in numbers])
+    cluster = FakeStoreCluster()
+    cluster.add_statefulset("kafka", [address(number) for number in numbers])
     for (kind, _, _), body in cluster.objects.items():
         if kind == "pods":
             body["spec"]["containers"][0]["volumeMounts"] = [{"name": "data", "mountPath": "/"}]
@@ -161,27 +168,27 @@ def stores(folder: Path, numbers: Sequence[int]) -> Iterator[Any]:
         probe, _FIND_LEADER_TIMEOUT_S=30, _CONNECT_TIMEOUT_S=30, _RESPONSE_TIMEOUT_S=30
     )  # a busy machine is no outage
     with (
-        closing(KeepingObserver(address(numbers[0]))) as observer,
+        closing(PersistentConnectionObserver(address(numbers[0]))) as observer,
         long_timeouts,
         patch.multiple(brokers, _QUERY_TIMEOUT_S=30, _SLOW_QUERY_TIMEOUT_S=30),
     ):
 
         def store(**keys: object) -> Any:
             entry = {"statefulset": "kafka", "replicas": len(numbers), "service": "kafka", "port": OPEN, **keys}
-            profile = {"promises": ["queue"], "cluster": {"namespace": SPACE}, "kafka": {"events": entry}}
+            profile = {"promises": ["queue"], "cluster": {"namespace": STORES_NAMESPACE}, "kafka": {"events": entry}}
             profile["observer"] = {"image": "holdfast/observer:1"}
-            return over(cluster, observer, written(folder, yaml.safe_dump(profile))).installation.store("queue")
+            return build_world(cluster, observer, written(folder, yaml.safe_dump(profile))).installation.store("queue")
 
         store.cluster = cluster  # type: ignore[attr-defined]
         yield store
 
 
-def reader(kafka: Any, traffic: Any) -> KeptRun:
+def start_test_consumer(kafka: Any, traffic: Any) -> PersistentConnectionRun:
     """Start the store's consumer, and return its run."""
     kafka.read_beside(traffic)
     return traffic.running_probes.extra_runs.pop()  # type: ignore[no-any-return]
 
 
-def end(kafka: Any) -> None:
+def run_clean_ups(kafka: Any) -> None:
     """Run the scenario's clean-ups, and raise the first error."""
-    raise_first(kafka.system.left_data.world.clean_ups.run())
+    raise_cleanup_errors(kafka.system.left_data.world.clean_ups.run())

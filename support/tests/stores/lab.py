@@ -21,17 +21,17 @@ import pytest
 
 from holdfast.base.hosts import with_port
 from holdfast.base.matchers import without_complaints
-from holdfast.base.waiting import Deadline, eventually, steadily
+from holdfast.base.waiting import Deadline, eventually, fixed_interval
 from holdfast.observer.agent.probes import probe_from
-from holdfast.observer.agent.queries import ask
+from holdfast.observer.agent.queries import run_query
 from holdfast.observer.observer import Observer
 from holdfast.observer.plan import ProbePlan
 from holdfast.verdicts.attempts import Attempt, Journal
 from support.tests.fakes.config_maps import ConfigMaps
-from support.tests.fakes.faults_fakes import FakeCluster, machine, ready_pod
+from support.tests.fakes.faults_fakes import FakeCluster, node_object, ready_pod
 from support.tests.patience import HUNG_S
 
-SPACE = "stores"
+STORES_NAMESPACE = "stores"
 PASSWORD = "open-sesame"
 # These ports are below the ephemeral range. Each process gets different ones, because all processes share ::1.
 _PORTS = itertools.count(12000 + os.getpid() % 32 * 500)
@@ -66,10 +66,10 @@ def ipv6_port() -> int:
         pytest.skip("this machine has no IPv6 loopback")
 
 
-def until(condition: Callable[[], object], description: str) -> None:
+def wait_until(condition: Callable[[], object], description: str) -> None:
     """Poll until `condition` returns a true value, and ignore its exceptions. Fail with `description` on timeout."""
     is_true: Any = without_complaints(description, lambda result: [] if result else ["not yet"])
-    eventually(lambda _: condition(), is_true, HUNG_S, description, retrying=(Exception,), pause=steadily(0.05))
+    eventually(lambda _: condition(), is_true, HUNG_S, description, retrying=(Exception,), pause=fixed_interval(0.05))
 
 
 def certificate(folder: Path) -> str:
@@ -85,7 +85,7 @@ def listening(command: Sequence[str], host: str, port: int, user: str | None = N
     """Start a program, wait until it accepts connections, and kill it when the block ends."""
     with subprocess.Popen(command, user=user) as process:
         try:
-            until(lambda: socket.create_connection((host, port)).close() is None, f"{command[0]} listens")
+            wait_until(lambda: socket.create_connection((host, port)).close() is None, f"{command[0]} listens")
             yield
         finally:
             process.kill()
@@ -102,7 +102,7 @@ def haproxy(folder: Path, host: str, port: int, *lines: str) -> Iterator[None]:
         yield
 
 
-def wrong_with(store: Any) -> list[str]:
+def leadership_problems(store: Any) -> list[str]:
     """Query the store once, and return its problems with the primary and the replicas."""
     leadership = store.leadership(Deadline(10))
     return [*leadership.disputes, *leadership.gaps]
@@ -110,7 +110,7 @@ def wrong_with(store: Any) -> list[str]:
 
 def write(traffic: Any, probe: str = "") -> tuple[str, str]:
     """Make one write attempt. Return its outcome, and either its error or the pod that confirmed it."""
-    (attempt,) = traffic.named([traffic.run.attempt(probe)])
+    (attempt,) = traffic.with_pod_names([traffic.run.attempt(probe)])
     return attempt.outcome, attempt.error or attempt.answered_by
 
 
@@ -119,7 +119,7 @@ class SteppedRun:
 
     def __init__(self, *specs: Mapping[str, Any]) -> None:
         self._probes = {spec["name"]: probe_from(spec) for spec in specs}
-        self._made: list[Attempt] = []
+        self._attempts: list[Attempt] = []
         self._probe = next(iter(self._probes.values()))
         self.journal = Journal()
         self.journal.rates = {name: probe.rate for name, probe in self._probes.items()}
@@ -130,19 +130,19 @@ class SteppedRun:
         seq = len(self.attempts(probe.name))
         start = time.monotonic()
         fields = {**probe.intent(seq), **asyncio.run(probe.attempt(seq)).line()}
-        self._made.append(Attempt(probe.name, seq, start, **{"start": start, "end": time.monotonic(), **fields}))
-        return self._made[-1]
+        self._attempts.append(Attempt(probe.name, seq, start, **{"start": start, "end": time.monotonic(), **fields}))
+        return self._attempts[-1]
 
     def attempts(self, probe: str = "") -> list[Attempt]:
         """Return the attempts so far of the named probe, or of all probes."""
-        return [attempt for attempt in self._made if probe in ("", attempt.probe)]
+        return [attempt for attempt in self._attempts if probe in ("", attempt.probe)]
 
     def read(self) -> Any:
         """Return a fake journal that lists the attempts so far."""
         return SimpleNamespace(attempts=self.attempts)
 
 
-class NearObserver(Observer):
+class InProcessObserver(Observer):
     """An observer that runs its queries in the test's process. Queries to the ports in `dropped` time out."""
 
     def __init__(self, services: Mapping[str, str] | None = None) -> None:
@@ -164,7 +164,7 @@ class NearObserver(Observer):
         """Replace the Service name in `host`, `host:port` or a comma-separated list with its loopback address."""
         if "," in host:
             return ",".join(map(self._resolved, host.split(",")))
-        service, namespace_suffix, port = host.partition(f".{SPACE}")
+        service, namespace_suffix, port = host.partition(f".{STORES_NAMESPACE}")
         if not namespace_suffix:
             return host
         ip = self._services.get(service, ADDRESSES[0])
@@ -191,25 +191,25 @@ class NearObserver(Observer):
                 "headers": {},
                 "text": "",
             }
-        response = asyncio.run(ask({**question, "within": within}))
+        response = asyncio.run(run_query({**question, "within": within}))
         return dict(json.loads(json.dumps(response, default=str)))
 
 
-class Namespace(FakeCluster):
+class FakeStoreCluster(FakeCluster):
     """A fake cluster with one node, and a Secret `passwords` that has the keys `right` and `wrong`."""
 
     def __init__(self) -> None:
         super().__init__()
         self.put("namespaces", {"metadata": {"name": "kube-system"}})
-        self.put("namespaces", {"metadata": {"name": SPACE, "labels": {"holdfast.dev/faults": "allowed"}}})
-        self.put("nodes", machine("one", control_plane=True))
+        self.put("namespaces", {"metadata": {"name": STORES_NAMESPACE, "labels": {"holdfast.dev/faults": "allowed"}}})
+        self.put("nodes", node_object("one", control_plane=True))
         self.services: dict[str, str] = {}  # name -> the address to which a connection goes
         self.secret("passwords", right=PASSWORD, wrong="guess")
-        self.own = ConfigMaps()
+        self.config_maps = ConfigMaps()
 
     def unrecorded(self) -> ConfigMaps:
         """Return the fake client through which holdfast records its leftover test data."""
-        return self.own
+        return self.config_maps
 
     def logs(self, *_: Any, **__: Any) -> str:
         """Return an empty log. holdfast reads a Sentinel's log if it lost its master before discovering a replica."""
@@ -218,15 +218,21 @@ class Namespace(FakeCluster):
     def secret(self, name: str, **values: str) -> None:
         """Create a Secret with these keys and values."""
         data = {key: base64.b64encode(value.encode()).decode() for key, value in values.items()}
-        self.put("secrets", {"metadata": {"name": name}, "data": data}, SPACE)
+        self.put("secrets", {"metadata": {"name": name}, "data": data}, STORES_NAMESPACE)
 
-    def run(self, name: str, addresses: Sequence[str] = ADDRESSES, labels: Mapping[str, str] | None = None) -> None:
+    def add_statefulset(
+        self, name: str, addresses: Sequence[str] = ADDRESSES, labels: Mapping[str, str] | None = None
+    ) -> None:
         """Create a StatefulSet with a ready pod at each address. Without `labels`, the first is labelled as primary."""
         size = len(addresses)
         containers = [{"name": name.partition("-")[0], "readinessProbe": {}}]
         template = {"spec": {"containers": containers}}
         spec = {"replicas": size, "selector": {"matchLabels": {"app": name, **(labels or {})}}, "template": template}
-        self.put("statefulsets", {"metadata": {"name": name}, "spec": spec, "status": {"readyReplicas": size}}, SPACE)
+        self.put(
+            "statefulsets",
+            {"metadata": {"name": name}, "spec": spec, "status": {"readyReplicas": size}},
+            STORES_NAMESPACE,
+        )
         for number, ip in enumerate(addresses):
             pod = ready_pod(f"{name}-{number}", container=containers[0]["name"])
             pod["metadata"]["ownerReferences"][0]["name"] = name
@@ -236,22 +242,22 @@ class Namespace(FakeCluster):
             pod["spec"] = {"nodeName": "one", "containers": containers}
             pod["spec"]["volumes"] = [{"name": "data", "persistentVolumeClaim": {"claimName": f"{name}-{number}"}}]
             containers[0]["volumeMounts"] = [{"name": "data", "mountPath": "/data"}]
-            self.put("pods", pod, SPACE)
+            self.put("pods", pod, STORES_NAMESPACE)
 
-    def serve(self, service: str, *pods: str, port: int = 0) -> None:
+    def add_endpoints(self, service: str, *pods: str, port: int = 0) -> None:
         """Create the Endpoints of a Service that selects these pods. Connections go to the first pod."""
-        ips = [self.get("pods", pod, SPACE)["status"]["podIP"] for pod in pods]
+        ips = [self.get("pods", pod, STORES_NAMESPACE)["status"]["podIP"] for pod in pods]
         backends = [{"ip": ip, "targetRef": {"name": pod}} for ip, pod in zip(ips, pods, strict=True)]
         subsets = [{"addresses": backends, "ports": [{"port": port}]}]
-        self.put("endpoints", {"metadata": {"name": service}, "subsets": subsets}, SPACE)
+        self.put("endpoints", {"metadata": {"name": service}, "subsets": subsets}, STORES_NAMESPACE)
         self.services[service] = ips[0]
 
     def proxy(self, service: str, port: int) -> None:
         """Create a proxy pod at the address `PROXY`, and the Endpoints of a Service that selects it."""
-        self.run(service, [PROXY], {})
-        self.serve(service, f"{service}-0", port=port)
+        self.add_statefulset(service, [PROXY], {})
+        self.add_endpoints(service, f"{service}-0", port=port)
 
     def deny_all(self) -> None:
         """Create a NetworkPolicy that denies all ingress to every pod."""
         spec = {"podSelector": {}, "policyTypes": ["Ingress"]}
-        self.put("networkpolicies", {"metadata": {"name": "default-deny"}, "spec": spec}, SPACE)
+        self.put("networkpolicies", {"metadata": {"name": "default-deny"}, "spec": spec}, STORES_NAMESPACE)

@@ -18,12 +18,20 @@ from pymongo.errors import OperationFailure
 
 from holdfast.base.errors import Unknown
 from holdfast.base.matchers import without_complaints
-from holdfast.base.waiting import eventually, steadily
+from holdfast.base.waiting import eventually, fixed_interval
 from support.tests.patience import HUNG_S
 from support.tests.profiles.test_settings import written
-from support.tests.stores.lab import PASSWORD, SPACE, Namespace, NearObserver, address, free_port, until
+from support.tests.stores.lab import (
+    PASSWORD,
+    STORES_NAMESPACE,
+    FakeStoreCluster,
+    InProcessObserver,
+    address,
+    free_port,
+    wait_until,
+)
 from support.tests.stores.programs import from_conda
-from support.tests.stores.test_one_database import over
+from support.tests.stores.test_one_database import build_world
 
 _LOW_MEMORY_OPTIONS = ["--wiredTigerCacheSizeGB", "0.25", "--setParameter", "diagnosticDataCollectionEnabled=false"]
 _NEVER_MS = 3_600_000  # no election unless a test asks for one, however slow the host is
@@ -37,7 +45,7 @@ USERS = {
 }
 
 
-class Lab:
+class MongoLab:
     """The servers of one test, or of one module."""
 
     def __init__(self, folder: Path) -> None:
@@ -63,7 +71,7 @@ class Lab:
                 [from_conda("mongodb") / program, *arguments], stdout=subprocess.DEVNULL
             )
         for number in numbers:
-            until(partial(self._listens, number), "it listens")
+            wait_until(partial(self._listens, number), "it listens")
 
     def _listens(self, number: int) -> bool:
         socket.create_connection((address(number), self.port)).close()
@@ -101,9 +109,9 @@ class Lab:
             first,
             {"replSetInitiate": {"_id": "rs", "members": initial_entries, "settings": fast_settings, **extra_config}},
         )
-        until(lambda: self.admin(first, {"hello": 1})["isWritablePrimary"], "it leads")
+        wait_until(lambda: self.admin(first, {"hello": 1})["isWritablePrimary"], "it leads")
         for user in USERS if users else ():
-            until(partial(self._create_user, user), f"there is {user}")
+            wait_until(partial(self._create_user, user), f"there is {user}")
 
         def reconfigure() -> object:
             config = self.admin(first, {"replSetGetConfig": 1})["config"]
@@ -112,7 +120,7 @@ class Lab:
                 first, {"replSetReconfig": {**config, "members": entries, "version": config["version"] + 1}}
             )
 
-        until(reconfigure, "all may lead")
+        wait_until(reconfigure, "all may lead")
 
     def _create_user(self, user: str) -> bool:
         """Create one of `USERS` unless it exists. Root is created under MongoDB's localhost exception."""
@@ -130,7 +138,7 @@ class Lab:
         def leads() -> bool:
             return self.admin(number, {"hello": 1})["isWritablePrimary"] or not self.admin(number, {"replSetStepUp": 1})
 
-        until(leads, "it leads")
+        wait_until(leads, "it leads")
 
     def key_file(self) -> list[str]:
         """Write a key file, and return the options that enable authentication with it."""
@@ -140,19 +148,21 @@ class Lab:
 
     def store(self, numbers: Sequence[int], user: str = "", observer: Any = None, **entry: Any) -> Any:
         """Return a MongoDB store whose pods are these servers. `entry` has further profile keys."""
-        cluster = Namespace()
-        cluster.run("mongo", [address(number) for number in numbers], {})
+        cluster = FakeStoreCluster()
+        cluster.add_statefulset("mongo", [address(number) for number in numbers], {})
         for number in range(len(numbers)):
-            container = cluster.objects["pods", SPACE, f"mongo-{number}"]["spec"]["containers"][0]
+            container = cluster.objects["pods", STORES_NAMESPACE, f"mongo-{number}"]["spec"]["containers"][0]
             container["volumeMounts"] = [{"name": "data", "mountPath": str(self.folder)}]
         account = {"account": {"user": user, "secret": "passwords/right"}} if user else {}
         entry = {"statefulset": "mongo", "replicas": len(numbers), "port": self.port, **account, **entry}
-        profile = {"promises": ["database"], "cluster": {"namespace": SPACE}, "mongodb": {"orders": entry}}
-        self.world = over(cluster, observer or Patient(), written(self.folder, yaml.safe_dump(profile)))
+        profile = {"promises": ["database"], "cluster": {"namespace": STORES_NAMESPACE}, "mongodb": {"orders": entry}}
+        self.world = build_world(
+            cluster, observer or LongTimeoutObserver(), written(self.folder, yaml.safe_dump(profile))
+        )
         return self.world.installation.database
 
 
-class Patient(NearObserver):
+class LongTimeoutObserver(InProcessObserver):
     """An observer that waits `within` seconds for every response, so that a busy host does not look like an outage."""
 
     def __init__(self, within: float = 20.0) -> None:
@@ -163,19 +173,24 @@ class Patient(NearObserver):
         return super()._ask(question, self.within, node)
 
 
-def settled(store: Any) -> Any:
+def await_healthy(store: Any) -> Any:
     """Wait until the replica set is healthy, and return the store."""
     is_healthy: Any = without_complaints("a healthy replica set", list)
     eventually(
-        store.unsettled, is_healthy, HUNG_S, "The replica set is not healthy", retrying=(Unknown,), pause=steadily(0.5)
+        store.unsettled,
+        is_healthy,
+        HUNG_S,
+        "The replica set is not healthy",
+        retrying=(Unknown,),
+        pause=fixed_interval(0.5),
     )
     return store
 
 
 @contextmanager
-def lab(folder: Path) -> Iterator[Lab]:
-    """Yield a `Lab` without servers, and afterwards kill all that were started."""
-    servers = Lab(folder)
+def lab(folder: Path) -> Iterator[MongoLab]:
+    """Yield a `MongoLab` without servers, and afterwards kill all that were started."""
+    servers = MongoLab(folder)
     try:
         yield servers
     finally:

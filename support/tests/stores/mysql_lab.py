@@ -17,15 +17,23 @@ import yaml
 from holdfast.scenario.world import World
 from support.tests.patience import HUNG_S
 from support.tests.profiles.test_settings import written
-from support.tests.stores.lab import PASSWORD, SPACE, Namespace, NearObserver, address, free_port, until
+from support.tests.stores.lab import (
+    PASSWORD,
+    STORES_NAMESPACE,
+    FakeStoreCluster,
+    InProcessObserver,
+    address,
+    free_port,
+    wait_until,
+)
 from support.tests.stores.programs import from_conda, from_debian
-from support.tests.stores.test_one_database import over
+from support.tests.stores.test_one_database import build_world
 
 HOSTS = [address(number) for number in range(3)]
 _BASE_OPTIONS = ["--innodb-buffer-pool-size=16M", "--skip-name-resolve", "--user=root"]
 
 
-class PatientObserver(NearObserver):
+class PatientObserver(InProcessObserver):
     """An observer with long timeouts, so that a busy host does not look like an outage."""
 
     patience = HUNG_S
@@ -35,7 +43,7 @@ class PatientObserver(NearObserver):
         return super()._ask(question, max(within, self.patience), node)
 
 
-class Servers:
+class MysqlLab:
     """Real servers as the StatefulSet `orders`. Its Service selects the first pod until `cluster.serve` changes it."""
 
     def __init__(self, folder: Path, size: int, *, mysql: bool) -> None:
@@ -56,19 +64,19 @@ class Servers:
         subprocess.run(["unshare", "-r", *command], check=True, capture_output=True)
         for member in range(1, size):
             shutil.copytree(folder / "0", folder / str(member), ignore=shutil.ignore_patterns("auto.cnf"))
-        self.cluster = Namespace()
-        self.cluster.run("orders", self.hosts, {})
-        for pod in self.cluster.list("pods", SPACE):
+        self.cluster = FakeStoreCluster()
+        self.cluster.add_statefulset("orders", self.hosts, {})
+        for pod in self.cluster.list("pods", STORES_NAMESPACE):
             pod["spec"]["containers"][0]["volumeMounts"][0]["mountPath"] = str(folder)
-            self.cluster.put("pods", pod, SPACE)
-        self.cluster.serve("orders", "orders-0", port=self.port)
+            self.cluster.put("pods", pod, STORES_NAMESPACE)
+        self.cluster.add_endpoints("orders", "orders-0", port=self.port)
 
     def start(self, member: int, *options: str) -> None:
         """Start a server and wait until it responds. Without options, reuse those of its last start."""
         self._options[member] = options or self._options.get(member, ())
-        pod = self.cluster.get("pods", f"orders-{member}", SPACE)
+        pod = self.cluster.get("pods", f"orders-{member}", STORES_NAMESPACE)
         pod["spec"]["containers"][0]["args"] = list(self._options[member])
-        self.cluster.put("pods", pod, SPACE)
+        self.cluster.put("pods", pod, STORES_NAMESPACE)
         flavor_options = (
             ["--mysqlx=OFF"] if self._mysql else ["--innodb-log-file-size=8M", "--aria-pagecache-buffer-size=2M"]
         )
@@ -86,7 +94,7 @@ class Servers:
             *self._options[member],
         ]
         self.processes[member] = subprocess.Popen(command, stderr=subprocess.DEVNULL)
-        until(lambda: self.do("SELECT 1", member=member), f"orders-{member} answers")
+        wait_until(lambda: self.do("SELECT 1", member=member), f"orders-{member} answers")
 
     def kill(self, member: int) -> None:
         process = self.processes.pop(member)
@@ -138,11 +146,15 @@ class Servers:
             **({} if "external" in entry else in_cluster),
             "account": {"secret": "passwords/right", **(account or {})},
         }
-        profile = {"promises": ["database"], "cluster": {"namespace": SPACE}, "mysql": {"orders": defaults | entry}}
+        profile = {
+            "promises": ["database"],
+            "cluster": {"namespace": STORES_NAMESPACE},
+            "mysql": {"orders": defaults | entry},
+        }
         profile["allow"] = {
             "test_data": {entry["external"]["host"]: "It is a test's own."} if "external" in entry else {}
         }
-        world = over(
+        world = build_world(
             self.cluster, PatientObserver(self.cluster.services), written(self.folder, yaml.safe_dump(profile))
         )
         world.installation.subject = "orders"
@@ -154,14 +166,14 @@ class Servers:
 
 
 _FILES = {"datadir": "", "socket": ".sock", "log-error": ".log", "pid-file": ".pid"}
-OWN = "CREATE, DROP, INSERT, SELECT ON holdfast.*"
+TEST_TABLE_GRANT = "CREATE, DROP, INSERT, SELECT ON holdfast.*"
 
 
 @contextmanager
-def servers(size: int, *, mysql: bool = False) -> Iterator[Servers]:
+def servers(size: int, *, mysql: bool = False) -> Iterator[MysqlLab]:
     """Initialise the data directories of `size` servers without starting them. Afterwards, kill those that run."""
     with tempfile.TemporaryDirectory(prefix="mysql") as folder:  # short, for the sockets
-        lab = Servers(Path(folder), size, mysql=mysql)
+        lab = MysqlLab(Path(folder), size, mysql=mysql)
         try:
             yield lab
         finally:

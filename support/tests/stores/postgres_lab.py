@@ -22,8 +22,17 @@ import yaml
 
 from holdfast.scenario.world import World
 from support.tests.profiles.test_settings import written
-from support.tests.stores.lab import ADDRESSES, PASSWORD, SPACE, Namespace, NearObserver, address, free_port, until
-from support.tests.stores.test_one_database import over
+from support.tests.stores.lab import (
+    ADDRESSES,
+    PASSWORD,
+    STORES_NAMESPACE,
+    FakeStoreCluster,
+    InProcessObserver,
+    address,
+    free_port,
+    wait_until,
+)
+from support.tests.stores.test_one_database import build_world
 
 USER = "postgres" if os.getuid() == 0 else None  # the server refuses to run as root
 _SETTINGS = """
@@ -51,7 +60,7 @@ _ACCOUNTS = (
 )
 
 
-class Members:
+class PostgresServers:
     """Starts, stops and administers the local PostgreSQL servers, which are numbered from 0."""
 
     def __init__(self, folder: Path) -> None:
@@ -81,7 +90,7 @@ class Members:
         """Return the superuser's connection string for a server's Unix socket."""
         return f"host={self.folder}/run-{member} port={self.port} user=postgres dbname={database}"
 
-    def do(self, *statements: str, database: str = "postgres", member: int = 0) -> Any:
+    def execute(self, *statements: str, database: str = "postgres", member: int = 0) -> Any:
         """Run statements as the superuser. Return the first value of the last result, or None."""
         with psycopg.connect(self.socket(database, member), autocommit=True, client_encoding="utf8") as connection:
             cursor = [connection.execute(statement.encode()) for statement in statements][-1]
@@ -89,32 +98,39 @@ class Members:
 
     def configure(self, name: str, value: str, member: int = 0) -> None:
         """Change a server's setting, and wait until it has taken effect."""
-        self.do(f"ALTER SYSTEM SET {name} = '{value}'", "SELECT pg_reload_conf()", member=member)
-        until(lambda: self.do(f"SHOW {name}", member=member) == value, f"{name} is reloaded")
+        self.execute(f"ALTER SYSTEM SET {name} = '{value}'", "SELECT pg_reload_conf()", member=member)
+        wait_until(lambda: self.execute(f"SHOW {name}", member=member) == value, f"{name} is reloaded")
 
-    def replayed(self) -> None:
+    def await_replay(self) -> None:
         """Wait until the replica has replayed all of the primary's WAL."""
-        position = self.do("SELECT pg_current_wal_flush_lsn()")
-        until(lambda: self.do(f"SELECT pg_last_wal_replay_lsn() >= '{position}'", member=1), "the replica has replayed")
+        position = self.execute("SELECT pg_current_wal_flush_lsn()")
+        wait_until(
+            lambda: self.execute(f"SELECT pg_last_wal_replay_lsn() >= '{position}'", member=1),
+            "the replica has replayed",
+        )
 
     def synchronous(self) -> None:
         """Wait until the replica is synchronous."""
-        until(lambda: self.do("SELECT 1 FROM pg_stat_replication WHERE sync_state = 'sync'"), "the replica streams")
+        wait_until(
+            lambda: self.execute("SELECT 1 FROM pg_stat_replication WHERE sync_state = 'sync'"), "the replica streams"
+        )
 
     def scenario(self, folder: Path, account: Any = (), **entry: Any) -> World:
         """Return a World in which Patroni manages these servers. `account` and `entry` override profile keys."""
-        cluster = Namespace()
-        cluster.run("db")
+        cluster = FakeStoreCluster()
+        cluster.add_statefulset("db")
         records = {"": {"leader": "db-0"}, "-config": {"config": '{"synchronous_mode": true}'}}
         for suffix, record in (records | {"-sync": {"sync_standby": "db-1"}}).items():
             subsets = [{"addresses": [{"ip": ADDRESSES[0]}]}]
             cluster.put(
-                "endpoints", {"metadata": {"name": f"db{suffix}", "annotations": record}, "subsets": subsets}, SPACE
+                "endpoints",
+                {"metadata": {"name": f"db{suffix}", "annotations": record}, "subsets": subsets},
+                STORES_NAMESPACE,
             )
-        self.replayed()
-        return self.within(cluster, folder, account, **{"patroni": {"port": self.api}, **entry})
+        self.await_replay()
+        return self.scenario_in(cluster, folder, account, **{"patroni": {"port": self.api}, **entry})
 
-    def within(self, cluster: Namespace, folder: Path, account: Any = (), **entry: Any) -> World:
+    def scenario_in(self, cluster: FakeStoreCluster, folder: Path, account: Any = (), **entry: Any) -> World:
         """Return a World with these servers in a fake namespace, by default without a failover manager."""
         for (kind, *_), body in cluster.objects.items():
             if kind == "pods":
@@ -124,31 +140,31 @@ class Members:
         default_account = {"secret": "passwords/right", "user": "holdfast", "database": "postgres"}
         full_entry = {"statefulset": "db", "replicas": 2, "port": self.port, "service": "db", **entry}
         databases = {"orders": full_entry | {"account": default_account | dict(account)}}
-        profile = {"promises": ["postgres"], "cluster": {"namespace": SPACE}, "postgres": databases}
-        return over(cluster, NearObserver(cluster.services), written(folder, yaml.safe_dump(profile)))
+        profile = {"promises": ["postgres"], "cluster": {"namespace": STORES_NAMESPACE}, "postgres": databases}
+        return build_world(cluster, InProcessObserver(cluster.services), written(folder, yaml.safe_dump(profile)))
 
-    def copy(self, member: int) -> None:
+    def add_replica(self, member: int) -> None:
         """Clone the primary, and start the clone as a replica."""
         source_and_target = ("-d", f"host={ADDRESSES[0]} port={self.port} user=postgres", "-D", str(member))
         self.run("pg_basebackup", *source_and_target, "-R", "--no-sync", "--checkpoint=fast")
         self.start(member)
 
 
-def namespace(size: int = 2) -> Namespace:
+def namespace(size: int = 2) -> FakeStoreCluster:
     """Return a fake namespace with pods that have no role labels, and a Service `db` that routes to the first."""
-    cluster = Namespace()
-    cluster.run("db", [address(number) for number in range(size)], {})
-    cluster.serve("db", "db-0")
+    cluster = FakeStoreCluster()
+    cluster.add_statefulset("db", [address(number) for number in range(size)], {})
+    cluster.add_endpoints("db", "db-0")
     return cluster
 
 
 @contextmanager
-def running() -> Iterator[Members]:
+def running() -> Iterator[PostgresServers]:
     """Run a primary and a replica, with the roles `holdfast` and `app` and the database `app`. fsync is off
     for speed.
     """
     with ExitStack() as stack:
-        servers = Members(Path(stack.enter_context(tempfile.TemporaryDirectory())))
+        servers = PostgresServers(Path(stack.enter_context(tempfile.TemporaryDirectory())))
         if USER:
             shutil.chown(servers.folder, USER)
         for member in range(3):
@@ -159,8 +175,8 @@ def running() -> Iterator[Members]:
         (servers.folder / "0/pg_hba.conf").write_text(_HBA)
         (servers.folder / "0/pg_ident.conf").write_text("lab lab certified\n")
         servers.start(0)
-        servers.do(*_ACCOUNTS)
-        servers.copy(1)
+        servers.execute(*_ACCOUNTS)
+        servers.add_replica(1)
         servers.configure("synchronous_standby_names", '"db-1"')
         servers.synchronous()
         servers.api = stack.enter_context(patroni())
@@ -174,7 +190,7 @@ def writing(database: Any) -> Iterator[Any]:
     try:
         yield traffic
     finally:
-        database.own_table.forget(traffic.ledger)
+        database.ledger_table.remove_ledger(traffic.ledger)
 
 
 @contextmanager

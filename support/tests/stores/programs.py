@@ -9,7 +9,7 @@ from pathlib import Path
 import pytest
 
 from holdfast.base.paths import cache_dir
-from holdfast.base.progress import Steps
+from holdfast.base.progress import ProgressReporter
 from holdfast.programs import conda
 from holdfast_lab.embedded.system_images import packages_of
 
@@ -26,7 +26,7 @@ def from_conda(name: str) -> Path:
     if name not in WITHOUT_SETUP:
         return packages_of(name) / "bin"
     environment = conda.Environment(name, WITHOUT_SETUP[name], cache_dir())
-    environment.install(Steps())
+    environment.install(ProgressReporter())
     return environment.bin
 
 

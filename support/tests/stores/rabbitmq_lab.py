@@ -16,9 +16,18 @@ import yaml
 from holdfast.scenario.world import World
 from support.tests.patience import HUNG_S
 from support.tests.profiles.test_settings import written
-from support.tests.stores.lab import PASSWORD, SPACE, Namespace, NearObserver, address, certificate, free_port, until
+from support.tests.stores.lab import (
+    PASSWORD,
+    STORES_NAMESPACE,
+    FakeStoreCluster,
+    InProcessObserver,
+    address,
+    certificate,
+    free_port,
+    wait_until,
+)
 from support.tests.stores.programs import from_conda
-from support.tests.stores.test_one_database import over
+from support.tests.stores.test_one_database import build_world
 
 ADDRESSES = [address(number) for number in range(3)]
 _LOW_CPU_ERLANG_FLAGS = "+S 1:1 +sbwt none +sbwtdcpu none +sbwtdio none -setcookie lab -start_epmd false"
@@ -47,7 +56,7 @@ class Brokers:
             self._run(number, ["rabbitmq-server"], HOME=str(home), **variables)
         check = f"health/checks/port-listener/{self.tls_port}"  # the listeners start last
         for number in numbers:
-            until(lambda at=number: self.call("GET", check, at=at), f"node {number} serves")
+            wait_until(lambda at=number: self.call("GET", check, at=at), f"node {number} serves")
 
     def start_epmd(self) -> None:
         """Start Erlang's port mapper, which would outlive the nodes if they started it themselves."""
@@ -56,7 +65,7 @@ class Brokers:
     def create_user_and_queues(self) -> None:
         """Create holdfast's user, the quorum queue `orders` and the classic queue `mails`, both on the first node."""
         pattern = r"^holdfast\."
-        until(lambda: sum(node["running"] for node in self.call("GET", "nodes")) == 3, "they are one cluster")
+        wait_until(lambda: sum(node["running"] for node in self.call("GET", "nodes")) == 3, "they are one cluster")
         self.call("PUT", "users/holdfast", password=PASSWORD, tags="monitoring")
         self.call(
             "PUT", "permissions/%2F/holdfast", configure=pattern, write=rf"{pattern}|^amq\.default$", read=pattern
@@ -83,14 +92,16 @@ class Brokers:
 
     def world(self, folder: Path, observer: Any = None, pods: int = 3, **keys: object) -> World:
         """Return the world of a scenario about this cluster. `keys` override those of the profile entry."""
-        cluster, mounts = Namespace(), [{"name": "data", "mountPath": str(self.folder)}]
-        cluster.run("mq", ADDRESSES[:pods], {})
-        for pod in cluster.list("pods", SPACE):
-            cluster.objects["pods", SPACE, pod["metadata"]["name"]]["spec"]["containers"][0]["volumeMounts"] = mounts
+        cluster, mounts = FakeStoreCluster(), [{"name": "data", "mountPath": str(self.folder)}]
+        cluster.add_statefulset("mq", ADDRESSES[:pods], {})
+        for pod in cluster.list("pods", STORES_NAMESPACE):
+            cluster.objects["pods", STORES_NAMESPACE, pod["metadata"]["name"]]["spec"]["containers"][0][
+                "volumeMounts"
+            ] = mounts
         entry = {"statefulset": "mq", "replicas": pods, "service": "mq", "port": self.port, "queues": ["orders"]}
         entry |= {"management_port": self.api, "user": "holdfast", "password": "passwords/right", **keys}
-        profile = {"promises": ["queue"], "cluster": {"namespace": SPACE}, "rabbitmq": {"orders": entry}}
-        return over(cluster, observer or NearObserver(), written(folder, yaml.safe_dump(profile)))
+        profile = {"promises": ["queue"], "cluster": {"namespace": STORES_NAMESPACE}, "rabbitmq": {"orders": entry}}
+        return build_world(cluster, observer or InProcessObserver(), written(folder, yaml.safe_dump(profile)))
 
     def _run(self, number: int, command: list[str], **variables: str) -> None:
         """Start a process in its own process group, with these environment variables."""

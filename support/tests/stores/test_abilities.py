@@ -23,7 +23,7 @@ ABILITIES = [member for member in vars(store_abilities).values() if Ability in g
 
 class Minimal(Store):
     leadership = risks = write = None
-    declared = ()
+    manifest_findings = ()
 
 
 def make(store_class):

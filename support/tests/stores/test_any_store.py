@@ -22,7 +22,7 @@ from holdfast.base.waiting import Deadline, eventually
 from holdfast.checks import volumes
 from holdfast.clients.sql import SqlError
 from holdfast.failover import failures, health_checks, split_brain
-from holdfast.faults.processes import Place, ProcessesFrozen
+from holdfast.faults.processes import ContainerRef, ProcessesFrozen
 from holdfast.faults.proof import FaultFailed
 from holdfast.faults.sizes import ScaledDown
 from holdfast.findings import rules
@@ -30,14 +30,14 @@ from holdfast.findings.finding import as_findings
 from holdfast.kube.execution import ExecResult
 from holdfast.observer.run import ObserverError
 from holdfast.profiles import load_profile
-from holdfast.profiles.subject import about
-from holdfast.runner.needs import Needs
+from holdfast.profiles.subject import narrow_profile
+from holdfast.runner.needs import NeedsChecker
 from holdfast.runner.tags import find
-from holdfast.scenario.platform.installation import Clients, Installation
+from holdfast.scenario.platform.installation import ClientTimeouts, Installation
 from holdfast.scenario.platform.workloads import PodLoss
 from holdfast.scenario.traffic import Traffic
 from holdfast.scenario.world import World
-from holdfast.stores.postgres import backup, replication_at_rest
+from holdfast.stores.postgres import backup, replica_checks
 from holdfast.stores.postgres.kind import PostgresStore
 from holdfast.stores.postgres.settings import failover_settings
 from holdfast.stores.redis import memory
@@ -59,23 +59,26 @@ SECOND = "  bills: {statefulset: bills, account: {secret: a/b}}\n"
 
 def test_general_features_see_the_selected_store_under_the_name_database(tmp_path: Path) -> None:
     profile = load_profile(written(tmp_path, ORDERS + SECOND))
-    assert list(about(profile, "orders").entries) == ["database"]
-    assert about(profile, "orders").entry("database").name == "orders-db"
-    assert about(profile, "") is profile
+    assert list(narrow_profile(profile, "orders").entries) == ["database"]
+    assert narrow_profile(profile, "orders").entry("database").name == "orders-db"
+    assert narrow_profile(profile, "") is profile
 
 
 @pytest.mark.parametrize("name", ["shop-database", "shop-cache"])
 def test_the_shop_store_profiles_need_no_shop_specific_settings(name: str) -> None:
     profile = load_profile(str(project_dir() / "support/holdfast_examples/jewelry_shop/profiles" / f"{name}.yaml"))
     (entry,) = [*profile.postgres, *profile.redis]
-    assert about(profile, entry).lacking("postgres.patroni" if profile.postgres else "redis.sentinel") == ""
+    assert narrow_profile(profile, entry).unmet_need("postgres.patroni" if profile.postgres else "redis.sentinel") == ""
     assert (profile.own, profile.allow.data_loss) == ({}, "")
 
 
 def test_a_missing_prerequisite_is_reported_per_entry(tmp_path: Path) -> None:
     profile, needed = load_profile(written(tmp_path, ORDERS + SECOND)), find("needs.postgres.patroni")
     assert needed
-    lacking = {name: Needs(fake(), fake(), about(profile, name)).lacking([needed]) for name in ("orders", "bills")}
+    lacking = {
+        name: NeedsChecker(fake(), fake(), narrow_profile(profile, name)).why_unmet([needed])
+        for name in ("orders", "bills")
+    }
     assert lacking == {"orders": "", "bills": "the profile names no patroni"}
 
 
@@ -120,20 +123,20 @@ def test_async_replicas_are_healthy_but_killing_the_primary_needs_an_opt_in(worl
     with raises_explained(
         Refusal, headline=r"lost.*primary.*orders.*data_loss", finding="postgres-async-replicas"
     ) as told:
-        health_checks.refuse_loss(world, database)
+        health_checks.reject_data_loss_risk(world, database)
     assert told.value.exit_code == ExitCode.UNSAFE_TARGET
     allowed = system.profile.allow.model_copy(update={"data_loss": "a test"})
     system.profile = system.profile.model_copy(update={"allow": allowed})
-    health_checks.refuse_loss(world, database)
+    health_checks.reject_data_loss_risk(world, database)
 
 
 def test_a_transient_risk_is_waited_out_but_an_unsafe_setting_is_refused(world: World) -> None:  # noqa: F811
     store = MagicMock()
     risks_per_poll = [["the record names no member as synchronous"], [], [Final("fsync is off")]]
     store.findings.side_effect = [as_findings(risks, rules.UNSAFE_SETTING) for risks in risks_per_poll]
-    health_checks.refuse_loss(world, store)
+    health_checks.reject_data_loss_risk(world, store)
     with pytest.raises(Refusal, match="fsync is off"):
-        health_checks.refuse_loss(world, store)
+        health_checks.reject_data_loss_risk(world, store)
     assert store.findings.call_count == 3
 
 
@@ -161,7 +164,7 @@ def test_a_pod_is_still_identified_by_name_after_its_ip_changes() -> None:
 
     def names(*addresses: str) -> list[str]:
         attempts = [Attempt("direct", seq, 0, 0, 0, "ok", answered_by=address) for seq, address in enumerate(addresses)]
-        return [attempt.answered_by for attempt in traffic.named(attempts)]
+        return [attempt.answered_by for attempt in traffic.with_pod_names(attempts)]
 
     assert names("10.0.0.1", "announced") == ["db-0", "db-0"]
     pods[:] = [replace(POD, ip="10.0.0.9")]
@@ -198,7 +201,7 @@ def test_each_database_member_needs_a_volume_even_if_the_profile_names_none(
     system.cluster.put("persistentvolumeclaims", going, SPACE)  # type: ignore[attr-defined]
     answer = fake(columns=["data_directory"], rows=[["/data/pg"]], error="", sqlstate="")
     system.observer.ask_sql = lambda *_, **__: answer  # type: ignore[method-assign]
-    assert "; ".join(volumes.hold_the_data().complaints(volumes.read_claims(system))) == told
+    assert "; ".join(volumes.persist_all_data().complaints(volumes.read_claims(system))) == told
 
 
 @pytest.mark.parametrize(
@@ -235,7 +238,7 @@ def _cache(cluster: FakeCluster, answer: Any = None) -> RedisStore:
     system: Any = fake(cluster=cluster, namespace="shop", secret=str, profile=profile)
     made = RedisStore(system, "cache")
     made.pods = lambda: [POD]  # type: ignore[method-assign]
-    made.ask = answer  # type: ignore[method-assign]
+    made.send_commands = answer  # type: ignore[method-assign]
     return made
 
 
@@ -248,9 +251,9 @@ def test_a_server_that_cannot_be_frozen_falls_back_to_client_pause() -> None:
             raise ObserverError("timed out")
         return ["OK"]
 
-    assert isinstance(_cache(cluster).frozen([POD], 20), ProcessesFrozen)
+    assert isinstance(_cache(cluster).freeze_fault([POD], 20), ProcessesFrozen)
     cluster.answer = lambda pod, command: ExecResult("", "process 1 is never a target", 64)
-    fault = _cache(cluster, answer).frozen([POD], 20)
+    fault = _cache(cluster, answer).freeze_fault([POD], 20)
     assert isinstance(fault, ClientsPaused)
     fault.inject(cluster.as_cluster())
     assert told == [["CLIENT", "PAUSE", "20000", "ALL"]]
@@ -258,10 +261,10 @@ def test_a_server_that_cannot_be_frozen_falls_back_to_client_pause() -> None:
     assert fault.verify_reverted(cluster.as_cluster(), 1) == "every server responds again"
     with pytest.raises(FaultFailed, match="still responds"):
         fault.verify_injected(cluster.as_cluster(), 1)
-    assert fault.places == [Place("shop", "db-0", "redis")]
+    assert fault.places == [ContainerRef("shop", "db-0", "redis")]
 
 
-ROOMY = memory.Memory("redis-0", 0, "allkeys-lru", 32_000_000, 2_000_000)
+ROOMY = memory.RedisMemory("redis-0", 0, "allkeys-lru", 32_000_000, 2_000_000)
 
 
 @pytest.mark.parametrize(
@@ -277,7 +280,7 @@ ROOMY = memory.Memory("redis-0", 0, "allkeys-lru", 32_000_000, 2_000_000)
 )
 def test_eviction_and_full_memory_are_reported(change: dict[str, Any], told: str) -> None:
     seen = [replace(ROOMY, **change)]
-    found = "; ".join(memory.throws_nothing_away().complaints(seen))
+    found = "; ".join(memory.evicts_no_keys().complaints(seen))
     assert told in found
     assert bool(told) == bool(found)
 
@@ -299,14 +302,14 @@ def test_the_replica_to_freeze_is_chosen_by_its_synchronous_role(
     pods = [replace(POD, name=name) for name in NAMES[1:]]
     incident = MagicMock()
     incident.store.synchronous.return_value, incident.store.followers.return_value = [synchronous], pods
-    monkeypatch.setattr(failures, "begin", lambda *_: incident)
+    monkeypatch.setattr(failures, "prepare_failover", lambda *_: incident)
     failures.freeze_follower(MagicMock(), "database", role, 40)
-    (frozen,), _ = incident.store.frozen.call_args.args
+    (frozen,), _ = incident.store.freeze_fault.call_args.args
     assert (frozen.name, incident.remaining.name) == (lost, left)
 
 
 def test_a_failover_that_is_paused_is_blamed_whatever_its_lease() -> None:
-    settings = failover_settings({"ttl": 20, "loop_wait": 2, "pause": True}, Clients())
+    settings = failover_settings({"ttl": 20, "loop_wait": 2, "pause": True}, ClientTimeouts())
     assert settings.blame(30) == ["no member may take over: the failover is paused"]
 
 
@@ -314,7 +317,7 @@ def test_scaling_down_by_one_is_refused_if_it_would_delete_the_pvc() -> None:
     cluster = FakeCluster()
     body: dict[str, Any] = {"metadata": {"name": "sentinel"}, "spec": {"replicas": 3}}
     cluster.put("statefulsets", body, SPACE)
-    fault = ScaledDown(SPACE, "statefulsets", "sentinel", ["sentinel-2"], 60, left=2)
+    fault = ScaledDown(SPACE, "statefulsets", "sentinel", ["sentinel-2"], 60, remaining_replicas=2)
     assert fault.precheck(cluster.as_cluster()) == "3 replicas"
     fault.inject(cluster.as_cluster())
     assert fault.verify_injected(cluster.as_cluster(), 1) == "sentinel has 2 replicas"
@@ -327,7 +330,7 @@ def test_scaling_down_by_one_is_refused_if_it_would_delete_the_pvc() -> None:
 
 
 def test_a_generic_installation_has_no_invariant() -> None:
-    assert Installation.always == ""
+    assert Installation.recovery_promise_id == ""
 
 
 def test_a_sentinel_is_queried_with_the_sentinel_port_and_password() -> None:
@@ -335,7 +338,7 @@ def test_a_sentinel_is_queried_with_the_sentinel_port_and_password() -> None:
     observer = fake(ask_redis=lambda *words, **_: asked.append(words))
     entry = SentinelSection.model_validate({"statefulset": "watchers", "port": 26380, "password": "cache/watch"})
     system: Any = fake(observer=observer, secret={"cache/watch": "watch"}.get, profile=fake(entry=lambda _: entry))
-    RedisStore.ask_sentinel(fake(sentinels=Sentinels(system, "cache watcher")), fake(ip="10.0.0.1"), ["PING"])
+    RedisStore.send_to_sentinel(fake(sentinels=Sentinels(system, "cache watcher")), fake(ip="10.0.0.1"), ["PING"])
     assert asked == [("10.0.0.1", 26380, "watch", (["PING"],))]
 
 
@@ -345,7 +348,7 @@ def test_a_flapping_primary_label_breaks_the_promise() -> None:
     )
     scenario: Any = fake(suite=fake(limits=Limits(at_rest=0.5, steady=0.2)), eventually=eventually)
     with raises_explained(Broken, headline="do not agree on a single primary"):
-        health_checks.demand_one_leader(scenario, fake(labelled=True, leadership=lambda _: next(sights)))
+        health_checks.require_one_primary(scenario, fake(labelled=True, leadership=lambda _: next(sights)))
 
 
 def test_a_replica_that_lacks_the_ledger_table_counts_as_lagging() -> None:
@@ -354,14 +357,16 @@ def test_a_replica_that_lacks_the_ledger_table_counts_as_lagging() -> None:
 
     database = fake(table="holdfast.ledger", entry=fake(least=2), followers=lambda: [POD])
     system = fake(database=database, sql=fake(ask=ask, value=lambda *_: 60))
-    found = replication_at_rest.behind(system, "ledger", fake(probe="direct", seq=1))
+    found = replica_checks.describe_lagging_replicas(system, "ledger", fake(probe="direct", seq=1))
     assert found == [f"{POD.name} is 60 s behind, as it is set to be by recovery_min_apply_delay"]
 
 
 @pytest.mark.parametrize(("members", "complaints"), [(["db-1", "db-1"], 0), (["db-1", "db-2"], 1)])
 def test_only_one_member_may_confirm_writes_on_a_timeline(members: list[str], complaints: int) -> None:
     confirmed = [fake(answered_by=name, timeline="02") for name in members]
-    assert len(split_brain.turns(fake(taken_over=list, confirmed_after=lambda: confirmed))) == complaints
+    assert (
+        len(split_brain.check_single_successor(fake(taken_over=list, confirmed_after=lambda: confirmed))) == complaints
+    )
 
 
 def test_a_sentinel_that_is_stuck_reconfiguring_dead_replicas_is_reported() -> None:

@@ -14,7 +14,7 @@ from holdfast.clients.http import HttpResponse
 from holdfast.observer.observer import ObserverError
 from holdfast.scenario.platform.workloads import Pod
 from holdfast.stores.redis import durability, failover, roles
-from holdfast.stores.redis.view import CacheView, Server
+from holdfast.stores.redis.view import CacheView, RedisServerState
 from holdfast.verdicts.attempts import Attempt
 from holdfast.verdicts.ledger import LedgerVerdict
 from holdfast_examples.jewelry_shop.binding.background import jobs, queued_work
@@ -28,7 +28,7 @@ POD = Pod("redis-0", "u0", "10.0.0.1", "n1", True, "r1", {}, 0, False, "")
 # ---------------------------------------------------------------- baskets
 
 STORE: Any = None  # no matcher uses it
-KEPT = durability.KeptValue(baskets.Baskets(STORE), durability.Value("b", "two rings"), 300.0, 100.0, 100.1)
+KEPT = durability.StoredValue(baskets.Baskets(STORE), durability.CacheValue("b", "two rings"), 300.0, 100.0, 100.1)
 AT_120 = durability.ValueReading("redis-0", "two rings", 280.0, 120.0, 120.1)
 NAMES = ("redis-0", "redis-1", "redis-2", "the shop")
 
@@ -39,7 +39,7 @@ def lost(server: str, how: str, at: float, *, master: bool = False, **change: An
 
 
 def emptied(loss: durability.ServerLoss) -> durability.ServerLoss:
-    return replace(loss, on_servers=[replace(reading, content=None) for reading in loss.on_servers])
+    return replace(loss, server_readings=[replace(reading, content=None) for reading in loss.server_readings])
 
 
 GOOD = [lost("redis-0", "crashed", 110, master=True)] + [
@@ -49,8 +49,8 @@ LOSSES = durability.ServerLosses(KEPT, 3, GOOD)
 
 
 def test_a_basket_that_survives_every_server_loss_passes() -> None:
-    assert durability.come_back_with_the_value(60).matches(LOSSES)
-    assert durability.show_the_value().matches(LOSSES)
+    assert durability.recover_with_value(60).matches(LOSSES)
+    assert durability.preserve_value_for_client().matches(LOSSES)
 
 
 @pytest.mark.parametrize(
@@ -65,12 +65,12 @@ def test_a_basket_that_survives_every_server_loss_passes() -> None:
     ],
 )
 def test_a_missing_or_changed_basket_or_a_wrong_ttl_is_reported(change: dict[str, Any], words: str) -> None:
-    assert AT_120.wrong(KEPT) == []
-    assert words in "; ".join(replace(AT_120, **change).wrong(KEPT))
+    assert AT_120.differences_from(KEPT) == []
+    assert words in "; ".join(replace(AT_120, **change).differences_from(KEPT))
 
 
 def test_a_basket_must_be_on_the_expected_number_of_servers() -> None:
-    matcher = durability.lies_on(2, KEPT)
+    matcher = durability.is_stored_on_servers(2, KEPT)
     assert matcher.matches([AT_120, AT_120])
     assert "1 servers instead of 2" in mismatch(matcher, [AT_120])
     assert "does not have the basket" in mismatch(matcher, [AT_120, replace(AT_120, content=None)])
@@ -81,13 +81,16 @@ def test_a_basket_must_be_on_the_expected_number_of_servers() -> None:
     [
         ([emptied(GOOD[0])], "basket is gone from the cache: no server has it after the master redis-0 was crashed"),
         ([GOOD[0], emptied(GOOD[2])], "gone from the cache: no server has it after redis-1 was deleted"),
-        ([replace(GOOD[0], back=61.0), *GOOD[1:]], "redis-0 took 61.0 s to recover"),
-        ([replace(GOOD[0], back=None, trouble="redis-0 is not ready")], "redis-0 had not recovered after 90 s"),
+        ([replace(GOOD[0], recovery_s=61.0), *GOOD[1:]], "redis-0 took 61.0 s to recover"),
+        (
+            [replace(GOOD[0], recovery_s=None, recovery_problem="redis-0 is not ready")],
+            "redis-0 had not recovered after 90 s",
+        ),
     ],
 )
 def test_a_lost_basket_or_a_late_recovery_is_reported(losses: list[durability.ServerLoss], words: str) -> None:
     seen = replace(LOSSES, losses=losses)
-    assert words in mismatch(durability.come_back_with_the_value(60), seen)
+    assert words in mismatch(durability.recover_with_value(60), seen)
 
 
 @pytest.mark.parametrize(
@@ -95,38 +98,44 @@ def test_a_lost_basket_or_a_late_recovery_is_reported(losses: list[durability.Se
     [
         [replace(loss, was_master=False) for loss in GOOD],
         GOOD[:3],
-        [replace(GOOD[0], on_servers=GOOD[0].on_servers[:2]), *GOOD[1:]],
+        [replace(GOOD[0], server_readings=GOOD[0].server_readings[:2]), *GOOD[1:]],
     ],
 )
 def test_incomplete_server_losses_are_inconclusive(losses: list[durability.ServerLoss]) -> None:
     with pytest.raises(Unknown):
-        durability.come_back_with_the_value(60).matches(replace(LOSSES, losses=losses))
+        durability.recover_with_value(60).matches(replace(LOSSES, losses=losses))
 
 
 def test_a_basket_that_expired_during_the_test_is_inconclusive() -> None:
     late = replace(
-        GOOD[3], on_servers=[replace(reading, before=401.0, after=401.5, left=0.0) for reading in GOOD[3].on_servers]
+        GOOD[3],
+        server_readings=[replace(reading, before=401.0, after=401.5, ttl_s=0.0) for reading in GOOD[3].server_readings],
     )
     with raises_explained(Unknown, headline="longer than"):
-        durability.come_back_with_the_value(60).matches(replace(LOSSES, losses=[*GOOD[:3], late]))
+        durability.recover_with_value(60).matches(replace(LOSSES, losses=[*GOOD[:3], late]))
 
 
 def test_a_basket_that_the_shop_lacks_or_whose_ttl_rose_is_reported() -> None:
-    gone = [replace(loss, shown=replace(loss.shown, content=None)) for loss in GOOD]
-    assert "the shop does not have the basket" in mismatch(durability.show_the_value(), replace(LOSSES, losses=gone))
-    first, second = replace(GOOD[0].shown, left=287.0), replace(GOOD[1].shown, left=288.5, before=114, after=114)
-    risen = [replace(GOOD[0], shown=first), replace(GOOD[1], shown=second)]
-    assert "rose from 287 s" in mismatch(durability.show_the_value(), replace(LOSSES, losses=risen))
+    gone = [replace(loss, client_reading=replace(loss.client_reading, content=None)) for loss in GOOD]
+    assert "the shop does not have the basket" in mismatch(
+        durability.preserve_value_for_client(), replace(LOSSES, losses=gone)
+    )
+    first, second = (
+        replace(GOOD[0].client_reading, ttl_s=287.0),
+        replace(GOOD[1].client_reading, ttl_s=288.5, before=114, after=114),
+    )
+    risen = [replace(GOOD[0], client_reading=first), replace(GOOD[1], client_reading=second)]
+    assert "rose from 287 s" in mismatch(durability.preserve_value_for_client(), replace(LOSSES, losses=risen))
     with pytest.raises(Unknown):
-        durability.show_the_value().matches(replace(LOSSES, losses=[]))
+        durability.preserve_value_for_client().matches(replace(LOSSES, losses=[]))
 
 
 # ---------------------------------------------------------------- roles
 
 
-def sample(at: float, first: str, second: str = "master", process: str = "new", age: float = 0.0) -> roles.Sample:
+def sample(at: float, first: str, second: str = "master", process: str = "new", age: float = 0.0) -> roles.RoleSample:
     servers = {"redis-0": roles.RoleReply(first, process, age), "redis-1": roles.RoleReply(second, "x", 900)}
-    return roles.Sample(at, servers)
+    return roles.RoleSample(at, servers)
 
 
 SAMPLES = [sample(0.0, "slave", process="old")] + [sample(0.2 * n, "slave", age=0.2 * n) for n in range(1, 50)]
@@ -155,18 +164,21 @@ def test_a_second_master_is_reported() -> None:
         [original if number < 10 else sample(original.at, "", process="") for number, original in enumerate(SAMPLES)],
     ],
 )
-def test_too_few_role_samples_are_inconclusive(samples: list[roles.Sample]) -> None:
+def test_too_few_role_samples_are_inconclusive(samples: list[roles.RoleSample]) -> None:
     with pytest.raises(Unknown):
         roles.never_two_masters().matches(replace(RESTARTED, samples=samples))
 
 
 def test_the_restarted_server_must_replicate_the_same_master() -> None:
-    first, second = Server(POD, "slave", [], "up"), Server(replace(POD, name="redis-1"), "master", [], "")
+    first, second = (
+        RedisServerState(POD, "slave", [], "up"),
+        RedisServerState(replace(POD, name="redis-1"), "master", [], ""),
+    )
     watching = [watcher(0, master="redis-1.headless")] * 3
-    matcher = roles.takes_its_place(RESTARTED)
+    matcher = roles.rejoined_as_replica(RESTARTED)
     assert matcher.matches(CacheView([first, second], watching, 2))
     assert "redis-0 is master" in mismatch(matcher, CacheView([replace(first, role="master"), second], watching, 2))
-    assert "no link" in mismatch(matcher, CacheView([replace(first, link="down"), second], watching, 2))
+    assert "no link" in mismatch(matcher, CacheView([replace(first, master_link_status="down"), second], watching, 2))
     assert "no master" in mismatch(matcher, CacheView([first], watching, 2))
 
 
@@ -179,30 +191,32 @@ def write(at: float, outcome: Any, error: str = "") -> Attempt:
 
 REFUSED = [write(5 + n / 20, "fail", "NOREPLICAS Not enough good replicas") for n in range(80)]
 STORED = LedgerVerdict("redis-0", 300, 200, 300, [], [], [], [], 0, 0)
-REFUSALS = failover.RefusedWrites(5.0, REFUSED, STORED, {"min-replicas-max-lag": "60"}, 1.2)
+REFUSALS = failover.WritesWithoutReplica(5.0, REFUSED, STORED, {"min-replicas-max-lag": "60"}, 1.2)
 
 
 def test_rejecting_all_writes_without_a_replica_passes() -> None:
-    assert failover.refuses_uncopied().matches(REFUSALS)
-    assert failover.accepts_again(2).matches(REFUSALS)
+    assert failover.rejects_unreplicated_writes().matches(REFUSALS)
+    assert failover.accepts_writes_again(2).matches(REFUSALS)
 
 
 def test_unreplicated_writes_are_reported_with_the_setting() -> None:
-    seen = replace(REFUSALS, tried=[*REFUSED, write(9.0, "uncopied")])
-    text = mismatch(failover.refuses_uncopied(), seen)
+    seen = replace(REFUSALS, attempts=[*REFUSED, write(9.0, "uncopied")])
+    text = mismatch(failover.rejects_unreplicated_writes(), seen)
     assert "cache accepts writes that no replica has: 1 of 81" in text
     assert "min-replicas-max-lag 60" in text
     assert "2 rejected writes were stored anyway" in mismatch(
-        failover.refuses_uncopied(), replace(REFUSALS, stored=replace(STORED, phantom=["a", "b"]))
+        failover.rejects_unreplicated_writes(), replace(REFUSALS, stored=replace(STORED, phantom=["a", "b"]))
     )
-    assert "still not being replicated" in mismatch(failover.accepts_again(2), replace(REFUSALS, back=None))
-    assert "1.2 s to recover after the replicas resumed" in mismatch(failover.accepts_again(1), REFUSALS)
+    assert "still not being replicated" in mismatch(
+        failover.accepts_writes_again(2), replace(REFUSALS, recovery_s=None)
+    )
+    assert "1.2 s to recover after the replicas resumed" in mismatch(failover.accepts_writes_again(1), REFUSALS)
 
 
 @pytest.mark.parametrize("tried", [REFUSED[:10], [*REFUSED, write(9.0, "info", "timed out")], []])
 def test_too_few_noreplicas_errors_or_other_errors_are_inconclusive(tried: list[Attempt]) -> None:
     with pytest.raises(Unknown):
-        failover.refuses_uncopied().matches(replace(REFUSALS, tried=tried))
+        failover.rejects_unreplicated_writes().matches(replace(REFUSALS, attempts=tried))
 
 
 # ---------------------------------------------------------------- visitors
@@ -215,8 +229,8 @@ def page(at: float, ok: bool = True, status: int = 200) -> Attempt:
 PAGES = (
     [page(at) for at in range(8)] + [page(at, False, 503) for at in range(8, 16)] + [page(at) for at in range(16, 45)]
 )
-BEFORE = web_session.SignedIn("e2e.owner", "c", "jewelry:c", "content")
-VISITS = web_session.Visits({"django-1": PAGES}, 8.5, 9.0, 38.5, BEFORE, ("jewelry:c", "content"), [])
+BEFORE = web_session.BrowserSession("e2e.owner", "c", "jewelry:c", "content")
+VISITS = web_session.DashboardVisits({"django-1": PAGES}, 8.5, 9.0, 38.5, BEFORE, ("jewelry:c", "content"), [])
 
 
 def test_a_visitor_who_is_recognised_again_in_time_passes() -> None:
@@ -260,26 +274,26 @@ def test_a_changed_or_lost_session_is_reported() -> None:
 
 def test_a_pod_that_does_not_recognise_the_visitor_is_reported_with_the_cause() -> None:
     cause = "DJANGO_SECRET_KEY missing: sign-ins are valid on one instance only"
-    matcher = web_session.is_welcome()
-    assert matcher.matches(web_session.Welcome({"a": "", "b": ""}, [cause]))
-    text = mismatch(matcher, web_session.Welcome({"a": "", "b": "token_not_valid"}, [cause]))
+    matcher = web_session.is_accepted_everywhere()
+    assert matcher.matches(web_session.SessionAcceptance({"a": "", "b": ""}, [cause]))
+    text = mismatch(matcher, web_session.SessionAcceptance({"a": "", "b": "token_not_valid"}, [cause]))
     assert text == f"{cause}; b does not recognise the user: token_not_valid"
-    assert "no pod was checked" in mismatch(matcher, web_session.Welcome({}))
+    assert "no pod was checked" in mismatch(matcher, web_session.SessionAcceptance({}))
 
 
 def test_the_sign_in_page_must_lead_to_the_dashboard_with_a_cookie() -> None:
     good = HttpResponse("POST", "/accounts/login/", 302, "", {"location": "/dashboard/"})
-    assert web_session.lets_in().matches(web_session.SignInPage(good, True, []))
-    assert not web_session.lets_in().matches(web_session.SignInPage(good, False, []))
+    assert web_session.redirects_with_cookie().matches(web_session.SignInPage(good, True, []))
+    assert not web_session.redirects_with_cookie().matches(web_session.SignInPage(good, False, []))
     refused = web_session.SignInPage(replace(good, status=503, text='{"error": "cache_unavailable"}'), False, ["cause"])
-    assert mismatch(web_session.lets_in(), refused).startswith("cause; the sign-in page returned 503")
+    assert mismatch(web_session.redirects_with_cookie(), refused).startswith("cause; the sign-in page returned 503")
 
 
 def test_pods_without_a_connection_to_the_master_are_reported() -> None:
     other = replace(POD, name="django-2", ip="10.0.0.10")
     clients = "id=1 addr=10.0.0.1:4711 laddr=10.0.0.9:6379\nid=2 addr=10.0.0.100:4712"
-    assert web_session.strangers("redis-1", [POD], clients) == []
-    (told,) = web_session.strangers("redis-1", [POD, other], clients)
+    assert web_session.describe_unconnected_pods("redis-1", [POD], clients) == []
+    (told,) = web_session.describe_unconnected_pods("redis-1", [POD, other], clients)
     assert told.startswith("the application does not use the current cache primary: 1 of 2 pods")
     assert "django-2" in told
 
@@ -303,7 +317,7 @@ WORK = jobs.AcceptedJobs(ASKED, JOBS, 10.0)
 
 def test_jobs_that_run_exactly_once_pass() -> None:
     assert jobs.is_finished_once(45).matches(WORK)
-    late_answer = replace(WORK, asked=[*ASKED, asked(40, "info")], stored=[*JOBS, job("j40")])
+    late_answer = replace(WORK, submissions=[*ASKED, asked(40, "info")], stored=[*JOBS, job("j40")])
     assert jobs.is_finished_once(45).matches(late_answer)
 
 
@@ -329,12 +343,15 @@ def test_jobs_that_went_wrong_are_reported(change: dict[str, Any], words: str) -
 
 def test_too_few_jobs_are_inconclusive() -> None:
     with pytest.raises(Unknown):
-        jobs.is_finished_once(45).matches(replace(WORK, asked=ASKED[:20], stored=JOBS[:20]))
+        jobs.is_finished_once(45).matches(replace(WORK, submissions=ASKED[:20], stored=JOBS[:20]))
 
 
 def test_response_cookies_are_sent_back() -> None:
     text = "csrftoken=abc; expires=Sat, 01 Jan 2027 00:00:00 GMT; Path=/, other=def; HttpOnly"
-    assert web_session._cookies(HttpResponse("GET", "/", 200, "", {"set-cookie": text})) == "csrftoken=abc; other=def"
+    assert (
+        web_session._cookie_header(HttpResponse("GET", "/", 200, "", {"set-cookie": text}))
+        == "csrftoken=abc; other=def"
+    )
 
 
 def test_an_unresponsive_server_has_no_role() -> None:
@@ -346,7 +363,7 @@ def test_an_unresponsive_server_has_no_role() -> None:
         return answers[pod.ip]
 
     cache: Any = type("Cache", (), {"ask_server": staticmethod(ask_server)})
-    watch = roles.RoleWatch(type("System", (), {"cache": cache})())
+    watch = roles.RoleSampler(type("System", (), {"cache": cache})())
     assert watch._query_role(POD, "one") == roles.RoleReply("slave", "abc", 7.0)
     assert watch._query_role(replace(POD, ip="10.0.0.9"), "one") == roles.RoleReply("")
 
@@ -366,13 +383,13 @@ def test_without_an_application_the_value_is_written_directly_to_the_master() ->
             return ["OK"]
         return [kept[commands[0][1]], 59_000]
 
-    view = CacheView([Server(POD, "master", [], "")], [watcher(0, master="redis-0")], 2)
-    cache = SimpleNamespace(view=lambda: view, ask_server=ask_server, keys_of=lambda *_: list(kept))
+    view = CacheView([RedisServerState(POD, "master", [], "")], [watcher(0, master="redis-0")], 2)
+    cache = SimpleNamespace(view=lambda: view, send_to_server=ask_server, scan_keys=lambda *_: list(kept))
     world: Any = SimpleNamespace(installation=SimpleNamespace(cache=cache))
-    keeper, value = durability.DirectValueClient(), durability.Value("v", "x")
+    keeper, value = durability.DirectValueClient(), durability.CacheValue("v", "x")
     keeper.put(world, value, 60)
     shown = keeper.show(world, value)
-    assert (shown.place, shown.content, shown.left) == ("the master", "x", 59.0)
+    assert (shown.place, shown.content, shown.ttl_s) == ("the master", "x", 59.0)
 
 
 def shop_with(view: CacheView) -> Any:
@@ -381,9 +398,9 @@ def shop_with(view: CacheView) -> Any:
 
 def test_jobs_are_inconclusive_if_the_master_did_not_change() -> None:
     story: Any = type("Story", (), {"leader": POD})
-    other = Server(replace(POD, name="redis-1"), "master", [], "")
+    other = RedisServerState(replace(POD, name="redis-1"), "master", [], "")
     named = [watcher(0, master=name) for name in ("redis-1", "redis-1", "redis-0")]
-    queued_work.demand_other_master(story, shop_with(CacheView([other], named, 2)))
-    for view in (CacheView([Server(POD, "master", [], "")], named[2:], 2), CacheView([], named, 2)):
+    queued_work.require_cache_failover(story, shop_with(CacheView([other], named, 2)))
+    for view in (CacheView([RedisServerState(POD, "master", [], "")], named[2:], 2), CacheView([], named, 2)):
         with pytest.raises(Unknown):
-            queued_work.demand_other_master(story, shop_with(view))
+            queued_work.require_cache_failover(story, shop_with(view))

@@ -19,8 +19,8 @@ from pymysql.constants import CLIENT
 
 from holdfast.stores.mongodb import queries as mongodb
 from holdfast.stores.mysql import queries as mysql
-from holdfast.stores.mysql.probe import Writer
-from holdfast.stores.rabbitmq.queries import Line
+from holdfast.stores.mysql.probe import MysqlWriter
+from holdfast.stores.rabbitmq.queries import AmqpConnection
 from holdfast.stores.rabbitmq.servers import _NOT_AMQP
 from holdfast.stores.redis.queries import redis
 from support.tests.patience import HUNG_S
@@ -128,7 +128,7 @@ def test_mysql_signs_in_without_tls_and_without_the_cryptography_package(monkeyp
     monkeypatch.setattr("pymysql._auth._have_cryptography", False)  # as in the observer
     server = MysqlServer(offers_tls=False)
     with server.connect(tls=None) as connection:
-        assert isinstance(Writer.socket_of(None, connection), socket.socket)
+        assert isinstance(MysqlWriter.socket_of(None, connection), socket.socket)
     oaep = padding.OAEP(padding.MGF1(hashes.SHA1()), hashes.SHA1(), None)
     assert server.key.decrypt(server.received[2], oaep) == b"secret\0"
 
@@ -153,7 +153,7 @@ AMQP_LOGIN = {"vhost": "/", "user": "app", "password": "secret"}
 
 def test_pika_reports_the_root_cause_of_a_failed_connection(closed_port):
     with pytest.raises(ConnectionError, match=r"^ConnectionRefusedError\("):
-        asyncio.run(Line.opened(AMQP_LOGIN | {"host": "127.0.0.1", "port": closed_port}, HUNG_S))
+        asyncio.run(AmqpConnection.establish(AMQP_LOGIN | {"host": "127.0.0.1", "port": closed_port}, HUNG_S))
 
 
 def test_pika_reports_a_tls_alert_under_a_known_name():
@@ -162,7 +162,7 @@ def test_pika_reports_a_tls_alert_under_a_known_name():
         writer.write(b"\x15\x03\x03\x00\x02\x02\x0a")
 
     with pytest.raises(ConnectionError, match="|".join(_NOT_AMQP)):
-        run_against(serve, lambda address: Line.opened(AMQP_LOGIN | address, HUNG_S))
+        run_against(serve, lambda address: AmqpConnection.establish(AMQP_LOGIN | address, HUNG_S))
 
 
 async def mongodb_hello(port, within):
@@ -172,7 +172,7 @@ async def mongodb_hello(port, within):
 
 def test_pymongos_errors_are_reported_without_their_appendix(closed_port):
     assert asyncio.run(mongodb_hello(closed_port, 2))["error"].endswith(("refused", f"{closed_port})"))
-    assert mongodb.words_of(OperationFailure("not allowed", 13, {"ok": 0})) == "not allowed"
+    assert mongodb.format_driver_error(OperationFailure("not allowed", 13, {"ok": 0})) == "not allowed"
 
 
 @pytest.mark.parametrize(("wire_version", "is_supported"), [(6, False), (9, True)], ids=["3.6", "4.4"])

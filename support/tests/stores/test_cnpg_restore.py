@@ -12,14 +12,14 @@ from pydantic import ValidationError
 
 from holdfast.base.errors import Refusal, Unknown
 from holdfast.base.paths import examples_dir
-from holdfast.faults.copies import COPY, RESTORES, Copy
+from holdfast.faults.copies import COPY, RESTORES, RestoredCopyFault
 from holdfast.kube.errors import error_for
 from holdfast.profiles import load_profile
 from holdfast.stores.postgres.restore import rules
-from holdfast.stores.postgres.restore.way import CopyPlan, Pin
+from holdfast.stores.postgres.restore.restore_method import ArchiveState, CopyPlan
 from holdfast.stores.postgres.restore.ways.cnpg.archive import PLUGIN
+from holdfast.stores.postgres.restore.ways.cnpg.method import CnpgRestore
 from holdfast.stores.postgres.restore.ways.cnpg.section import CLUSTERS, OBJECT_STORES, RecoverySection
-from holdfast.stores.postgres.restore.ways.cnpg.way import Recovery
 from support.tests.explained import raises_explained
 from support.tests.fakes.api_fake import FakeApi
 
@@ -55,11 +55,11 @@ class Platform:
         data = {key: base64.b64encode(value.encode()).decode() for key, value in values.items()}
         self.api.put("secrets", name, namespace, data=data)
 
-    def way(self, **section: Any) -> Recovery:
-        return Recovery(self.database, RecoverySection.model_validate({"credentials": "ro", **section}))
+    def way(self, **section: Any) -> CnpgRestore:
+        return CnpgRestore(self.database, RecoverySection.model_validate({"credentials": "ro", **section}))
 
     def plan(self, **section: Any) -> CopyPlan:
-        return self.way(**section).copy(Pin(""), NAME)
+        return self.way(**section).copy(ArchiveState(""), NAME)
 
     def drafted(self, kind: str = "Cluster", **section: Any) -> Json:
         (found,) = (body for body in self.plan(**section).objects if body["kind"] == kind)
@@ -136,7 +136,9 @@ def test_a_storage_class_that_retains_volumes_is_rejected(live: Platform) -> Non
     live.api.put("storageclasses", "scratch", reclaimPolicy="Delete")
 
     def check(plan: CopyPlan) -> str:
-        return Copy(HOME, PLACE, plan.objects, 60, [5432], plan.egress, plan.ingress).precheck(live.api.cluster())
+        return RestoredCopyFault(HOME, PLACE, plan.objects, 60, [5432], plan.egress, plan.ingress).precheck(
+            live.api.cluster()
+        )
 
     with pytest.raises(Refusal, match="kept retains volumes"):
         check(live.plan())
@@ -210,7 +212,7 @@ def test_an_unsupported_archiver_is_rejected(live: Platform) -> None:
 
 
 def test_wal_archived_after_the_cut_off_does_not_count(live: Platform) -> None:
-    live.database.own_sql.ask.return_value = [{"wal": "0" * 23 + "7", "mode": "on", "failing": None}]
+    live.database.writer_sql.ask.return_value = [{"wal": "0" * 23 + "7", "mode": "on", "failing": None}]
     pin = live.way().pin()
     assert (pin.wal[-1], pin.exact) == ("7", False)
 

@@ -7,7 +7,7 @@ from typing import Any
 import pytest
 
 from holdfast.stores.postgres.managers.cnpg.manager import settings_of
-from holdfast.stores.postgres.settings import MODE
+from holdfast.stores.postgres.settings import SYNCHRONOUS_MODE
 
 
 def settings(spec: dict[str, Any], version: str = "") -> Any:
@@ -26,4 +26,4 @@ def test_a_takeover_waits_for_a_lease_only_where_there_is_one(version: str, wait
     [({}, False), ({"maxSyncReplicas": 1}, True), ({"postgresql": {"synchronous": {"number": 1}}}, True)],
 )
 def test_the_older_key_for_synchronous_replicas_is_recognised(spec: dict[str, Any], synchronous: bool) -> None:
-    assert settings(spec)[MODE] is synchronous
+    assert settings(spec)[SYNCHRONOUS_MODE] is synchronous

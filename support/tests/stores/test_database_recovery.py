@@ -14,30 +14,30 @@ from holdfast.base.matchers import ComplaintMatcher
 from holdfast.base.matchers.base import mismatch
 from holdfast.checks import cold_start, served
 from holdfast.kube.workloads import is_on_claim
-from holdfast.scenario.platform.installation import Clients
+from holdfast.scenario.platform.installation import ClientTimeouts
 from holdfast.scenario.traffic import Traffic
 from holdfast.stores.postgres import budgets, leadership, rejoin
-from holdfast.stores.postgres.failover import PostgresFailover, late_although_writable, why_late
+from holdfast.stores.postgres.failover import PostgresFailover, application_lags_database, explain_application_lag
 from holdfast.stores.postgres.settings import failover_settings
-from holdfast.verdicts.attempts import Attempt, Outcome
-from holdfast.verdicts.downtime import Downtime, Moment, Outage, back_since
-from holdfast_examples.jewelry_shop.binding import said_in_outage as away
+from holdfast.verdicts.attempts import Attempt, AttemptOutcome
+from holdfast.verdicts.downtime import Downtime, Moment, Outage, recovery_time_since
+from holdfast_examples.jewelry_shop.binding import outage_health as away
 from holdfast_examples.jewelry_shop.binding.customers import ALIVE, READY
 from holdfast_examples.jewelry_shop.binding.sign_in import kept_session
 from support.tests.checks.test_views import DATABASE, with_member
 
 ENTRY = leadership.HistoryEntry(True, "no recovery target", "2026-01-01", "db-1")
-CHANGE = leadership.Change("db-0", ["db-1"], ENTRY)
-PLANNED = replace(CHANGE, leads="db-1", proof="Patroni on db-0 responded to the switchover request: accepted")
-SYNCHRONY = rejoin.Synchrony("db-2", "db-2", "db-2", frozen=True)
+CHANGE = leadership.PrimaryChange("db-0", ["db-1"], ENTRY)
+PLANNED = replace(CHANGE, current_primary="db-1", proof="Patroni on db-0 responded to the switchover request: accepted")
+SYNCHRONY = rejoin.SyncReplicaState("db-2", "db-2", "db-2", frozen=True)
 RETURN = rejoin.RejoinState(DATABASE, "db-1", "replica", {"db-0": 0, "db-1": 0, "db-2": 0})
 REFUSED = Attempt("sales", 1, 0.0, 0.0, 10.0, "fail", '{"error": "busy", "reason": "last answer 6 s ago"}', 503)
 NOT_READY = '{"status": "not_ready", "database": {"status": "unavailable", "reason": "last answer 6 s ago"}'
-SAID = away.Said("d-0", READY, 13.0, 503, NOT_READY)
-LIVES = away.Said("d-0", ALIVE, 1.0, 200, "")
+SAID = away.PodHealthResponse("d-0", READY, 13.0, 503, NOT_READY)
+LIVES = away.PodHealthResponse("d-0", ALIVE, 1.0, 200, "")
 
 
-def health(*said: away.Said) -> away.HealthInOutage:
+def health(*said: away.PodHealthResponse) -> away.HealthInOutage:
     return away.HealthInOutage(["d-0"], said)
 
 
@@ -50,32 +50,35 @@ class Case:
 
 CASES: dict[str, Callable[[], Case]] = {
     "change": lambda: Case(
-        leadership.is_led_by_another(),
+        leadership.has_new_primary(),
         CHANGE,
-        (replace(CHANGE, others=[], causes=["lease of 80 s"]), "lease of 80 s; no other member took over from db-0"),
+        (
+            replace(CHANGE, successors=[], causes=["lease of 80 s"]),
+            "lease of 80 s; no other member took over from db-0",
+        ),
         (replace(CHANGE, history=leadership.HistoryEntry(False)), "no entry for the change"),
         (replace(CHANGE, history=replace(ENTRY, reason="")), "has no reason"),
     ),
     "planned change": lambda: Case(
-        leadership.is_led_by_another(),
+        leadership.has_new_primary(),
         PLANNED,
-        (replace(PLANNED, leads="db-0"), "db-0 is still the primary; Patroni on db-0 responded"),
-        (replace(PLANNED, leads="nobody"), "no primary"),
-        (replace(PLANNED, steps=2), "changed 2 times instead of once"),
+        (replace(PLANNED, current_primary="db-0"), "db-0 is still the primary; Patroni on db-0 responded"),
+        (replace(PLANNED, current_primary="nobody"), "no primary"),
+        (replace(PLANNED, promotions=2), "changed 2 times instead of once"),
     ),
     "synchrony": lambda: Case(
-        rejoin.is_taken_over(),
+        rejoin.remaining_replica_is_synchronous(),
         SYNCHRONY,
         (
-            replace(SYNCHRONY, record="db-1"),
+            replace(SYNCHRONY, per_manager="db-1"),
             "db-2 is not the synchronous replica: the synchronous replica is db-1 according to the failover",
         ),
-        (replace(SYNCHRONY, leader_says=""), "none according to the primary"),
+        (replace(SYNCHRONY, per_primary=""), "none according to the primary"),
     ),
     "return": lambda: Case(
-        rejoin.follows_again(2),
+        rejoin.has_rejoined(2),
         RETURN,
-        (replace(RETURN, former="db-9"), "db-9 is missing"),
+        (replace(RETURN, former_primary="db-9"), "db-9 is missing"),
         (replace(RETURN, view=with_member(1, label="")), "db-1 has the role (none) instead of replica"),
         (replace(RETURN, rows={"db-0": 0, "db-1": 10}), "db-1 still has 10 diverged rows"),
         (replace(RETURN, rows={"db-0": None}), "the rows on db-0 could not be read"),
@@ -93,15 +96,18 @@ CASES: dict[str, Callable[[], Case]] = {
         (replace(DATABASE, record_leader="db-1"), "the leader record names db-1 instead of db-0"),
     ),
     "refusals": lambda: Case(
-        served.are_clear(12),
-        served.Refusals([REFUSED]),
-        (served.Refusals([replace(REFUSED, status=0, error="timed out")]), "1 customers got no response: timed out"),
-        (served.Refusals([replace(REFUSED, end=13.0)]), "1 customers waited for up to 13.0 s"),
-        (served.Refusals([replace(REFUSED, status=500)]), "refused without a reason: 500"),
-        (served.Refusals([replace(REFUSED, error="upstream connect error")]), "503 upstream connect error"),
+        served.have_clear_errors(12),
+        served.FailedWrites([REFUSED]),
+        (
+            served.FailedWrites([replace(REFUSED, status=0, error="timed out")]),
+            "1 customers got no response: timed out",
+        ),
+        (served.FailedWrites([replace(REFUSED, end=13.0)]), "1 customers waited for up to 13.0 s"),
+        (served.FailedWrites([replace(REFUSED, status=500)]), "refused without a reason: 500"),
+        (served.FailedWrites([replace(REFUSED, error="upstream connect error")]), "503 upstream connect error"),
     ),
     "health": lambda: Case(
-        away.tells_that_database_is_away(12),
+        away.reports_database_outage(12),
         health(SAID, LIVES),
         (
             health(replace(SAID, status=200, text=""), LIVES),
@@ -112,12 +118,12 @@ CASES: dict[str, Callable[[], Case]] = {
         (health(SAID, replace(LIVES, status=0)), "failed its liveness check: 1 times, first at d-0 after 1.0 s"),
     ),
     "lives": lambda: Case(
-        served.are_the_same(),
-        served.PodIdentities(3, []),
-        (served.PodIdentities(3, ["d-0"]), "d-0 was restarted or replaced"),
+        served.were_not_restarted(),
+        served.PodChanges(3, []),
+        (served.PodChanges(3, ["d-0"]), "d-0 was restarted or replaced"),
     ),
     "restarts": lambda: Case(
-        cold_start.at_most_once(),
+        cold_start.restarted_at_most_once(),
         cold_start.RestartCounts({"db-0": 1, "redis-0": 0}),
         (cold_start.RestartCounts({"db-0": 2}), "db-0 has restarted 2 times"),
         (cold_start.RestartCounts({}), "there is no pod"),
@@ -144,10 +150,10 @@ def test_matchers_reject_a_broken_promise_with_its_cause(name: str, index: int) 
 @pytest.mark.parametrize(
     ("matcher", "seen"),
     [
-        (rejoin.is_taken_over(), replace(SYNCHRONY, frozen=False)),
-        (away.tells_that_database_is_away(12), health(LIVES)),
-        (away.tells_that_database_is_away(12), health(replace(SAID, after=5.0), LIVES)),
-        (served.are_the_same(), served.PodIdentities(0, [])),
+        (rejoin.remaining_replica_is_synchronous(), replace(SYNCHRONY, frozen=False)),
+        (away.reports_database_outage(12), health(LIVES)),
+        (away.reports_database_outage(12), health(replace(SAID, after=5.0), LIVES)),
+        (served.were_not_restarted(), served.PodChanges(0, [])),
         (rejoin.has_one_leader("db-0"), with_member(2, follows=None)),
     ],
 )
@@ -158,9 +164,9 @@ def test_missing_evidence_is_inconclusive(matcher: ComplaintMatcher[Any], seen: 
 
 def test_a_cache_that_has_lost_everything_came_back_empty() -> None:
     lost = kept_session.LostFromCache({"sign-in": "not known", "parked basket": "gone"}, 2)
-    assert lost.why_not("sign-in") == ["all saved data is gone from the cache", "not known"]
-    assert kept_session.LostFromCache({"parked basket": "gone"}, 2).why_not("parked basket") == ["gone"]
-    assert kept_session.LostFromCache({"parked basket": "gone"}, 2).why_not("sign-in") == []
+    assert lost.problems_with("sign-in") == ["all saved data is gone from the cache", "not known"]
+    assert kept_session.LostFromCache({"parked basket": "gone"}, 2).problems_with("parked basket") == ["gone"]
+    assert kept_session.LostFromCache({"parked basket": "gone"}, 2).problems_with("sign-in") == []
 
 
 def sales(*outcomes: str, gap: float = 0.1) -> list[Attempt]:
@@ -173,7 +179,7 @@ def sales(*outcomes: str, gap: float = 0.1) -> list[Attempt]:
 def test_recovery_time_is_measured_from_the_second_failure() -> None:
     # Away from 1 s on, a second failure at 3 s, back at 5 s.
     attempts = sales(*["ok"] * 10, *["fail"] * 40, *["ok"] * 100)
-    bounds = back_since(attempts, Moment(3.0, 3.1), fault=0.95)
+    bounds = recovery_time_since(attempts, Moment(3.0, 3.1), fault=0.95)
     assert bounds.lower == pytest.approx(4.9 - 3.1)
     assert bounds.upper == pytest.approx(5.05 - 3.0)
     assert bounds.recovered
@@ -181,26 +187,26 @@ def test_recovery_time_is_measured_from_the_second_failure() -> None:
 
 
 def test_an_unstable_recovery_does_not_count() -> None:
-    assert not back_since(sales(*["ok"] * 10, *["fail"] * 40, "ok"), Moment(3.0, 3.1), fault=0.95).recovered
+    assert not recovery_time_since(sales(*["ok"] * 10, *["fail"] * 40, "ok"), Moment(3.0, 3.1), fault=0.95).recovered
 
 
 def test_failures_before_the_fault_are_reported() -> None:
-    assert back_since(sales("fail", *["ok"] * 100), Moment(3.0, 3.1), fault=0.95).failed_before == 1
+    assert recovery_time_since(sales("fail", *["ok"] * 100), Moment(3.0, 3.1), fault=0.95).failed_before == 1
 
 
 def test_the_lease_is_blamed_only_if_recovery_depends_on_it() -> None:
-    settings = failover_settings({"ttl": 20, "loop_wait": 2}, Clients())
+    settings = failover_settings({"ttl": 20, "loop_wait": 2}, ClientTimeouts())
     world = SimpleNamespace(blamed_findings=[], installation=SimpleNamespace(database=SimpleNamespace(name="orders")))
     story = PostgresFailover(*cast("tuple[Any, Any, Any, Any]", (world, None, None, None)), settings)
-    story.bar = budgets.planned_handover()
-    assert story.blame(5) == []
-    story.bar, story.causes = budgets.lost_follower(float("inf"), 2), ["a silent replica is never dropped"]
-    assert story.blame(10) == ["a silent replica is never dropped"]
-    story.bar, story.causes = budgets.lost_follower(30, 2), []
-    assert "wal_sender_timeout 30 s" in story.blame(10)[0]
+    story.recovery_budget = budgets.planned_switchover()
+    assert story.downtime_causes(5) == []
+    story.recovery_budget, story.causes = budgets.lost_replica(float("inf"), 2), ["a silent replica is never dropped"]
+    assert story.downtime_causes(10) == ["a silent replica is never dropped"]
+    story.recovery_budget, story.causes = budgets.lost_replica(30, 2), []
+    assert "wal_sender_timeout 30 s" in story.downtime_causes(10)[0]
     story.causes = ["a silent replica is never dropped"]
-    story.bar = settings.takeover()
-    assert "lease of 20 s" in story.blame(5)[1]
+    story.recovery_budget = settings.takeover()
+    assert "lease of 20 s" in story.downtime_causes(5)[1]
     assert [(finding.rule.code, finding.about) for finding in world.blamed_findings] == [("slow-failover", "orders")]
 
 
@@ -226,9 +232,9 @@ def test_writes_after_the_observer_was_lost_are_neither_confirmed_nor_phantoms()
 
     traffic = Traffic(cast(Any, Run()), "l", "sales")
     rows = [StoredRow("sales", seq, "") for seq in range(4)]
-    assert traffic.known(rows) == rows
+    assert traffic.without_unrecorded_rows(rows) == rows
     traffic.abandon()
-    assert [row.seq for row in traffic.known(rows)] == [0, 1]
+    assert [row.seq for row in traffic.without_unrecorded_rows(rows)] == [0, 1]
 
 
 def away_for(lower: float, upper: float) -> Downtime:
@@ -249,10 +255,10 @@ def away_for(lower: float, upper: float) -> Downtime:
 def test_a_late_application_is_distinguished_from_a_late_database(
     sales: Downtime, direct: Downtime, late: bool
 ) -> None:
-    assert late_although_writable(sales, direct, 30) is late
+    assert application_lags_database(sales, direct, 30) is late
 
 
-def sale(instance: str, outcome: Outcome) -> Attempt:
+def sale(instance: str, outcome: AttemptOutcome) -> Attempt:
     return Attempt("sales", 0, 0.0, 0.0, 0.1, outcome, instance=instance)
 
 
@@ -268,12 +274,14 @@ def sale(instance: str, outcome: Outcome) -> Attempt:
         ([("", "info")], "the application's pods confirm no write although the leader does"),
     ],
 )
-def test_a_late_application_is_explained_by_its_pods_requests(seen: list[tuple[str, Outcome]], cause: str) -> None:
-    assert why_late([sale(*arguments) for arguments in seen]).startswith(cause)
+def test_a_late_application_is_explained_by_its_pods_requests(
+    seen: list[tuple[str, AttemptOutcome]], cause: str
+) -> None:
+    assert explain_application_lag([sale(*arguments) for arguments in seen]).startswith(cause)
 
 
 def test_a_synchronous_replica_on_the_primary_s_node_is_lost_with_it() -> None:
     copy = DATABASE.members[1].pod
-    assert DATABASE.lost_with(copy.node) == ["every replica that may take over was on the primary's node: db-1"]
-    assert with_member(1, pod=replace(copy, node="another")).lost_with(copy.node) == []
-    assert replace(DATABASE, replication=[]).lost_with(copy.node) == []  # without such copies each one may
+    assert DATABASE.node_loss_risks(copy.node) == ["every replica that may take over was on the primary's node: db-1"]
+    assert with_member(1, pod=replace(copy, node="another")).node_loss_risks(copy.node) == []
+    assert replace(DATABASE, replication=[]).node_loss_risks(copy.node) == []  # without such copies each one may

@@ -8,7 +8,7 @@ import pytest
 
 from holdfast.base.errors import AccessDenied
 from holdfast.base.explanation import REMEDY, SEEN
-from holdfast.failover.access import access_denied, all_obstacles, merge_denials
+from holdfast.failover.access import access_denied, collect_all_problems, merge_denials
 from holdfast.failover.external.store import Identity, NoAnswer, OutsideStore
 
 DENIAL = access_denied("orders", "no such role", "Create the role.")
@@ -27,7 +27,7 @@ def test_merged_denials_give_each_remedy_once(denial):
 
 
 def test_a_denial_is_listed_after_other_problems():
-    problem, denial = all_obstacles(Mock(side_effect=DENIAL), lambda: ["two primaries"])
+    problem, denial = collect_all_problems(Mock(side_effect=DENIAL), lambda: ["two primaries"])
     assert problem == "two primaries"
     assert "Create the role." in denial
     assert DENIAL.explanation.headline not in denial

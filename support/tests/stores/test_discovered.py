@@ -50,7 +50,9 @@ def test_a_superuser_does_not_use_the_applications_database(
     api = FakeApi()
     password = {"name": "POSTGRES_PASSWORD", **made.secret("db", "password")}
     variables = [{"name": variable, "value": "owner"}, {"name": "POSTGRES_DB", "value": "shop"}, password]
-    made.run(api, "StatefulSet", "db", {"image": image, "env": variables, "ports": [{"containerPort": 5432}]}, 1)
+    made.add_workload(
+        api, "StatefulSet", "db", {"image": image, "env": variables, "ports": [{"containerPort": 5432}]}, 1
+    )
     assert profile(api, tmp_path).postgres["db"].account.database == database
 
 
@@ -65,6 +67,6 @@ def test_a_superuser_does_not_use_the_applications_database(
     ],
 )
 def test_a_redis_without_an_append_only_file(container: dict[str, Any], risky: bool) -> None:
-    api = made.watched_redis(more=QUICK)
+    api = made.redis_with_sentinels(more=QUICK)
     server(api, "statefulsets", "sessions").update(container)
     assert any(risk.endswith("[redis-no-aof]") for risk in risks(api)) == risky

@@ -7,12 +7,12 @@ from pathlib import Path
 
 import pytest
 
-from holdfast.failover.disk_space import nearly_full
-from holdfast.faults.processes import Place
+from holdfast.failover.disk_space import find_full_volumes
+from holdfast.faults.processes import ContainerRef
 from holdfast.kube.execution import ExecResult
 from support.tests.controls.control import fake
 
-PLACES = [Place("shop", "db-0", "db")]
+PLACES = [ContainerRef("shop", "db-0", "db")]
 
 
 @pytest.mark.parametrize(
@@ -26,7 +26,7 @@ PLACES = [Place("shop", "db-0", "db")]
 )
 def test_every_nearly_full_volume_that_reports_its_size_is_found(lines: str, full: list[str]) -> None:
     df_result = ExecResult(f"Filesystem 1024-blocks Used Available Capacity Mounted on\n{lines}\n", "", 0)
-    problems = nearly_full(fake(exec=lambda *_, **__: df_result), PLACES, ["/data", "/data/pg_wal"], 2**24)
+    problems = find_full_volumes(fake(exec=lambda *_, **__: df_result), PLACES, ["/data", "/data/pg_wal"], 2**24)
     assert [problem.partition(" free in ")[2].partition(",")[0] for problem in problems] == full
 
 
@@ -37,4 +37,4 @@ def test_real_df_output_is_parsed_even_if_a_directory_is_missing(tmp_path: Path)
         return ExecResult(done.stdout, done.stderr, done.returncode)
 
     folders = [str(tmp_path), str(tmp_path / "missing")]
-    assert [len(nearly_full(fake(exec=run), PLACES, folders, needed)) for needed in (1, 2**62)] == [0, 1]
+    assert [len(find_full_volumes(fake(exec=run), PLACES, folders, needed)) for needed in (1, 2**62)] == [0, 1]

@@ -19,18 +19,18 @@ import pytest
 
 from holdfast.base.errors import Refusal, Unknown
 from holdfast.kube.workloads import claims_of
-from holdfast.profiles.observer import Source
+from holdfast.profiles.observer import ObserverSection
 from holdfast.stores.postgres.restore import rules
-from holdfast.stores.postgres.restore.way import Pin
+from holdfast.stores.postgres.restore.restore_method import ArchiveState
 from holdfast.stores.postgres.restore.ways.pg_dump import courier
-from holdfast.stores.postgres.restore.ways.pg_dump.courier import Trouble
+from holdfast.stores.postgres.restore.ways.pg_dump.courier import DumpError
+from holdfast.stores.postgres.restore.ways.pg_dump.method import DumpRestore
 from holdfast.stores.postgres.restore.ways.pg_dump.section import DumpSection
-from holdfast.stores.postgres.restore.ways.pg_dump.way import Dump
 from support.tests.explained import raises_explained
 from support.tests.faults.test_copies import HOME, Api, copy_of
 from support.tests.marks import marks_tests
 from support.tests.patience import HUNG_S
-from support.tests.stores.lab import ADDRESSES, free_port, until
+from support.tests.stores.lab import ADDRESSES, free_port, wait_until
 from support.tests.stores.postgres_lab import USER
 
 SCRIPT = Path(courier.__file__).with_name("server.sh").read_text()
@@ -76,7 +76,7 @@ class Server:
 
         with self.start("serve") as process:
             try:
-                until(is_ready, "the copy is ready")
+                wait_until(is_ready, "the copy is ready")
                 login = f"host={self.work} port={self.port} user=holdfast_restore password=secret dbname=shop"
                 with psycopg.connect(login, autocommit=True) as connection:
                     yield connection
@@ -123,7 +123,7 @@ def carried(folder: Path, work: Path) -> Path:
     reader = threading.Thread(target=courier.serve, args=(order(folder), "token", (ADDRESSES[0], port)), daemon=True)
     reader.start()
     try:
-        with pytest.raises(Trouble, match=r"unknown: .*403"):
+        with pytest.raises(DumpError, match=r"unknown: .*403"):
             courier.fetch(f"http://{ADDRESSES[0]}:{port}/", "wrong", work, HUNG_S)
         return courier.fetch(f"http://{ADDRESSES[0]}:{port}/", "token", work, HUNG_S)
     finally:
@@ -162,7 +162,7 @@ def test_a_complete_dump_is_restored(dumps: dict[str, bytes], tmp_path: Path, fo
 )
 def test_an_incomplete_dump_is_reported(dumps: dict[str, bytes], tmp_path: Path, spoil: Any, told: str) -> None:
     put(tmp_path / "dumps", "a.sql.gz", spoil(dumps))
-    with pytest.raises(Trouble, match=told):
+    with pytest.raises(DumpError, match=told):
         carried(tmp_path / "dumps", tmp_path)
 
 
@@ -206,7 +206,7 @@ def test_a_feature_missing_from_the_image_is_not_blamed_on_the_dump(script: str)
 def test_the_dump_of_the_pinned_job_is_chosen(tmp_path: Path, files: dict[str, int], chosen: str) -> None:
     for name, at in files.items():
         put(tmp_path, name, at=at)
-    assert courier.choose(order(tmp_path)).name == chosen
+    assert courier.find_dump(order(tmp_path)).name == chosen
 
 
 @pytest.mark.parametrize(
@@ -221,11 +221,11 @@ def test_the_dump_of_the_pinned_job_is_chosen(tmp_path: Path, files: dict[str, i
 def test_no_other_file_is_mistaken_for_the_dump(tmp_path: Path, files: dict[str, int], told: str) -> None:
     for name, at in files.items():
         put(tmp_path, name, at=at)
-    with pytest.raises(Trouble, match=told):
-        courier.choose(order(tmp_path))
+    with pytest.raises(DumpError, match=told):
+        courier.find_dump(order(tmp_path))
 
 
-def way_over(api: Api, *claims: str) -> Dump:
+def way_over(api: Api, *claims: str) -> DumpRestore:
     """A CronJob like Bitnami's, beside a database without pods."""
     mounts = [{"name": claim, "mountPath": f"/{claim}", "subPath": "pg"} for claim in claims]
     container = {"name": "dump", "image": "postgres:15", "volumeMounts": mounts, "securityContext": {"runAsUser": 1001}}
@@ -234,15 +234,15 @@ def way_over(api: Api, *claims: str) -> Dump:
     api.put("cronjobs", "dump", HOME, spec={"jobTemplate": {"spec": {"template": {"spec": pod}}}})
     api.put("persistentvolumeclaims", "dumps", HOME)
     database = MagicMock(**{"account.database": "shop", "entry.restore.rto_s": 600})
-    database.own_sql.ask.return_value = [{"major": 15, "encoding": "UTF8"}]
+    database.writer_sql.ask.return_value = [{"major": 15, "encoding": "UTF8"}]
     database.system = MagicMock(cluster=api.cluster(), namespace=HOME, **{"parts.bodies.return_value": []})
-    database.system.profile.observer = Source()
-    return Dump(database, DumpSection(cronjob="dump"))
+    database.system.profile.observer = ObserverSection()
+    return DumpRestore(database, DumpSection(cronjob="dump"))
 
 
 def test_only_the_reader_mounts_the_claim_and_cannot_change_it() -> None:
     api = Api()
-    plan = way_over(api, "dumps").copy(Pin("a dump"), "copy")
+    plan = way_over(api, "dumps").copy(ArchiveState("a dump"), "copy")
     assert copy_of(*plan.objects, lent=plan.lent).precheck(api.cluster())
     reader, server = (
         next(body["spec"] for body in objects if body["kind"] == "Pod") for objects in (plan.lent, plan.objects)
@@ -258,11 +258,11 @@ def test_only_the_reader_mounts_the_claim_and_cannot_change_it() -> None:
 )
 def test_the_claim_must_be_known(claims: tuple[str, ...], told: str) -> None:
     with pytest.raises(Refusal, match=told):
-        way_over(Api(), *claims).copy(Pin("a dump"), "copy")
+        way_over(Api(), *claims).copy(ArchiveState("a dump"), "copy")
 
 
 def test_a_setup_error_is_not_blamed_on_the_backup() -> None:
     way = way_over(Api(), "dumps")
-    assert [finding.rule for finding in way.why(f"{Trouble(courier.EMPTY, 'it is empty')}\n" * 2)] == [rules.EMPTY]
+    assert [finding.rule for finding in way.why(f"{DumpError(courier.EMPTY, 'it is empty')}\n" * 2)] == [rules.EMPTY]
     with raises_explained(Unknown, headline="no room"):
-        way.why(str(Trouble(courier.UNKNOWN, "no room")))
+        way.why(str(DumpError(courier.UNKNOWN, "no room")))

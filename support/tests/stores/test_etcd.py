@@ -15,16 +15,23 @@ from holdfast.base.waiting import Deadline
 from holdfast.observer.agent.probes import probe_from
 from holdfast.observer.observer import Observer
 from holdfast.observer.plan import StoreProbe
-from holdfast.profiles.observer import Source
+from holdfast.profiles.observer import ObserverSection
 from holdfast.scenario.platform.workloads import Workload
 from holdfast.scenario.traffic import DIRECT, MINORITY
-from support.tests.discovery.trial import Trial
+from support.tests.discovery.trial import DiscoveryRun
 from support.tests.marks import marks_tests
 from support.tests.observer.test_bundle import observing
 from support.tests.patience import HUNG_S
 from support.tests.profiles.test_settings import written
-from support.tests.stores.lab import ADDRESSES, SPACE, Namespace, NearObserver, free_port, until
-from support.tests.stores.test_one_database import over
+from support.tests.stores.lab import (
+    ADDRESSES,
+    STORES_NAMESPACE,
+    FakeStoreCluster,
+    InProcessObserver,
+    free_port,
+    wait_until,
+)
+from support.tests.stores.test_one_database import build_world
 
 
 @pytest.fixture
@@ -44,10 +51,10 @@ def etcd(tmp_path):
             started = subprocess.Popen(command.split(), cwd=tmp_path, stderr=subprocess.DEVNULL)
             processes[name] = stack.enter_context(started)
             stack.callback(started.kill)
-        cluster = Namespace()
-        cluster.run("etcd")
+        cluster = FakeStoreCluster()
+        cluster.add_statefulset("etcd")
         for name in processes:
-            cluster.objects["pods", SPACE, name]["spec"]["containers"] = [
+            cluster.objects["pods", STORES_NAMESPACE, name]["spec"]["containers"] = [
                 {
                     "name": "etcd",
                     "args": ["--data-dir", "/data"],
@@ -55,9 +62,11 @@ def etcd(tmp_path):
                 }
             ]
         entry = {"statefulset": "etcd", "replicas": 2, "service": "etcd", "port": port}
-        profile = {"promises": ["database"], "cluster": {"namespace": SPACE}, "etcd": {"registry": entry}}
-        store = over(cluster, NearObserver(), written(tmp_path, yaml.safe_dump(profile))).installation.database
-        until(lambda: not store.unsettled(Deadline(1)), "etcd has a leader")
+        profile = {"promises": ["database"], "cluster": {"namespace": STORES_NAMESPACE}, "etcd": {"registry": entry}}
+        store = build_world(
+            cluster, InProcessObserver(), written(tmp_path, yaml.safe_dump(profile))
+        ).installation.database
+        wait_until(lambda: not store.unsettled(Deadline(1)), "etcd has a leader")
         yield store, processes
 
 
@@ -86,7 +95,7 @@ def test_writes_from_a_real_agent_reach_every_member(etcd, tmp_path, monkeypatch
     leader, (follower,), nodes = store.leading_pod(), store.followers(), []
     with observing(tmp_path, monkeypatch, [store.system.profile]) as (observer, ways):
         ways.proxy = False  # the fake proxy forwards only JSON, which a journal is not
-        observer.ensure(Source(), 1)
+        observer.ensure(ObserverSection(), 1)
 
         def start(plan, node=None):
             """Replace the Service's name with the leader's IP, and ignore the node: there is no DNS and
@@ -122,9 +131,9 @@ def with_host_of(pod, probe):
 
 def test_discover_writes_a_profile_that_loads(tmp_path):
     documents = yaml.safe_load_all((examples_dir() / "setups/etcd/manifests/etcd.yaml").read_text())
-    profile = Trial([body for body in documents if body["kind"] != "Namespace"], tmp_path).profile
+    profile = DiscoveryRun([body for body in documents if body["kind"] != "Namespace"], tmp_path).profile
     (entry,) = profile.etcd.values()
-    assert (profile.promises, entry.statefulset, entry.service, entry.least) == (["database"], "etcd", "etcd", 3)
+    assert (profile.promises, entry.statefulset, entry.service, entry.min_pods) == (["database"], "etcd", "etcd", 3)
 
 
 def test_without_a_quorum_nothing_is_confirmed_and_the_lost_member_is_named(etcd):
@@ -151,7 +160,9 @@ def test_the_writer_keeps_its_leader_until_a_write_fails(etcd, monkeypatch):
 def test_a_member_without_fsync_is_a_risk(etcd):
     store, _ = etcd
     assert store.risks(Deadline(1)) == []
-    store.system.cluster.objects["pods", SPACE, "etcd-1"]["spec"]["containers"][0]["args"].append("--unsafe-no-fsync")
+    store.system.cluster.objects["pods", STORES_NAMESPACE, "etcd-1"]["spec"]["containers"][0]["args"].append(
+        "--unsafe-no-fsync"
+    )
     assert store.risks(Deadline(1)) == ["etcd-1 runs with --unsafe-no-fsync"]
 
 

@@ -28,8 +28,8 @@ def profile_with(*keys):
 
 @pytest.fixture
 def without_pika(monkeypatch):
-    installed = distributions.installed
-    monkeypatch.setattr(distributions, "installed", lambda name: None if name == "pika" else installed(name))
+    installed = distributions.find_distribution
+    monkeypatch.setattr(distributions, "find_distribution", lambda name: None if name == "pika" else installed(name))
 
 
 @pytest.mark.parametrize("key", CLIENTS)
@@ -59,13 +59,13 @@ print(pymongo.has_c(), bson.decode(bson.encode({{"a": 1}})))
 def test_the_runner_pod_gets_the_clients_too():
     sent = plugin_packages([profile_with(*CLIENTS)], PodPython("3.11.2", "x86_64"))
     assert {f"{package}/__init__.py" for package in ("pymysql", "pika", "kafka", "dns")} <= sent.files.keys()
-    assert f"pymongo=={distributions.installed('pymongo').version}" in sent.to_fetch
+    assert f"pymongo=={distributions.find_distribution('pymongo').version}" in sent.to_fetch
 
 
 def test_a_missing_client_is_reported_with_the_extra_to_install(without_pika):
-    bundle.demand_clients([profile_with("mysql")])
+    bundle.require_client_libraries([profile_with("mysql")])
     with pytest.raises(Refusal, match=r"needs the package pika<2,>=.* extra `rabbitmq`\. Install it there: "):
-        bundle.demand_clients([profile_with("mysql", "rabbitmq")])
+        bundle.require_client_libraries([profile_with("mysql", "rabbitmq")])
 
 
 @pytest.mark.parametrize(("key", "told"), [("rabbitmq", True), ("mysql", False)])

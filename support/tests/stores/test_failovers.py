@@ -8,7 +8,7 @@ from typing import Any
 import pytest
 
 from holdfast.base.errors import Broken, ExitCode, Refusal
-from holdfast.failover.failover import begin, demand_writes_again
+from holdfast.failover.failover import prepare_failover, require_writes_resume
 from holdfast.report.outages import PublishedOutage
 from holdfast.scenario.guards.cordons import reject_if_all_cordoned
 from holdfast.scenario.judging.outages import publish
@@ -19,7 +19,7 @@ from holdfast.stores.redis.writer import CacheWriters
 from support.tests.checks import test_views as views
 from support.tests.controls.customers import FAULT, NO_WORLD, attempts, ended, happened
 from support.tests.explained import raises_explained
-from support.tests.fakes.faults_fakes import machine
+from support.tests.fakes.faults_fakes import node_object
 from support.tests.scenario.test_incident import seen_by
 from support.tests.stores.test_one_database import NAMES, SPACE, world  # noqa: F401 (a fixture)
 
@@ -43,23 +43,23 @@ def test_cache_downtime_ends_when_a_write_is_accepted(monkeypatch: pytest.Monkey
     monkeypatch.setattr(PublishedOutage, "attach", lambda outage: shown.append(outage))
     incident = lost_master(2.2, 5)
     figures = dict(incident.judge(30).figures)
-    publish(incident.traffic, struck=True)
+    publish(incident.traffic, fault_injected=True)
     assert [(outage.least, outage.most) for outage in shown] == [pytest.approx((2.2, 2.2), abs=0.2)]
     assert figures["downtime of programs"].startswith("2.")
     assert int(figures["written without a replica"]) > 0
 
 
 def test_an_unreplicated_write_counts_as_available_but_a_rejected_one_does_not() -> None:
-    demand_writes_again(lost_master(2, 40).world, "cache", 30)
+    require_writes_resume(lost_master(2, 40).world, "cache", 30)
     with raises_explained(Broken, headline="The cache did not accept.*data.*in time"):
-        demand_writes_again(lost_master(42, 0).world, "cache", 30)
+        require_writes_resume(lost_master(42, 0).world, "cache", 30)
 
 
 def test_cordoned_nodes_cause_a_refusal_before_the_warm_up(world: Any) -> None:  # noqa: F811
     cluster = world.installation.cluster
-    cluster.put("nodes", machine("one") | {"spec": {"unschedulable": True}})
+    cluster.put("nodes", node_object("one") | {"spec": {"unschedulable": True}})
     with pytest.raises(Refusal, match="kubectl uncordon one") as refusal:
-        begin(world, "database")
+        prepare_failover(world, "database")
     assert refusal.value.exit_code == ExitCode.UNSAFE_TARGET
     cluster.objects["pods", SPACE, NAMES[0]]["spec"]["nodeName"] = "two"
     reject_if_all_cordoned(world.installation)

@@ -12,23 +12,23 @@ from holdfast.base.errors import Unknown
 from support.tests.explained import raises_explained
 from support.tests.marks import marks_tests
 from support.tests.stores import postgres_lab
-from support.tests.stores.lab import ADDRESSES, PROXY, Namespace, free_port, haproxy
-from support.tests.stores.redis_lab import SIGN_IN, Servers, lab, namespace
+from support.tests.stores.lab import ADDRESSES, PROXY, FakeStoreCluster, free_port, haproxy
+from support.tests.stores.redis_lab import AUTH_CONFIG, LocalRedis, lab, namespace
 
 
 @pytest.fixture(scope="module")
 @marks_tests("servers")
-def apart(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Servers]:
+def apart(tmp_path_factory: pytest.TempPathFactory) -> Iterator[LocalRedis]:
     """Two masters with one password: the first is the profile's."""
     with lab(tmp_path_factory.mktemp("apart")) as made:
         for address in ADDRESSES:
-            made.start(address, made.port, SIGN_IN)
+            made.start(address, made.port, AUTH_CONFIG)
         yield made
 
 
-def two_stores(cluster: Namespace, name: str) -> Namespace:
-    cluster.run("neighbour", ADDRESSES[1:], {})
-    cluster.serve("own", f"{name}-0")
+def two_stores(cluster: FakeStoreCluster, name: str) -> FakeStoreCluster:
+    cluster.add_statefulset("neighbour", ADDRESSES[1:], {})
+    cluster.add_endpoints("own", f"{name}-0")
     return cluster
 
 
@@ -36,19 +36,19 @@ def two_stores(cluster: Namespace, name: str) -> Namespace:
     ("behind", "told"),
     [(["neighbour-0"], "not a member of the store"), (["redis-0", "neighbour-0"], "also to neighbour-0")],
 )
-def test_an_endpoint_that_routes_to_another_redis_is_rejected(apart: Servers, behind: list[str], told: str) -> None:
+def test_an_endpoint_that_routes_to_another_redis_is_rejected(apart: LocalRedis, behind: list[str], told: str) -> None:
     cluster = two_stores(namespace(ADDRESSES[:1]), "redis")
-    cluster.serve("other", *behind)
+    cluster.add_endpoints("other", *behind)
     cache = apart.cache(cluster, writes_to=["own", "other"])
     for use in (cache.write, cache.try_out):
         with raises_explained(Unknown, observation=told):
             use()
 
 
-def test_a_proxy_that_hides_the_server_behind_it_is_rejected(apart: Servers) -> None:
+def test_a_proxy_that_hides_the_server_behind_it_is_rejected(apart: LocalRedis) -> None:
     cluster, port = two_stores(namespace(ADDRESSES[:1]), "redis"), free_port(PROXY)
     cluster.proxy("proxy", port)
-    apart.start(PROXY, port, f'{SIGN_IN}rename-command INFO ""')
+    apart.start(PROXY, port, f'{AUTH_CONFIG}rename-command INFO ""')
     with raises_explained(Unknown, observation="not forward INFO"):
         apart.cache(cluster, writes_to=["own", f"proxy:{port}"]).try_out()
 
@@ -57,11 +57,11 @@ def test_a_proxy_that_hides_the_server_behind_it_is_rejected(apart: Servers) -> 
 def test_an_endpoint_that_routes_to_another_postgresql_is_rejected(
     members: Any, tmp_path: Path, keys: dict[str, Any]
 ) -> None:
-    cluster = Namespace()
-    cluster.run("db", ADDRESSES[1:], {})  # the primary at the first address is not in the profile
-    cluster.serve("own", "db-0")
+    cluster = FakeStoreCluster()
+    cluster.add_statefulset("db", ADDRESSES[1:], {})  # the primary at the first address is not in the profile
+    cluster.add_endpoints("own", "db-0")
     cluster.proxy("proxy", members.port)
     with haproxy(tmp_path, PROXY, members.port, f"server other {ADDRESSES[0]}:{members.port}"):
-        database = members.within(cluster, tmp_path, replicas=1, **keys).installation.database
+        database = members.scenario_in(cluster, tmp_path, replicas=1, **keys).installation.database
         with raises_explained(Unknown, observation="not a member of the store"), postgres_lab.writing(database):
             pass

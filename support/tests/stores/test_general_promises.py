@@ -7,7 +7,7 @@ from holdfast.base.errors import Refusal
 from holdfast.base.feature_files import read
 from holdfast.base.paths import shipped_dir
 from holdfast.profiles import load_profile
-from holdfast.runner.subjects import subjects_of
+from holdfast.runner.feature_targets import targets_of_file
 from holdfast.runner.tags import needs, promise_ids
 from support.tests.profiles.test_settings import written
 
@@ -23,7 +23,7 @@ def promised(tmp_path, folder, stores, consents=frozenset()):
     profile, found = load_profile(written(tmp_path, yaml.safe_dump(body))), set()
     for file in sorted((shipped_dir() / "features" / folder).glob("*.feature")):
         for tags in ({*map(str, scenario.effective_tags)} for scenario in read(file).walk_scenarios()):
-            lacking = any(profile.lacking(need.name.removeprefix("needs.")) for need in needs(tags))
+            lacking = any(profile.unmet_need(need.name.removeprefix("needs.")) for need in needs(tags))
             found |= set() if lacking or tags & CONSENTS - consents else {*promise_ids(tags)}
     return found
 
@@ -79,6 +79,6 @@ def test_a_teams_own_folder_about_its_queue_still_runs_without_such_a_store(tmp_
     profiles = {
         "own": load_profile(written(tmp_path, yaml.safe_dump({"promises": [], "cluster": {"namespace": "own"}})))
     }
-    (own,) = subjects_of(str(tmp_path / "features/queue/jobs.feature"), profiles)
-    (shipped,) = subjects_of(str(shipped_dir() / "features/queue/lost_servers.feature"), profiles)
-    assert (own.profile, own.missing, bool(shipped.missing)) == ("own", "", True)
+    (own,) = targets_of_file(str(tmp_path / "features/queue/jobs.feature"), profiles)
+    (shipped,) = targets_of_file(str(shipped_dir() / "features/queue/lost_servers.feature"), profiles)
+    assert (own.profile, own.skip_reason, bool(shipped.skip_reason)) == ("own", "", True)

@@ -16,17 +16,17 @@ from holdfast.stores.redis.rules import detect_eviction, detect_slow_failover
 from support.tests.discovery import arrangements
 from support.tests.discovery.controllers import manifests
 from support.tests.discovery.test_risks import risks, server
-from support.tests.discovery.trial import Trial
+from support.tests.discovery.trial import DiscoveryRun
 from support.tests.patience import HUNG_S
-from support.tests.stores.lab import until
-from support.tests.stores.postgres_lab import Members, namespace
+from support.tests.stores.lab import wait_until
+from support.tests.stores.postgres_lab import PostgresServers, namespace
 from support.tests.stores.redis_lab import running
 
 MARK = "(inferred from the manifests, not measured)"
 
 
 def test_asynchronous_replicas_are_a_guess_unless_the_setting_was_read(tmp_path: Path) -> None:
-    assert f"lost in a failover {MARK}" in Trial(manifests("postgres-repmgr-pgpool"), tmp_path).told
+    assert f"lost in a failover {MARK}" in DiscoveryRun(manifests("postgres-repmgr-pgpool"), tmp_path).output
     (read,) = (risk for risk in risks(arrangements.under_patroni(synchronous_mode=False)) if "asynchronous" in risk)
     assert MARK not in read
 
@@ -39,14 +39,14 @@ def test_asynchronous_replicas_are_a_guess_unless_the_setting_was_read(tmp_path:
     ],
 )
 def test_a_redis_setting_that_a_script_chooses_is_a_guess(script: str, guessed: bool) -> None:
-    api = arrangements.watched_redis(more=arrangements.QUICK)
+    api = arrangements.redis_with_sentinels(more=arrangements.QUICK)
     server(api, "statefulsets", "sessions").update(command=["sh", "-c", script])
     (risk,) = (risk for risk in risks(api) if risk.endswith("[redis-no-aof]"))
     assert (MARK in risk) == guessed
 
 
-def test_only_a_setting_that_was_read_fails_a_check(members: Members, tmp_path: Path) -> None:
-    database: Any = members.within(namespace(), tmp_path).installation.database
+def test_only_a_setting_that_was_read_fails_a_check(members: PostgresServers, tmp_path: Path) -> None:
+    database: Any = members.scenario_in(namespace(), tmp_path).installation.database
     database.declared = [rules.UNLOGGED.found("read"), as_guess(rules.UNLOGGED.found("guessed"))]
     assert database.findings(Deadline(HUNG_S), Stops.PRIMARY) == ["read"]
 
@@ -57,7 +57,7 @@ def test_live_redis_settings_replace_guesses(tmp_path: Path, maxmemory: str, dow
     settings = f"maxmemory {maxmemory}\nmaxmemory-policy allkeys-lru"
     with running(tmp_path, settings, f"sentinel down-after-milliseconds mymaster {down_after_s}000") as servers:
         cache = servers.scenario().installation.cache
-        until(cache.leading_pod, "the master is known")
+        wait_until(cache.leading_pod, "the master is known")
         cache.declared = [as_guess(risk) for risk in detect_eviction("allkeys-lru", "$MAX") + detect_slow_failover(30)]
         expected = detect_eviction("allkeys-lru", maxmemory) + detect_slow_failover(down_after_s)
         assert cache.findings(Deadline(HUNG_S), Stops.NOTHING) == expected

@@ -13,11 +13,19 @@ from kafka.record import MemoryRecordsBuilder
 from holdfast.base.errors import AccessDenied, Unknown
 from holdfast.base.waiting import Deadline
 from holdfast.stores.kafka import queries
-from holdfast.verdicts.ledger import compare
+from holdfast.verdicts.ledger import compare_writes
 from support.tests.explained import raises_explained
 from support.tests.observer.pod import output_in_pod
-from support.tests.stores.kafka_lab import OPEN, asked, end, node, reader, roles, stores
-from support.tests.stores.lab import PASSWORD, address, certificate, until
+from support.tests.stores.kafka_lab import (
+    OPEN,
+    admin_request,
+    role_settings,
+    run_clean_ups,
+    running_node,
+    start_test_consumer,
+    store_factory,
+)
+from support.tests.stores.lab import PASSWORD, address, certificate, wait_until
 
 pytestmark = pytest.mark.stores
 
@@ -51,7 +59,7 @@ def broker(pem):
     folder, file, _ = pem
     security = "org.apache.kafka.common.security"
     users = " ".join(f'user_{user}="{PASSWORD}"' for user in ACLS)
-    settings = roles(NODE, "broker,controller", NODE, SASL=SASL, TLS=TLS, LOCAL=LOCAL) | {
+    settings = role_settings(NODE, "broker,controller", NODE, SASL=SASL, TLS=TLS, LOCAL=LOCAL) | {
         "listener.name.sasl.plain.connections.max.reauth.ms": SESSION_S * 1000,
         "sasl.enabled.mechanisms": "PLAIN,SCRAM-SHA-512",
         "listener.name.sasl.plain.sasl.jaas.config": f"{security}.plain.PlainLoginModule required {users};",
@@ -69,34 +77,36 @@ def broker(pem):
         "ssl.truststore.location": folder / "ca.pem",
     }
     settings["advertised.listeners"] = settings["listeners"].replace(f"LOCAL://{address(NODE)}", "LOCAL://localhost")
-    with node(folder, NODE, settings, "--add-scram", f"SCRAM-SHA-512=[name=app,password={PASSWORD}]"):
-        until(lambda: asked(NODE, metadata.MetadataRequest[9](topics=[])).brokers, "the broker is up")
+    with running_node(folder, NODE, settings, "--add-scram", f"SCRAM-SHA-512=[name=app,password={PASSWORD}]"):
+        wait_until(lambda: admin_request(NODE, metadata.MetadataRequest[9](topics=[])).brokers, "the broker is up")
         create("orders", "holdfast-events")
         rules = [
             (*rule[:3], f"User:{user}", "*", rule[3], ALLOW) for user, user_rules in ACLS.items() for rule in user_rules
         ]
-        asked(NODE, admin.CreateAclsRequest[2](creations=rules))
+        admin_request(NODE, admin.CreateAclsRequest[2](creations=rules))
         yield
 
 
 @pytest.fixture
 def store(broker, tmp_path):
-    with stores(tmp_path, [NODE]) as factory:
+    with store_factory(tmp_path, [NODE]) as factory:
         yield factory
-    until(lambda: topics() - {"__consumer_offsets"} == {"orders", "holdfast-events"}, "only the team's topics are left")
+    wait_until(
+        lambda: topics() - {"__consumer_offsets"} == {"orders", "holdfast-events"}, "only the team's topics are left"
+    )
 
 
 def create(*names):
-    asked(NODE, admin.CreateTopicsRequest[5](topics=[(name, 2, 1, [], []) for name in names]))
-    until(lambda: topics() >= set(names), "the topics are there")
+    admin_request(NODE, admin.CreateTopicsRequest[5](topics=[(name, 2, 1, [], []) for name in names]))
+    wait_until(lambda: topics() >= set(names), "the topics are there")
 
 
 def topics():
-    return {topic.name for topic in asked(NODE, metadata.MetadataRequest[9](topics=None)).topics}
+    return {topic.name for topic in admin_request(NODE, metadata.MetadataRequest[9](topics=None)).topics}
 
 
 def groups():
-    return {group.group_id for group in asked(NODE, admin.ListGroupsRequest[2]()).groups}
+    return {group.group_id for group in admin_request(NODE, admin.ListGroupsRequest[2]()).groups}
 
 
 def test_queries_consumers_and_late_writes_create_no_topic(store):
@@ -108,10 +118,10 @@ def test_queries_consumers_and_late_writes_create_no_topic(store):
     assert kafka.data_folders(kafka.leading_pod())[0].endswith(f"data-{NODE}")
     traffic = kafka.write()
     sent = traffic.run.next_ok()
-    run = reader(kafka, traffic)
+    run = start_test_consumer(kafka, traffic)
     assert [event[4] for event in run.next_ok().consumed] == [sent.position]
-    end(kafka)
-    until(lambda: not traffic.run.attempt().ok, "the topic is gone")
+    run_clean_ups(kafka)
+    wait_until(lambda: not traffic.run.attempt().ok, "the topic is gone")
     assert [traffic.run.attempt().outcome, run.attempt().outcome] == ["fail", "fail"]
     assert topics() == {"orders", "holdfast-events"}
 
@@ -131,7 +141,7 @@ def test_an_account_with_a_prefix_writes_in_order_and_reads_back(store, mechanis
         ((attempt.probe, attempt.seq), attempt.checksum) for attempt in sent
     ]
     assert "kafka-not-visible" in [finding.rule.code for finding in kafka.other_risks()]
-    end(kafka)
+    run_clean_ups(kafka)
 
 
 def test_a_deleted_topic_counts_as_the_loss_of_all_its_messages(store):
@@ -139,33 +149,35 @@ def test_a_deleted_topic_counts_as_the_loss_of_all_its_messages(store):
     traffic = kafka.write()
     sent = [traffic.run.next_ok(), *traffic.run.overlapping(4)]
     assert not kafka._is_test_topic_gone()
-    asked(NODE, admin.DeleteTopicsRequest[5](topic_names=[kafka._test_topic], timeout_ms=30_000))
-    until(lambda: not traffic.run.attempt().ok, "the topic is gone")
+    admin_request(NODE, admin.DeleteTopicsRequest[5](topic_names=[kafka._test_topic], timeout_ms=30_000))
+    wait_until(lambda: not traffic.run.attempt().ok, "the topic is gone")
     kafka.await_return(None)  # at once, though the store is not complete
     assert kafka.unsettled(Deadline(1))
-    verdict = compare(sent, kafka.read_places(traffic)[0].read(), "the topic", sent[-1].end)
+    verdict = compare_writes(sent, kafka.read_places(traffic)[0].read(), "the topic", sent[-1].end)
     assert len(verdict.lost) == len(sent)
     traffic.running_probes.final_journal = SimpleNamespace(attempts=traffic.run.attempts)
     assert kafka.why_lost([verdict]) == ["the test topic no longer exists on any broker"]
-    end(kafka)
+    run_clean_ups(kafka)
 
 
 @pytest.mark.parametrize(("user", "commits"), [("app", True), ("watcher", False)])
 def test_the_consumer_commits_in_its_own_group_if_the_acls_allow(store, user, commits):
     def team_commits():
-        asked(NODE, metadata.FindCoordinatorRequest[2](key="shop.billing"))
-        asked(NODE, consumer.OffsetCommitRequest[7](group_id="shop.billing", topics=[("orders", [(0, 0, -1, "")])]))
+        admin_request(NODE, metadata.FindCoordinatorRequest[2](key="shop.billing"))
+        admin_request(
+            NODE, consumer.OffsetCommitRequest[7](group_id="shop.billing", topics=[("orders", [(0, 0, -1, "")])])
+        )
         return groups()
 
-    until(team_commits, "the team has a group")
+    wait_until(team_commits, "the team has a group")
     kafka = store(**APP | {"user": user})
     traffic = kafka.write()
     traffic.run.next_ok()
     assert kafka._choose_consumer_group()[1] == commits, "the leader coordinates it"
-    run = reader(kafka, traffic)
+    run = start_test_consumer(kafka, traffic)
     assert (len(run.next_ok().consumed), len(run.next_ok().consumed)) == (1, 0)
     assert [name.startswith("shop.holdfast-") for name in groups() - {"shop.billing"}] == [True] * commits
-    end(kafka)
+    run_clean_ups(kafka)
     assert groups() == {"shop.billing"}
 
 
@@ -174,9 +186,9 @@ def test_the_producer_uses_the_weak_acks_of_the_profile(store, acks, position, c
     kafka = store(topics=["orders"], acks=acks)
     traffic = kafka.write()
     assert traffic.run.next_ok().position == position
-    until(lambda: len(list(kafka.read_places(traffic)[0].read())) == 1, "the message is stored")
+    wait_until(lambda: len(list(kafka.read_places(traffic)[0].read())) == 1, "the message is stored")
     assert [finding.rule.code for finding in kafka.risks(Deadline(1))] == ["kafka-unflushed", *codes]
-    end(kafka)
+    run_clean_ups(kafka)
 
 
 def test_a_client_certificate_signs_in(store, pem):
@@ -222,14 +234,14 @@ def test_a_connection_is_renewed_before_its_session_ends(store, monkeypatch):
     monkeypatch.setattr(queries, "time", SimpleNamespace(monotonic=lambda: later))
     assert run.attempt().ok
     assert connection._streams is not before
-    end(kafka)
+    run_clean_ups(kafka)
 
 
 def test_brokers_that_advertise_addresses_need_a_service(store):
     kafka = store(service="")
     with raises_explained(Unknown, remedy="Set `service`"):
         kafka.write()
-    end(kafka)
+    run_clean_ups(kafka)
 
 
 def test_only_the_topic_of_a_killed_run_is_removed(store):
@@ -244,14 +256,14 @@ def test_only_the_topic_of_a_killed_run_is_removed(store):
 def test_the_first_record_distinguishes_a_test_topic_from_an_application_topic(store):
     ours, theirs = "holdfast-killed-abcdef.replica", "holdfast-orders-202612.replica"
     settings = [("cleanup.policy", "delete"), ("compression.type", "producer")]
-    asked(NODE, admin.CreateTopicsRequest[5](topics=[(name, 1, 1, [], settings) for name in (ours, theirs)]))
-    until(lambda: produce(ours, b"lg:killed-abcdef:direct:000000:0a1b2c3d"), "holdfast's record is stored")
-    until(lambda: produce(theirs, b"an order"), "the team's record is stored")
+    admin_request(NODE, admin.CreateTopicsRequest[5](topics=[(name, 1, 1, [], settings) for name in (ours, theirs)]))
+    wait_until(lambda: produce(ours, b"lg:killed-abcdef:direct:000000:0a1b2c3d"), "holdfast's record is stored")
+    wait_until(lambda: produce(theirs, b"an order"), "the team's record is stored")
     kafka = store()
     kafka.system.left_data.ended_runs = ["orders"]
     assert kafka.remove_own_data() == f"the topics {ours}"
     assert theirs in topics()
-    asked(NODE, admin.DeleteTopicsRequest[5](topic_names=[theirs], timeout_ms=60_000))
+    admin_request(NODE, admin.DeleteTopicsRequest[5](topic_names=[theirs], timeout_ms=60_000))
 
 
 def produce(topic, value):
@@ -261,7 +273,7 @@ def produce(topic, value):
     request = producer.ProduceRequest[8](
         acks=1, timeout_ms=60_000, topic_data=[(topic, [(0, bytes(records.buffer()))])]
     )
-    return not asked(NODE, request).responses[0].partition_responses[0].error_code
+    return not admin_request(NODE, request).responses[0].partition_responses[0].error_code
 
 
 def test_the_client_works_with_only_the_files_of_the_observer_pod(store, tmp_path):

@@ -10,10 +10,16 @@ from kafka.protocol import admin, metadata
 from holdfast.base.errors import AccessDenied, Unknown
 from holdfast.base.waiting import Deadline
 from holdfast.stores.kafka import queries
-from holdfast.verdicts.ledger import compare
+from holdfast.verdicts.ledger import compare_writes
 from support.tests.explained import raises_explained
-from support.tests.stores.kafka_lab import asked, node, reader, roles, stores
-from support.tests.stores.lab import address, until
+from support.tests.stores.kafka_lab import (
+    admin_request,
+    role_settings,
+    running_node,
+    start_test_consumer,
+    store_factory,
+)
+from support.tests.stores.lab import address, wait_until
 
 pytestmark = pytest.mark.stores
 
@@ -24,30 +30,34 @@ CONTROLLER, FIRST, SECOND = 30, 31, 32
 def nodes(tmp_path_factory):
     folder = tmp_path_factory.mktemp("kafka")
     with ExitStack() as stack:
-        settings = {CONTROLLER: roles(CONTROLLER, "controller", CONTROLLER) | {"delete.topic.enable": "false"}}
-        settings |= {number: roles(number, "broker", CONTROLLER) for number in (FIRST, SECOND)}
+        settings = {CONTROLLER: role_settings(CONTROLLER, "controller", CONTROLLER) | {"delete.topic.enable": "false"}}
+        settings |= {number: role_settings(number, "broker", CONTROLLER) for number in (FIRST, SECOND)}
         processes = {
-            number: stack.enter_context(node(folder, number, properties)) for number, properties in settings.items()
+            number: stack.enter_context(running_node(folder, number, properties))
+            for number, properties in settings.items()
         }
         for number in (FIRST, SECOND):
-            until(lambda n=number: len(asked(n, metadata.MetadataRequest[9](topics=[])).brokers) == 2, "two brokers")
+            wait_until(
+                lambda n=number: len(admin_request(n, metadata.MetadataRequest[9](topics=[])).brokers) == 2,
+                "two brokers",
+            )
         unclean = [("unclean.leader.election.enable", "true"), ("min.insync.replicas", "1")]
-        asked(FIRST, admin.CreateTopicsRequest[5](topics=[("orders", -1, -1, [(0, [FIRST, SECOND])], unclean)]))
-        with stores(folder, [FIRST, SECOND]) as store:
-            until(lambda: not store().unsettled(Deadline(1)), "both are in sync")
+        admin_request(FIRST, admin.CreateTopicsRequest[5](topics=[("orders", -1, -1, [(0, [FIRST, SECOND])], unclean)]))
+        with store_factory(folder, [FIRST, SECOND]) as store:
+            wait_until(lambda: not store().unsettled(Deadline(1)), "both are in sync")
         yield processes
 
 
 @pytest.fixture
 def store(nodes, tmp_path):
-    with stores(tmp_path, [FIRST, SECOND]) as factory:
+    with store_factory(tmp_path, [FIRST, SECOND]) as factory:
         yield factory
 
 
 def test_no_topic_is_created_if_deletion_is_disabled(store):
     with raises_explained(AccessDenied, observation="TOPIC_DELETION_DISABLED", remedy=r"delete\.topic\.enable"):
         store().write()
-    assert [topic.name for topic in asked(FIRST, metadata.MetadataRequest[9](topics=None)).topics] == ["orders"]
+    assert [topic.name for topic in admin_request(FIRST, metadata.MetadataRequest[9](topics=None)).topics] == ["orders"]
 
 
 @pytest.mark.parametrize(
@@ -59,7 +69,7 @@ def test_no_topic_is_created_if_deletion_is_disabled(store):
     ids=["a controller among the brokers", "a broker left out"],
 )
 def test_a_profile_that_does_not_match_the_brokers_is_reported(nodes, tmp_path, numbers, headline, remedy):
-    with stores(tmp_path, numbers) as store, raises_explained(Unknown, headline=headline, remedy=remedy):
+    with store_factory(tmp_path, numbers) as store, raises_explained(Unknown, headline=headline, remedy=remedy):
         store().try_out()
 
 
@@ -82,8 +92,8 @@ def test_unreplicated_messages_are_lost_with_the_leader_and_the_cause_is_reporte
     ]
     assert "the quorum has only 1" in kafka.why_down()[0]
     traffic = kafka.write()
-    consumer, leader, replicated = reader(kafka, traffic), kafka.leading_pod(), traffic.run.next_ok()
-    until(lambda: consumer.attempt().consumed, "the first message is on both brokers")
+    consumer, leader, replicated = start_test_consumer(kafka, traffic), kafka.leading_pod(), traffic.run.next_ok()
+    wait_until(lambda: consumer.attempt().consumed, "the first message is on both brokers")
     kafka.write_beside(traffic, leader)
     pinned_producer = traffic.running_probes.extra_runs.pop()
 
@@ -100,8 +110,8 @@ def test_unreplicated_messages_are_lost_with_the_leader_and_the_cause_is_reporte
     assert "orders-0: broker 31 is not in sync" in store(topics=[kafka._test_topic]).unsettled(Deadline(1)), (
         "though not named"
     )
-    until(lambda: after.position in [event[4] for event in consumer.attempt().consumed], "the reader goes on")
-    verdict = compare(traffic.run.attempts(), kafka.read_places(traffic)[0].read(), "the topic", after.start)
+    wait_until(lambda: after.position in [event[4] for event in consumer.attempt().consumed], "the reader goes on")
+    verdict = compare_writes(traffic.run.attempts(), kafka.read_places(traffic)[0].read(), "the topic", after.start)
     assert f"direct-{unreplicated[-1].seq:06d}" in verdict.lost
     assert not verdict.phantom
     traffic.running_probes.final_journal = SimpleNamespace(attempts=traffic.run.attempts)

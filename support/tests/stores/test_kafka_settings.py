@@ -9,11 +9,11 @@ from pydantic import ValidationError
 
 from holdfast.stores.kafka import probe, queries, rules
 from holdfast.stores.kafka.section import KafkaSection
-from holdfast.stores.kafka.settings import MIN_ISR, OFFSETS, UNCLEAN, Settings, Topic
-from holdfast.stores.kafka.view import View, pod_behind
+from holdfast.stores.kafka.settings import MIN_ISR, OFFSETS, UNCLEAN, KafkaSettings, Topic
+from holdfast.stores.kafka.view import KafkaView, pod_for_advertised_host
 from support.tests.profiles.test_settings import written
-from support.tests.stores.lab import SPACE, Namespace
-from support.tests.stores.test_one_database import over
+from support.tests.stores.lab import STORES_NAMESPACE, FakeStoreCluster
+from support.tests.stores.test_one_database import build_world
 
 PODS = [SimpleNamespace(name=f"kafka-{number}", ip=f"10.0.0.{number}") for number in range(3)]
 NEVER = str(2**63 - 1)
@@ -34,7 +34,7 @@ def settings(*topics, **changes):
         "victim": 2,
         "voters": [0, 1, 2],
     }
-    return Settings(topics or [topic()], **safe | changes)
+    return KafkaSettings(topics or [topic()], **safe | changes)
 
 
 @pytest.mark.parametrize(
@@ -79,8 +79,8 @@ def test_each_unsafe_setting_is_one_finding(kafka_settings, codes):
 )
 def test_the_test_topic_copies_the_weakest_settings_and_is_led_by_the_controller(topics, replicas, copied):
     kafka_settings = settings(*topics)
-    assert kafka_settings.own_replicas() == replicas
-    assert tuple(kafka_settings.own_configs()[key] for key in (MIN_ISR, UNCLEAN, "flush.messages")) == copied
+    assert kafka_settings.replicas_for_test_topic() == replicas
+    assert tuple(kafka_settings.configs_for_test_topic()[key] for key in (MIN_ISR, UNCLEAN, "flush.messages")) == copied
 
 
 @pytest.mark.parametrize(
@@ -88,7 +88,7 @@ def test_the_test_topic_copies_the_weakest_settings_and_is_led_by_the_controller
     [("10.0.0.1", "kafka-1"), ("kafka-2.kafka-headless.shop.svc", "kafka-2"), ("kafka", None), ("example.org", None)],
 )
 def test_an_advertised_address_names_one_pod_or_none(host, pod):
-    assert getattr(pod_behind(host, PODS), "name", None) == pod
+    assert getattr(pod_for_advertised_host(host, PODS), "name", None) == pod
 
 
 def broker_metadata(*leaders, epoch=1, isr=(0, 1, 2), brokers=(0, 1, 2)):
@@ -99,7 +99,9 @@ def broker_metadata(*leaders, epoch=1, isr=(0, 1, 2), brokers=(0, 1, 2)):
 def leaderships(*answers):
     names = [pod.name for pod in PODS]
     silent = {name: f"{name} is silent" for name in names[len(answers) :]}
-    return View(PODS, dict(zip(names, answers, strict=False)), silent, dict(enumerate(names))).leaderships(["orders"])
+    return KafkaView(PODS, dict(zip(names, answers, strict=False)), silent, dict(enumerate(names))).leaderships(
+        ["orders"]
+    )
 
 
 def test_one_partition_is_sampled_for_each_leader():
@@ -132,9 +134,9 @@ def test_a_partition_without_a_responding_leader_is_disputed(answers, dispute):
 @pytest.mark.parametrize(
     ("error", "outcome"),
     [
-        (queries.Refused(19), "fail"),
-        (queries.Refused(20), "info"),
-        (queries.Refused(6), "info"),
+        (queries.BrokerError(19), "fail"),
+        (queries.BrokerError(20), "info"),
+        (queries.BrokerError(6), "info"),
         (TimeoutError(), "info"),
     ],
     ids=["too few replicas", "too few after the append", "no longer the leader", "no answer"],
@@ -176,10 +178,10 @@ def result_of_failed_write(error, throttled_s=0):
         raise error
 
     async def to_leader():
-        connection = queries.Line({}, "", 0)
-        connection.ask = ask
+        connection = queries.BrokerConnection({}, "", 0)
+        connection.send_request = ask
         connection.throttled_s = throttled_s
-        return connection, probe.Leader(0, "", 0)
+        return connection, probe.PartitionLeader(0, "", 0)
 
     spec = {"login": {}, "topic": "t", "key": "t-0", "suffixes": {}, "port": 0, "brokers": [], "acks": "all"}
     producer = probe.PROBE({"name": "direct", "rate": 20, "ledger": "l", **spec})
@@ -206,24 +208,28 @@ def test_a_wrong_entry_is_refused(keys, message):
 
 
 def test_node_pools_are_brokers_or_controllers(tmp_path):
-    cluster = Namespace()
+    cluster = FakeStoreCluster()
     for pool in ("shop-a", "shop-b", "shop-controller"):
-        cluster.run(pool)
-    for body in cluster.list("pods", SPACE):
+        cluster.add_statefulset(pool)
+    for body in cluster.list("pods", STORES_NAMESPACE):
         name = body["metadata"]["name"]
-        cluster.objects["pods", SPACE, name]["metadata"]["ownerReferences"][0]["kind"] = "StrimziPodSet"
-        cluster.objects["pods", SPACE, name]["metadata"]["creationTimestamp"] = "2026-01-01T00:00:00Z"
+        cluster.objects["pods", STORES_NAMESPACE, name]["metadata"]["ownerReferences"][0]["kind"] = "StrimziPodSet"
+        cluster.objects["pods", STORES_NAMESPACE, name]["metadata"]["creationTimestamp"] = "2026-01-01T00:00:00Z"
     controllers = {"owner": "StrimziPodSet/shop-controller", "replicas": 3}
     entry = {"owner": "StrimziPodSet/shop-a,shop-b", "replicas": 4, "controllers": controllers}
-    profile = {"promises": ["queue"], "cluster": {"namespace": SPACE}, "kafka": {"events": entry}}
+    profile = {"promises": ["queue"], "cluster": {"namespace": STORES_NAMESPACE}, "kafka": {"events": entry}}
     profile["observer"] = {"image": "holdfast/observer:1"}
-    system = over(cluster, None, written(tmp_path, yaml.safe_dump(profile))).installation
+    system = build_world(cluster, None, written(tmp_path, yaml.safe_dump(profile))).installation
     assert [pod.name for pod in system.store("queue").pods()] == ["shop-a-0", "shop-a-1", "shop-b-0", "shop-b-1"]
     (complaint,) = (text for state in system.parts.states() for text in state.complaints())
     assert complaint.endswith("shop-controller has 2 of 3 replicas")
 
     kafka = system.store("queue")
     kafka.data_folders = lambda _: ["/data"]
-    assert kafka.not_persistent() == []
-    cluster.objects["pods", SPACE, "shop-controller-1"]["spec"]["volumes"] = [{"name": "data", "emptyDir": {}}]
-    assert kafka.not_persistent() == ["the controllers' metadata is not on a persistent volume: shop-controller-1"]
+    assert kafka.ephemeral_data_risks() == []
+    cluster.objects["pods", STORES_NAMESPACE, "shop-controller-1"]["spec"]["volumes"] = [
+        {"name": "data", "emptyDir": {}}
+    ]
+    assert kafka.ephemeral_data_risks() == [
+        "the controllers' metadata is not on a persistent volume: shop-controller-1"
+    ]

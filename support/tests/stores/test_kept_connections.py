@@ -10,9 +10,9 @@ from typing import Any
 import pytest
 
 from support.tests.marks import marks_tests
-from support.tests.stores.lab import ADDRESSES, until
-from support.tests.stores.postgres_lab import Members, writing
-from support.tests.stores.redis_lab import Servers
+from support.tests.stores.lab import ADDRESSES, wait_until
+from support.tests.stores.postgres_lab import PostgresServers, writing
+from support.tests.stores.redis_lab import LocalRedis
 
 Write = Callable[[], Awaitable[str]]
 
@@ -34,41 +34,43 @@ def play(run: Any, story: Callable[[Write], Awaitable[None]]) -> None:
 
 
 @pytest.fixture
-def traffic(members: Members, tmp_path: Path) -> Iterator[Any]:
+def traffic(members: PostgresServers, tmp_path: Path) -> Iterator[Any]:
     database = members.scenario(tmp_path).installation.database
     with writing(database) as made:
         database.write_beside(made, database.leading_pod())
         try:
             yield made
         finally:
-            members.do("ALTER ROLE holdfast LOGIN")
+            members.execute("ALTER ROLE holdfast LOGIN")
 
 
 SESSIONS = "FROM pg_stat_activity WHERE usename = 'holdfast'"
 
 
-def test_the_postgres_probe_keeps_writing_when_new_connections_are_rejected(members: Members, traffic: Any) -> None:
+def test_the_postgres_probe_keeps_writing_when_new_connections_are_rejected(
+    members: PostgresServers, traffic: Any
+) -> None:
     async def beside(write: Write) -> None:
         assert await write() == "ok"
-        members.do("ALTER ROLE holdfast NOLOGIN")
+        members.execute("ALTER ROLE holdfast NOLOGIN")
         await asyncio.sleep(0.6)  # longer than any other writer keeps one
         assert [await write() for _ in range(3)] == ["ok"] * 3
-        members.do("ALTER ROLE holdfast LOGIN")
+        members.execute("ALTER ROLE holdfast LOGIN")
 
     async def usual(write: Write) -> None:
         assert await write() == "ok"
-        members.do("ALTER ROLE holdfast NOLOGIN")
+        members.execute("ALTER ROLE holdfast NOLOGIN")
         assert await write() == "fail"
 
     play(traffic.running_probes.extra_runs[-1], beside)
     play(traffic.run, usual)
-    until(lambda: members.do(f"SELECT count(*) {SESSIONS}") == 0, "the kept connection is closed")
+    wait_until(lambda: members.execute(f"SELECT count(*) {SESSIONS}") == 0, "the kept connection is closed")
 
 
-def test_a_connection_that_postgres_has_ended_is_replaced(members: Members, traffic: Any) -> None:
+def test_a_connection_that_postgres_has_ended_is_replaced(members: PostgresServers, traffic: Any) -> None:
     async def story(write: Write) -> None:
         assert await write() == "ok"
-        members.do(f"SELECT count(pg_terminate_backend(pid, 30000)) {SESSIONS}")
+        members.execute(f"SELECT count(pg_terminate_backend(pid, 30000)) {SESSIONS}")
         assert [await write() for _ in range(2)] == ["info", "ok"]
 
     play(traffic.running_probes.extra_runs[-1], story)
@@ -76,9 +78,9 @@ def test_a_connection_that_postgres_has_ended_is_replaced(members: Members, traf
 
 @pytest.fixture
 @marks_tests("servers")
-def cache(servers: Servers) -> Any:
-    servers.replicate()
-    servers.watch()
+def cache(servers: LocalRedis) -> Any:
+    servers.start_replicated()
+    servers.start_sentinels()
     return servers.scenario().installation.cache
 
 
@@ -89,12 +91,12 @@ def beside(cache: Any) -> Any:
 
 
 def test_the_redis_probe_writes_on_one_connection_until_the_master_requires_a_replica(
-    servers: Servers, cache: Any
+    servers: LocalRedis, cache: Any
 ) -> None:
     run, master = beside(cache), ADDRESSES[0]
 
     async def do(*words: str) -> Any:
-        return await asyncio.to_thread(servers.do, master, *words)
+        return await asyncio.to_thread(servers.execute, master, *words)
 
     async def writers() -> list[str]:
         return [line.split()[0] for line in (await do("CLIENT", "LIST")).splitlines() if " cmd=client|info " in line]
@@ -113,7 +115,7 @@ def test_the_redis_probe_writes_on_one_connection_until_the_master_requires_a_re
     play(run, story)
 
 
-def test_the_cause_names_the_settings_of_the_master(servers: Servers, cache: Any) -> None:
-    servers.do(ADDRESSES[0], "CONFIG", "SET", "min-replicas-max-lag", "30")
-    (cause,) = cache.confirms_alone(cache.leading_pod())
+def test_the_cause_names_the_settings_of_the_master(servers: LocalRedis, cache: Any) -> None:
+    servers.execute(ADDRESSES[0], "CONFIG", "SET", "min-replicas-max-lag", "30")
+    (cause,) = cache.isolated_write_risks(cache.leading_pod())
     assert cause.endswith("without any replica (min-replicas-to-write 0, min-replicas-max-lag 30)")

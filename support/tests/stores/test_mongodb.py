@@ -9,12 +9,12 @@ from pydantic import ValidationError
 from holdfast.base.errors import AccessDenied
 from holdfast.scenario.platform.workloads import Pod
 from holdfast.stores.mongodb import rules
-from holdfast.stores.mongodb.asking import Members
+from holdfast.stores.mongodb.client import MongoMembers
 from holdfast.stores.mongodb.durability import Durability
-from holdfast.stores.mongodb.probe import result_of
+from holdfast.stores.mongodb.probe import classify_insert_reply
 from holdfast.stores.mongodb.section import MongoSection
-from holdfast.stores.mongodb.store import qualified
-from holdfast.stores.mongodb.view import Member, View
+from holdfast.stores.mongodb.store import qualify_host
+from holdfast.stores.mongodb.view import MongoMember, MongoView
 from support.tests.explained import raises_explained
 
 DATA, ARBITER = {}, {"arbiterOnly": True, "priority": 0}
@@ -115,7 +115,7 @@ def test_a_server_that_is_too_old_is_rejected_and_not_reported_as_down():
     pods = [replace(member("a").pod, ip="10.0.0.1")]
     workload = SimpleNamespace(name="orders", pods=lambda: pods, system=SimpleNamespace(observer=observer))
     with raises_explained(AccessDenied, remedy=r"4\.4 or later"):
-        Members(workload, section()).look()
+        MongoMembers(workload, section()).fetch_view()
 
 
 def test_a_majority_without_its_journal_is_a_risk_unless_the_application_asks_for_that():
@@ -137,7 +137,7 @@ def test_a_majority_without_its_journal_is_a_risk_unless_the_application_asks_fo
     ],
 )
 def test_only_a_clean_reply_is_ok_and_only_not_primary_is_a_definite_failure(reply, outcome):
-    assert result_of(reply, "mongo-0").outcome == outcome
+    assert classify_insert_reply(reply, "mongo-0").outcome == outcome
 
 
 @pytest.mark.parametrize(
@@ -152,7 +152,7 @@ def test_only_a_clean_reply_is_ok_and_only_not_primary_is_a_definite_failure(rep
     ],
 )
 def test_a_short_name_gets_its_namespace(host, reached):
-    assert qualified(host, ["mongo-0"], "shop") == reached
+    assert qualify_host(host, ["mongo-0"], "shop") == reached
 
 
 def member(name, *, leads=False, term=2, second=100, priority=1, source="a", primary="a"):
@@ -160,7 +160,7 @@ def member(name, *, leads=False, term=2, second=100, priority=1, source="a", pri
     hello = {"me": name, "isWritablePrimary": leads, "secondary": not leads, "primary": primary}
     hello["lastWrite"] = {"opTime": {"t": term, "ts": [second, 1]}}
     config = {"members": [{"host": name, "priority": priority, "votes": 1}], "settings": {"replicaSetId": "1"}}
-    return Member(pod, hello, {"term": 2, "syncSourceHost": "" if leads else source}, config)
+    return MongoMember(pod, hello, {"term": 2, "syncSourceHost": "" if leads else source}, config)
 
 
 @pytest.mark.parametrize(
@@ -175,10 +175,12 @@ def member(name, *, leads=False, term=2, second=100, priority=1, source="a", pri
     ],
 )
 def test_lag_priority_and_disputed_primaries_make_a_set_unhealthy(other, message):
-    state = View([member("a", leads=True), member("b", **other)], {}).leadership(2)
+    state = MongoView([member("a", leads=True), member("b", **other)], {}).leadership(2)
     assert [problem[: len(message)] for problem in (*state.disputes, *state.gaps)] == ([message] if message else [])
 
 
 def test_chained_replication_is_reported():
-    (finding,) = View([member("a", leads=True), member("b"), member("c", source="b")], {}).chains()
+    (finding,) = MongoView(
+        [member("a", leads=True), member("b"), member("c", source="b")], {}
+    ).chained_replication_findings()
     assert finding.startswith("c syncs from the secondary b")

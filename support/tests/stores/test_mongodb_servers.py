@@ -9,15 +9,15 @@ import pytest
 from holdfast.base.errors import AccessDenied, Skipped, Unknown
 from holdfast.base.waiting import Deadline
 from holdfast.observer.agent.probes import probe_from
-from holdfast.profiles.observer import Source
+from holdfast.profiles.observer import ObserverSection
 from holdfast.scenario.traffic import DIRECT
 from holdfast.stores.mongodb import rules
-from holdfast.verdicts.ledger import compare
+from holdfast.verdicts.ledger import compare_writes
 from support.tests.explained import raises_explained
 from support.tests.observer.test_bundle import observing
 from support.tests.patience import HUNG_S
-from support.tests.stores.lab import certificate, until
-from support.tests.stores.mongodb_lab import Patient, lab, settled
+from support.tests.stores.lab import certificate, wait_until
+from support.tests.stores.mongodb_lab import LongTimeoutObserver, await_healthy, lab
 
 pytestmark = pytest.mark.stores
 THREE, NOW = (0, 1, 2), Deadline(1)
@@ -36,7 +36,7 @@ def three(tmp_path_factory):
         servers.options = ["--replSet", "rs", *servers.key_file()]
         servers.start(THREE, *servers.options)
         servers.initiate_replica_set({number: {} for number in THREE}, users=True)
-        settled(servers.store(THREE, "modest"))
+        await_healthy(servers.store(THREE, "modest"))
         yield servers
 
 
@@ -107,13 +107,13 @@ def test_the_observer_follows_a_step_down_and_leaves_nothing(three, tmp_path, mo
     world, leader = three.world, store.leading_pod()
     with observing(tmp_path, monkeypatch, [store.system.profile]) as (observer, ways):
         ways.proxy = False  # the fake proxy forwards only JSON, which a journal is not
-        observer.ensure(Source(), 1)
+        observer.ensure(ObserverSection(), 1)
         monkeypatch.setattr(store.system.observer, "start", observer.start)
         traffic = store.write()
         traffic.run.wait_confirmed(3, DIRECT, HUNG_S)
         assert collections(three) == [f"holdfast_{traffic.ledger}"]
         store.switchover(leader, "mongo-2", awaited=True).inject(None)
-        until(
+        wait_until(
             lambda: "mongo-2" in {attempt.answered_by for attempt in traffic.attempts(DIRECT) if attempt.ok},
             "it follows",
         )
@@ -123,15 +123,15 @@ def test_the_observer_follows_a_step_down_and_leaves_nothing(three, tmp_path, mo
         dict.fromkeys((attempt.answered_by, int(attempt.timeline, 16)) for attempt in all_attempts if attempt.ok)
     )
     assert [name for name, _ in terms] == ["mongo-0", "mongo-2"]
-    assert terms[0][1] < terms[1][1] == settled(store).leadership(NOW).term
+    assert terms[0][1] < terms[1][1] == await_healthy(store).leadership(NOW).term
     for pod in store.caught_up_members(world):
-        assert compare(all_attempts, store.stored(pod, traffic), pod.name).clean
+        assert compare_writes(all_attempts, store.stored(pod, traffic), pod.name).clean
     assert not [cleanup for cleanup in world.clean_ups.run() if cleanup.error]
     assert collections(three, 2) == []
     for number in (0, 1):
         three.admin(number, {"replSetFreeze": 0})
     three.elect(0)
-    settled(store)
+    await_healthy(store)
 
 
 def test_a_step_down_is_skipped_if_the_account_lacks_the_privilege(three):
@@ -203,18 +203,18 @@ def test_a_w1_write_is_rolled_back_and_the_cause_is_reported(three):
     assert "mongo-0 does not respond" in " ".join(weak.unsettled(NOW))
     three.signal(0, SIGCONT)
     weak.system.observer.within = 20
-    assert [stored(weak, pod) for pod in settled(weak).caught_up_members(three.world)] == [[], [], []]
+    assert [stored(weak, pod) for pod in await_healthy(weak).caught_up_members(three.world)] == [[], [], []]
     rolled_back, setting = weak.why_lost([SimpleNamespace(lost=["direct-000000"])])
     assert (rolled_back, setting.rule) == ("confirmed writes were rolled back on mongo-0", rules.WEAK_CONCERN)
     three.elect(0)
-    settled(weak)
+    await_healthy(weak)
 
 
 def test_an_arbiter_has_no_users_and_no_data_and_leaves_no_safe_write_concern(mongo):
     mongo.start(THREE, "--replSet", "rs", *mongo.key_file())
     mongo.initiate_replica_set({0: {}, 1: {}, 2: {"arbiterOnly": True}}, users=True)
-    store = settled(mongo.store(THREE, "modest"))
-    assert (store.holding, [pod.name for pod in store.followers()]) == (2, ["mongo-1"])
+    store = await_healthy(mongo.store(THREE, "modest"))
+    assert (store.data_member_count, [pod.name for pod in store.followers()]) == (2, ["mongo-1"])
     assert (codes(store.risks(NOW)), store.why_down()) == ([rules.WEAK_CONCERN], [])
     mongo.admin(0, {"setDefaultRWConcern": 1, "defaultWriteConcern": {"w": "majority"}})
     store = mongo.store((0, 1), "modest")  # as where the arbiter is a workload of its own
@@ -230,10 +230,10 @@ def test_a_hidden_member_is_read_back_and_a_delayed_one_is_not(mongo):
     mongo.start(THREE, "--replSet", "rs")
     hidden = {"hidden": True, "priority": 0}
     mongo.initiate_replica_set({0: {}, 1: hidden, 2: {**hidden, "votes": 0, "secondaryDelaySecs": 3600}})
-    store = settled(mongo.store(THREE))
+    store = await_healthy(mongo.store(THREE))
     assert [result.outcome for result in attempts(store, 2)] == ["ok", "ok"]
     read = {pod.name: len(stored(store, pod)) for pod in store.caught_up_members(mongo.world)}
-    assert (read, store.holding) == ({"mongo-0": 2, "mongo-1": 2}, 2)
+    assert (read, store.data_member_count) == ({"mongo-0": 2, "mongo-1": 2}, 2)
     assert codes(store.why_down()) == [rules.NEEDS_EVERY_MEMBER, rules.NO_ELECTION]
     with pytest.raises(Skipped, match="none may take over"):
         store.switchover(store.leading_pod(), "", awaited=False)
@@ -253,19 +253,19 @@ def test_an_unrelated_server_is_neither_a_member_nor_written_to(mongo):
     with raises_explained(AccessDenied, observation="are standalone servers"):
         mongo.store((0, 1)).try_out()
     store = mongo.store([0])
-    assert store.members.unreached(mongo.host(0), store.look()) == []
+    assert store.members.check_writer_address(mongo.host(0), store.look()) == []
     with raises_explained(AccessDenied, observation="not one of this database's pods"):
-        store.members.unreached(mongo.host(1), store.look())
+        store.members.check_writer_address(mongo.host(1), store.look())
     mongo.signal(1, SIGKILL)
     store.system.observer.within = 5
-    assert "is unreachable" in store.members.unreached(mongo.host(1), store.look())[0]
+    assert "is unreachable" in store.members.check_writer_address(mongo.host(1), store.look())[0]
 
 
 def test_a_standalone_server_works_with_tls_and_a_client_certificate(mongo, tmp_path):
     pem = certificate(tmp_path)
     mongo.start([0], "--tlsMode", "requireTLS", "--tlsCertificateKeyFile", pem, "--tlsCAFile", pem)
     with raises_explained(AccessDenied, remedy="Set `tls`"):
-        mongo.store([0], observer=Patient(5)).try_out()
+        mongo.store([0], observer=LongTimeoutObserver(5)).try_out()
 
     def store(**entry):
         tls_store = mongo.store([0], tls={"certificate": "tls/pem", "key": "tls/pem"}, **entry)
@@ -292,11 +292,11 @@ def test_the_vote_of_a_deleted_arbiter_is_reported_until_it_is_removed(mongo):
     mongo.start((*THREE, 3), "--replSet", "rs")
     mongo.initiate_replica_set({0: {}, 1: {}, 2: {}, 3: {"arbiterOnly": True}})
     mongo.admin(0, {"setDefaultRWConcern": 1, "defaultWriteConcern": {"w": "majority"}})
-    store = settled(mongo.store(THREE))
+    store = await_healthy(mongo.store(THREE))
     assert rules.VOTER_WITHOUT_POD not in codes(store.other_risks())
 
     mongo.signal(3, SIGKILL)
-    until(lambda: rules.VOTER_WITHOUT_POD in codes(store.other_risks()), "the dead voter is reported")
+    wait_until(lambda: rules.VOTER_WITHOUT_POD in codes(store.other_risks()), "the dead voter is reported")
     assert store.other_risks()[0].startswith(f"{mongo.host(3)} has one of 4 votes")
 
     config = mongo.admin(0, {"replSetGetConfig": 1})["config"]
@@ -304,4 +304,4 @@ def test_the_vote_of_a_deleted_arbiter_is_reported_until_it_is_removed(mongo):
     mongo.admin(0, {"replSetReconfig": config})
     assert not {rules.VOTER_WITHOUT_POD, rules.NEEDS_EVERY_MEMBER} & set(codes(store.other_risks()))
     mongo.signal(2, SIGKILL)
-    until(lambda: attempts(store)[0].outcome == "ok", "a write is confirmed without one secondary")
+    wait_until(lambda: attempts(store)[0].outcome == "ok", "a write is confirmed without one secondary")

@@ -11,7 +11,7 @@ from cryptography.hazmat.primitives.serialization import Encoding, PublicFormat
 from pymysql import _auth
 
 from holdfast.stores.mysql import queries, rules
-from holdfast.stores.mysql.member import Member
+from holdfast.stores.mysql.member import MysqlMember
 from holdfast.stores.mysql.section import MysqlSection
 
 ENTRY = {"statefulset": "db", "service": "db", "replicas": 3, "account": {"secret": "db/password"}}
@@ -61,13 +61,16 @@ def test_an_entry_that_cannot_work_is_refused(keys: dict[str, Any], message: str
     ],
 )
 def test_privileges_are_read_from_the_grants(grants: list[str], lacking: list[str], overrides: list[str]) -> None:
-    member = Member("db-0", {}, grants, True, [], [])
-    assert (member.lacks("my_shop", ["CREATE", "DROP"]), member.overrides) == (lacking, overrides)
+    member = MysqlMember("db-0", {}, grants, True, [], [])
+    assert (member.missing_privileges("my_shop", ["CREATE", "DROP"]), member.read_only_bypass_privileges) == (
+        lacking,
+        overrides,
+    )
 
 
 def test_members_with_the_same_setting_are_one_finding() -> None:
     flush = "innodb_flush_log_at_trx_commit"
-    members = [Member(f"db-{number}", {flush: value}, [], True, [], []) for number, value in enumerate("0201")]
+    members = [MysqlMember(f"db-{number}", {flush: value}, [], True, [], []) for number, value in enumerate("0201")]
     findings = rules.merge_members(
         finding for member in members for finding in rules.detect_unflushed(member, "DB-104")
     )
@@ -80,7 +83,8 @@ def test_members_with_the_same_setting_are_one_finding() -> None:
 def test_a_primary_without_a_majority_is_not_online() -> None:
     group = [{"state": "ONLINE", "own": 1}, {"state": "UNREACHABLE", "own": 0}]
     members = [
-        Member("db-0", {}, [], True, [], [*group, {"state": state, "own": 0}]) for state in ("ONLINE", "UNREACHABLE")
+        MysqlMember("db-0", {}, [], True, [], [*group, {"state": state, "own": 0}])
+        for state in ("ONLINE", "UNREACHABLE")
     ]
     assert [member.group_state for member in members] == ["ONLINE", "without a majority"]
 

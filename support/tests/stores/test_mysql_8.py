@@ -14,8 +14,8 @@ from holdfast.base.errors import AccessDenied
 from support.tests.explained import raises_explained
 from support.tests.fakes.certificates import Issued, issue
 from support.tests.observer.pod import output_in_pod
-from support.tests.stores.lab import PASSWORD, free_port, until, write, wrong_with
-from support.tests.stores.mysql_lab import HOSTS, OWN, Servers, servers
+from support.tests.stores.lab import PASSWORD, free_port, leadership_problems, wait_until, write
+from support.tests.stores.mysql_lab import HOSTS, TEST_TABLE_GRANT, MysqlLab, servers
 from support.tests.stores.test_mysql_replication import OPERATED, codes, end
 
 pytestmark = pytest.mark.stores
@@ -27,12 +27,14 @@ def key_of(issued: Issued) -> str:
     return issued.key.private_bytes(Encoding.PEM, PrivateFormat.PKCS8, NoEncryption()).decode()
 
 
-def caught_up(lab: Servers) -> None:
-    until(lambda: lab.do("SELECT @@gtid_executed") == lab.do("SELECT @@gtid_executed", member=1), "it has caught up")
+def caught_up(lab: MysqlLab) -> None:
+    wait_until(
+        lambda: lab.do("SELECT @@gtid_executed") == lab.do("SELECT @@gtid_executed", member=1), "it has caught up"
+    )
 
 
 @pytest.fixture(scope="module")
-def lab() -> Iterator[Servers]:
+def lab() -> Iterator[MysqlLab]:
     """The first has TLS, and the second, its replica, has none."""
     with servers(2, mysql=True) as lab:
         authority = issue("provider")
@@ -45,7 +47,7 @@ def lab() -> Iterator[Servers]:
         lab.start(0, *both, f"--report-host={HOSTS[0]}", *(f"--ssl-{name}={lab.folder / name}" for name in files))
         lab.start(1, *both, f"--report-host={HOSTS[1]}", "--tls-version=", "--read-only")
         lab.account("copier", "REPLICATION SLAVE ON *.*")
-        lab.account("holdfast", OWN, _WATCH)
+        lab.account("holdfast", TEST_TABLE_GRANT, _WATCH)
         source = f"SOURCE_HOST = '{HOSTS[0]}', SOURCE_PORT = {lab.port}, SOURCE_AUTO_POSITION = 1"
         lab.do(f"CHANGE REPLICATION SOURCE TO {source}, {_LOGIN}, GET_SOURCE_PUBLIC_KEY = 1", "START REPLICA", member=1)
         caught_up(lab)
@@ -54,7 +56,7 @@ def lab() -> Iterator[Servers]:
 
 @pytest.mark.parametrize("member", [0, 1], ids=["TLS", "RSA"])
 def test_a_password_that_is_not_cached_is_sent_without_native_packages(
-    lab: Servers, tmp_path: Path, member: int
+    lab: MysqlLab, tmp_path: Path, member: int
 ) -> None:
     store = lab.store()
     lab.do("FLUSH LOCAL PRIVILEGES", member=member)  # empties the cache, as a restart does
@@ -65,7 +67,7 @@ def test_a_password_that_is_not_cached_is_sent_without_native_packages(
     assert output == str({"server": f"orders-{member}:{lab.port}", "primary": not member})
 
 
-def test_rows_are_replicated_and_semi_sync_settings_have_their_new_names(lab: Servers) -> None:
+def test_rows_are_replicated_and_semi_sync_settings_have_their_new_names(lab: MysqlLab) -> None:
     world = lab.scenario(**OPERATED)
     store: Any = world.installation.database
     assert "rpl_semi_sync_source_enabled = OFF" in store.risks(None)[0]
@@ -78,23 +80,23 @@ def test_rows_are_replicated_and_semi_sync_settings_have_their_new_names(lab: Se
     assert lab.leftovers() == []
 
 
-def test_a_role_that_bypasses_read_only_is_rejected(lab: Servers) -> None:
+def test_a_role_that_bypasses_read_only_is_rejected(lab: MysqlLab) -> None:
     lab.do("CREATE ROLE mighty", "GRANT CONNECTION_ADMIN, BACKUP_ADMIN ON *.* TO mighty")
-    lab.account("acting", OWN, "mighty")
+    lab.account("acting", TEST_TABLE_GRANT, "mighty")
     lab.do("SET DEFAULT ROLE mighty TO acting")
     with raises_explained(AccessDenied, observation="has CONNECTION_ADMIN"):
         lab.store({"user": "acting"}, external={"host": HOSTS[0], "port": lab.port}).try_out()
 
 
-def test_an_account_with_a_quota_is_refused(lab: Servers) -> None:
-    lab.account("metered", OWN)
+def test_an_account_with_a_quota_is_refused(lab: MysqlLab) -> None:
+    lab.account("metered", TEST_TABLE_GRANT)
     lab.do("ALTER USER metered WITH MAX_QUERIES_PER_HOUR 1000")
     with raises_explained(AccessDenied, observation="MAX_QUERIES_PER_HOUR 1000"):
         lab.store({"user": "metered"}, external={"host": HOSTS[0], "port": lab.port}).try_out()
 
 
-def test_client_and_server_certificates_are_verified(lab: Servers) -> None:
-    lab.account("certified", OWN)
+def test_client_and_server_certificates_are_verified(lab: MysqlLab) -> None:
+    lab.account("certified", TEST_TABLE_GRANT)
     lab.do("ALTER USER certified REQUIRE X509")
 
     def outside(**tls: str) -> Any:
@@ -108,7 +110,7 @@ def test_client_and_server_certificates_are_verified(lab: Servers) -> None:
         outside(authority="tls/other", **client_certificate).try_out()
 
 
-def test_the_primary_of_a_group_is_recognised(lab: Servers) -> None:
+def test_the_primary_of_a_group_is_recognised(lab: MysqlLab) -> None:
     """This must run last, because the servers remain a group."""
     grouped = {"failover_by": "Group Replication"}
     places = [f"'127.0.0.1:{free_port('127.0.0.1')}'" for _ in lab.hosts]  # it takes only an interface's own address
@@ -129,7 +131,7 @@ def test_the_primary_of_a_group_is_recognised(lab: Servers) -> None:
         lab.store(**grouped).try_out()
     lab.do("GRANT SELECT ON performance_schema.replication_group_members TO holdfast")
     caught_up(lab)
-    until(lambda: not wrong_with(lab.store(**grouped)), "both are online")
+    wait_until(lambda: not leadership_problems(lab.store(**grouped)), "both are online")
     with raises_explained(AccessDenied, remedy="Set `failover_by: Group Replication`"):
         lab.store().try_out()
     assert "bootstraps the group" in lab.store(failover_by="an operator").why_bootstrap_is_needed()
@@ -138,7 +140,7 @@ def test_the_primary_of_a_group_is_recognised(lab: Servers) -> None:
     traffic = store.write()
     assert (store.leading(), codes(store), write(traffic)) == ("orders-0", [], ("ok", "orders-0"))
     lab.do("STOP GROUP_REPLICATION")
-    until(lambda: store.leading() == "orders-1", "the other is elected")
-    assert (wrong_with(store), write(traffic)[0]) == (["orders-0 is OFFLINE in its group"], "fail")
+    wait_until(lambda: store.leading() == "orders-1", "the other is elected")
+    assert (leadership_problems(store), write(traffic)[0]) == (["orders-0 is OFFLINE in its group"], "fail")
     end(world)
     assert lab.leftovers(1) == []

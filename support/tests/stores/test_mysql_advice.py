@@ -6,8 +6,8 @@ import pytest
 
 from holdfast.base.waiting import Deadline
 from holdfast.stores.mysql import rules
-from support.tests.stores.lab import until
-from support.tests.stores.mysql_lab import OWN, servers
+from support.tests.stores.lab import wait_until
+from support.tests.stores.mysql_lab import TEST_TABLE_GRANT, servers
 
 pytestmark = pytest.mark.stores
 
@@ -16,7 +16,7 @@ pytestmark = pytest.mark.stores
 def lab():
     with servers(1) as started:
         started.start(0, "--log-bin=bin")
-        started.account("holdfast", OWN, "SLAVE MONITOR ON *.*")
+        started.account("holdfast", TEST_TABLE_GRANT, "SLAVE MONITOR ON *.*")
         yield started
 
 
@@ -38,10 +38,10 @@ def test_a_long_semi_sync_timeout_is_not_advised_because_it_blocks_a_new_primary
     waiting = "SELECT 1 FROM information_schema.PROCESSLIST WHERE STATE LIKE 'Waiting for semi-sync ACK%'"
     with (
         ThreadPoolExecutor() as threads,
-        lab.set(rpl_semi_sync_master_enabled=1, rpl_semi_sync_master_timeout=rules.FOR_GOOD_MS),
+        lab.set(rpl_semi_sync_master_enabled=1, rpl_semi_sync_master_timeout=rules.SAFE_SEMI_SYNC_TIMEOUT_MS),
     ):
         grant = threads.submit(lab.do, "GRANT REPLICATION SLAVE ON *.* TO holdfast")
-        until(lambda: lab.do(waiting), "the statement waits for a replica")
+        wait_until(lambda: lab.do(waiting), "the statement waits for a replica")
         assert not grant.done()
-    assert str(rules.FOR_GOOD_MS) not in rules.GIVES_UP.fix
-    assert "Galera" in rules.GIVES_UP.fix
+    assert str(rules.SAFE_SEMI_SYNC_TIMEOUT_MS) not in rules.SEMI_SYNC_FALLBACK.fix
+    assert "Galera" in rules.SEMI_SYNC_FALLBACK.fix

@@ -8,52 +8,52 @@ from typing import Any
 
 import pytest
 
-from holdfast.base.cleaning import raise_first
+from holdfast.base.cleaning import raise_cleanup_errors
 from holdfast.base.errors import AccessDenied, Refusal, Unknown
 from holdfast.base.ownership import NotOwned
 from holdfast.base.waiting import Deadline
-from holdfast.observer.agent.queries import ask
-from holdfast.stores.mysql import client, pods
+from holdfast.observer.agent.queries import run_query
+from holdfast.stores.mysql import client, in_cluster
 from support.tests.explained import raises_explained
 from support.tests.patience import HUNG_S
-from support.tests.stores.lab import PASSWORD, SPACE, until, write, wrong_with
-from support.tests.stores.mysql_lab import HOSTS, OWN, Servers, servers
+from support.tests.stores.lab import PASSWORD, STORES_NAMESPACE, leadership_problems, wait_until, write
+from support.tests.stores.mysql_lab import HOSTS, TEST_TABLE_GRANT, MysqlLab, servers
 
 pytestmark = pytest.mark.stores
 OPERATED = {"failover_by": "an operator"}
 _SAFE = {"rpl_semi_sync_master_enabled": 1, "rpl_semi_sync_master_timeout": 3_600_000}
 
 
-def follow(lab: Servers, member: int, source: int) -> None:
+def follow(lab: MysqlLab, member: int, source: int) -> None:
     """Make `member` a replica of `source`, on a named connection as mariadb-operator does."""
     login = f"MASTER_USER = 'copier', MASTER_PASSWORD = '{PASSWORD}', MASTER_USE_GTID = current_pos"
     change = f"CHANGE MASTER 'own' TO MASTER_HOST = '{HOSTS[source]}', MASTER_PORT = {lab.port}, {login}"
     lab.do("STOP ALL SLAVES", "SET GLOBAL read_only = ON", change, "START ALL SLAVES", member=member)
 
 
-def promote(lab: Servers, member: int) -> None:
+def promote(lab: MysqlLab, member: int) -> None:
     lab.do("STOP ALL SLAVES", "RESET SLAVE 'own' ALL", "SET GLOBAL read_only = OFF", member=member)
     for other in {0, 1, 2} - {member}:
         follow(lab, other, member)
-    lab.cluster.serve("orders", f"orders-{member}", port=lab.port)
+    lab.cluster.add_endpoints("orders", f"orders-{member}", port=lab.port)
 
 
 @pytest.fixture(scope="module")
-def trio() -> Iterator[Servers]:
+def trio() -> Iterator[MysqlLab]:
     with servers(3) as lab:
         for member in range(3):
             lab.start(
                 member, "--log-bin=bin", "--log-slave-updates", "--sync-binlog=1", "--rpl-semi-sync-slave-enabled"
             )
         lab.account("copier", "REPLICATION SLAVE ON *.*")
-        lab.account("holdfast", OWN, "SLAVE MONITOR ON *.*")
+        lab.account("holdfast", TEST_TABLE_GRANT, "SLAVE MONITOR ON *.*")
         lab.account("app", "ALL ON `my\\_shop`.*", "SLAVE MONITOR ON *.*")
-        lab.account("lister", OWN, "REFERENCES, SLAVE MONITOR ON *.*")
-        lab.account("blind", OWN)
+        lab.account("lister", TEST_TABLE_GRANT, "REFERENCES, SLAVE MONITOR ON *.*")
+        lab.account("blind", TEST_TABLE_GRANT)
         lab.account("admin", "ALL ON *.*")
         lab.account("careless", "CREATE, INSERT, SELECT ON holdfast.*", "SLAVE MONITOR ON *.*")
         for user, limit in (("metered", "MAX_CONNECTIONS_PER_HOUR 100"), ("narrow", "MAX_USER_CONNECTIONS 3")):
-            lab.account(user, OWN, "SLAVE MONITOR ON *.*")
+            lab.account(user, TEST_TABLE_GRANT, "SLAVE MONITOR ON *.*")
             lab.do(f"ALTER USER {user} WITH {limit}")
         lab.do("CREATE DATABASE my_shop")
         for member in (1, 2):
@@ -61,39 +61,39 @@ def trio() -> Iterator[Servers]:
         yield lab
 
 
-def caught_up(lab: Servers, source: int = 0) -> None:
+def caught_up(lab: MysqlLab, source: int = 0) -> None:
     def position(member: int) -> Any:
         return lab.do("SELECT @@gtid_current_pos", member=member)
 
-    until(lambda: all(position(member) == position(source) for member in range(3)), "all have caught up")
+    wait_until(lambda: all(position(member) == position(source) for member in range(3)), "all have caught up")
 
 
 @pytest.fixture
-def lab(trio: Servers) -> Iterator[Servers]:
+def lab(trio: MysqlLab) -> Iterator[MysqlLab]:
     """Each test leaves the replication running, and nothing of holdfast."""
     caught_up(trio)
     yield trio
-    trio.cluster.serve("orders", "orders-0", port=trio.port)
+    trio.cluster.add_endpoints("orders", "orders-0", port=trio.port)
     caught_up(trio)
     assert [trio.leftovers(member) for member in range(3)] == [[], [], []]
 
 
 def end(world: Any) -> None:
-    raise_first(world.clean_ups.run())
+    raise_cleanup_errors(world.clean_ups.run())
 
 
 def codes(store: Any) -> list[str]:
     return [finding.rule.code for finding in (*store.risks(Deadline(10)), *store.other_risks())]
 
 
-def test_health_checks_write_nothing(lab: Servers) -> None:
+def test_health_checks_write_nothing(lab: MysqlLab) -> None:
     store, before = lab.store(), lab.do("SELECT @@gtid_binlog_pos")
-    assert (store.try_out(), wrong_with(store), store.leading(), codes(store)) == ([], [], "orders-0", [])
+    assert (store.try_out(), leadership_problems(store), store.leading(), codes(store)) == ([], [], "orders-0", [])
     assert lab.do("SELECT @@gtid_binlog_pos") == before
 
 
 @pytest.mark.parametrize("account", [{}, {"user": "app", "database": "my_shop"}], ids=["own", "the application's"])
-def test_confirmed_rows_are_read_back_from_every_member(lab: Servers, account: dict[str, str]) -> None:
+def test_confirmed_rows_are_read_back_from_every_member(lab: MysqlLab, account: dict[str, str]) -> None:
     world = lab.scenario(account)
     store: Any = world.installation.database
     traffic = store.write()
@@ -130,7 +130,7 @@ def test_confirmed_rows_are_read_back_from_every_member(lab: Servers, account: d
     ],
 )
 def test_denied_access_is_reported_with_a_remedy(
-    lab: Servers, account: Any, entry: Any, observation: str, remedy: str
+    lab: MysqlLab, account: Any, entry: Any, observation: str, remedy: str
 ) -> None:
     for begin in ("try_out", "write"):
         with raises_explained(AccessDenied, observation=observation, remedy=remedy) as denial:
@@ -139,7 +139,7 @@ def test_denied_access_is_reported_with_a_remedy(
 
 
 @pytest.mark.parametrize("values", [{"sql_select_limit": 2}, {"sql_mode": "ORACLE,EMPTY_STRING_IS_NULL"}], ids=str)
-def test_the_servers_defaults_for_sessions_lose_no_row(lab: Servers, values: Any) -> None:
+def test_the_servers_defaults_for_sessions_lose_no_row(lab: MysqlLab, values: Any) -> None:
     world = lab.scenario()
     store: Any = world.installation.database
     with lab.set(**values):
@@ -149,7 +149,7 @@ def test_the_servers_defaults_for_sessions_lose_no_row(lab: Servers, values: Any
         end(world)
 
 
-def test_an_account_at_its_connection_limit_is_not_an_outage(lab: Servers) -> None:
+def test_an_account_at_its_connection_limit_is_not_an_outage(lab: MysqlLab) -> None:
     world = lab.scenario()
     traffic = world.installation.database.write()  # type: ignore[attr-defined]
     lab.do("ALTER USER holdfast WITH MAX_USER_CONNECTIONS -1")
@@ -163,36 +163,36 @@ def test_an_account_at_its_connection_limit_is_not_an_outage(lab: Servers) -> No
     end(world)
 
 
-def test_a_role_that_bypasses_read_only_is_rejected(lab: Servers) -> None:
+def test_a_role_that_bypasses_read_only_is_rejected(lab: MysqlLab) -> None:
     lab.do("CREATE ROLE mighty", "GRANT READ_ONLY ADMIN ON *.* TO mighty")
-    lab.account("acting", OWN, "mighty")
+    lab.account("acting", TEST_TABLE_GRANT, "mighty")
     lab.do("SET DEFAULT ROLE mighty FOR acting")
     caught_up(lab)
     with raises_explained(AccessDenied, observation="has READ_ONLY ADMIN"):
         lab.store({"user": "acting"}).try_out()
 
 
-def test_a_writable_replica_gets_no_row(lab: Servers) -> None:
+def test_a_writable_replica_gets_no_row(lab: MysqlLab) -> None:
     world = lab.scenario()
     store: Any = world.installation.database
     with lab.set(1, read_only=0):
         traffic = store.write()
-        lab.cluster.serve("orders", "orders-1", port=lab.port)
+        lab.cluster.add_endpoints("orders", "orders-1", port=lab.port)
         assert "the replica orders-1 responds through the Service orders" in store.try_out()[0]
         assert (store.leading(), codes(store)) == ("orders-0", ["mysql-writable-replica"])
         with raises_explained(AccessDenied, observation="replicates from another server"):
             lab.store({"user": "blind"}, external={"host": HOSTS[1], "port": lab.port}).write()
-        writer = store._table.writer("astray", 1, HOSTS[1], lab.port).spec()
+        writer = store._table.writer_spec("astray", 1, HOSTS[1], lab.port).spec()
         lab.do("STOP ALL SLAVES", member=1)
         try:
             assert type(traffic.run)(writer).attempt().error.endswith("is read-only, or a replica")
-            assert "orders-1 has stopped replicating" in wrong_with(store)[0]
+            assert "orders-1 has stopped replicating" in leadership_problems(store)[0]
         finally:
             lab.do("START ALL SLAVES", member=1)
     end(world)
 
 
-def test_no_table_is_made_where_a_replica_lacks_the_database(lab: Servers) -> None:
+def test_no_table_is_made_where_a_replica_lacks_the_database(lab: MysqlLab) -> None:
     lab.do("SET sql_log_bin = 0", "DROP DATABASE my_shop", member=2)
     try:
         with pytest.raises(Refusal, match="orders-2 has no database my_shop"):
@@ -203,9 +203,9 @@ def test_no_table_is_made_where_a_replica_lacks_the_database(lab: Servers) -> No
 
 @pytest.mark.parametrize("filter_", ["replicate_do_db = 'my_shop'", "replicate_wild_do_table = 'my_shop.%'"])
 def test_a_replication_filter_is_inconclusive_and_stops_no_replica(
-    lab: Servers, monkeypatch: Any, filter_: str
+    lab: MysqlLab, monkeypatch: Any, filter_: str
 ) -> None:
-    monkeypatch.setattr(pods, "_REPLICATION_TIMEOUT_S", 0.5)
+    monkeypatch.setattr(in_cluster, "_REPLICATION_TIMEOUT_S", 0.5)
     world = lab.scenario()
     lab.do("STOP ALL SLAVES", f"SET GLOBAL own.{filter_}", "START ALL SLAVES", member=2)
     try:
@@ -228,12 +228,12 @@ def test_a_replication_filter_is_inconclusive_and_stops_no_replica(
         ({**_SAFE, "rpl_semi_sync_master_wait_point": "AFTER_SYNC"}, OPERATED, []),
     ],
 )
-def test_unsafe_settings_are_findings(lab: Servers, values: Any, entry: Any, expected_codes: list[str]) -> None:
+def test_unsafe_settings_are_findings(lab: MysqlLab, values: Any, entry: Any, expected_codes: list[str]) -> None:
     with lab.set(**values):
         assert codes(lab.store(**entry)) == expected_codes
 
 
-def test_myisam_application_tables_are_reported_if_visible(lab: Servers, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_myisam_application_tables_are_reported_if_visible(lab: MysqlLab, monkeypatch: pytest.MonkeyPatch) -> None:
     caveats: list[str] = []
     monkeypatch.setattr(client, "attach_caveat", caveats.append)
     lab.do("CREATE TABLE my_shop.carts (id INT) ENGINE = MyISAM")
@@ -246,7 +246,7 @@ def test_myisam_application_tables_are_reported_if_visible(lab: Servers, monkeyp
         lab.do("DROP TABLE my_shop.carts")
 
 
-def test_a_stopped_replica_is_hidden_only_from_an_account_without_monitoring(lab: Servers) -> None:
+def test_a_stopped_replica_is_hidden_only_from_an_account_without_monitoring(lab: MysqlLab) -> None:
     def outside(user: str, member: int) -> Any:
         return lab.store({"user": user}, external={"host": HOSTS[member], "port": lab.port})
 
@@ -254,14 +254,14 @@ def test_a_stopped_replica_is_hidden_only_from_an_account_without_monitoring(lab
         assert not outside("blind", 1).identity().primary
         lab.do("STOP ALL SLAVES", member=1)
         try:
-            (member,), _ = outside("blind", 1).client.members({"it": HOSTS[1]})
+            (member,), _ = outside("blind", 1).client.fetch_members({"it": HOSTS[1]})
             assert (member.replicates, member.may_replicate) == (False, True)
-            assert not outside("holdfast", 1).client.members({"it": HOSTS[1]})[0][0].may_replicate
+            assert not outside("holdfast", 1).client.fetch_members({"it": HOSTS[1]})[0][0].may_replicate
         finally:
             lab.do("START ALL SLAVES", member=1)
 
 
-def test_a_leftover_replication_source_does_not_make_the_primary_a_replica(lab: Servers) -> None:
+def test_a_leftover_replication_source_does_not_make_the_primary_a_replica(lab: MysqlLab) -> None:
     lab.do(f"CHANGE MASTER 'old' TO MASTER_HOST = '{HOSTS[1]}', MASTER_PORT = {lab.port}")
     try:
         assert (lab.store().leading(), codes(lab.store())) == ("orders-0", [])
@@ -269,7 +269,7 @@ def test_a_leftover_replication_source_does_not_make_the_primary_a_replica(lab: 
         lab.do("RESET SLAVE 'old' ALL")
 
 
-def test_a_commit_that_waits_for_a_replica_is_unknown_and_few_pile_up(lab: Servers) -> None:
+def test_a_commit_that_waits_for_a_replica_is_unknown_and_few_pile_up(lab: MysqlLab) -> None:
     world = lab.scenario(**OPERATED)
     store: Any = world.installation.database
     traffic = store.write()
@@ -278,21 +278,21 @@ def test_a_commit_that_waits_for_a_replica_is_unknown_and_few_pile_up(lab: Serve
         assert [write(traffic)[0] for _ in range(3)] == ["info"] * 3
         assert write(traffic) == ("fail", f"earlier commits are still waiting on orders-0:{lab.port}")
     traffic.run._probe.within = HUNG_S
-    until(lambda: write(traffic)[0] == "ok", "it confirms again")
+    wait_until(lambda: write(traffic)[0] == "ok", "it confirms again")
     assert [row.seq for row in store.stored(store.leading_pod(), traffic)][:3] == [0, 1, 2]
     end(world)
 
 
-def test_a_hung_member_does_not_hide_the_others(lab: Servers) -> None:
+def test_a_hung_member_does_not_hide_the_others(lab: MysqlLab) -> None:
     store = lab.store()
-    assert wrong_with(store) == []
+    assert leadership_problems(store) == []
     store.system.observer.patience = 0
     with lab.frozen(2):
         state = store.leadership(Deadline(10))
     assert (state.leader.name, state.silent) == ("orders-0", ["orders-2"])
 
 
-def test_a_failover_is_followed_and_lost_rows_are_detected(lab: Servers) -> None:
+def test_a_failover_is_followed_and_lost_rows_are_detected(lab: MysqlLab) -> None:
     world = lab.scenario(**OPERATED)
     store: Any = world.installation.database
     traffic = store.write()
@@ -300,10 +300,10 @@ def test_a_failover_is_followed_and_lost_rows_are_detected(lab: Servers) -> None
     caught_up(lab)
     with lab.set(1, read_only=0):
         lab.do("STOP ALL SLAVES", member=1)
-        assert "several members accept writes" in wrong_with(store)[0]
+        assert "several members accept writes" in leadership_problems(store)[0]
     promote(lab, 1)
     try:
-        until(lambda: not wrong_with(store), "all follow")
+        wait_until(lambda: not leadership_problems(store), "all follow")
         assert (store.leading(), write(traffic)) == (
             "orders-1",
             ("fail", f"orders-0:{lab.port} is read-only, or a replica"),
@@ -316,13 +316,16 @@ def test_a_failover_is_followed_and_lost_rows_are_detected(lab: Servers) -> None
         promote(lab, 0)
 
 
-def test_the_tables_of_a_killed_run_are_removed(lab: Servers) -> None:
+def test_the_tables_of_a_killed_run_are_removed(lab: MysqlLab) -> None:
     lab.do("CREATE DATABASE holdfast", "CREATE TABLE holdfast.holdfast_theirs (id INT)")
     caught_up(lab)
     first, second = lab.store(), lab.store()
     first.write(), second.write()
-    assert asyncio.run(ask(first._table.left(HOSTS[1], lab.port)))["error"] == "the server is read-only, or a replica"
-    assert asyncio.run(ask(first._table.left(HOSTS[0], lab.port)))["error"] == ""
+    assert (
+        asyncio.run(run_query(first._table.left(HOSTS[1], lab.port)))["error"]
+        == "the server is read-only, or a replica"
+    )
+    assert asyncio.run(run_query(first._table.left(HOSTS[0], lab.port)))["error"] == ""
     assert lab.store().remove_own_data() == f"the table holdfast.{second._table.name}"
     assert lab.leftovers() == ["holdfast", "holdfast_theirs"]
     lab.do("DROP DATABASE holdfast")
@@ -331,40 +334,40 @@ def test_the_tables_of_a_killed_run_are_removed(lab: Servers) -> None:
     assert lab.store().remove_own_data().endswith(", the database holdfast")
 
 
-def test_a_teams_database_named_holdfast_stays_although_it_is_empty(lab: Servers) -> None:
+def test_a_teams_database_named_holdfast_stays_although_it_is_empty(lab: MysqlLab) -> None:
     lab.do("CREATE DATABASE holdfast")
     caught_up(lab)
     killed, later = lab.store(), lab.store()
     killed.write()
     assert later.remove_own_data() == f"the table holdfast.{killed._table.name}"
-    assert (lab.leftovers(), list(later.system.left_data.spared)) == (["holdfast"], ["the database holdfast"])
+    assert (lab.leftovers(), list(later.system.left_data.kept_reasons)) == (["holdfast"], ["the database holdfast"])
     lab.do("DROP DATABASE holdfast")
 
 
-def test_a_teams_procedure_keeps_the_database_that_holdfast_created(lab: Servers) -> None:
+def test_a_teams_procedure_keeps_the_database_that_holdfast_created(lab: MysqlLab) -> None:
     lab.store().write()
     lab.do("CREATE PROCEDURE holdfast.theirs() SELECT 1")
-    lab.account("caller", OWN, "EXECUTE ON holdfast.*", "SLAVE MONITOR ON *.*")
+    lab.account("caller", TEST_TABLE_GRANT, "EXECUTE ON holdfast.*", "SLAVE MONITOR ON *.*")
     caught_up(lab)
     assert "the database" not in lab.store({"user": "caller"}).remove_own_data()
     assert lab.leftovers() == ["holdfast"]
     lab.do("DROP DATABASE holdfast")
 
 
-def test_a_teams_table_of_the_same_name_is_neither_written_nor_dropped(lab: Servers, monkeypatch: Any) -> None:
+def test_a_teams_table_of_the_same_name_is_neither_written_nor_dropped(lab: MysqlLab, monkeypatch: Any) -> None:
     monkeypatch.setattr("holdfast.stores.mysql.table.new_ledger", lambda _: "r1-abcdef")
     lab.do("CREATE DATABASE holdfast", "CREATE TABLE holdfast.holdfast_r1_abcdef (id INT)")
     caught_up(lab)
     store = lab.store()
     with pytest.raises(NotOwned):
         store.write()
-    assert asyncio.run(ask(store._table.left(HOSTS[0], lab.port)))["error"] == ""
+    assert asyncio.run(run_query(store._table.left(HOSTS[0], lab.port)))["error"] == ""
     assert (store.remove_own_data(), lab.leftovers()) == ("", ["holdfast", "holdfast_r1_abcdef"])
     lab.do("DROP DATABASE holdfast")
 
 
-def test_an_external_database_is_tested_through_its_address_alone(lab: Servers) -> None:
-    entry = {"external": {"host": f"orders.{SPACE}", "port": lab.port}}
+def test_an_external_database_is_tested_through_its_address_alone(lab: MysqlLab) -> None:
+    entry = {"external": {"host": f"orders.{STORES_NAMESPACE}", "port": lab.port}}
     world = lab.scenario({"user": "blind"}, **entry)
     store: Any = world.installation.database
     assert (store.try_out(), store.risks(Deadline(10)), len(store.identities())) == ([], [], 1)
@@ -373,11 +376,11 @@ def test_an_external_database_is_tested_through_its_address_alone(lab: Servers) 
     assert [row.seq for row in store.read_back(traffic)] == [0]
     with raises_explained(Unknown, headline="until.* 20 minutes"):
         lab.store(**entry).remove_own_data()
-    lab.cluster.serve("orders", "orders-1", port=lab.port)
+    lab.cluster.add_endpoints("orders", "orders-1", port=lab.port)
     assert "read-only" in store.try_out()[0]
     with raises_explained(Unknown, headline="read-only"):
         store.read_back(traffic)
-    lab.cluster.serve("orders", "orders-0", port=lab.port)
+    lab.cluster.add_endpoints("orders", "orders-0", port=lab.port)
     end(world)
     with raises_explained(AccessDenied, observation="bypass"):
         lab.store({"user": "admin"}, **entry).write()

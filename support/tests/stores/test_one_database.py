@@ -15,7 +15,7 @@ from holdfast.clients.sql import Row
 from holdfast.faults.base import FaultRunner
 from holdfast.faults.guards import Guards
 from holdfast.profiles import load_profile
-from holdfast.profiles.live import completed
+from holdfast.profiles.live import complete_from_cluster
 from holdfast.scenario.injection.injector import injector
 from holdfast.scenario.platform.installation import Installation
 from holdfast.scenario.world import World
@@ -23,7 +23,7 @@ from holdfast.stores.postgres.kind import PostgresStore
 from holdfast.stores.redis.kind import RedisStore
 from support.tests.controls.control import fake
 from support.tests.explained import raises_explained
-from support.tests.fakes.faults_fakes import FakeCluster, machine, ready_pod
+from support.tests.fakes.faults_fakes import FakeCluster, node_object, ready_pod
 from support.tests.profiles.test_settings import ORDERS, written
 
 SPACE, NAMES = "databases", [f"orders-db-{number}" for number in range(3)]
@@ -38,7 +38,7 @@ class Orders(FakeCluster):
         super().__init__()
         self.put("namespaces", {"metadata": {"name": "kube-system"}})
         self.put("namespaces", {"metadata": {"name": SPACE, "labels": {"holdfast.dev/faults": "allowed"}}})
-        self.put("nodes", machine("one", control_plane=True))
+        self.put("nodes", node_object("one", control_plane=True))
         spec = {"replicas": 3, "selector": {"matchLabels": {"app": "orders"}}}
         template = {"template": {"spec": {"containers": [{"name": "postgres"}]}}}
         stateful = {"metadata": {"name": "orders-db"}, "spec": spec | template, "status": {"readyReplicas": 3}}
@@ -96,14 +96,14 @@ class Members:
 @pytest.fixture
 def world(tmp_path: Path) -> World:
     """A World with the fake `orders` database."""
-    return over(Orders(), Members(), written(tmp_path, ORDERS))
+    return build_world(Orders(), Members(), written(tmp_path, ORDERS))
 
 
-def over(cluster: FakeCluster, members: Any, profile: str) -> World:
+def build_world(cluster: FakeCluster, members: Any, profile: str) -> World:
     """Return a World for a profile file on a fake cluster, with `members` as its observer."""
     runner = FaultRunner(cluster.as_cluster(), Guards(cluster.as_cluster(), "run"), "run")
     suite: Any = fake(
-        profile=completed(load_profile(profile), cluster.as_cluster()),
+        profile=complete_from_cluster(load_profile(profile), cluster.as_cluster()),
         cluster=cluster,
         run="run",
         limits=Limits(at_rest=0.3),
@@ -119,10 +119,10 @@ def over(cluster: FakeCluster, members: Any, profile: str) -> World:
 def test_the_database_must_be_healthy_again_after_losing_its_primary(world: World) -> None:
     database, ready = world.the(PostgresStore, "orders"), injector(world)
     before = database.leading_pod()
-    ready.once(database.lost(before), [before])
-    ready.calm = 0.0
+    ready.inject_once(database.lost(before), [before])
+    ready.stable_period_s = 0.0
     assert database.leading_pod().uid != before.uid
-    ready.demand_full_strength(1)
+    ready.require_full_recovery(1)
     assert world.invariants == {}, "the promise of a shop"
 
 

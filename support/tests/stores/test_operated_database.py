@@ -11,16 +11,16 @@ import pytest
 from holdfast.base.waiting import Deadline
 from holdfast.clients.sql import Row
 from holdfast.scenario.injection.injector import injector
-from holdfast.scenario.platform.installation import Clients
+from holdfast.scenario.platform.installation import ClientTimeouts
 from holdfast.scenario.world import World
 from holdfast.stores.postgres import budgets
 from holdfast.stores.postgres.kind import PostgresStore
 from holdfast.stores.postgres.leadership import HistoryEntry
-from holdfast.stores.postgres.view import asynchrony_in
+from holdfast.stores.postgres.view import find_sync_problems
 from support.tests.controls.control import fake
-from support.tests.fakes.faults_fakes import FakeCluster, machine, ready_pod
+from support.tests.fakes.faults_fakes import FakeCluster, node_object, ready_pod
 from support.tests.profiles.test_settings import written
-from support.tests.stores.test_one_database import SPACE, over
+from support.tests.stores.test_one_database import SPACE, build_world
 
 PROFILE = """
 promises: [postgres]
@@ -43,7 +43,7 @@ class Operated(FakeCluster):
         super().__init__()
         self.put("namespaces", {"metadata": {"name": "kube-system"}})
         self.put("namespaces", {"metadata": {"name": SPACE, "labels": {"holdfast.dev/faults": "allowed"}}})
-        self.put("nodes", machine("one", control_plane=True))
+        self.put("nodes", node_object("one", control_plane=True))
         self.put("secrets", {"metadata": {"name": "orders-app"}, "data": {"password": "aGlkZGVu"}}, SPACE)
         spec = {"instances": 3, "postgresql": {"synchronous": {"method": "any", "number": 1}}}
         self.put("clusters", {"metadata": {"name": "orders"}, "spec": spec}, SPACE)
@@ -90,7 +90,7 @@ class Operated(FakeCluster):
 def world(tmp_path: Path) -> World:
     """A scenario over that database."""
     cluster = Operated()
-    return over(cluster, cluster, written(tmp_path, PROFILE))
+    return build_world(cluster, cluster, written(tmp_path, PROFILE))
 
 
 def test_status_labels_and_members_agree_on_the_primary(world: World) -> None:
@@ -98,13 +98,13 @@ def test_status_labels_and_members_agree_on_the_primary(world: World) -> None:
     seen = database.leadership(Deadline(1))
     assert (seen.disputes, seen.copies, seen.gaps) == ([], 2, [])
     assert (database.problems(Deadline(1)), database.risks(Deadline(1))) == ([], [])
-    assert database.sync_follower() == "orders-2,orders-3"
+    assert database.synchronous_replicas_csv() == "orders-2,orders-3"
 
 
 def test_asynchronous_replicas_are_blamed_on_the_operator_s_own_setting(world: World) -> None:
     cluster: Any = world.installation.cluster
     del cluster.objects["clusters", SPACE, "orders"]["spec"]["postgresql"]
-    (told,) = asynchrony_in(replace(world.the(PostgresStore).view(Deadline(1)), replication=[]))
+    (told,) = find_sync_problems(replace(world.the(PostgresStore).view(Deadline(1)), replication=[]))
     assert told.endswith("no synchronous replica (spec.postgresql.synchronous is false)")
 
 
@@ -118,17 +118,17 @@ def test_an_unfinished_switchover_is_reported_as_a_disagreement(world: World) ->
 def test_a_switchover_is_requested_like_cnpg_promote(world: World) -> None:
     database, ready = world.the(PostgresStore), injector(world)
     before = database.leading_pod()
-    ready.once(database.manager.handover(before, "orders-3", awaited=True), [before])
-    ready.calm = 0.0
+    ready.inject_once(database.manager.handover(before, "orders-3", awaited=True), [before])
+    ready.stable_period_s = 0.0
     assert database.leading_pod().name == "orders-3"
     ended, _, *rest = map(str, database.history()[0])
-    assert (int(ended), HistoryEntry(True, *rest).lacks()) == (1, [])
-    ready.demand_full_strength(1)
+    assert (int(ended), HistoryEntry(True, *rest).describe_missing()) == (1, [])
+    ready.require_full_recovery(1)
 
 
 def test_a_hung_primary_is_detected_later_than_one_that_exited(world: World) -> None:
     database = world.the(PostgresStore)
-    settings = database.manager.timing(database.settings(), Clients())
+    settings = database.manager.timing(database.settings(), ClientTimeouts())
     assert settings.restart().seconds < 30 < settings.takeover().seconds  # seconds that are promised
     assert "failed readiness probes 35 s" in settings.blame(30)[0]
 
@@ -138,11 +138,11 @@ def test_a_paused_operator_is_reported(world: World, note: dict[str, str]) -> No
     cluster: Any = world.installation.cluster
     cluster.objects["clusters", SPACE, "orders"]["metadata"]["annotations"] = note
     database = world.the(PostgresStore)
-    assert database.manager.timing(database.settings(), Clients()).blame(30) == [
+    assert database.manager.timing(database.settings(), ClientTimeouts()).blame(30) == [
         "no member may take over: the failover is paused"
     ]
 
 
 def test_a_long_retry_interval_explains_a_slow_switchover() -> None:
-    assert "the largest part is wal_retrieve_retry_interval 5 s" in budgets.planned_handover(5).cause(5)
-    assert budgets.planned_handover(0.5).cause(5) == ""
+    assert "the largest part is wal_retrieve_retry_interval 5 s" in budgets.planned_switchover(5).describe_excess(5)
+    assert budgets.planned_switchover(0.5).describe_excess(5) == ""

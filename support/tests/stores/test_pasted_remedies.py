@@ -22,11 +22,11 @@ _MOST_ROUNDS = 10
 
 @pytest.fixture
 def _invoices(members):
-    members.do("CREATE TABLE invoices AS SELECT id, random()::text AS text FROM generate_series(1, 100) id")
-    before = members.do(CHECKSUM)
+    members.execute("CREATE TABLE invoices AS SELECT id, random()::text AS text FROM generate_series(1, 100) id")
+    before = members.execute(CHECKSUM)
     yield
-    after = members.do(CHECKSUM)
-    members.do("DROP TABLE invoices")
+    after = members.execute(CHECKSUM)
+    members.execute("DROP TABLE invoices")
     assert after == before
 
 
@@ -54,16 +54,16 @@ def test_the_remedies_let_a_postgresql_account_in(members, tmp_path):
         database = members.scenario(tmp_path, {"user": "guest", "database": "closed"}).installation.database
         return database.try_out() or database.risks(Deadline(10))
 
-    members.do(
+    members.execute(
         f"CREATE ROLE guest NOLOGIN CONNECTION LIMIT 0 PASSWORD '{PASSWORD}'",
         "ALTER ROLE guest SET synchronous_commit = on",
         "CREATE DATABASE closed",
         "REVOKE CONNECT ON DATABASE closed FROM PUBLIC",
     )
     try:
-        executed = " ".join(follow_remedies(check, r"(?:ALTER ROLE|GRANT) [^;\n]+;", members.do))
+        executed = " ".join(follow_remedies(check, r"(?:ALTER ROLE|GRANT) [^;\n]+;", members.execute))
     finally:
-        members.do("DROP DATABASE closed WITH (FORCE)", "DROP ROLE guest")
+        members.execute("DROP DATABASE closed WITH (FORCE)", "DROP ROLE guest")
     for words in ("LOGIN", "CONNECTION LIMIT", "GRANT CONNECT", "GRANT pg_monitor", "GRANT CREATE", "RESET"):
         assert words in executed
 
@@ -73,15 +73,15 @@ def test_the_remedy_creates_a_missing_database(members, tmp_path):
     def check():
         return members.scenario(tmp_path, {"database": "missing"}).installation.database.try_out()
 
-    assert follow_remedies(check, r"CREATE DATABASE [^;]+;", members.do)
-    members.do("DROP DATABASE missing WITH (FORCE)")
+    assert follow_remedies(check, r"CREATE DATABASE [^;]+;", members.execute)
+    members.execute("DROP DATABASE missing WITH (FORCE)")
 
 
 @pytest.mark.usefixtures("_invoices")
 def test_an_unlogged_table_survives_a_crash_after_its_fix(members, tmp_path):
-    members.do("ALTER TABLE invoices SET UNLOGGED")
+    members.execute("ALTER TABLE invoices SET UNLOGGED")
     (finding,) = members.scenario(tmp_path).installation.database.risks(Deadline(10))
-    members.do(re.search("`(.*)`", finding.rule.fix)[1].replace("...", "invoices"))
+    members.execute(re.search("`(.*)`", finding.rule.fix)[1].replace("...", "invoices"))
     assert members.scenario(tmp_path).installation.database.risks(Deadline(10)) == []
     members.stop(0)
     members.start(0)
@@ -92,26 +92,26 @@ def test_an_unlogged_table_survives_a_crash_after_its_fix(members, tmp_path):
 def test_the_fix_for_a_role_of_an_external_postgresql(rented):  # noqa: F811
     def check():
         world = rented.scenario()
-        health_checks.demand_safe_settings(world, world.installation.database)
+        health_checks.require_safe_settings(world, world.installation.database)
 
-    rented.members.do("ALTER ROLE app SET synchronous_commit = off")
+    rented.members.execute("ALTER ROLE app SET synchronous_commit = off")
     try:
         with pytest.raises(Broken) as failure:
             check()
         (change,) = split(str(failure.value))[1].changes
-        rented.members.do(change.copy)
+        rented.members.execute(change.copy)
         check()
     finally:
-        rented.members.do("ALTER ROLE app RESET synchronous_commit")
+        rented.members.execute("ALTER ROLE app RESET synchronous_commit")
 
 
 def test_the_remedies_let_a_redis_user_in(servers):
     address = ADDRESSES[0]
-    servers.replicate(f"user app on >{PASSWORD} ~* +@all -info -mget", [address])
-    servers.do(address, "SET", "invoice", "paid")
+    servers.start_replicated(f"user app on >{PASSWORD} ~* +@all -info -mget", [address])
+    servers.execute(address, "SET", "invoice", "paid")
 
     def check():
         return servers.cache(namespace([address]), user="app").try_out()
 
-    assert follow_remedies(check, r"ACL SETUSER app \+\w+", lambda command: servers.do(address, *command.split()))
-    assert servers.do(address, "GET", "invoice") == "paid"
+    assert follow_remedies(check, r"ACL SETUSER app \+\w+", lambda command: servers.execute(address, *command.split()))
+    assert servers.execute(address, "GET", "invoice") == "paid"

@@ -9,17 +9,17 @@ import subprocess
 import pytest
 
 from holdfast.base.waiting import Deadline
-from holdfast.discovery.changes import mended
+from holdfast.discovery.changes import with_fixes
 from holdfast.discovery.discover import discover
-from holdfast.scenario.judging.blame import changes_of
+from holdfast.scenario.judging.blame import suggested_fixes
 from holdfast.stores.postgres import slots
 from support.tests.discovery import arrangements as made
 from support.tests.discovery.test_changes import _chosen, kept, redis  # noqa: F401 (a fixture)
 from support.tests.fakes.api_fake import FakeApi
 from support.tests.patience import HUNG_S
 from support.tests.stores import postgres_lab
-from support.tests.stores.lab import PASSWORD, address, until, wrong_with
-from support.tests.stores.redis_lab import SIGN_IN, namespace
+from support.tests.stores.lab import PASSWORD, address, leadership_problems, wait_until
+from support.tests.stores.redis_lab import AUTH_CONFIG, namespace
 from support.tests.stores.test_pasted_remedies import _invoices  # noqa: F401 (a fixture)
 
 pytestmark = pytest.mark.servers
@@ -30,8 +30,8 @@ _KUBECTL = 'while [ "$1" != -- ]; do [ "$1" != exec ] || export MEMBER=${2##*-};
 
 def paste(api, finding, folder, clients):
     """Run the first printed step for a finding. `clients` maps a program to the script that stands for it."""
-    (found,) = discover(api.cluster(), made.NS, "").found
-    step = changes_of(mended(found, [finding]))[0]
+    (found,) = discover(api.cluster(), made.NS, "").components
+    step = suggested_fixes(with_fixes(found, [finding]))[0]
     assert step.copy, step.text
     for name, script in {"kubectl": _KUBECTL, **clients}.items():
         (folder / name).write_text(f"#!/bin/bash\n{script}\n")
@@ -42,13 +42,13 @@ def paste(api, finding, folder, clients):
 
 def test_running_redis_servers_under_sentinel(servers, tmp_path):
     addresses = [address(0), address(1), address(5)]
-    servers.replicate('save ""', addresses)
+    servers.start_replicated('save ""', addresses)
     cluster = namespace(addresses)
-    until(lambda: not wrong_with(servers.cache(cluster)), "the replicas are online")
-    servers.watch(at=addresses)
-    cache = servers.cache(cluster, sentinel={"statefulset": "redis", "replicas": 3, "port": servers.sentinel})
-    servers.do(addresses[0], "SET", "invoice", "paid")
-    until(lambda: all(servers.do(host, "GET", "invoice") for host in addresses), "the replicas have the key")
+    wait_until(lambda: not leadership_problems(servers.cache(cluster)), "the replicas are online")
+    servers.start_sentinels(at=addresses)
+    cache = servers.cache(cluster, sentinel={"statefulset": "redis", "replicas": 3, "port": servers.sentinel_port})
+    servers.execute(addresses[0], "SET", "invoice", "paid")
+    wait_until(lambda: all(servers.execute(host, "GET", "invoice") for host in addresses), "the replicas have the key")
     api = redis(args=["redis-server", "--appendonly", "no"])
     kept("statefulsets", "sessions", labels={"helm.sh/chart": "unknown-1.0.0"})(api)
     client = f'hosts=({" ".join(addresses)}); shift 2; exec {shutil.which("redis-cli")} -h "${{hosts[MEMBER]}}"'
@@ -62,36 +62,38 @@ def test_running_redis_servers_under_sentinel(servers, tmp_path):
         servers.kill(number)
     for host, home in [(host, servers.folder / f"{host}-{servers.port}") for host in addresses]:
         servers.folder = home  # the new server gets a folder of its own, and is pointed at the old one's data
-        servers.start(host, servers.port, f"{SIGN_IN}appendonly yes\nlogfile {home}/{home.name}/log\ndir {home}")
-        assert servers.do(host, "GET", "invoice") == "paid"
+        servers.start(host, servers.port, f"{AUTH_CONFIG}appendonly yes\nlogfile {home}/{home.name}/log\ndir {home}")
+        assert servers.execute(host, "GET", "invoice") == "paid"
 
 
 @pytest.mark.usefixtures("_invoices")
 def test_postgresql_with_a_replica_and_no_manager(members, tmp_path):
     def database():
-        members.replayed()
-        return members.within(postgres_lab.namespace(), tmp_path).installation.database
+        members.await_replay()
+        return members.scenario_in(postgres_lab.namespace(), tmp_path).installation.database
 
     api = FakeApi()
     server = {"name": "db", "image": "postgres:15", "ports": [{"containerPort": 5432}]}
-    made.run(api, "StatefulSet", "db", server | {"volumeMounts": [{"name": "data", "mountPath": "/data"}]}, 2)
+    made.add_workload(api, "StatefulSet", "db", server | {"volumeMounts": [{"name": "data", "mountPath": "/data"}]}, 2)
     claim = {"metadata": {"name": "data"}, "spec": {"resources": {"requests": {"storage": "256Mi"}}}}
     api.get("statefulsets", "db", made.NS)["spec"]["volumeClaimTemplates"] = [claim]
     clients = {"psql": f'exec {shutil.which("psql")} -h {members.folder}/run-$MEMBER -p {members.port} "$@"'}
 
     members.configure("fsync", "off")
-    members.do("ALTER ROLE app SET synchronous_commit = off", "SELECT pg_create_physical_replication_slot('old', true)")
+    members.execute(
+        "ALTER ROLE app SET synchronous_commit = off", "SELECT pg_create_physical_replication_slot('old', true)"
+    )
     try:
-        findings = [*database().risks(Deadline(10)), *slots.unbounded(database())]
+        findings = [*database().risks(Deadline(10)), *slots.find_external_unbounded_slots(database())]
         assert len(findings) == 3
         for finding in findings:
             paste(api, finding, tmp_path, clients)
         members.stop(0)
         members.start(0)
         members.synchronous()
-        assert [*database().risks(Deadline(10)), *slots.unbounded(database())] == []
+        assert [*database().risks(Deadline(10)), *slots.find_external_unbounded_slots(database())] == []
     finally:
-        members.do("ALTER ROLE app RESET synchronous_commit", "SELECT pg_drop_replication_slot('old')")
+        members.execute("ALTER ROLE app RESET synchronous_commit", "SELECT pg_drop_replication_slot('old')")
         for member in (0, 1):
             members.configure("fsync", "on", member)
             members.configure("max_slot_wal_keep_size", "-1", member)

@@ -19,20 +19,24 @@ from pydantic import ValidationError
 from holdfast.base.errors import Unknown
 from holdfast.stores.postgres.restore import wal
 from holdfast.stores.postgres.restore.ways.pgbackrest import objects
-from holdfast.stores.postgres.restore.ways.pgbackrest.archive import Held, Repository, Unreadable
+from holdfast.stores.postgres.restore.ways.pgbackrest.archive import (
+    Repository,
+    RepositoryContents,
+    RepositoryUnreadable,
+)
 from holdfast.stores.postgres.restore.ways.pgbackrest.kind import PgBackRest
 from holdfast.stores.postgres.restore.ways.pgbackrest.section import PgBackRestSection
 from support.tests.explained import raises_explained
 from support.tests.marks import marks_tests
-from support.tests.stores.lab import ADDRESSES, free_port, until
-from support.tests.stores.postgres_lab import USER, Members
+from support.tests.stores.lab import ADDRESSES, free_port, wait_until
+from support.tests.stores.postgres_lab import USER, PostgresServers
 
 MIB = 2**20
 OWN = ADDRESSES[0]
 HOST = {"repo1-host": "backup", "repo1-host-type": "tls", "repo1-host-port": 8433}
 
 
-class Live(Members):
+class Live(PostgresServers):
     """One server that archives into a repository beside it."""
 
     def backrest(self, *words: str) -> str:
@@ -47,14 +51,14 @@ class Live(Members):
 
     def archive(self) -> None:
         segment = self.sql("SELECT pg_walfile_name(pg_switch_wal())")
-        until(lambda: any(self.folder.glob(f"repo/archive/shop/*/*/{segment}-*.gz")), "an archived segment")
+        wait_until(lambda: any(self.folder.glob(f"repo/archive/shop/*/*/{segment}-*.gz")), "an archived segment")
 
     def control(self, *words: str) -> None:
         self.run("pg_ctl", "--pgdata=live", "--log=live.log", "--silent", *words)
 
-    def held(self) -> Held:
-        found = Repository("shop", self.backrest).held()
-        assert isinstance(found, Held), found
+    def held(self) -> RepositoryContents:
+        found = Repository("shop", self.backrest).read_contents()
+        assert isinstance(found, RepositoryContents), found
         return found
 
 
@@ -63,9 +67,9 @@ class Past:
     """A database whose rows 1 to 4 are all archived by now, and what its repository held earlier."""
 
     live: Live
-    before_backup: Held | str
-    first: Held  # row 1 was archived, and 2 confirmed
-    switched: Held  # on the second timeline, 3 was archived and 4 confirmed
+    before_backup: RepositoryContents | str
+    first: RepositoryContents  # row 1 was archived, and 2 confirmed
+    switched: RepositoryContents  # on the second timeline, 3 was archived and 4 confirmed
 
 
 @pytest.fixture(scope="module")
@@ -94,7 +98,7 @@ def past() -> Iterator[Past]:
 
 def _lived(live: Live) -> Past:
     live.backrest("stanza-create")
-    before_backup = Repository("shop", live.backrest).held()
+    before_backup = Repository("shop", live.backrest).read_contents()
     live.sql("ALTER ROLE postgres PASSWORD 'open'; CREATE TABLE sales (n int)")
     live.backrest("backup")
     pins = []
@@ -111,7 +115,7 @@ def _lived(live: Live) -> Past:
     return Past(live, before_backup, *pins)
 
 
-def _restore(live: Live, held: Held, monkeypatch: pytest.MonkeyPatch) -> tuple[list[int], str]:
+def _restore(live: Live, held: RepositoryContents, monkeypatch: pytest.MonkeyPatch) -> tuple[list[int], str]:
     """The copy's rows, once it has taken a write, and its log. No rows if it has ended."""
     folder, port = Path(tempfile.mkdtemp(dir=live.folder)), free_port()
     shutil.chown(folder, USER or os.getuid())
@@ -121,7 +125,7 @@ def _restore(live: Live, held: Held, monkeypatch: pytest.MonkeyPatch) -> tuple[l
     settings = {"listen_addresses": OWN, "fsync": "off", "archive_mode": "on"}
     options = {"repo1-path": f"{live.folder}/repo"}
     section = PgBackRestSection.model_construct(stanza="shop", options=options, settings=settings)
-    restoring = objects.Restoring("copy", section, "shop", held.backup, held.as_lines(), {})
+    restoring = objects.PgBackRestManifests("copy", section, "shop", held.backup, held.as_lines(), {})
     files, _, _, pod = restoring.objects({}, {"image": "any"}, (1, 1), "1Gi")
     for name, text in files["data"].items():
         (folder / name).write_text(text)
@@ -142,7 +146,7 @@ def _restore(live: Live, held: Held, monkeypatch: pytest.MonkeyPatch) -> tuple[l
     with (folder / "log").open("w") as log:
         process = subprocess.Popen(server["command"], env=environment, user=USER, cwd=folder, stdout=log, stderr=log)
         try:
-            until(has_answered, "a copy that answers or has ended")
+            wait_until(has_answered, "a copy that answers or has ended")
         finally:
             process.terminate()
             process.wait()
@@ -193,8 +197,8 @@ def test_a_stanza_without_a_backup_has_nothing_to_restore(past: Past) -> None:
 def test_a_repository_that_cannot_be_read_is_not_taken_for_an_empty_one(past: Past) -> None:
     closed = [f"--repo1-host={OWN}", "--repo1-host-type=tls", f"--repo1-host-port={free_port()}", "--io-timeout=0.1"]
     keys = ["--repo1-host-cert-file=/none", "--repo1-host-key-file=/none"]
-    with pytest.raises(Unreadable, match="cannot read its repository: "):
-        Repository("shop", lambda *words: past.live.backrest(*closed, *keys, *words)).held()
+    with pytest.raises(RepositoryUnreadable, match="cannot read its repository: "):
+        Repository("shop", lambda *words: past.live.backrest(*closed, *keys, *words)).read_contents()
 
 
 @pytest.mark.parametrize(
@@ -211,7 +215,7 @@ def test_the_first_missing_segment_is_named(segments: list[str], gap: str, lines
     def name(short: str) -> str:
         return "".join(part.zfill(8) for part in short.split())
 
-    held = Held("F", 1, name("1 0 FE"), name("1 0 FE"), list(map(name, segments)), [])
+    held = RepositoryContents("F", 1, name("1 0 FE"), name("1 0 FE"), list(map(name, segments)), [])
     assert held.first_gap(16 * MIB) == name(gap)
     assert lines in (None, held.as_lines())
 
@@ -259,5 +263,7 @@ def test_a_damaged_backup_is_a_finding_and_a_wrong_option_is_not() -> None:
 
 def test_the_copy_may_run_on_the_nodes_that_are_kept_for_the_database() -> None:
     live = {"nodeSelector": {"pool": "db"}, "tolerations": [{"key": "db", "operator": "Exists"}]}
-    restoring = objects.Restoring("copy", PgBackRestSection(stanza="shop", options=HOST), "shop", "a backup", "", {})
+    restoring = objects.PgBackRestManifests(
+        "copy", PgBackRestSection(stanza="shop", options=HOST), "shop", "a backup", "", {}
+    )
     assert live.items() <= restoring.objects(live, {"image": "any"}, (1, 1), "1Gi")[-1]["spec"].items()

@@ -19,13 +19,13 @@ HAS_SCHEMA = "SELECT to_regnamespace('holdfast') IS NOT NULL"
 @pytest.fixture
 def world(members, tmp_path):
     yield members.scenario(tmp_path, {})
-    members.do("DROP SCHEMA IF EXISTS holdfast CASCADE")
+    members.execute("DROP SCHEMA IF EXISTS holdfast CASCADE")
 
 
 def execute(world, statement):
     """Run a statement under holdfast's account, which may then drop whatever it has created."""
     database = world.installation.database
-    database.own_sql.ask(database.leader_address, statement)
+    database.writer_sql.ask(database.leader_address, statement)
 
 
 @pytest.mark.parametrize(
@@ -41,31 +41,31 @@ def test_a_teams_table_is_refused_and_stays(members, world, columns, comment):
     with pytest.raises(NotOwned, match=r"The table holdfast\.ledger already exists"):
         writer.write(world.installation)
     with pytest.raises(NotOwned):
-        database.own_table.demand_right(database.name, database.account)
+        database.ledger_table.require_create_privilege(database.name, database.account)
     assert not any(entry.error for entry in world.clean_ups.run())
-    execute(world, *database.own_table.left("accounts-202612"))
+    execute(world, *database.ledger_table.clean_up_statements("accounts-202612"))
     assert database.remove_own_data() == ""
-    assert members.do("SELECT count(*) FROM holdfast.ledger") == 1000
+    assert members.execute("SELECT count(*) FROM holdfast.ledger") == 1000
 
 
 @pytest.mark.parametrize("teams_schema", [False, True])
 @pytest.mark.parametrize("earlier_release", [False, True])
 @pytest.mark.parametrize("removed_by", ["uninstall", "the next run"])
 def test_a_killed_runs_schema_goes_only_if_it_was_created(members, world, teams_schema, earlier_release, removed_by):
-    table = world.installation.database.own_table
+    table = world.installation.database.ledger_table
     if teams_schema:
         execute(world, "CREATE SCHEMA holdfast")
     if earlier_release:
         execute(world, AS_EARLIER_RELEASES)
     else:
-        table.make("killed-abcdef")
+        table.create("killed-abcdef")
     if removed_by == "uninstall":
         assert table.remove_all() == "the table holdfast.ledger"
     else:
-        table.make("next-abcdef")
+        table.create("next-abcdef")
         table.forget("next-abcdef")
-    assert members.do("SELECT to_regclass('holdfast.ledger')") is None
-    assert members.do(HAS_SCHEMA) is teams_schema
+    assert members.execute("SELECT to_regclass('holdfast.ledger')") is None
+    assert members.execute(HAS_SCHEMA) is teams_schema
 
 
 @pytest.mark.parametrize("removed_by", ["uninstall", "the next run"])
@@ -74,20 +74,20 @@ def test_a_teams_rows_stay_in_a_table_that_the_profile_names(members, world, tmp
     for proof in ("theirs", checksum("dead-abcdef", "direct", 1, "text")):
         values = f"'dead-abcdef', 'direct', 1, 'text', '{proof}', '', '', '2020-01-01'"
         execute(world, f"INSERT INTO holdfast.ledger VALUES ({values})")
-    table = members.scenario(tmp_path, {"table_schema": "holdfast"}).installation.database.own_table
+    table = members.scenario(tmp_path, {"table_schema": "holdfast"}).installation.database.ledger_table
     if removed_by == "uninstall":
         table.remove_all()
     else:
-        table.forget_left_overs(["dead"])
-    assert members.do("SELECT string_agg(checksum, ' ') FROM holdfast.ledger") == "theirs"
+        table.remove_orphaned_rows(["dead"])
+    assert members.execute("SELECT string_agg(checksum, ' ') FROM holdfast.ledger") == "theirs"
 
 
 @pytest.mark.parametrize(("table", "refusal"), [("ledger", "The table holdfast"), ("orders", "The schema holdfast")])
 def test_a_schema_that_the_account_may_not_use_is_named_in_the_refusal(members, world, table, refusal):
-    members.do("CREATE SCHEMA holdfast", f"CREATE TABLE holdfast.{table} (id int)")
+    members.execute("CREATE SCHEMA holdfast", f"CREATE TABLE holdfast.{table} (id int)")
     database = world.installation.database
     with pytest.raises(Refusal, match=refusal):
-        database.own_table.demand_right(database.name, database.account)
+        database.ledger_table.require_create_privilege(database.name, database.account)
     with pytest.raises(Refusal, match=refusal):
         writer.write(world.installation)
     assert not any(entry.error for entry in world.clean_ups.run())

@@ -12,12 +12,12 @@ import pytest
 from holdfast.base.errors import AccessDenied
 from holdfast.base.waiting import Deadline
 from support.tests.explained import raises_explained
-from support.tests.stores.lab import ADDRESSES, PASSWORD, PROXY, free_port, listening, write, wrong_with
-from support.tests.stores.postgres_lab import USER, Members, namespace, patroni, writing
+from support.tests.stores.lab import ADDRESSES, PASSWORD, PROXY, free_port, leadership_problems, listening, write
+from support.tests.stores.postgres_lab import USER, PostgresServers, namespace, patroni, writing
 
 
 @pytest.fixture(scope="module")
-def pooler(members: Members) -> Iterator[int]:
+def pooler(members: PostgresServers) -> Iterator[int]:
     """Its port. It knows the user `holdfast` alone, and leads its database `app` to the replica."""
     assert shutil.which("pgbouncer"), "PgBouncer is missing: apt-get install pgbouncer"
     port, users, file = free_port(), members.folder / "users.txt", members.folder / "pgbouncer.ini"
@@ -35,36 +35,40 @@ def pooler(members: Members) -> Iterator[int]:
         yield port
 
 
-def behind(members: Members, port: int, folder: Path, account: Any = (), **entry: Any) -> Any:
+def behind(members: PostgresServers, port: int, folder: Path, account: Any = (), **entry: Any) -> Any:
     cluster = namespace()
     cluster.proxy("pooler", port)
-    return members.within(cluster, folder, account, service=f"pooler:{port}", **entry).installation.database
+    return members.scenario_in(cluster, folder, account, service=f"pooler:{port}", **entry).installation.database
 
 
-def test_the_primary_is_identified_through_the_pooler(members: Members, pooler: int, tmp_path: Path) -> None:
+def test_the_primary_is_identified_through_the_pooler(members: PostgresServers, pooler: int, tmp_path: Path) -> None:
     with patroni(synchronous="db-1") as api:
         for manager in ({}, {"failover_by": "repmgr"}, {"patroni": {"port": api}}):
             database = behind(members, pooler, tmp_path, **manager)
-            assert (wrong_with(database), database.try_out(), database.risks(Deadline(10))) == ([], [], [])
+            assert (leadership_problems(database), database.try_out(), database.risks(Deadline(10))) == ([], [], [])
             assert database.leading_pod().name == "db-0"
 
 
-def test_the_writer_uses_the_pooler_and_leaves_no_session_state(members: Members, pooler: int, tmp_path: Path) -> None:
+def test_the_writer_uses_the_pooler_and_leaves_no_session_state(
+    members: PostgresServers, pooler: int, tmp_path: Path
+) -> None:
     database = behind(members, pooler, tmp_path)
     with writing(database) as traffic:
         assert [write(traffic) for _ in range(7)] == [("ok", "db-0")] * 7  # psycopg would prepare the sixth
         assert len(database.stored(database.leading_pod(), traffic)) == 7
     left = "SELECT current_setting('statement_timeout') || (SELECT count(*) FROM pg_prepared_statements)"
-    assert database.own_sql.value(database.leader_address, left) == "00"
-    assert database.own_sql.value(ADDRESSES[0], left) != "00", "a member itself is given a time limit"
+    assert database.writer_sql.value(database.leader_address, left) == "00"
+    assert database.writer_sql.value(ADDRESSES[0], left) != "00", "a member itself is given a time limit"
 
 
-def test_a_pooler_that_routes_to_a_replica_fails(members: Members, pooler: int, tmp_path: Path) -> None:
+def test_a_pooler_that_routes_to_a_replica_fails(members: PostgresServers, pooler: int, tmp_path: Path) -> None:
     database = behind(members, pooler, tmp_path, {"database": "app"})
     assert database.try_out() == ["only db-1 should accept writes, but these do: db-0"]
 
 
-def test_an_unreachable_pooler_fails_unless_a_network_policy_explains_it(members: Members, tmp_path: Path) -> None:
+def test_an_unreachable_pooler_fails_unless_a_network_policy_explains_it(
+    members: PostgresServers, tmp_path: Path
+) -> None:
     database = behind(members, free_port(), tmp_path)
     assert database.try_out()[0].startswith("no member responds through the Service pooler: not connected")
     database.system.cluster.deny_all()
@@ -80,7 +84,7 @@ def test_an_unreachable_pooler_fails_unless_a_network_policy_explains_it(members
     ],
 )
 def test_a_pooler_that_rejects_the_account_is_inconclusive(
-    members: Members, pooler: int, tmp_path: Path, account: dict[str, str], told: str
+    members: PostgresServers, pooler: int, tmp_path: Path, account: dict[str, str], told: str
 ) -> None:
     for step in ("try_out", "write"):
         with raises_explained(AccessDenied, observation="Service pooler", remedy=f"Add the user {told}"):

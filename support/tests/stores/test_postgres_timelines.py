@@ -18,14 +18,16 @@ def test_a_former_primary_that_is_ahead_on_its_old_timeline_has_not_caught_up(tm
         world = members.scenario(tmp_path)
         store = world.installation.database
         former, leader = sorted(store.pods(), key=lambda pod: pod.name)
-        members.do("SELECT pg_promote()", "CREATE TABLE confirmed ()", member=1)
-        members.do("SET synchronous_commit = local", "CREATE TABLE alone AS SELECT generate_series(1, 50000)")
+        members.execute("SELECT pg_promote()", "CREATE TABLE confirmed ()", member=1)
+        members.execute("SET synchronous_commit = local", "CREATE TABLE alone AS SELECT generate_series(1, 50000)")
         members.run("pg_ctl", "stop", "-ws", "-D", "0")
         source = f"host={address(1)} port={members.port} user=postgres"
         (members.folder / "0/postgresql.auto.conf").write_text(f"primary_conninfo = '{source}'\n")
         (members.folder / "0/standby.signal").touch()
         members.start(0)
-        assert members.do(f"SELECT pg_last_wal_replay_lsn() > '{members.do(ledger.WRITTEN, member=1)}'")
+        assert members.execute(
+            f"SELECT pg_last_wal_replay_lsn() > '{members.execute(ledger.CURRENT_LSN_SQL, member=1)}'"
+        )
         with monkeypatch.context() as shorter:
             shorter.setattr(ledger, "CATCH_UP_S", 2.0)
             with raises_explained(Broken, observation="timeline 1,.*primary.* 2"):
@@ -36,4 +38,4 @@ def test_a_former_primary_that_is_ahead_on_its_old_timeline_has_not_caught_up(tm
         members.run("pg_basebackup", "-d", source, "-D", "0", "-R", "--no-sync", "--checkpoint=fast")
         members.start(0)
         store.await_caught_up(world, leader, [former])
-        assert members.do("SELECT to_regclass('confirmed')")
+        assert members.execute("SELECT to_regclass('confirmed')")

@@ -13,16 +13,16 @@ from holdfast.checks import volumes
 from holdfast.kube.execution import ExecResult
 from holdfast.scenario.platform.mounts import mount_point
 from holdfast.stores.postgres import slots
-from support.tests.stores.lab import SPACE, Namespace
-from support.tests.stores.postgres_lab import Members, namespace
+from support.tests.stores.lab import STORES_NAMESPACE, FakeStoreCluster
+from support.tests.stores.postgres_lab import PostgresServers, namespace
 
 SLOT = "SELECT pg_create_physical_replication_slot('{}', true)"
 
 
 @pytest.fixture(autouse=True)
-def as_before(members: Members) -> Iterator[None]:
+def as_before(members: PostgresServers) -> Iterator[None]:
     yield
-    members.do("SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots")
+    members.execute("SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots")
     members.configure("max_slot_wal_keep_size", "-1")
     members.configure("wal_keep_size", "8MB")
 
@@ -30,21 +30,23 @@ def as_before(members: Members) -> Iterator[None]:
 def claim(cluster: Any, name: str) -> None:
     size = {"storage": "1Gi"}
     spec, status = {"resources": {"requests": size}}, {"phase": "Bound", "capacity": size}
-    cluster.put("persistentvolumeclaims", {"metadata": {"name": name}, "spec": spec, "status": status}, SPACE)
+    cluster.put(
+        "persistentvolumeclaims", {"metadata": {"name": name}, "spec": spec, "status": status}, STORES_NAMESPACE
+    )
 
 
-def mount(cluster: Any, path: Path | str) -> Namespace:
+def mount(cluster: Any, path: Path | str) -> FakeStoreCluster:
     """The first member has a claim of 1Gi there, and an image without a shell."""
-    spec = cluster.objects["pods", SPACE, "db-0"]["spec"]
+    spec = cluster.objects["pods", STORES_NAMESPACE, "db-0"]["spec"]
     spec["containers"][0]["volumeMounts"] = [{"name": "data", "mountPath": str(path)}]
     spec["volumes"] = [{"name": "data", "persistentVolumeClaim": {"claimName": "data-db-0"}}]
     claim(cluster, "data-db-0")
     return cluster
 
 
-def complaints(members: Members, world: Any) -> list[str]:
+def complaints(members: PostgresServers, world: Any) -> list[str]:
     mount(world.installation.cluster, members.folder)
-    return list(slots.cannot_fill_the_volume().complaints(slots.read(world.installation.database)))
+    return list(slots.cannot_fill_the_volume().complaints(slots.read_wal_retention(world.installation.database)))
 
 
 @pytest.mark.parametrize(
@@ -57,37 +59,39 @@ def complaints(members: Members, world: Any) -> list[str]:
     ],
 )
 def test_a_slot_needs_a_limit_below_the_size_of_the_volume(
-    members: Members, tmp_path: Path, slot: bool, limit: str, told: str
+    members: PostgresServers, tmp_path: Path, slot: bool, limit: str, told: str
 ) -> None:
-    members.do(SLOT.format("gone") if slot else "SELECT 1")
+    members.execute(SLOT.format("gone") if slot else "SELECT 1")
     members.configure("max_slot_wal_keep_size", limit)
-    assert complaints(members, members.within(namespace(), tmp_path)) == ([told] if told else [])
+    assert complaints(members, members.scenario_in(namespace(), tmp_path)) == ([told] if told else [])
 
 
-def test_wal_that_is_always_kept_counts_without_a_slot(members: Members, tmp_path: Path) -> None:
+def test_wal_that_is_always_kept_counts_without_a_slot(members: PostgresServers, tmp_path: Path) -> None:
     members.configure("wal_keep_size", "1GB")
     told = "wal_keep_size is 1024 MB, and the volume has 1024 MB"
-    assert complaints(members, members.within(namespace(), tmp_path)) == [told]
+    assert complaints(members, members.scenario_in(namespace(), tmp_path)) == [told]
 
 
-def test_patroni_drops_the_slot_of_a_member_but_no_other(members: Members, tmp_path: Path) -> None:
-    members.do(SLOT.format("db_1"))
+def test_patroni_drops_the_slot_of_a_member_but_no_other(members: PostgresServers, tmp_path: Path) -> None:
+    members.execute(SLOT.format("db_1"))
     assert complaints(members, members.scenario(tmp_path)) == []
     assert "db_1 (inactive)" in complaints(members, members.scenario(tmp_path, patroni=None))[0]
-    members.do(SLOT.format("feed"))
+    members.execute(SLOT.format("feed"))
     assert "without limit: feed (inactive);" in complaints(members, members.scenario(tmp_path))[0]
 
 
-def test_the_claim_of_another_workload_is_not_blamed(members: Members, tmp_path: Path) -> None:
+def test_the_claim_of_another_workload_is_not_blamed(members: PostgresServers, tmp_path: Path) -> None:
     cluster, volume = mount(namespace(1), members.folder), {"claim": "data", "size": "1Gi", "path": str(members.folder)}
-    system = members.within(cluster, tmp_path, replicas=1, volume=volume).installation
+    system = members.scenario_in(cluster, tmp_path, replicas=1, volume=volume).installation
     claim(cluster, "backups")
-    assert volumes.hold_the_data().complaints(volumes.read_claims(system)) == []
+    assert volumes.persist_all_data().complaints(volumes.read_claims(system)) == []
     claim(cluster, "data-db-1")
-    assert volumes.hold_the_data().complaints(volumes.read_claims(system)) == ["claim data-db-1 is mounted by no pod"]
+    assert volumes.persist_all_data().complaints(volumes.read_claims(system)) == [
+        "claim data-db-1 is mounted by no pod"
+    ]
 
 
-def test_a_shell_and_cat_find_the_mount_behind_a_link(members: Members, tmp_path: Path) -> None:
+def test_a_shell_and_cat_find_the_mount_behind_a_link(members: PostgresServers, tmp_path: Path) -> None:
     def run(_: str, command: Any) -> ExecResult:
         done = subprocess.run(command, capture_output=True, text=True, check=False)
         return ExecResult(done.stdout, done.stderr, done.returncode)
@@ -95,16 +99,19 @@ def test_a_shell_and_cat_find_the_mount_behind_a_link(members: Members, tmp_path
     cluster = mount(namespace(1), tmp_path)
     cluster.answer = run
     (tmp_path / "pg_wal").symlink_to("/proc/self")
-    database: Any = members.within(cluster, tmp_path, replicas=1).installation.database
+    database: Any = members.scenario_in(cluster, tmp_path, replicas=1).installation.database
     assert mount_point(database, database.leading_pod(), f"{tmp_path}/pg_wal") == "/proc"
 
 
-def test_the_guards_know_the_data_directory_of_a_server_that_hides_it(members: Members, tmp_path: Path) -> None:
+def test_the_guards_know_the_data_directory_of_a_server_that_hides_it(members: PostgresServers, tmp_path: Path) -> None:
     cluster = namespace(1)
-    database: Any = members.within(
+    database: Any = members.scenario_in(
         cluster, tmp_path, {"user": "app", "database": "app"}, replicas=1
     ).installation.database
-    (container,), pod = cluster.objects["pods", SPACE, "db-0"]["spec"]["containers"], database.ready_pods()[0]
+    (container,), pod = (
+        cluster.objects["pods", STORES_NAMESPACE, "db-0"]["spec"]["containers"],
+        database.ready_pods()[0],
+    )
     assert database.data_folder(pod) == ""
     container["env"] = [{"name": "PGDATA", "value": "/var/lib/pg"}]
     assert database.data_folder(pod) == "/var/lib/pg"

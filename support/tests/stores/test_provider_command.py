@@ -10,22 +10,22 @@ from pathlib import Path
 
 import pytest
 
-from holdfast.failover.external.command import Command, without_secrets
+from holdfast.failover.external.command import FailoverCommand, without_secrets
 from holdfast.faults.proof import FaultFailed
-from support.tests.stores.lab import until
+from support.tests.stores.lab import wait_until
 
 WITH_A_CHILD = ["sh", "-c", "trap '' TERM; sleep 600 & echo $! > child; wait"]
 
 
-def finished(words: list[str], folder: Path) -> Command:
-    command = Command(words, folder)
-    until(lambda: command.code is not None, "the command has ended")
+def finished(words: list[str], folder: Path) -> FailoverCommand:
+    command = FailoverCommand(words, folder)
+    wait_until(lambda: command.exit_code is not None, "the command has ended")
     command.end()
     return command
 
 
 def child_in(folder: Path) -> int:
-    until(lambda: int((folder / "child").read_text()), "the command has a child")
+    wait_until(lambda: int((folder / "child").read_text()), "the command has a child")
     return int((folder / "child").read_text())
 
 
@@ -38,19 +38,19 @@ def runs(pid: int) -> bool:
 
 @pytest.mark.process
 def test_the_command_runs_without_a_shell_or_stdin(tmp_path):
-    assert finished(["touch", "a b; $HOME"], tmp_path).code == 0
+    assert finished(["touch", "a b; $HOME"], tmp_path).exit_code == 0
     assert [path.name for path in tmp_path.iterdir()] == ["a b; $HOME"]
     asking = finished(["sh", "-c", "echo sure? >&2; read answer || exit 7"], tmp_path)
-    assert (asking.code, asking.output()) == (7, "sure?")
+    assert (asking.exit_code, asking.output()) == (7, "sure?")
 
 
 @pytest.mark.process
 def test_a_hanging_command_is_killed_with_its_children(tmp_path):
-    command = Command(["sh", "-c", "(trap '' TERM; exec sleep 600) & echo $! > child; wait"], tmp_path)
+    command = FailoverCommand(["sh", "-c", "(trap '' TERM; exec sleep 600) & echo $! > child; wait"], tmp_path)
     child = child_in(tmp_path)
     command.end()
-    until(lambda: not runs(child), "the child is gone")
-    assert command.code == -signal.SIGTERM
+    wait_until(lambda: not runs(child), "the child is gone")
+    assert command.exit_code == -signal.SIGTERM
 
 
 @pytest.mark.process
@@ -61,7 +61,7 @@ def test_the_command_does_not_outlive_a_killed_run(tmp_path):
         child = child_in(tmp_path)
         assert runs(child)
         run.kill()
-    until(lambda: not runs(child), "the child is gone")
+    wait_until(lambda: not runs(child), "the child is gone")
 
 
 @pytest.mark.process
@@ -84,7 +84,7 @@ def test_long_output_is_cut_to_its_last_complete_lines(tmp_path):
 @pytest.mark.parametrize("program", ["no-such-cli --password sesame", "TOKEN=sesame"])
 def test_a_missing_program_is_named_without_its_arguments(tmp_path, program):
     with pytest.raises(FaultFailed, match="could not be started: No such file") as raised:
-        Command([program, "sesame"], tmp_path)
+        FailoverCommand([program, "sesame"], tmp_path)
     assert "sesame" not in str(raised.value)
 
 

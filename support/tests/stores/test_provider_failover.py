@@ -18,26 +18,34 @@ from holdfast.failover.external import opt_in, provider
 from holdfast.failover.external.provider import ProviderFailoverFault
 from holdfast.faults.proof import FaultFailed
 from holdfast.profiles import load_profile
-from holdfast.runner.needs import Needs
-from holdfast.runner.subjects import Subject, worded_for
+from holdfast.runner.feature_targets import FeatureTarget, substitute_store
+from holdfast.runner.needs import NeedsChecker
 from holdfast.runner.tags import needs
 from holdfast.scenario.inspections.comparison import Comparison
-from holdfast.verdicts.ledger import compare
+from holdfast.verdicts.ledger import compare_writes
 from support.tests.controls.control import fake
 from support.tests.explained import raises_explained
 from support.tests.marks import marks_tests
 from support.tests.profiles.test_settings import written
-from support.tests.stores.lab import ADDRESSES, PASSWORD, SPACE, Namespace, NearObserver, until, write
+from support.tests.stores.lab import (
+    ADDRESSES,
+    PASSWORD,
+    STORES_NAMESPACE,
+    FakeStoreCluster,
+    InProcessObserver,
+    wait_until,
+    write,
+)
 from support.tests.stores.postgres_lab import running
-from support.tests.stores.redis_lab import Servers
-from support.tests.stores.test_one_database import over
+from support.tests.stores.redis_lab import LocalRedis
+from support.tests.stores.test_one_database import build_world
 
 HOST, (OLD, NEW) = "store.outside.test", ADDRESSES
 ALLOWED = {"allow": {"fail_over": {HOST: "It is the test's own."}}}
 NOTHING: Any = None
 
 
-class Name(NearObserver):
+class Name(InProcessObserver):
     """Resolves HOST to the addresses in a file, in turn."""
 
     def __init__(self, file: Path) -> None:
@@ -67,19 +75,22 @@ class Hasty:
 def profile_in(folder: Path, kind: str = "redis", entry: Any = (), **more: Any) -> str:
     store = {"external": {"host": HOST}, "fail_over": ["cloud", "open-sesame"], **dict(entry)}
     return written(
-        folder, yaml.safe_dump({"cluster": {"namespace": SPACE}, kind: {"store": store}, "promises": [kind], **more})
+        folder,
+        yaml.safe_dump(
+            {"cluster": {"namespace": STORES_NAMESPACE}, kind: {"store": store}, "promises": [kind], **more}
+        ),
     )
 
 
 def store_at(folder: Path, kind: str, port: int, **entry: Any) -> Any:
     profile = profile_in(folder, kind, {"external": {"host": HOST, "port": port}, **entry}, **ALLOWED)
-    return over(Namespace(), Name(folder / "name"), profile).the(provider.OutsideStore)
+    return build_world(FakeStoreCluster(), Name(folder / "name"), profile).the(provider.OutsideStore)
 
 
 @pytest.fixture
 @marks_tests("servers")
-def cache(servers: Servers, tmp_path: Path) -> Any:
-    servers.replicate("")
+def cache(servers: LocalRedis, tmp_path: Path) -> Any:
+    servers.start_replicated("")
     return store_at(tmp_path, "redis", servers.port, password="passwords/right")
 
 
@@ -87,7 +98,15 @@ def fault(store: Any, folder: Path, script: str, patience: float = 5000.0, **mor
     """Checked, and ready to run a script that has the arguments `$0`, a password, and the function `point`."""
     words = ["sh", "-c", f"point() {{ echo $@ > next; mv next name; }}; {script}", PASSWORD]
     made = ProviderFailoverFault(
-        SPACE, HOST, words, folder, lambda: provider.poll_address(store), 4.0, patience, clock=Hasty(), **more
+        STORES_NAMESPACE,
+        HOST,
+        words,
+        folder,
+        lambda: provider.poll_address(store),
+        4.0,
+        patience,
+        clock=Hasty(),
+        **more,
     )
     made.precheck(NOTHING)
     return made
@@ -98,7 +117,7 @@ def proof_of(made: ProviderFailoverFault) -> str:
     return made.verify_injected(NOTHING, 0).partition(" to ")[2]
 
 
-def redis(servers: Servers, address: str, command: str) -> str:
+def redis(servers: LocalRedis, address: str, command: str) -> str:
     return f"REDISCLI_AUTH=$0 redis-cli -h {address} -p {servers.port} {command}"
 
 
@@ -117,13 +136,13 @@ def test_a_promoted_postgres_behind_the_host_name_proves_the_failover(tmp_path):
         proof = proof_of(made)
         assert proof.startswith("the primary")
         assert NEW in proof
-        assert incident(database, made).misled() == []
+        assert incident(database, made).address_problems() == []
 
 
 def test_a_failover_that_comes_after_the_command_has_ended_is_waited_for(cache, servers, tmp_path):
     def later(seconds: float) -> None:
         if seconds > 20:
-            servers.do(NEW, "REPLICAOF", "NO", "ONE")
+            servers.execute(NEW, "REPLICAOF", "NO", "ONE")
             (tmp_path / "name").write_text(NEW)
 
     made = fault(cache, tmp_path, "true", meanwhile=later)
@@ -135,7 +154,7 @@ def test_a_failover_that_comes_after_the_command_has_ended_is_waited_for(cache, 
 
 def test_a_command_that_blocks_after_the_failover_is_ended_and_the_proof_stands(cache, servers, tmp_path):
     script = f"{redis(servers, NEW, 'replicaof no one')}; point {NEW}; touch done; sleep 600"
-    made = fault(cache, tmp_path, script, 4, meanwhile=lambda _: until((tmp_path / "done").exists, "done"))
+    made = fault(cache, tmp_path, script, 4, meanwhile=lambda _: wait_until((tmp_path / "done").exists, "done"))
     assert proof_of(made).startswith("the primary")
 
 
@@ -143,7 +162,7 @@ def test_a_host_name_that_still_points_to_the_demoted_server_is_the_cause(cache,
     script = f"{redis(servers, NEW, 'replicaof no one')}; {redis(servers, OLD, f'replicaof {NEW} {servers.port}')}"
     made = fault(cache, tmp_path, script)
     assert proof_of(made).startswith("a replica")
-    (cause,) = incident(cache, made).misled()
+    (cause,) = incident(cache, made).address_problems()
     assert cause.startswith("the address points to a replica")
     assert "still the former primary" in cause
 
@@ -152,22 +171,26 @@ def test_a_host_name_that_still_points_to_the_demoted_server_is_the_cause(cache,
 def test_a_cache_may_lose_its_last_writes_but_not_all(cache, servers, tmp_path, monkeypatch, promoted):
     traffic = begin_writing(cache)
     write(traffic)
-    until(lambda: servers.do(NEW, "DBSIZE") == 1, "the write on the replica")
-    servers.do(NEW, "REPLICAOF", "NO", "ONE")
+    wait_until(lambda: servers.execute(NEW, "DBSIZE") == 1, "the write on the replica")
+    servers.execute(NEW, "REPLICAOF", "NO", "ONE")
     write(traffic)
     traffic.run.marks = {"before": SYSTEM_CLOCK.now()}
     made = fault(cache, tmp_path, f"{'true' if promoted else redis(servers, NEW, 'flushall')}; point {NEW}")
     assert proof_of(made).startswith("the primary")
     world = MagicMock(incident=(happened := provider.ProviderFailover(NOTHING, traffic, None, cache, made)))
     happened.injection = fake(before="before")
-    left = compare(traffic.attempts(traffic.leading), cache.read_back(traffic), HOST)
-    monkeypatch.setattr(provider.ledger, "confirmed_data", lambda *_: Comparison("data", happened.tolerated(left).lost))
+    left = compare_writes(traffic.attempts(traffic.leading), cache.read_back(traffic), HOST)
+    monkeypatch.setattr(
+        provider.ledger,
+        "check_confirmed_data",
+        lambda *_: Comparison("data", happened.without_tolerated_losses(left).lost),
+    )
     if promoted:
-        provider.demand_nothing_wrong(world, "cache")
+        provider.require_no_corruption(world, "cache")
         assert happened.lost == 1
     else:
         with raises_explained(Broken, headline="cache.*back empty"):
-            provider.demand_nothing_wrong(world, "cache")
+            provider.require_no_corruption(world, "cache")
 
 
 def test_downtime_proves_the_failover_only_if_it_exceeds_the_limit(cache, tmp_path):
@@ -188,7 +211,7 @@ def test_downtime_proves_the_failover_only_if_it_exceeds_the_limit(cache, tmp_pa
 )
 def test_a_command_without_effect_is_inconclusive_and_shows_its_redacted_output(cache, tmp_path, ending, told):
     script = f"echo denied for $0; touch done; {ending}"
-    made = fault(cache, tmp_path, script, 20, meanwhile=lambda _: until((tmp_path / "done").exists, "done"))
+    made = fault(cache, tmp_path, script, 20, meanwhile=lambda _: wait_until((tmp_path / "done").exists, "done"))
     with pytest.raises(FaultFailed, match=told) as raised:
         made.inject(NOTHING)
     assert "denied for <argument 3>" in raised.value.explanation.context[0].text
@@ -202,7 +225,7 @@ def test_a_command_that_fails_halfway_is_inconclusive_and_reports_the_resulting_
 
 
 def test_a_host_name_that_alternates_between_servers_is_not_failed_over(cache, servers, tmp_path):
-    servers.do(NEW, "REPLICAOF", "NO", "ONE")
+    servers.execute(NEW, "REPLICAOF", "NO", "ONE")
     with pytest.raises(FaultFailed, match="changed nothing"):
         fault(cache, tmp_path, f"point {OLD} {NEW} {NEW}", 20).inject(NOTHING)
     with pytest.raises(Refusal, match="does not consistently point to one primary"):
@@ -226,15 +249,17 @@ def test_a_reader_endpoint_is_not_failed_over(cache, tmp_path):
 )
 def test_a_skipped_failover_gives_the_reason(tmp_path, monkeypatch, more, variable, why):
     monkeypatch.setenv(IN_CLUSTER_VARIABLE, variable)
-    world = over(Namespace(), NearObserver(), profile_in(tmp_path, **more))
-    assert why in Needs(NOTHING, NOTHING, world.suite.profile).lacking(needs(["needs.redis.fail_over"]))
+    world = build_world(FakeStoreCluster(), InProcessObserver(), profile_in(tmp_path, **more))
+    assert why in NeedsChecker(NOTHING, NOTHING, world.suite.profile).why_unmet(needs(["needs.redis.fail_over"]))
     with pytest.raises(Skipped, match=why):
         provider.fail_over(world, "cache")
 
 
 def test_two_runs_do_not_fail_one_host_over_at_once(tmp_path, monkeypatch):
     monkeypatch.setattr(provider, "cache_dir", lambda: tmp_path)
-    first, second = (over(Namespace(), NearObserver(), profile_in(tmp_path, **ALLOWED)) for _ in range(2))
+    first, second = (
+        build_world(FakeStoreCluster(), InProcessObserver(), profile_in(tmp_path, **ALLOWED)) for _ in range(2)
+    )
     provider.lock_host(first, HOST)
     with pytest.raises(Refusal, match=f"{HOST} is being failed over by the run"):
         provider.lock_host(second, HOST)
@@ -246,9 +271,9 @@ def test_two_runs_do_not_fail_one_host_over_at_once(tmp_path, monkeypatch):
 
 def test_a_website_is_judged_under_the_failover_and_the_owner_is_warned(tmp_path):
     profile = load_profile(profile_in(tmp_path, **ALLOWED))
-    sentence = worded_for(Subject(store="store"), profile, "the database or cache that it uses crashes")
+    sentence = substitute_store(FeatureTarget(store="store"), profile, "the database or cache that it uses crashes")
     assert sentence == 'the cache "store" that it uses is failed over by its provider'
-    told = opt_in.warning(profile.stores["store"])
+    told = opt_in.failover_warning(profile.stores["store"])
     assert f"failover of {HOST} with `cloud` (which is missing" in told
     assert "cannot be undone" in told
     assert "sesame" not in told

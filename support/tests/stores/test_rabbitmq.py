@@ -12,12 +12,12 @@ from holdfast.base.errors import AccessDenied, Refusal, Unknown
 from holdfast.base.waiting import Deadline
 from holdfast.kube.execution import ExecResult
 from holdfast.stores.rabbitmq import store as module
-from holdfast.stores.rabbitmq.queues import Queue, unfit
+from holdfast.stores.rabbitmq.queues import Queue, unsuitable_policy_settings
 from holdfast.stores.rabbitmq.section import RabbitMqSection
 from support.tests.explained import raises_explained
 from support.tests.profiles.test_settings import written
-from support.tests.stores.lab import SPACE, Namespace
-from support.tests.stores.test_one_database import over
+from support.tests.stores.lab import STORES_NAMESPACE, FakeStoreCluster
+from support.tests.stores.test_one_database import build_world
 
 NODES = ["rabbit@a", "rabbit@b", "rabbit@c"]
 ENTRY = {"statefulset": "mq", "service": "mq", "user": "holdfast", "password": "passwords/right"}
@@ -68,12 +68,12 @@ def make_store(api, tmp_path):
         return {"status": status, "text": json.dumps(body), "error": ""}
 
     def store(pods=3, **keys):
-        cluster = Namespace()
-        cluster.run("mq", [f"192.0.2.{number}" for number in range(pods)], {})
+        cluster = FakeStoreCluster()
+        cluster.add_statefulset("mq", [f"192.0.2.{number}" for number in range(pods)], {})
         entry = {**ENTRY, "replicas": pods, **keys}
-        profile = {"promises": ["queue"], "cluster": {"namespace": SPACE}, "rabbitmq": {"orders": entry}}
+        profile = {"promises": ["queue"], "cluster": {"namespace": STORES_NAMESPACE}, "rabbitmq": {"orders": entry}}
         observer = SimpleNamespace(ask_several=lambda questions, *_: [*map(answer, questions)])
-        return over(cluster, observer, written(tmp_path, yaml.safe_dump(profile))).installation.store("queue")
+        return build_world(cluster, observer, written(tmp_path, yaml.safe_dump(profile))).installation.store("queue")
 
     return store
 
@@ -132,7 +132,7 @@ def test_an_auto_delete_queue_in_the_profile_is_a_finding(api, make_store):
 @pytest.mark.parametrize("check", ["quorum", "mirror-sync"])
 def test_a_critical_node_with_a_pre_stop_hook_is_not_evicted(api, make_store, check):
     store = make_store()
-    spec = store.system.cluster.objects["pods", SPACE, "mq-0"]["spec"]
+    spec = store.system.cluster.objects["pods", STORES_NAMESPACE, "mq-0"]["spec"]
     spec["terminationGracePeriodSeconds"], spec["containers"][0]["lifecycle"] = 604800, {"preStop": {}}
     store.demand_evictable(store.pods())
     api[f"node-is-{check}-critical"] = 503
@@ -165,7 +165,10 @@ def test_a_node_that_has_just_started_is_judged_by_its_first_statistics(
 def test_without_statistics_the_data_folder_comes_from_mounts_or_variables(api, make_store, monkeypatch):
     monkeypatch.setattr(module, "_FIRST_STATISTICS_S", 0)
     api["nodes"], store = [{"name": node, "running": True} for node in NODES], make_store()
-    servers = [store.system.cluster.objects["pods", SPACE, pod.name]["spec"]["containers"][0] for pod in store.pods()]
+    servers = [
+        store.system.cluster.objects["pods", STORES_NAMESPACE, pod.name]["spec"]["containers"][0]
+        for pod in store.pods()
+    ]
     with raises_explained(Unknown, headline="mq-0 does not report its data directory"):
         store.risks(Deadline(1))
     for server in servers:
@@ -242,7 +245,9 @@ def test_partition_handling_matters_only_without_khepri(api, make_store, tmp_pat
 
 def test_the_test_queue_copies_storage_settings_but_no_limits_or_dead_lettering():
     arguments = {"x-max-length": 5, "x-message-ttl": 1, "x-dead-letter-exchange": "theirs", "x-max-priority": 3}
-    copy = Queue(queue("classic", policy={"queue-version": 2}, arguments=arguments)).arguments_of_copy("holdfast.a")
+    copy = Queue(queue("classic", policy={"queue-version": 2}, arguments=arguments)).arguments_for_test_queue(
+        "holdfast.a"
+    )
     assert copy == {
         "x-queue-type": "classic",
         "x-max-priority": 3,
@@ -253,8 +258,10 @@ def test_the_test_queue_copies_storage_settings_but_no_limits_or_dead_lettering(
 
 
 def test_only_low_limits_and_federation_make_a_policy_unsuitable():
-    assert unfit({"max-length": 10**6, "delivery-limit": -1, "dead-letter-exchange": "theirs"}) == []
-    assert unfit({"max-length": 1000, "federation-upstream-set": "all"}) == [
+    assert (
+        unsuitable_policy_settings({"max-length": 10**6, "delivery-limit": -1, "dead-letter-exchange": "theirs"}) == []
+    )
+    assert unsuitable_policy_settings({"max-length": 1000, "federation-upstream-set": "all"}) == [
         "max-length 1000",
         "federation-upstream-set",
     ]
@@ -276,7 +283,7 @@ def test_an_incomplete_entry_is_refused(keys, remedy):
 @pytest.mark.parametrize(("key", "value"), [("queue-version", 1), ("queue-mode", "lazy")])
 def test_the_test_queue_has_no_storage_setting_that_newer_servers_reject(key, value):
     for original in (queue("classic", policy={key: value}), queue("classic", arguments={f"x-{key}": value})):
-        assert f"x-{key}" not in Queue(original).arguments_of_copy("holdfast.a")
+        assert f"x-{key}" not in Queue(original).arguments_for_test_queue("holdfast.a")
 
 
 def test_a_server_that_rejects_the_quorum_status_path_still_has_a_leader(api, make_store):

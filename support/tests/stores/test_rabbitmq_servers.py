@@ -7,19 +7,19 @@ from dataclasses import replace
 
 import pytest
 
-from holdfast.base.cleaning import raise_first
+from holdfast.base.cleaning import raise_cleanup_errors
 from holdfast.base.errors import AccessDenied, Refusal, Unknown
 from holdfast.base.waiting import Deadline
 from holdfast.observer.observer import Observer
-from holdfast.profiles.observer import Source
+from holdfast.profiles.observer import ObserverSection
 from holdfast.scenario.traffic import DIRECT
 from holdfast.stores.rabbitmq import store as module
-from holdfast.verdicts.checkers import judge
+from holdfast.verdicts.checkers import run_checkers
 from holdfast.verdicts.history import History, ObservedAttempts, ReadBack, Reading
 from support.tests.explained import raises_explained
 from support.tests.observer.test_bundle import observing
 from support.tests.patience import HUNG_S
-from support.tests.stores.lab import PASSWORD, SPACE, until
+from support.tests.stores.lab import PASSWORD, STORES_NAMESPACE, wait_until
 from support.tests.stores.rabbitmq_lab import ADDRESSES, running
 
 pytestmark = pytest.mark.stores
@@ -40,10 +40,10 @@ def make_store(brokers, tmp_path):
         worlds.append(brokers.world(tmp_path, observer, **keys))
         return worlds[-1].installation.store("queue")
 
-    until(lambda: not store().unsettled(Deadline(1)), "the cluster is healthy")
+    wait_until(lambda: not store().unsettled(Deadline(1)), "the cluster is healthy")
     yield store
     for world in worlds:
-        raise_first(world.clean_ups.run())
+        raise_cleanup_errors(world.clean_ups.run())
     assert brokers.names() == {"orders", "mails"}
 
 
@@ -55,7 +55,7 @@ def start_publishing(make_store, tmp_path, monkeypatch):
         def begin(**keys):
             observer, ways = stack.enter_context(observing(tmp_path, monkeypatch, [make_store(**keys).system.profile]))
             ways.proxy = False  # the fake proxy forwards only JSON, which a journal is not
-            observer.ensure(Source(), 1)
+            observer.ensure(ObserverSection(), 1)
 
             def start(plan, node=None):
                 run = Observer.start(observer, replace(plan, probes=[*map(resolved, plan.probes)]))
@@ -73,7 +73,7 @@ def start_publishing(make_store, tmp_path, monkeypatch):
 
 
 def resolved(probe):
-    host = ADDRESSES[-1] if probe.settings["host"] == f"mq.{SPACE}" else probe.settings["host"]
+    host = ADDRESSES[-1] if probe.settings["host"] == f"mq.{STORES_NAMESPACE}" else probe.settings["host"]
     return replace(probe, settings={**probe.settings, "host": host})
 
 
@@ -96,7 +96,7 @@ def confirmed_since(traffic, moment, probe=DIRECT):
 
 
 def read_back(store, traffic):
-    until(lambda: not store.unsettled(Deadline(1)), "the cluster is healthy again")
+    wait_until(lambda: not store.unsettled(Deadline(1)), "the cluster is healthy again")
     traffic.stop_all()
     (place,) = store.read_places(traffic)
     history = History(
@@ -158,10 +158,10 @@ def test_transient_messages_in_the_teams_queue_count_whatever_the_profile_says(b
     store = make_store(queues=["mails"], persistent=True)
     assert codes(store.risks(Deadline(1))) == ["rabbitmq-no-copy"]
     brokers.call("POST", "exchanges/%2F/amq.default/publish", **message)
-    until(lambda: "rabbitmq-transient-messages" in codes(store.risks(Deadline(1))), "the message is counted")
+    wait_until(lambda: "rabbitmq-transient-messages" in codes(store.risks(Deadline(1))), "the message is counted")
     assert codes(make_store().risks(Deadline(1))) == ["rabbitmq-transient-messages"], "a fault hits unnamed queues, too"
     brokers.call("DELETE", "queues/%2F/mails/contents")
-    until(lambda: codes(store.risks(Deadline(1))) == ["rabbitmq-no-copy"], "it is gone")
+    wait_until(lambda: codes(store.risks(Deadline(1))) == ["rabbitmq-no-copy"], "it is gone")
 
 
 def test_queues_of_other_virtual_hosts_are_checked_or_counted(brokers, make_store):
@@ -172,7 +172,9 @@ def test_queues_of_other_virtual_hosts_are_checked_or_counted(brokers, make_stor
         brokers.call("POST", "exchanges/theirs/amq.default/publish", **message)
         assert codes(make_store().other_risks()) == ["rabbitmq-unseen-queues"]
         brokers.call("PUT", "permissions/theirs/holdfast", configure="^$", write="^$", read="^$")
-        until(lambda: 'jobs in the virtual host "theirs"' in "".join(make_store().risks(Deadline(1))), "it is counted")
+        wait_until(
+            lambda: 'jobs in the virtual host "theirs"' in "".join(make_store().risks(Deadline(1))), "it is counted"
+        )
         assert make_store().other_risks() == []
 
 
@@ -199,7 +201,7 @@ def test_nothing_is_sent_near_an_alarm(make_store, monkeypatch):
 def test_data_outside_the_volume_is_a_risk(make_store):
     store = make_store()
     for pod in store.pods():
-        store.system.cluster.objects["pods", SPACE, pod.name]["spec"]["containers"][0]["volumeMounts"][0][
+        store.system.cluster.objects["pods", STORES_NAMESPACE, pod.name]["spec"]["containers"][0]["volumeMounts"][0][
             "mountPath"
         ] = "/mnt"
     assert store.risks(Deadline(1)) == ["queue data is not on a persistent volume: mq-0, mq-1, mq-2"]
@@ -207,7 +209,7 @@ def test_data_outside_the_volume_is_a_risk(make_store):
 
 def test_a_server_that_would_wait_a_week_for_a_majority_is_not_evicted(brokers, make_store):
     store = make_store()
-    spec = store.system.cluster.objects["pods", SPACE, "mq-0"]["spec"]
+    spec = store.system.cluster.objects["pods", STORES_NAMESPACE, "mq-0"]["spec"]
     spec["terminationGracePeriodSeconds"], spec["containers"][0]["lifecycle"] = 604800, {"preStop": {}}
     store.demand_evictable(store.pods())
     pair = {"x-queue-type": "quorum", "x-quorum-initial-group-size": 2}
@@ -238,12 +240,12 @@ def test_a_quorum_queue_fails_over_without_loss_when_its_leader_hangs(brokers, s
     )
     before, reader = store.leadership(Deadline(1)), store.read_beside(traffic)
     pinned_publisher = store.write_beside(traffic, before.leader)
-    until(lambda: confirmed_since(traffic, 0, pinned_publisher), "the leader confirms")
+    wait_until(lambda: confirmed_since(traffic, 0, pinned_publisher), "the leader confirms")
     number = ADDRESSES.index(before.leader.ip)
     brokers.signal(number, signal.SIGSTOP)
     frozen = time.monotonic()
     try:
-        until(lambda: len(confirmed_since(traffic, frozen + 1)) > 20, "another member confirms")
+        wait_until(lambda: len(confirmed_since(traffic, frozen + 1)) > 20, "another member confirms")
         assert {attempt.outcome for attempt in traffic.attempts(pinned_publisher) if attempt.start > frozen + 1} <= {
             "info",
             "fail",
@@ -254,7 +256,7 @@ def test_a_quorum_queue_fails_over_without_loss_when_its_leader_hangs(brokers, s
         brokers.signal(number, signal.SIGCONT)
     read = read_back(store, traffic)
     assert store.leadership(Deadline(1)).term > before.term
-    assert {verdict.kind for _, verdict in judge(read, store.checkers, 0, 0)} == {"kept"}
+    assert {verdict.kind for _, verdict in run_checkers(read, store.checkers, 0, 0)} == {"kept"}
     assert any(attempt.consumed for attempt in traffic.attempts(reader))
 
 
@@ -262,7 +264,7 @@ def test_a_queue_that_has_vanished_is_declared_again_and_what_it_held_is_lost(br
     store, traffic = start_publishing()
     brokers.call("DELETE", f"queues/%2F/holdfast.{traffic.ledger}")
     deleted = time.monotonic()
-    until(lambda: confirmed_since(traffic, deleted + 1), "it confirms again")
+    wait_until(lambda: confirmed_since(traffic, deleted + 1), "it confirms again")
     (ledger,) = read_back(store, traffic).verdicts
     assert (len(ledger.lost) >= 20, ledger.stored > 0, ledger.phantom) == (True, True, [])
     assert any("returned as unroutable" in attempt.error for attempt in traffic.attempts(DIRECT))
@@ -276,7 +278,7 @@ def test_a_restart_loses_the_transient_messages_of_a_classic_queue(brokers, star
     brokers.signal(0, signal.SIGKILL)
     killed = time.monotonic()
     brokers.start(0)
-    until(lambda: confirmed_since(traffic, killed + 1), "it confirms again")
+    wait_until(lambda: confirmed_since(traffic, killed + 1), "it confirms again")
     read = read_back(store, traffic)
     (ledger,) = read.verdicts
     assert len(ledger.lost) == ledger.confirmed - len(confirmed_since(traffic, killed)) >= 20
@@ -289,6 +291,6 @@ def test_the_connection_limit_of_the_virtual_host_is_read(brokers, make_store):
     assert store.connection_limits() == []
     brokers.call("PUT", path, value=7)
     try:
-        until(lambda: [limit.free for limit in store.connection_limits()] == [7], "the limit is seen")
+        wait_until(lambda: [limit.free for limit in store.connection_limits()] == [7], "the limit is seen")
     finally:
         brokers.call("DELETE", path)

@@ -9,7 +9,7 @@ from holdfast.base.errors import Broken, Skipped, Unknown
 from holdfast.base.explanation import labelled
 from holdfast.failover import failover, ledger, readers
 from holdfast.findings.finding import Rule
-from holdfast.report.outages import OUTAGE, failures_of, line_of
+from holdfast.report.outages import OUTAGE, fault_outages_of, outage_console_line
 from holdfast.report.verdict import PROMISE_PARAMETER
 from holdfast.verdicts import deliveries
 from holdfast.verdicts.checkers import AtLeastOnce
@@ -29,7 +29,7 @@ def world_of(writes, reads):
 
 
 def again(reads, writes=SENT):
-    readers.demand_messages_again(world_of(writes, reads), "queue", 60)
+    readers.require_deliveries_resume(world_of(writes, reads), "queue", 60)
 
 
 def test_a_pause_is_kept_by_its_upper_bound_and_broken_by_its_lower():
@@ -42,9 +42,11 @@ def test_a_pause_is_kept_by_its_upper_bound_and_broken_by_its_lower():
 
 def test_consumers_that_never_recover_break_the_promise_with_a_cause():
     world = world_of(SENT, [replace(poll, error="no leader" * (poll.start > FAULT)) for poll in polls(SENT, 999)])
-    world.incident.hindrances = [cause := Rule("no-copy", "Add one.").found("the messages have no copy").of("jobs")]
+    world.incident.known_downtime_causes = [
+        cause := Rule("no-copy", "Add one.").found("the messages have no copy").of("jobs")
+    ]
     with pytest.raises(AssertionError) as caught:
-        readers.demand_messages_again(world, "queue", 60)
+        readers.require_deliveries_resume(world, "queue", 60)
     explanation = caught.value.explanation
     assert "89.99 s" in explanation.headline
     assert [finding.code for finding in explanation.findings] == ["no-copy"]
@@ -69,12 +71,12 @@ def test_one_message_after_the_fault_does_not_show_that_readers_are_back():
 
 def test_readers_that_stop_when_the_lost_member_is_back_break_the_promise(monkeypatch):
     world = world_of(SENT[:500], polls(SENT[:500]))
-    readers.demand_messages_again(world, "queue", 60)
+    readers.require_deliveries_resume(world, "queue", 60)
     world.incident.traffic = traffic = read_by(SENT, polls(SENT, 999, since=55.0)).traffic
     traffic.journal = None
-    monkeypatch.setattr(type(world.incident), "see_through", lambda _: None)
+    monkeypatch.setattr(type(world.incident), "end_and_await_rejoin", lambda _: None)
     with raises_explained(Broken, headline="not get messages"):
-        readers.demand_in_order(world, "queue")
+        readers.require_in_order(world, "queue")
 
 
 def test_producers_continue_after_a_broken_promise_while_the_fault_lasts(monkeypatch):
@@ -84,7 +86,7 @@ def test_producers_continue_after_a_broken_promise_while_the_fault_lasts(monkeyp
     monkeypatch.setattr(type(incident), "lasts", True)
     monkeypatch.setattr(type(incident), "settle", lambda *_: None)
     with raises_explained(Broken, headline="queue.*not accept messages.*at least 89"):
-        failover.demand_writes(incident, "queue", 30)
+        failover.require_write_downtime_within(incident, "queue", 30)
     assert (incident.given_up, incident.traffic.journal) == (True, None)
 
 
@@ -93,7 +95,7 @@ def test_redelivery_of_the_same_message_is_not_progress():
     stuck = [poll if poll.start < FAULT else replace(poll, consumed=reads[0].consumed) for poll in reads]
     with raises_explained(Broken, headline="at least 89"):
         again(stuck)
-    assert deliveries.repeats(History([ObservedAttempts(stuck, 0.0)])) == 900
+    assert deliveries.count_redeliveries(History([ObservedAttempts(stuck, 0.0)])) == 900
 
 
 def test_one_partition_that_is_stuck_is_not_hidden_by_another():
@@ -112,14 +114,14 @@ def test_the_result_is_inconclusive_without_a_consumer():
     world = world_of(SENT, polls(SENT))
     world.traffic.consumers = ()
     with raises_explained(Unknown, headline="a reader takes the messages from the queue"):
-        readers.demand_messages_again(world, "queue", 60)
+        readers.require_deliveries_resume(world, "queue", 60)
 
 
 def delivered(monkeypatch, reads, kept=SENT):
     monkeypatch.setattr(readers, "_read_back", lambda *_: stored(SENT, kept, reads))
     monkeypatch.setattr(readers, "attach_table", lambda _, __, rows: figures.update(rows))
     figures = {}
-    readers.demand_all_delivered(world_of(SENT, reads), "database")
+    readers.require_all_delivered(world_of(SENT, reads), "database")
     return figures
 
 
@@ -133,7 +135,7 @@ def test_the_headline_gives_the_number_of_lost_messages(monkeypatch):
     with pytest.raises(AssertionError) as caught:
         delivered(monkeypatch, polls(kept), kept)
     assert "12 of the 1150" in caught.value.explanation.headline
-    found = ledger.judged_by([AtLeastOnce()], world_of(SENT, []).incident, "database", stored(SENT, kept, []))
+    found = ledger.check_read_back([AtLeastOnce()], world_of(SENT, []).incident, "database", stored(SENT, kept, []))
     assert found.figure == "12 of 1150 missing"
 
 
@@ -148,9 +150,9 @@ def test_a_stored_message_that_consumers_skipped_counts_as_undelivered(monkeypat
 
 
 def test_order_is_not_checked_for_a_queue_that_does_not_guarantee_it(monkeypatch):
-    monkeypatch.setattr(readers, "any_store_of", lambda *_: SimpleNamespace(checkers=()))
+    monkeypatch.setattr(readers, "find_any_store", lambda *_: SimpleNamespace(checkers=()))
     with pytest.raises(Skipped, match="does not guarantee the order"):
-        readers.demand_in_order(world_of(SENT, polls(SENT)), "queue")
+        readers.require_in_order(world_of(SENT, polls(SENT)), "queue")
 
 
 def test_the_readers_pause_is_published_under_the_promise_of_its_step(monkeypatch, tmp_path):
@@ -159,6 +161,6 @@ def test_the_readers_pause_is_published_under_the_promise_of_its_step(monkeypatc
     again(polls(SENT, 20.0))
     monkeypatch.setattr("holdfast.report.outages.read_attached", lambda told, *_: [] if "steps" in told else published)
     step = {"name": "Then readers", "status": "passed", "parameters": [{"name": PROMISE_PARAMETER, "value": "QU-104"}]}
-    (failure,) = failures_of({"name": "A crash", "status": "passed", "steps": [step]}, tmp_path)
+    (failure,) = fault_outages_of({"name": "A crash", "status": "passed", "steps": [step]}, tmp_path)
     assert (failure.promise, failure.verdict) == ("QU-104", "kept")
-    assert line_of(failure) == labelled(OUTAGE, "readers: down for 20.09 to 20.11 s, promised 60 s")
+    assert outage_console_line(failure) == labelled(OUTAGE, "readers: down for 20.09 to 20.11 s, promised 60 s")

@@ -14,12 +14,12 @@ from holdfast.base.waiting import Deadline
 from holdfast.failover import health_checks
 from holdfast.scenario.world import World
 from support.tests.explained import raises_explained
-from support.tests.stores.lab import ADDRESSES, PASSWORD, SPACE, NearObserver, free_port, until
-from support.tests.stores.redis_lab import Servers, running
+from support.tests.stores.lab import ADDRESSES, PASSWORD, STORES_NAMESPACE, InProcessObserver, free_port, wait_until
+from support.tests.stores.redis_lab import LocalRedis, running
 
 
 def one_leads(world: World) -> None:
-    health_checks.demand_one_leader(world, world.installation.cache)
+    health_checks.require_one_primary(world, world.installation.cache)
 
 
 @pytest.mark.servers
@@ -36,7 +36,7 @@ def test_a_server_without_an_append_only_file_is_not_crashed(tmp_path: Path, set
     with running(tmp_path, settings) as servers:
         world = servers.scenario()
         with pytest.raises(Refusal, match="data_loss") as refusal:
-            health_checks.refuse_loss(world, world.installation.cache)
+            health_checks.reject_data_loss_risk(world, world.installation.cache)
     assert f"redis-0 {told}" in str(refusal.value)
     assert f"redis-1 {told}" in str(refusal.value)
 
@@ -54,15 +54,17 @@ def test_an_append_only_file_is_enough(tmp_path: Path, more: str) -> None:
 def test_an_append_only_file_outside_a_persistent_volume_is_a_risk(tmp_path: Path) -> None:
     with running(tmp_path, "appendonly yes") as servers:
         system = servers.scenario().installation
-        system.cluster.objects["pods", SPACE, "redis-1"]["spec"]["volumes"] = [{"name": "data", "emptyDir": {}}]
+        system.cluster.objects["pods", STORES_NAMESPACE, "redis-1"]["spec"]["volumes"] = [
+            {"name": "data", "emptyDir": {}}
+        ]
         (risk,) = system.cache.risks(Deadline(1))
     assert risk.startswith("redis-1 does not keep its append-only file on a persistent volume")
 
 
 def test_the_settings_check_is_inconclusive_without_a_ready_server(tmp_path: Path) -> None:
-    world = Servers(tmp_path, ExitStack()).scenario()
+    world = LocalRedis(tmp_path, ExitStack()).scenario()
     for name in ("redis-0", "redis-1"):
-        world.installation.cluster.delete("pods", name, SPACE)
+        world.installation.cluster.delete("pods", name, STORES_NAMESPACE)
     with raises_explained(Unknown, headline="no server.*sessions.*ready"):
         world.installation.cache.risks(Deadline(1))
 
@@ -121,8 +123,8 @@ def test_a_wrong_sentinel_port_is_reported(tmp_path: Path) -> None:
 def test_a_blocking_network_policy_is_reported(tmp_path: Path, closed: tuple[str, ...]) -> None:
     with running(tmp_path) as servers:
         world = servers.scenario()
-        until(
-            lambda: not any(sentinel.misses_master for sentinel in world.installation.cache.watchers()),
+        wait_until(
+            lambda: not any(sentinel.master_unreachable for sentinel in world.installation.cache.watchers()),
             "Sentinels connect",
         )
         world = servers.scenario()
@@ -135,8 +137,8 @@ def test_a_blocking_network_policy_is_reported(tmp_path: Path, closed: tuple[str
 @pytest.mark.servers
 def test_two_masters_break_the_promise_even_if_the_sentinels_are_unreachable(tmp_path: Path) -> None:
     with running(tmp_path) as servers:
-        NearObserver().ask_redis(ADDRESSES[1], servers.port, PASSWORD, [["REPLICAOF", "NO", "ONE"]])
-        for dropped in (set(), {servers.sentinel}):
+        InProcessObserver().ask_redis(ADDRESSES[1], servers.port, PASSWORD, [["REPLICAOF", "NO", "ONE"]])
+        for dropped in (set(), {servers.sentinel_port}):
             world = servers.scenario()
             world.installation.observer.dropped = dropped
             with raises_explained(Broken, observation="2 servers.*master"):

@@ -12,7 +12,7 @@ from holdfast.checks.advice import logs_to_read
 from holdfast.scenario.judging.blame import Blamed
 from holdfast.stores.redis import keys
 from holdfast.stores.redis.failover import MasterFailover
-from support.tests.stores.lab import ADDRESSES, address, until, write
+from support.tests.stores.lab import ADDRESSES, address, wait_until, write
 from support.tests.stores.redis_lab import namespace
 
 pytestmark = pytest.mark.servers
@@ -25,11 +25,11 @@ DEAD_MEMBERS = "redis-sentinel-dead-members"
 
 def with_sidecar(servers, settings="", **container):
     """Start a master with a Sentinel in its pod, and return a scenario over them."""
-    servers.replicate(addresses=ALONE)
-    servers.watch(f"sentinel down-after-milliseconds mymaster 1000\n{settings}", at=ALONE)
-    sentinel = {"statefulset": "redis", "replicas": 1, "port": servers.sentinel, **container}
-    world = servers.within(namespace(ALONE), sentinel=sentinel)
-    until(lambda: world.installation.cache.watchers()[0].usable_sentinels < 2, "a dead peer is marked as down")
+    servers.start_replicated(addresses=ALONE)
+    servers.start_sentinels(f"sentinel down-after-milliseconds mymaster 1000\n{settings}", at=ALONE)
+    sentinel = {"statefulset": "redis", "replicas": 1, "port": servers.sentinel_port, **container}
+    world = servers.scenario_in(namespace(ALONE), sentinel=sentinel)
+    wait_until(lambda: world.installation.cache.watchers()[0].usable_sentinels < 2, "a dead peer is marked as down")
     return world
 
 
@@ -40,7 +40,7 @@ def ongoing_outage(traffic):
 def failover_of(world, traffic=None):
     view = world.installation.cache.view()
     failover = MasterFailover(world, traffic, view.master.pod, view)
-    failover.bar = failover.budget("takeover")
+    failover.recovery_budget = failover.budget("takeover")
     return failover
 
 
@@ -59,7 +59,7 @@ def test_a_dead_member_is_blamed_until_the_sentinel_is_reset(servers, settings, 
     assert [finding.rule.code for finding in world.things.get(Blamed).findings] == [DEAD_MEMBERS]
     cache = world.installation.cache
     assert cause in cache.findings(Deadline(10))
-    cache.ask_sentinel(cache.sentinels.pods()[0], ["SENTINEL", "RESET", "mymaster"])
+    cache.send_to_sentinel(cache.sentinels.pods()[0], ["SENTINEL", "RESET", "mymaster"])
     assert failover_of(world).blame(30) == []
 
 
@@ -71,11 +71,11 @@ def test_a_dead_replica_that_delays_no_other_is_not_blamed(servers):
 def test_noreplicas_errors_are_reported_as_a_cause(servers, monkeypatch):
     world = with_sidecar(servers)
     traffic = world.installation.cache.write()
-    monkeypatch.setattr(MasterFailover, "fault", 0.0)
+    monkeypatch.setattr(MasterFailover, "fault_started_at", 0.0)
     failover, measurement = failover_of(world, traffic), ongoing_outage(traffic)
     write(traffic)
     assert "NOREPLICAS" not in str(failover.explain(measurement, 30))
-    servers.do(ALONE[0], "CONFIG", "SET", "min-replicas-to-write", "1")
+    servers.execute(ALONE[0], "CONFIG", "SET", "min-replicas-to-write", "1")
     write(traffic)
     assert "refuse 1 of the writes (NOREPLICAS)" in str(failover.explain(measurement, 30))
     assert [finding.rule.code for finding in world.things.get(Blamed).findings] == ["redis-waits-for-replica"]
@@ -89,15 +89,17 @@ def test_the_logs_of_shared_pods_are_not_named_twice(servers, container, count):
 
 def test_a_second_master_is_blamed_instead_of_the_missing_replica(servers, monkeypatch):
     pair = ADDRESSES[:2]
-    servers.replicate(addresses=pair)
+    servers.start_replicated(addresses=pair)
     # The Sentinels cannot repair the split, because they send a command that does not exist.
-    servers.watch("sentinel rename-command mymaster SLAVEOF DISABLED\n", at=pair)
-    world = servers.within(namespace(pair), sentinel={"statefulset": "redis", "replicas": 2, "port": servers.sentinel})
+    servers.start_sentinels("sentinel rename-command mymaster SLAVEOF DISABLED\n", at=pair)
+    world = servers.scenario_in(
+        namespace(pair), sentinel={"statefulset": "redis", "replicas": 2, "port": servers.sentinel_port}
+    )
     traffic = world.installation.cache.write()
-    monkeypatch.setattr(MasterFailover, "fault", 0.0)
+    monkeypatch.setattr(MasterFailover, "fault_started_at", 0.0)
     failover = failover_of(world, traffic)
-    servers.do(pair[1], "REPLICAOF", "NO", "ONE")
-    servers.do(pair[0], "CONFIG", "SET", "min-replicas-to-write", "2")
+    servers.execute(pair[1], "REPLICAOF", "NO", "ONE")
+    servers.execute(pair[0], "CONFIG", "SET", "min-replicas-to-write", "2")
     write(traffic)
     assert "2 masters, and most Sentinels report redis-0" in str(failover.explain(ongoing_outage(traffic), 300))
     assert [finding.rule.code for finding in world.things.get(Blamed).findings] == ["redis-several-masters"]
@@ -108,6 +110,6 @@ def test_keys_that_cannot_be_removed_are_reported_with_their_run_prefix(servers,
     monkeypatch.setattr(keys, "attach_caveat", caveats.append)
     world = with_sidecar(servers)
     write(world.installation.cache.write())
-    servers.do(ALONE[0], "CONFIG", "SET", "min-replicas-to-write", "1")
+    servers.execute(ALONE[0], "CONFIG", "SET", "min-replicas-to-write", "1")
     world.clean_ups.run()
     assert f"begin with hf:{world.installation.run}- could not be deleted, and stay" in caveats[0]

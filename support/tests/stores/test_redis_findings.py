@@ -12,7 +12,7 @@ from holdfast.base.errors import Broken, Refusal
 from holdfast.base.waiting import Deadline
 from holdfast.failover import health_checks
 from holdfast.faults.crashes import PodsKilled
-from holdfast.faults.node_agent.effects import PodsCutOff, both_ways
+from holdfast.faults.node_agent.effects import PodsCutOff, bidirectional_rules
 from holdfast.findings.finding import Stops
 from holdfast.kube.errors import Forbidden
 from holdfast.kube.execution import ExecResult
@@ -20,8 +20,8 @@ from holdfast.scenario.guards import safety
 from holdfast.stores.redis import rules
 from support.tests.controls.control import fake
 from support.tests.explained import raises_explained
-from support.tests.stores.lab import ADDRESSES, SPACE, Namespace, until
-from support.tests.stores.redis_lab import SIGN_IN, Servers, namespace
+from support.tests.stores.lab import ADDRESSES, STORES_NAMESPACE, FakeStoreCluster, wait_until
+from support.tests.stores.redis_lab import AUTH_CONFIG, LocalRedis, namespace
 
 pytestmark = pytest.mark.servers
 
@@ -31,25 +31,25 @@ OVERRIDING = 'exec redis-server /conf/r.conf --appendonly no --save ""'
 SCRIPT = {"command": ["sh", "-c", "exec redis-server /conf/redis.conf"]}
 
 
-def declare(cluster: Namespace, container: dict[str, Any], files: dict[str, str] | None) -> None:
+def declare(cluster: FakeStoreCluster, container: dict[str, Any], files: dict[str, str] | None) -> None:
     """Gives the template a command and a mounted ConfigMap; without files, a Secret."""
-    spec = cluster.objects["statefulsets", SPACE, "redis"]["spec"]["template"]["spec"]
+    spec = cluster.objects["statefulsets", STORES_NAMESPACE, "redis"]["spec"]["template"]["spec"]
     spec["containers"] = [{"name": "redis", **container, "volumeMounts": [{"name": "conf", "mountPath": "/conf"}]}]
     source = {"secret": {"secretName": "conf"}} if files is None else {"configMap": {"name": "conf"}}
     spec["volumes"] = [{"name": "conf", **source}]
-    cluster.put("configmaps", {"metadata": {"name": "conf"}, "data": files or {}}, SPACE)
+    cluster.put("configmaps", {"metadata": {"name": "conf"}, "data": files or {}}, STORES_NAMESPACE)
 
 
-def alone(servers: Servers, container: dict[str, Any], files: dict[str, str] | None, *, later: bool) -> Any:
+def alone(servers: LocalRedis, container: dict[str, Any], files: dict[str, str] | None, *, later: bool) -> Any:
     """A server that appends: from its start, or `later`, by CONFIG SET."""
-    servers.replicate("" if later else "appendonly yes", [ONLY])
+    servers.start_replicated("" if later else "appendonly yes", [ONLY])
     if later:
-        servers.do(ONLY, "CONFIG", "SET", "appendonly", "yes")
-        until(lambda: "aof_last_rewrite_time_sec:-1" not in servers.do(ONLY, "INFO"), "the file is written")
+        servers.execute(ONLY, "CONFIG", "SET", "appendonly", "yes")
+        wait_until(lambda: "aof_last_rewrite_time_sec:-1" not in servers.execute(ONLY, "INFO"), "the file is written")
     cluster = namespace([ONLY])
     declare(cluster, container, files)
     cluster.answer = lambda _, words: ExecResult(Path(words[1]).read_text() if words[0] == "cat" else "", "", 0)
-    return servers.within(cluster)
+    return servers.scenario_in(cluster)
 
 
 def codes(world: Any, only: Stops | None = Stops.PRIMARY) -> list[str]:
@@ -73,14 +73,14 @@ def codes(world: Any, only: Stops | None = Stops.PRIMARY) -> list[str]:
     ],
 )
 def test_a_server_that_would_restart_without_aof_fails_the_check_and_is_not_crashed(
-    servers: Servers, container: dict[str, Any], files: dict[str, str] | None, later: bool
+    servers: LocalRedis, container: dict[str, Any], files: dict[str, str] | None, later: bool
 ) -> None:
     world = alone(servers, container, files, later=later)
     assert codes(world) == ["redis-aof-off-at-start"]
     with raises_explained(Broken, finding="redis-aof-off-at-start", change=r"\[redis-aof-off-at-start\]"):
-        health_checks.demand_safe_settings(world, world.installation.cache)
+        health_checks.require_safe_settings(world, world.installation.cache)
     with pytest.raises(Refusal, match="starts without it"):
-        health_checks.refuse_loss(world, world.installation.cache)
+        health_checks.reject_data_loss_risk(world, world.installation.cache)
 
 
 @pytest.mark.parametrize(
@@ -99,31 +99,31 @@ def test_a_server_that_would_restart_without_aof_fails_the_check_and_is_not_cras
     ],
 )
 def test_a_guess_from_the_manifests_does_not_fail_the_check(
-    servers: Servers, container: dict[str, Any], files: dict[str, str] | None, later: bool
+    servers: LocalRedis, container: dict[str, Any], files: dict[str, str] | None, later: bool
 ) -> None:
     assert codes(alone(servers, container, files, later=later)) == []
 
 
 @pytest.mark.parametrize(("image", "found"), [("mirror.example/library/redis:7", 1), ("team/cache:1", 0)])
-def test_the_stock_image_without_arguments_starts_without_aof(servers: Servers, image: str, found: int) -> None:
+def test_the_stock_image_without_arguments_starts_without_aof(servers: LocalRedis, image: str, found: int) -> None:
     world = alone(servers, {"image": image}, {}, later=True)
-    cache, ask = world.installation.cache, world.installation.cache.ask_server
-    cache.ask_server = lambda *words: [
+    cache, ask = world.installation.cache, world.installation.cache.send_to_server
+    cache.send_to_server = lambda *words: [
         re.sub("config_file:.*", "config_file:", reply) if isinstance(reply, str) else reply for reply in ask(*words)
     ]
     assert codes(world) == ["redis-aof-off-at-start"] * found
 
 
-def test_a_secret_that_is_mounted_over_the_file_hides_the_config_map(servers: Servers) -> None:
+def test_a_secret_that_is_mounted_over_the_file_hides_the_config_map(servers: LocalRedis) -> None:
     world = alone(servers, DIRECT, {"redis.conf": "port 6379"}, later=False)
-    spec = world.installation.cluster.objects["statefulsets", SPACE, "redis"]["spec"]["template"]["spec"]
+    spec = world.installation.cluster.objects["statefulsets", STORES_NAMESPACE, "redis"]["spec"]["template"]["spec"]
     spec["volumes"] += [{"name": "own", "secret": {"secretName": "own"}}, {"name": "x", "projected": {"sources": None}}]
     own = {"name": "own", "mountPath": "/conf/redis.conf", "subPath": "redis.conf"}
     spec["containers"][0]["volumeMounts"] += [own, {"name": "x", "mountPath": "/x"}]
     assert codes(world) == []
 
 
-def test_live_settings_are_used_if_config_maps_cannot_be_listed(servers: Servers) -> None:
+def test_live_settings_are_used_if_config_maps_cannot_be_listed(servers: LocalRedis) -> None:
     world = alone(servers, DIRECT, {"redis.conf": "port 6379"}, later=True)
     cluster, allowed = world.installation.cluster, world.installation.cluster.list
 
@@ -136,41 +136,48 @@ def test_live_settings_are_used_if_config_maps_cannot_be_listed(servers: Servers
     assert codes(world) == ["redis-aof-off-at-start"]
 
 
-def test_a_restart_that_would_evict_keys_counts_as_data_loss(servers: Servers) -> None:
+def test_a_restart_that_would_evict_keys_counts_as_data_loss(servers: LocalRedis) -> None:
     file = "appendonly yes\nmaxmemory 500kb\nmaxmemory-policy allkeys-lru"
     assert codes(alone(servers, DIRECT, {"redis.conf": file}, later=False)) == ["redis-evicts-at-start"]
 
 
-def test_a_host_path_volume_does_not_survive_the_deletion_of_every_pod(servers: Servers) -> None:
+def test_a_host_path_volume_does_not_survive_the_deletion_of_every_pod(servers: LocalRedis) -> None:
     world = alone(servers, DIRECT, {"redis.conf": "appendonly yes"}, later=False)
     assert codes(world, Stops.OUTAGE) == []
-    spec = world.installation.cluster.objects["pods", SPACE, "redis-0"]["spec"]
+    spec = world.installation.cluster.objects["pods", STORES_NAMESPACE, "redis-0"]["spec"]
     spec["volumes"] = [{"name": "data", "hostPath": {"path": "/srv/redis"}}]
     assert (codes(world), codes(world, Stops.OUTAGE)) == ([], ["data-not-on-volume"])
 
 
-def test_a_pvc_that_is_mounted_elsewhere_does_not_protect_the_aof(servers: Servers) -> None:
+def test_a_pvc_that_is_mounted_elsewhere_does_not_protect_the_aof(servers: LocalRedis) -> None:
     world = alone(servers, DIRECT, {"redis.conf": "appendonly yes"}, later=False)
-    (container,) = world.installation.cluster.objects["pods", SPACE, "redis-0"]["spec"]["containers"]
+    (container,) = world.installation.cluster.objects["pods", STORES_NAMESPACE, "redis-0"]["spec"]["containers"]
     container["volumeMounts"][0]["mountPath"] = "/elsewhere"
     assert codes(world) == ["redis-aof-not-on-volume"]
 
 
-def watched(servers: Servers, settings: str, *tags: str) -> Any:
-    servers.replicate(settings)
-    servers.watch()
+def watched(servers: LocalRedis, settings: str, *tags: str) -> Any:
+    servers.start_replicated(settings)
+    servers.start_sentinels()
     world = servers.scenario()
     world.tags = frozenset(tags)
-    until(lambda: world.installation.cache.leading() == "redis-0", "the Sentinels name the master")
+    wait_until(lambda: world.installation.cache.leading() == "redis-0", "the Sentinels name the master")
     return world
 
 
 def cut(pod: str, *clients: str) -> PodsCutOff:
-    return PodsCutOff(fake(), SPACE, [pod], 60, "cut off", [*both_ways(0, addresses=list(clients)), *both_ways(1)])
+    return PodsCutOff(
+        fake(),
+        STORES_NAMESPACE,
+        [pod],
+        60,
+        "cut off",
+        [*bidirectional_rules(0, addresses=list(clients)), *bidirectional_rules(1)],
+    )
 
 
 def harmless(world: Any, fault: Any) -> None:
-    safety.demand_harmless(world, fault, [], "nothing was stopped")
+    safety.require_safe_fault(world, fault, [], "nothing was stopped")
 
 
 @pytest.mark.parametrize(
@@ -183,31 +190,33 @@ def harmless(world: Any, fault: Any) -> None:
     ],
 )
 def test_a_master_that_needs_no_replica_breaks_the_promise_before_any_partition(
-    servers: Servers, settings: str
+    servers: LocalRedis, settings: str
 ) -> None:
     world = watched(servers, f"appendonly yes\n{settings}", "RD-110")
     with raises_explained(Broken, headline="would be lost.*nothing.*stopped", observation="without any replica"):
         harmless(world, cut("redis-0", "10.0.0.9"))
-    for other in (PodsKilled(SPACE, ["redis-0"]), cut("redis-1", "10.0.0.9"), cut("redis-0")):
+    for other in (PodsKilled(STORES_NAMESPACE, ["redis-0"]), cut("redis-1", "10.0.0.9"), cut("redis-0")):
         harmless(world, other)
-    health_checks.demand_safe_settings(world, world.installation.cache)  # the smoke test stays green
+    health_checks.require_safe_settings(world, world.installation.cache)  # the smoke test stays green
 
 
 @pytest.mark.parametrize("more", ["", 'rename-command CONFIG ""'])
-def test_a_master_that_needs_a_replica_may_be_cut_off(servers: Servers, more: str) -> None:
+def test_a_master_that_needs_a_replica_may_be_cut_off(servers: LocalRedis, more: str) -> None:
     world = watched(servers, f"appendonly yes\nmin-replicas-to-write 1\n{more}", "RD-110")
     assert codes(world, Stops.PARTITION) == []
 
 
-def test_min_replicas_to_write_does_not_count_if_a_restart_would_reset_it(servers: Servers) -> None:
+def test_min_replicas_to_write_does_not_count_if_a_restart_would_reset_it(servers: LocalRedis) -> None:
     world = watched(servers, "appendonly yes\nmin-replicas-to-write 1", "RD-110")
     declare(world.installation.cluster, DIRECT, {"redis.conf": "appendonly yes"})
     assert codes(world, Stops.PARTITION) == ["redis-writes-without-replica"]
 
 
-def test_a_fault_that_is_aimed_at_something_else_spares_a_primary_at_risk(servers: Servers) -> None:
+def test_a_fault_that_is_aimed_at_something_else_spares_a_primary_at_risk(servers: LocalRedis) -> None:
     world = watched(servers, "", "WB-113")
-    drain = fake(kind="node-drained", namespace=SPACE, pods=["redis-0"], machine="one", seconds=60, target="one")
+    drain = fake(
+        kind="node-drained", namespace=STORES_NAMESPACE, pods=["redis-0"], machine="one", seconds=60, target="one"
+    )
     with raises_explained(Refusal, headline=r"data_loss", change="redis-no-aof"):
         harmless(world, drain)
     drain.pods = ["redis-1"]
@@ -217,14 +226,14 @@ def test_a_fault_that_is_aimed_at_something_else_spares_a_primary_at_risk(server
     harmless(world, cut("redis-0", "10.0.0.9"))
 
 
-def test_the_fix_for_a_missing_append_only_file_keeps_the_keys(servers: Servers) -> None:
+def test_the_fix_for_a_missing_append_only_file_keeps_the_keys(servers: LocalRedis) -> None:
     command, awaited, setting = re.findall(r"`([^`]+)`", rules.NO_AOF.fix)
-    servers.replicate("save 900 1", [ONLY])
-    servers.do(ONLY, "SET", "team", "kept")
-    servers.do(ONLY, *command.split())
-    until(lambda: awaited in servers.do(ONLY, "INFO"), "the file is written")
+    servers.start_replicated("save 900 1", [ONLY])
+    servers.execute(ONLY, "SET", "team", "kept")
+    servers.execute(ONLY, *command.split())
+    wait_until(lambda: awaited in servers.execute(ONLY, "INFO"), "the file is written")
     servers.kill(0)
     (home,) = servers.folder.glob(f"{ONLY}-*")
     servers.folder = home  # the next server gets a folder of its own, and is pointed at the first one's data
-    servers.start(ONLY, servers.port, f"{SIGN_IN}{setting}\nlogfile {home}/{home.name}/log\ndir {home}")
-    assert servers.do(ONLY, "GET", "team") == "kept"
+    servers.start(ONLY, servers.port, f"{AUTH_CONFIG}{setting}\nlogfile {home}/{home.name}/log\ndir {home}")
+    assert servers.execute(ONLY, "GET", "team") == "kept"

@@ -9,7 +9,7 @@ from support.tests.stores.lab import ADDRESSES, PASSWORD
 
 @pytest.mark.servers
 def test_the_observer_writes_to_a_real_redis_and_reads_it_back(servers, tmp_path, monkeypatch):
-    servers.replicate(addresses=ADDRESSES[:1])
+    servers.start_replicated(addresses=ADDRESSES[:1])
     commands = [["SET", "ring", "gold"], ["MGET", "ring", "missing"]]
     with observing(tmp_path, monkeypatch, profiles=[]) as (observer, _):
         replies = observer.ask_redis(ADDRESSES[0], servers.port, PASSWORD, commands, within=HUNG_S)

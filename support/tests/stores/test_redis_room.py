@@ -12,38 +12,38 @@ from holdfast.base.errors import ExitCode, Refusal, Unknown
 from holdfast.base.waiting import Deadline
 from holdfast.observer import leftovers
 from holdfast.scenario.traffic import LONGEST_S
-from holdfast.stores.redis.answering import facts_of
-from holdfast.stores.redis.durability import keep_value
-from holdfast.stores.redis.memory import read_memory, throws_nothing_away
+from holdfast.stores.redis.durability import store_test_value
+from holdfast.stores.redis.memory import evicts_no_keys, read_memory
+from holdfast.stores.redis.resp_workload import parse_info
 from support.tests.explained import raises_explained
-from support.tests.stores.lab import ADDRESSES, PASSWORD, SPACE, write
-from support.tests.stores.redis_lab import Servers, namespace
+from support.tests.stores.lab import ADDRESSES, PASSWORD, STORES_NAMESPACE, write
+from support.tests.stores.redis_lab import LocalRedis, namespace
 
 pytestmark = pytest.mark.servers
 
 ONLY = ADDRESSES[0]
 
 
-def crowded(servers: Servers, free: int, policy: str = "allkeys-lru") -> Any:
+def crowded(servers: LocalRedis, free: int, policy: str = "allkeys-lru") -> Any:
     """A scenario over one server that has 2,000 keys of a team, and so many bytes left."""
-    servers.replicate("appendonly yes\nenable-debug-command yes", [ONLY])
-    servers.do(ONLY, "DEBUG", "POPULATE", "2000", "team", "500")
+    servers.start_replicated("appendonly yes\nenable-debug-command yes", [ONLY])
+    servers.execute(ONLY, "DEBUG", "POPULATE", "2000", "team", "500")
     leave(servers, free, policy)
-    return servers.within(namespace([ONLY]))
+    return servers.scenario_in(namespace([ONLY]))
 
 
-def leave(servers: Servers, free: int, policy: str = "allkeys-lru") -> None:
-    used = int(facts_of(servers.do(ONLY, "INFO", "memory"))["used_memory"])
-    servers.do(ONLY, "CONFIG", "SET", "maxmemory", str(used + free), "maxmemory-policy", policy)
+def leave(servers: LocalRedis, free: int, policy: str = "allkeys-lru") -> None:
+    used = int(parse_info(servers.execute(ONLY, "INFO", "memory"))["used_memory"])
+    servers.execute(ONLY, "CONFIG", "SET", "maxmemory", str(used + free), "maxmemory-policy", policy)
 
 
-def keys(servers: Servers) -> tuple[int, int]:
+def keys(servers: LocalRedis) -> tuple[int, int]:
     """The team's, and holdfast's."""
-    return len(servers.do(ONLY, "KEYS", "team:*")), len(servers.do(ONLY, "KEYS", "hf:*"))
+    return len(servers.execute(ONLY, "KEYS", "team:*")), len(servers.execute(ONLY, "KEYS", "hf:*"))
 
 
 @pytest.mark.parametrize("policy", ["allkeys-lru", "volatile-ttl", "noeviction"])
-def test_no_probe_starts_if_memory_is_low(servers: Servers, policy: str) -> None:
+def test_no_probe_starts_if_memory_is_low(servers: LocalRedis, policy: str) -> None:
     cache = crowded(servers, 300_000, policy).installation.cache
     with raises_explained(
         Refusal, headline=r"Nothing was written.*data_loss", change=r"\[redis-memory-low\]"
@@ -53,35 +53,35 @@ def test_no_probe_starts_if_memory_is_low(servers: Servers, policy: str) -> None
     assert "redis-memory-low" in [finding.rule.code for finding in cache.findings(Deadline(10))]
 
 
-def test_no_test_value_is_written_if_memory_is_low(servers: Servers) -> None:
+def test_no_test_value_is_written_if_memory_is_low(servers: LocalRedis) -> None:
     with pytest.raises(Refusal, match="redis-memory-low"):
-        keep_value(crowded(servers, 300_000))
+        store_test_value(crowded(servers, 300_000))
     assert keys(servers) == (2000, 0)
 
 
-def test_the_limit_of_the_container_counts_as_well(servers: Servers) -> None:
+def test_the_limit_of_the_container_counts_as_well(servers: LocalRedis) -> None:
     system = crowded(servers, 10**9).installation
-    resident = facts_of(servers.do(ONLY, "INFO", "memory"))["used_memory_rss"]
-    (container,) = system.cluster.objects["pods", SPACE, "redis-0"]["spec"]["containers"]
+    resident = parse_info(servers.execute(ONLY, "INFO", "memory"))["used_memory_rss"]
+    (container,) = system.cluster.objects["pods", STORES_NAMESPACE, "redis-0"]["spec"]["containers"]
     container["resources"] = {"limits": {"memory": resident}}
     with pytest.raises(Refusal, match="MB of its container's memory limit"):
         system.cache.write()
 
 
-def test_the_opt_in_allows_writes_despite_low_memory(servers: Servers) -> None:
+def test_the_opt_in_allows_writes_despite_low_memory(servers: LocalRedis) -> None:
     system = crowded(servers, 300_000).installation
     allowed = system.profile.allow.model_copy(update={"data_loss": "a test"})
     system.profile = system.profile.model_copy(update={"allow": allowed})
     assert write(system.cache.write())[0] == "ok"
 
 
-def test_the_memory_check_writes_nothing_that_would_evict_a_key(servers: Servers) -> None:
+def test_the_memory_check_writes_nothing_that_would_evict_a_key(servers: LocalRedis) -> None:
     cache = crowded(servers, 300_000).installation.cache
-    assert "will soon be evicted" in "".join(throws_nothing_away().complaints(read_memory(cache)))
-    assert "cmdstat_set" not in servers.do(ONLY, "INFO", "commandstats")
+    assert "will soon be evicted" in "".join(evicts_no_keys().complaints(read_memory(cache)))
+    assert "cmdstat_set" not in servers.execute(ONLY, "INFO", "commandstats")
 
 
-def test_the_probe_stops_when_other_clients_have_used_up_the_memory(servers: Servers) -> None:
+def test_the_probe_stops_when_other_clients_have_used_up_the_memory(servers: LocalRedis) -> None:
     traffic = crowded(servers, 10**7).installation.cache.write()
     leave(servers, 900_000)
     outcomes = [write(traffic)[0] for _ in range(110)]
@@ -91,36 +91,38 @@ def test_the_probe_stops_when_other_clients_have_used_up_the_memory(servers: Ser
 
 
 @pytest.mark.parametrize("commands", ["+@all", "+@all -del -unlink"])
-def test_the_keys_are_removed_with_the_scenario(servers: Servers, tmp_path: Path, commands: str) -> None:
+def test_the_keys_are_removed_with_the_scenario(servers: LocalRedis, tmp_path: Path, commands: str) -> None:
     crowded(servers, 10**7)
-    servers.do(ONLY, "ACL", "SETUSER", "suite", "on", f">{PASSWORD}", "~hf:*", *commands.split())
-    world = servers.within(namespace([ONLY]), user="suite")
+    servers.execute(ONLY, "ACL", "SETUSER", "suite", "on", f">{PASSWORD}", "~hf:*", *commands.split())
+    world = servers.scenario_in(namespace([ONLY]), user="suite")
     traffic = world.installation.cache.write()
     assert ([write(traffic)[0] for _ in range(5)], keys(servers)) == (["ok"] * 5, (2000, 5))
     assert not any(result.error for result in world.clean_ups.run())
-    servers.do(ONLY, "DEBUG", "SLEEP", "0.01")  # longer than the millisecond that they are left to live
+    servers.execute(ONLY, "DEBUG", "SLEEP", "0.01")  # longer than the millisecond that they are left to live
     assert keys(servers) == (2000, 0)
 
 
-def test_leftover_test_keys_are_distinguished_from_application_keys_with_the_same_prefix(servers: Servers) -> None:
+def test_leftover_test_keys_are_distinguished_from_application_keys_with_the_same_prefix(servers: LocalRedis) -> None:
     cache = crowded(servers, 10**7).installation.cache
-    servers.do(ONLY, "DEBUG", "POPULATE", "24999", "hf")
-    servers.do(ONLY, "SET", "hf:customer-100234:invoice:202501", "theirs")
+    servers.execute(ONLY, "DEBUG", "POPULATE", "24999", "hf")
+    servers.execute(ONLY, "SET", "hf:customer-100234:invoice:202501", "theirs")
     traffic = cache.write()
     assert [write(traffic)[0] for _ in range(3)] == ["ok"] * 3
     assert (cache.remove_own_data(), keys(servers)) == ("3 keys hf:*", (2000, 25000))
 
 
-@pytest.mark.parametrize("writes", [lambda world: write(world.installation.cache.write()), keep_value])
+@pytest.mark.parametrize("writes", [lambda world: write(world.installation.cache.write()), store_test_value])
 @pytest.mark.parametrize("ending", ["clean-up", "uninstall", "expiry"])
-def test_the_keys_of_a_killed_run_are_reported_until_they_are_gone(servers: Servers, writes: Any, ending: str) -> None:
+def test_the_keys_of_a_killed_run_are_reported_until_they_are_gone(
+    servers: LocalRedis, writes: Any, ending: str
+) -> None:
     world = crowded(servers, 10**7)
     own = world.suite.cluster.own
     writes(world)
-    (notice,), (key,) = leftovers.notices(own, SPACE), servers.do(ONLY, "KEYS", "hf:*")
+    (notice,), (key,) = leftovers.notices(own, STORES_NAMESPACE), servers.execute(ONLY, "KEYS", "hf:*")
     assert key.startswith(re.search(r"left by the killed run .* begin with (\S+)\. They expire", notice)[1])
     own.ahead += 3600
-    assert leftovers.notices(own, SPACE) == [notice], "the traffic outlives the run"
+    assert leftovers.notices(own, STORES_NAMESPACE) == [notice], "the traffic outlives the run"
     if ending == "clean-up":
         world.clean_ups.run()
     elif ending == "uninstall":
@@ -128,4 +130,4 @@ def test_the_keys_of_a_killed_run_are_reported_until_they_are_gone(servers: Serv
         assert world.installation.cache.remove_own_data() == "1 keys hf:*"
     else:
         own.ahead += LONGEST_S + 1
-    assert leftovers.notices(own, SPACE) == []
+    assert leftovers.notices(own, STORES_NAMESPACE) == []

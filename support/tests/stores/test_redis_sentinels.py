@@ -15,22 +15,22 @@ from holdfast.faults.node_agent.effects import ContainersFrozen
 from holdfast.faults.processes import ProcessesFrozen
 from holdfast.faults.sizes import ScaledDown
 from holdfast.kube.execution import ExecResult
-from holdfast.profiles.differences import Allow
-from holdfast.stores.redis.sentinels import why_none_can_stop
+from holdfast.profiles.overrides import Allow
+from holdfast.stores.redis.sentinels import why_no_sentinel_can_stop
 from support.tests.explained import raises_explained
 from support.tests.stores.lab import (
     ADDRESSES,
     PROXY,
-    Namespace,
+    FakeStoreCluster,
     address,
     free_port,
     haproxy,
     ipv6_port,
-    until,
+    leadership_problems,
+    wait_until,
     write,
-    wrong_with,
 )
-from support.tests.stores.redis_lab import SIGN_IN, Servers, lab, namespace, read_back
+from support.tests.stores.redis_lab import AUTH_CONFIG, LocalRedis, lab, namespace, read_back
 
 pytestmark = pytest.mark.servers
 
@@ -38,66 +38,66 @@ ANNOUNCED = [address(5), address(6)]  # of a Service for each pod
 ALONE = ADDRESSES[:1]
 
 
-def beside(servers: Servers, cluster: Namespace | None = None, sentinel: Any = (), **entry: Any) -> Any:
+def beside(servers: LocalRedis, cluster: FakeStoreCluster | None = None, sentinel: Any = (), **entry: Any) -> Any:
     cluster = cluster or namespace()
     size = len(cluster.list("pods", "stores", "app=redis"))
-    watching = {"statefulset": "redis", "replicas": size, "port": servers.sentinel, **dict(sentinel)}
+    watching = {"statefulset": "redis", "replicas": size, "port": servers.sentinel_port, **dict(sentinel)}
     return servers.cache(cluster, sentinel=watching, **entry)
 
 
-def announce(servers: Servers) -> Servers:
+def announce(servers: LocalRedis) -> LocalRedis:
     """The master is called `cache`, and the Sentinels resolve names but announce none."""
     for own, service in zip(ADDRESSES, ANNOUNCED, strict=True):
         servers.stack.enter_context(haproxy(servers.folder, service, servers.port, f"server pod {own}:{servers.port}"))
         role = f"replicaof {ANNOUNCED[0]} {servers.port}" if service != ANNOUNCED[0] else ""
-        servers.start(own, servers.port, f"{SIGN_IN}appendonly yes\nreplica-announce-ip {service}\n{role}")
-    until(lambda: not wrong_with(servers.cache(namespace())), "the replica is online")
-    servers.watch("sentinel resolve-hostnames yes", "cache", ANNOUNCED[0])
-    until(lambda: not wrong_with(beside(servers)), "the Sentinels know each other")
+        servers.start(own, servers.port, f"{AUTH_CONFIG}appendonly yes\nreplica-announce-ip {service}\n{role}")
+    wait_until(lambda: not leadership_problems(servers.cache(namespace())), "the replica is online")
+    servers.start_sentinels("sentinel resolve-hostnames yes", "cache", ANNOUNCED[0])
+    wait_until(lambda: not leadership_problems(beside(servers)), "the Sentinels know each other")
     return servers
 
 
 @pytest.fixture(scope="module")
-def chart(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Servers]:
+def chart(tmp_path_factory: pytest.TempPathFactory) -> Iterator[LocalRedis]:
     with lab(tmp_path_factory.mktemp("chart")) as made:
         yield announce(made)
 
 
-def test_an_announced_address_is_matched_to_its_pod_by_run_id(chart: Servers) -> None:
+def test_an_announced_address_is_matched_to_its_pod_by_run_id(chart: LocalRedis) -> None:
     cache = beside(chart)
     assert {sentinel.master for sentinel in cache.watchers()} == {ANNOUNCED[0]}
     assert (cache.leading_pod().name, cache.try_out(), cache.never_settles()) == ("redis-0", [], False)
 
 
-def test_the_master_name_is_optional_if_only_one_is_monitored(chart: Servers) -> None:
+def test_the_master_name_is_optional_if_only_one_is_monitored(chart: LocalRedis) -> None:
     cache = beside(chart)
     assert (cache.down_after(), cache.sentinels.master) == (30, "cache")
     with raises_explained(AccessDenied, observation="no master.*name", remedy="`sentinel.master`"):
         beside(chart, sentinel={"master": "mymaster"}).try_out()
 
 
-def test_the_master_name_is_required_if_several_are_monitored(servers: Servers) -> None:
-    servers.replicate(addresses=ALONE)
-    servers.watch(f"sentinel monitor other {ALONE[0]} {free_port()} 1", "cache", at=ALONE)
+def test_the_master_name_is_required_if_several_are_monitored(servers: LocalRedis) -> None:
+    servers.start_replicated(addresses=ALONE)
+    servers.start_sentinels(f"sentinel monitor other {ALONE[0]} {free_port()} 1", "cache", at=ALONE)
     with raises_explained(AccessDenied, observation="no master.*name", remedy="`sentinel.master`"):
         beside(servers, namespace(ALONE)).try_out()
     assert beside(servers, namespace(ALONE), {"master": "cache"}).try_out() == []
 
 
-def test_a_password_is_ignored_if_the_sentinels_require_none(chart: Servers) -> None:
+def test_a_password_is_ignored_if_the_sentinels_require_none(chart: LocalRedis) -> None:
     cache = beside(chart, sentinel={"password": "passwords/right"})
-    assert wrong_with(cache) == []
+    assert leadership_problems(cache) == []
     assert write(cache.write())[0] in ("ok", "uncopied")
 
 
-def test_the_writer_follows_a_failover(servers: Servers) -> None:
+def test_the_writer_follows_a_failover(servers: LocalRedis) -> None:
     cache = beside(announce(servers))
     traffic = cache.write()
-    until(lambda: write(traffic) == ("ok", "redis-0"), "a write is copied")
+    wait_until(lambda: write(traffic) == ("ok", "redis-0"), "a write is copied")
     servers.kill(0)
     assert write(traffic)[0] == "fail"
-    until(lambda: cache.ask_sentinel(cache.pods()[1], ["SENTINEL", "FAILOVER", "cache"]), "a replica is fit")
-    until(
+    wait_until(lambda: cache.send_to_sentinel(cache.pods()[1], ["SENTINEL", "FAILOVER", "cache"]), "a replica is fit")
+    wait_until(
         lambda: all(sentinel.master == ANNOUNCED[1] and sentinel.process for sentinel in cache.watchers()),
         "both name the replica",
     )
@@ -111,12 +111,12 @@ def test_the_writer_follows_a_failover(servers: Servers) -> None:
     assert write(traffic)[1].startswith("not connected: no Sentinel reports a master")
 
 
-def test_sentinels_that_report_a_foreign_master_are_a_problem(servers: Servers) -> None:
+def test_sentinels_that_report_a_foreign_master_are_a_problem(servers: LocalRedis) -> None:
     for ip in (ALONE[0], ANNOUNCED[0]):
-        servers.replicate(addresses=[ip])
-    servers.watch(master=ANNOUNCED[0], at=ALONE)
+        servers.start_replicated(addresses=[ip])
+    servers.start_sentinels(master=ANNOUNCED[0], at=ALONE)
     cache = beside(servers, namespace(ALONE))
-    until(lambda: cache.watchers()[0].process, "the Sentinel has met its master")
+    wait_until(lambda: cache.watchers()[0].process, "the Sentinel has met its master")
     assert cache.try_out() == [
         f"redis-0 claims to be the master, but the Sentinels report a different master: {ANNOUNCED[0]}"
     ]
@@ -126,7 +126,7 @@ def test_sentinels_that_report_a_foreign_master_are_a_problem(servers: Servers) 
     ("target", "told"), [(0, []), (1, ["way:{} does not route to the master"])], ids=["master", "replica"]
 )
 def test_a_proxy_endpoint_is_checked_as_well_as_the_sentinels(
-    chart: Servers, tmp_path: Path, target: int, told: list[str]
+    chart: LocalRedis, tmp_path: Path, target: int, told: list[str]
 ) -> None:
     cluster, port = namespace(), free_port()
     cluster.proxy("way", port)
@@ -136,39 +136,39 @@ def test_a_proxy_endpoint_is_checked_as_well_as_the_sentinels(
         assert (write(cache.write())[0] == "fail") == bool(told)
 
 
-def test_the_node_agent_stops_a_sentinel_that_is_process_1(chart: Servers) -> None:
+def test_the_node_agent_stops_a_sentinel_that_is_process_1(chart: LocalRedis) -> None:
     cache = beside(chart)
     cache.system.profile = cache.system.profile.model_copy(update={"allow": Allow(node_agent="It is for tests.")})
     cache.system.cluster.answer = lambda *_: ExecResult("", "", scripts.PROCESS_1)
-    assert why_none_can_stop(cache.system.cluster, cache.system.profile) == ""
-    assert isinstance(cache.sentinels.one_stopped(5)[0], ContainersFrozen)
+    assert why_no_sentinel_can_stop(cache.system.cluster, cache.system.profile) == ""
+    assert isinstance(cache.sentinels.scale_down_by_one_fault(5)[0], ContainersFrozen)
 
 
-def test_a_sentinel_is_stopped_without_the_server_in_its_pod(chart: Servers) -> None:
+def test_a_sentinel_is_stopped_without_the_server_in_its_pod(chart: LocalRedis) -> None:
     cache = beside(chart)
-    fault, pod = cache.sentinels.one_stopped(5)
-    assert (type(fault), pod.name, cache.sentinels.place(pod).port) == (ProcessesFrozen, "redis-1", chart.sentinel)
-    assert why_none_can_stop(cache.system.cluster, cache.system.profile) == ""
+    fault, pod = cache.sentinels.scale_down_by_one_fault(5)
+    assert (type(fault), pod.name, cache.sentinels.place(pod).port) == (ProcessesFrozen, "redis-1", chart.sentinel_port)
+    assert why_no_sentinel_can_stop(cache.system.cluster, cache.system.profile) == ""
     cache.system.cluster.answer = lambda *_: ExecResult("", "", scripts.PROCESS_1)
     with pytest.raises(
         Skipped, match=r"a single Sentinel cannot be stopped: the server .* runs as PID 1.*shareProcessNamespace"
     ):
-        cache.sentinels.one_stopped(5)
-    assert "a single Sentinel cannot be stopped" in why_none_can_stop(cache.system.cluster, cache.system.profile)
-    assert isinstance(chart.scenario().installation.cache.sentinels.one_stopped(5)[0], ScaledDown)
+        cache.sentinels.scale_down_by_one_fault(5)
+    assert "a single Sentinel cannot be stopped" in why_no_sentinel_can_stop(cache.system.cluster, cache.system.profile)
+    assert isinstance(chart.scenario().installation.cache.sentinels.scale_down_by_one_fault(5)[0], ScaledDown)
 
 
-def test_a_sentinel_that_hides_its_settings_still_counts_as_responding(servers: Servers) -> None:
-    servers.replicate(addresses=ALONE)
-    servers.watch("user default on nopass ~* &* +@all -sentinel|config", at=ALONE)
+def test_a_sentinel_that_hides_its_settings_still_counts_as_responding(servers: LocalRedis) -> None:
+    servers.start_replicated(addresses=ALONE)
+    servers.start_sentinels("user default on nopass ~* &* +@all -sentinel|config", at=ALONE)
     cache = beside(servers, namespace(ALONE))
-    assert (cache.try_out(), wrong_with(cache)) == ([], ["Sentinels know 0 replicas"])
+    assert (cache.try_out(), leadership_problems(cache)) == ([], ["Sentinels know 0 replicas"])
 
 
-def test_sentinels_work_over_ipv6(servers: Servers) -> None:
-    servers.port, servers.sentinel = ipv6_port(), ipv6_port()
-    servers.replicate(addresses=["::1"])
-    servers.watch(master="::1", at=["::1"])
+def test_sentinels_work_over_ipv6(servers: LocalRedis) -> None:
+    servers.port, servers.sentinel_port = ipv6_port(), ipv6_port()
+    servers.start_replicated(addresses=["::1"])
+    servers.start_sentinels(master="::1", at=["::1"])
     cache = beside(servers, namespace(["::1"]))
     assert cache.try_out() == []
     assert write(cache.write()) == ("uncopied", "redis-0")

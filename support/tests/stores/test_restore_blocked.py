@@ -8,7 +8,7 @@ import pytest
 
 from holdfast.base.errors import Broken, Unknown
 from holdfast.stores.postgres.restore import pods
-from holdfast.stores.postgres.restore.arrival import Arrival
+from holdfast.stores.postgres.restore.restore_monitor import RestoreMonitor
 
 TIMED_OUT = 'psql: error: connection to server at "secret-host" (10.0.0.1), port 5432 failed: Connection timed out'
 POLICY = "NetworkPolicy holdfast-copy-fence restricts connections out of copies"
@@ -29,8 +29,8 @@ def test_a_blocked_job_is_distinguished_from_a_bad_backup(
 ) -> None:
     monkeypatch.setattr(pods, "logs_of", lambda *_: log)
     unused = MagicMock()
-    arrival = Arrival(unused, unused, unused, MagicMock(place="copies"), unused, unused, into_table=False)
-    arrival._progress = pods.Progress(failed="the Job load has failed")
+    arrival = RestoreMonitor(unused, unused, unused, MagicMock(place="copies"), unused, unused, into_table=False)
+    arrival._progress = pods.RestoreProgress(failed="the Job load has failed")
     with pytest.raises(outcome, match=message) as raised:
         arrival.wait(60)
     assert "secret-host" not in str(raised.value)

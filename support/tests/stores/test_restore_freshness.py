@@ -13,15 +13,15 @@ import psycopg
 import pytest
 
 from holdfast.base.errors import Broken, Unknown
-from holdfast.clients.sql import Account, SqlClient
+from holdfast.clients.sql import SqlAccount, SqlClient
 from holdfast.stores.postgres.restore import freshness, rules
-from holdfast.stores.postgres.restore.judging import Restored
-from holdfast.stores.postgres.restore.server import Server
+from holdfast.stores.postgres.restore.judging import RestoreComparison
+from holdfast.stores.postgres.restore.restore_method import ArchiveState, LossWindow
+from holdfast.stores.postgres.restore.server import DrillServer
 from holdfast.stores.postgres.restore.table_queries import compare_tables, read_statistics
-from holdfast.stores.postgres.restore.way import Cycle, Pin
-from holdfast.verdicts.restore import Bounds, Loss
+from holdfast.verdicts.restore import DurationBounds, RestoreLoss
 from support.tests.stores.lab import ADDRESSES, PASSWORD
-from support.tests.stores.postgres_lab import Members
+from support.tests.stores.postgres_lab import PostgresServers
 
 RPO_S, BACKUP_AGE_S = 90_000, 520
 ORDERS = "CREATE TABLE orders (id serial PRIMARY KEY, placed timestamptz DEFAULT now())"
@@ -35,17 +35,19 @@ def insert(rows: int, age: str = "0 s") -> str:
 class Shop:
     """The live database `app`, and its copy in `postgres`. The account is the quickstart's, without SELECT."""
 
-    def __init__(self, members: Members, observer: Any) -> None:
+    def __init__(self, members: PostgresServers, observer: Any) -> None:
         self.members = members
         self.job_time = 0.0
         self.live, self.copy = (
-            Server(SqlClient(observer, Account("holdfast", PASSWORD, name), members.port), ADDRESSES[0], "ledger")
+            DrillServer(
+                SqlClient(observer, SqlAccount("holdfast", PASSWORD, name), members.port), ADDRESSES[0], "ledger"
+            )
             for name in ("app", "postgres")
         )
 
     def run(self, *statements: str) -> None:
         for statement in statements:
-            self.members.do(statement, "SELECT pg_stat_force_next_flush()", "SELECT 1", database="app")
+            self.members.execute(statement, "SELECT pg_stat_force_next_flush()", "SELECT 1", database="app")
 
     def dump(self) -> None:
         self.job_time = time.time()
@@ -55,29 +57,29 @@ class Shop:
     def run_job_on_old_data(self) -> None:
         self.job_time = time.time()
 
-    def drill(self, meanwhile: Sequence[str] = (), tables: Sequence[str] = ("orders",)) -> Restored:
+    def drill(self, meanwhile: Sequence[str] = (), tables: Sequence[str] = ("orders",)) -> RestoreComparison:
         at_start = read_statistics(self.live, tables)
         self.run(*meanwhile)
-        return Restored(
-            pin=Pin("the dump", taken=datetime.fromtimestamp(self.job_time, UTC)),
-            cycle=Cycle(3600, rules.RARE_BACKUP.found("hourly")),
-            loss=Loss(13, 13, Bounds(6), 0, 0, 0),
+        return RestoreComparison(
+            pin=ArchiveState("the dump", taken=datetime.fromtimestamp(self.job_time, UTC)),
+            cycle=LossWindow(3600, rules.RARE_BACKUP.found("hourly")),
+            loss=RestoreLoss(13, 13, DurationBounds(6), 0, 0, 0),
             damaged=0,
             live=self.live.contents(tables, restored=False),
             copy=self.copy.contents(tables, restored=True),
             tables=tables,
-            reach=Bounds(BACKUP_AGE_S - 5, BACKUP_AGE_S),
+            estimated_backup_age=DurationBounds(BACKUP_AGE_S - 5, BACKUP_AGE_S),
             comparisons=compare_tables(self.live, self.copy, at_start),
             pinned_at=self.job_time + BACKUP_AGE_S,
         )
 
 
 @pytest.fixture
-def shop(members: Members, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[Shop]:
+def shop(members: PostgresServers, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[Shop]:
     monkeypatch.setattr(freshness, "_CLOCK_SKEW_S", 0.0)  # there is only one clock here
     yield Shop(members, members.scenario(tmp_path).installation.observer)
     for database in ("app", "postgres"):
-        members.do("DROP TABLE IF EXISTS orders CASCADE", database=database)
+        members.execute("DROP TABLE IF EXISTS orders CASCADE", database=database)
 
 
 @pytest.mark.parametrize(
@@ -118,12 +120,12 @@ def test_one_missing_row_beyond_the_limit_is_proof_and_needs_no_scan(shop: Shop,
     shop.dump()
     shop.run(insert(1, "3 days"), insert(1), "ANALYZE orders")
     scanned = "SELECT sum(seq_tup_read) FROM pg_stat_user_tables"
-    before = shop.members.do(scanned, database="app")
+    before = shop.members.execute(scanned, database="app")
     restored = shop.drill()
     assert isinstance(restored.judge(RPO_S), Broken)
     assert "lacks a row of public.orders whose placed is more than" in str(restored.judge(RPO_S))
     assert isinstance(restored.judge(10 * RPO_S), Unknown)
-    assert shop.members.do(scanned, database="app") == before
+    assert shop.members.execute(scanned, database="app") == before
 
 
 def test_dates_slightly_out_of_order_are_proof_unless_the_table_may_be_an_archive(shop: Shop) -> None:
@@ -163,7 +165,7 @@ def test_test_writes_in_the_copy_measure_its_age_whatever_was_loaded_since(shop:
     shop.run(ORDERS, insert(100))
     shop.dump()
     shop.run(insert(4900))
-    restored = replace(shop.drill(), loss=Loss(100, 10, Bounds(5, 6), 0, 0, 0))
+    restored = replace(shop.drill(), loss=RestoreLoss(100, 10, DurationBounds(5, 6), 0, 0, 0))
     assert restored.judge(RPO_S) is None
     assert restored.age_inferred_from == ""
 
@@ -194,5 +196,5 @@ def test_a_named_unlogged_table_is_found_in_the_copy(shop: Shop) -> None:
     shop.run(ORDERS.replace("TABLE", "UNLOGGED TABLE"), insert(100))
     shop.dump()
     assert shop.drill().judge(RPO_S) is None
-    shop.members.do("TRUNCATE orders", database="postgres")
+    shop.members.execute("TRUNCATE orders", database="postgres")
     assert isinstance(shop.drill().judge(RPO_S), Broken)

@@ -15,40 +15,42 @@ from holdfast.base.errors import Broken, Refusal, Unknown
 from holdfast.kube import NotFound
 from holdfast.stores.postgres.restore import cron, pods, rules, schedule, wal, writing
 from holdfast.stores.postgres.restore.drill import Drill
-from holdfast.stores.postgres.restore.judging import Restored
-from holdfast.stores.postgres.restore.server import Contents
-from holdfast.stores.postgres.restore.way import Cycle, Pin
+from holdfast.stores.postgres.restore.judging import RestoreComparison
+from holdfast.stores.postgres.restore.restore_method import ArchiveState, LossWindow
+from holdfast.stores.postgres.restore.server import TableContents
 from holdfast.verdicts.attempts import Attempt
-from holdfast.verdicts.restore import Archived, Bounds, loss
+from holdfast.verdicts.restore import ArchivedRange, DurationBounds, measure_restore_loss
 
 # One write a second, each confirmed half a second later; the pin is taken between 100 and 101.
 WRITES = [Attempt("direct", seq, seq, seq, seq + 0.5, "ok") for seq in range(105)]
-FULL, SERVER = Contents({"orders", "carts"}, {"orders": True}), {"app": "copy"}
+FULL, SERVER = TableContents({"orders", "carts"}, {"orders": True}), {"app": "copy"}
 
 
-def restored(stored: Iterable[int], archived: Archived | None = None, **changes: Any) -> Restored:
-    cycle = Cycle(30, rules.RARE_WAL.found("archive_timeout is 30 s"))
-    lost = loss(WRITES, {*stored}, (100, 101), archived or Archived())
-    return replace(Restored(Pin("the WAL", wal="1"), cycle, lost, 0, FULL, FULL, ["orders"]), **changes)
+def restored(stored: Iterable[int], archived: ArchivedRange | None = None, **changes: Any) -> RestoreComparison:
+    cycle = LossWindow(30, rules.RARE_WAL.found("archive_timeout is 30 s"))
+    lost = measure_restore_loss(WRITES, {*stored}, (100, 101), archived or ArchivedRange())
+    return replace(
+        RestoreComparison(ArchiveState("the WAL", wal="1"), cycle, lost, 0, FULL, FULL, ["orders"]), **changes
+    )
 
 
 def test_the_loss_lies_between_the_first_missing_write_and_the_last_kept_one() -> None:
     seen = restored(range(80))
-    assert (seen.age, seen.loss.lost, seen.loss.confirmed) == (Bounds(19.5, 22), 20, 100)
+    assert (seen.age, seen.loss.lost, seen.loss.confirmed) == (DurationBounds(19.5, 22), 20, 100)
     assert seen.judge(30) is None
     assert "lacks data that was confirmed 19.5 s earlier" in str(seen.judge(19))
     assert isinstance(replace(seen, cycle=replace(seen.cycle, seconds=5)).judge(20), Unknown)
 
 
 def test_what_was_archived_after_the_pin_counts_as_lost() -> None:
-    seen = restored(range(105), Archived(49, 51, enforced=False))
-    assert (seen.age, seen.loss.lost, seen.loss.late) == (Bounds(47.5, 52), 50, 50)
+    seen = restored(range(105), ArchivedRange(49, 51, enforced=False))
+    assert (seen.age, seen.loss.lost, seen.loss.archived_too_late) == (DurationBounds(47.5, 52), 50, 50)
     assert isinstance(seen.judge(40), Broken)
 
 
 def test_an_unconfirmed_write_is_not_a_gap() -> None:
     writes = [replace(write, outcome="info") if write.seq == 5 else write for write in WRITES]
-    assert loss(writes, {*range(100)} - {5}, (100, 101), Archived()).holes == 0
+    assert measure_restore_loss(writes, {*range(100)} - {5}, (100, 101), ArchivedRange()).holes == 0
 
 
 @pytest.mark.parametrize(
@@ -56,18 +58,21 @@ def test_an_unconfirmed_write_is_not_a_gap() -> None:
     [
         (restored({*range(100)} - {97}), "1 writes are missing between others"),
         (restored(range(100), damaged=1), "damaged"),
-        (restored(range(90), Archived(95)), "ends earlier than its backup should"),
-        (restored([], Archived(95), reach=Bounds(0, 1)), "ends earlier than its backup should"),
-        (restored(range(100), copy=Contents(set(), {})), "The restored copy is empty"),
-        (restored(range(100), copy=Contents({"carts"}, {})), "has no table orders"),
-        (restored(range(100), copy=Contents({"carts"}, {"orders": False})), "has no rows in orders"),
-        (restored(range(100), cycle=Cycle(inf, rules.RARE_WAL.found("it is off"))), "indefinitely"),
-        (restored([], reach=Bounds(300, 310), cycle=Cycle(86400, rules.RARE_BACKUP.found("nightly"))), "for 24 hours"),
-        (restored([], reach=Bounds(7200, 7210)), "confirmed 2 hours earlier"),
+        (restored(range(90), ArchivedRange(95)), "ends earlier than its backup should"),
+        (restored([], ArchivedRange(95), reach=DurationBounds(0, 1)), "ends earlier than its backup should"),
+        (restored(range(100), copy=TableContents(set(), {})), "The restored copy is empty"),
+        (restored(range(100), copy=TableContents({"carts"}, {})), "has no table orders"),
+        (restored(range(100), copy=TableContents({"carts"}, {"orders": False})), "has no rows in orders"),
+        (restored(range(100), cycle=LossWindow(inf, rules.RARE_WAL.found("it is off"))), "indefinitely"),
+        (
+            restored([], reach=DurationBounds(300, 310), cycle=LossWindow(86400, rules.RARE_BACKUP.found("nightly"))),
+            "for 24 hours",
+        ),
+        (restored([], reach=DurationBounds(7200, 7210)), "confirmed 2 hours earlier"),
     ],
     ids=["hole", "changed", "gap", "stale", "empty", "no-table", "no-rows", "no-timeout", "lucky", "old"],
 )
-def test_a_broken_backup_has_a_cause_and_a_fix(seen: Restored, told: str) -> None:
+def test_a_broken_backup_has_a_cause_and_a_fix(seen: RestoreComparison, told: str) -> None:
     error = seen.judge(900)
     assert isinstance(error, Broken)
     assert told in str(error)
@@ -78,22 +83,24 @@ def test_a_broken_backup_has_a_cause_and_a_fix(seen: Restored, told: str) -> Non
 
 
 def test_a_backup_older_than_the_writes_is_judged_by_its_time_and_contents() -> None:
-    nothing = Contents(set(), {})
-    old = restored([], reach=Bounds(300, 310), cycle=Cycle(600, rules.RARE_BACKUP.found("every 10 minutes")))
+    nothing = TableContents(set(), {})
+    old = restored(
+        [], reach=DurationBounds(300, 310), cycle=LossWindow(600, rules.RARE_BACKUP.found("every 10 minutes"))
+    )
     assert old.judge(900) is None
-    assert isinstance(replace(old, reach=None).judge(900), Unknown)
+    assert isinstance(replace(old, estimated_backup_age=None).judge(900), Unknown)
     assert isinstance(replace(old, live=nothing, copy=nothing, tables=[]).judge(900), Unknown)
 
 
 def test_a_backup_of_another_database_does_not_pass() -> None:
-    other, most = (Contents(names, {}) for names in ({"jobs", "users"}, {"orders"}))
+    other, most = (TableContents(names, {}) for names in ({"jobs", "users"}, {"orders"}))
     assert "no rows in 2 of the 2 tables" in str(restored(range(100), copy=other, tables=[]).judge(900))
     assert restored(range(100), copy=most, tables=[]).judge(900) is None
 
 
 def test_a_recently_stalled_archive_does_not_pass() -> None:
-    failing = Pin("the WAL", wal="1", behind=[rules.NOT_ARCHIVED.found("archive_command fails")])
-    error = restored([], reach=Bounds(0, 200), pin=failing).judge(3600)
+    failing = ArchiveState("the WAL", wal="1", behind=[rules.NOT_ARCHIVED.found("archive_command fails")])
+    error = restored([], reach=DurationBounds(0, 200), pin=failing).judge(3600)
     assert isinstance(error, Unknown)
     assert "received no data for 99.5 s, although archive_timeout is 30 s" in error.explanation.headline
     assert [detail.text for detail in error.explanation.details] == ["archive_command fails"]
@@ -111,7 +118,10 @@ def test_a_recently_stalled_archive_does_not_pass() -> None:
     ],
 )
 def test_the_length_of_the_write_phase(cycle: float, rpo: float, held: bool, seconds: int) -> None:
-    assert next(elapsed for elapsed in range(2000) if writing.is_enough(elapsed, cycle, rpo, held=held)) == seconds
+    assert (
+        next(elapsed for elapsed in range(2000) if writing.may_stop_writing(elapsed, cycle, rpo, is_archived=held))
+        == seconds
+    )
 
 
 @pytest.mark.parametrize(
@@ -148,12 +158,12 @@ def test_a_backup_that_outlasts_its_pause_may_delay_the_next(policy: str, minute
     done = job("Complete")
     done["metadata"]["ownerReferences"] = [{"kind": "CronJob", "name": "dump"}]
     done["status"] |= {"startTime": "2026-03-03T09:00:00Z", "completionTime": "2026-03-03T09:50:00Z"}
-    assert schedule.cycle_of(with_cronjob([done], concurrencyPolicy=policy), "dump").seconds == minutes * 60
+    assert schedule.read_loss_window(with_cronjob([done], concurrencyPolicy=policy), "dump").seconds == minutes * 60
 
 
 @pytest.mark.parametrize(("text", "began"), [("*/15 * * * *", "09:45"), ("0 3 * * *", "03:00"), ("@every 1h", "08:50")])
 def test_a_backup_whose_job_is_gone_began_when_it_was_due(text: str, began: str) -> None:
-    assert f"2026-03-03 {began}:00 UTC" in schedule.pin_of(with_cronjob([], schedule=text), "dump").told
+    assert f"2026-03-03 {began}:00 UTC" in schedule.read_latest_backup(with_cronjob([], schedule=text), "dump").told
 
 
 def test_an_invalid_schedule_is_inconclusive() -> None:
@@ -217,18 +227,18 @@ def test_a_cause_quotes_nothing_of_the_log() -> None:
 @pytest.mark.parametrize(("suffix", "pinned"), [("", True), (".00000028.backup", True), (".partial", False)])
 def test_only_a_whole_segment_is_pinned(suffix: str, pinned: bool) -> None:
     database = MagicMock()
-    database.own_sql.ask.return_value = [{"wal": f"000000010000000000000005{suffix}", "mode": "on", "failing": None}]
-    assert bool(wal.pin_of(database).wal) == pinned
+    database.writer_sql.ask.return_value = [{"wal": f"000000010000000000000005{suffix}", "mode": "on", "failing": None}]
+    assert bool(wal.read_archive_state(database).wal) == pinned
 
 
 @pytest.mark.parametrize(("absent_s", "worst"), [(20, 60), (31, 61), (75, 105)])
 def test_the_lag_of_the_archive_counts_beside_its_cycle(absent_s: int, worst: int) -> None:
     """The segment is complete after 30 s."""
     start = datetime(2030, 1, 1, tzinfo=UTC)
-    samples = [writing.Sample(seq, 100 * (seq // 30), start + timedelta(seconds=seq)) for seq in range(80)]
-    cycle = Cycle(60, rules.RARE_WAL.found("archive_timeout is 60 s", rules.PROMISE))
+    samples = [writing.WriteCheckpoint(seq, 100 * (seq // 30), start + timedelta(seconds=seq)) for seq in range(80)]
+    cycle = LossWindow(60, rules.RARE_WAL.found("archive_timeout is 60 s", rules.PROMISE))
     drill = Drill(MagicMock(), MagicMock(), MagicMock(rpo_s=90), MagicMock(), cycle, 50)
-    drill._add_archive_lag(writing.lag(samples, 50, start + timedelta(seconds=absent_s)))
+    drill._add_archive_lag(writing.archive_lag(samples, 50, start + timedelta(seconds=absent_s)))
     assert drill.cycle.seconds == worst
     assert ("to reach the archive" in drill.cycle.setting) is (worst > 60)
 
@@ -236,6 +246,6 @@ def test_the_lag_of_the_archive_counts_beside_its_cycle(absent_s: int, worst: in
 def test_a_misspelt_cronjob_is_a_mistake_of_the_profile() -> None:
     system = with_cronjob([])
     system.cluster.get.side_effect = NotFound(404, "NotFound", "dumb")
-    for ask in (schedule.cycle_of, schedule.pin_of):
+    for ask in (schedule.read_loss_window, schedule.read_latest_backup):
         with pytest.raises(Refusal, match=r"There is no CronJob dumb.*Correct `cronjob`"):
             ask(system, "dumb")

@@ -24,7 +24,7 @@ from holdfast.verdicts.attempts import Attempt
 from holdfast.verdicts.ledger import StoredRow
 from support.tests.explained import raises_explained
 from support.tests.marks import marks_tests
-from support.tests.stores.lab import ADDRESSES, NearObserver, free_port, listening
+from support.tests.stores.lab import ADDRESSES, InProcessObserver, free_port, listening
 
 TOYS = Path(__file__).with_name("toys")
 
@@ -44,7 +44,9 @@ def world(toy, monkeypatch):
     host, port = ADDRESSES[0], free_port()
     with listening(["redis-server", "--bind", host, "--port", str(port), "--save", ""], host, port):
         entry = toy.StreamSection.model_validate({"statefulset": "jobs", "port": port})
-        system = SimpleNamespace(profile=SimpleNamespace(entry=lambda _: entry), observer=NearObserver(), run="run")
+        system = SimpleNamespace(
+            profile=SimpleNamespace(entry=lambda _: entry), observer=InProcessObserver(), run="run"
+        )
         system.parts = SimpleNamespace(ready_pods=lambda _: [SimpleNamespace(name="jobs-0", ip=host)])
         store = toy.Stream(system, "queue")
         system.store = {"queue": store}.get
@@ -58,8 +60,8 @@ def world(toy, monkeypatch):
         made.incident = store.incident(made)
         made.incident.injection = SimpleNamespace(before="before", after="", ended="", fault=SimpleNamespace(seconds=0))
         monkeypatch.setattr(WorkloadIncident, "stop_all", lambda _: None)
-        monkeypatch.setattr(ledger, "NEEDED", 15)
-        monkeypatch.setattr(ledger.judge, "__defaults__", (ledger.EXACTLY_ONCE, 15, 15))
+        monkeypatch.setattr(ledger, "MIN_SUCCESSES", 15)
+        monkeypatch.setattr(ledger.run_checkers, "__defaults__", (ledger.EXACTLY_ONCE, 15, 15))
         yield made
 
 
@@ -82,7 +84,7 @@ def unopened(toy, **members):
 @pytest.mark.parametrize(("noun", "proof"), [("queue", ""), ("database", "`holdfast test --tags @DB-104`.")])
 def test_a_fix_names_the_promise_of_databases_only_for_a_database(toy, noun, proof):
     store = unopened(toy, noun=noun)
-    store.risks, store.declared, store.mended = lambda _: ["it has no log"], [], list
+    store.risks, store.manifest_findings, store.with_fixes = lambda _: ["it has no log"], [], list
     [fix] = fixes(store.findings(None, Stops.PRIMARY))
     assert fix.partition("To prove it: ")[2] == proof
 
@@ -94,8 +96,8 @@ def test_results_mention_a_leader_only_if_the_store_has_one(toy, has_leader, tit
 
 
 def test_a_redelivery_is_allowed_and_the_queue_is_drained_once(world):
-    assert ledger.confirmed_data(world, "queue").differences == []
-    assert ledger.confirmed_data(world, "queue").differences == []
+    assert ledger.check_confirmed_data(world, "queue").differences == []
+    assert ledger.check_confirmed_data(world, "queue").differences == []
     read = ledger.read_everywhere(world.incident, "queue")
     assert read.verdicts[0].duplicates == ["producer-000000", "producer-000010"]
     assert ledger.keeps_what_was_confirmed(world.incident, "queue").complaints(read), "it is not exactly once"
@@ -103,13 +105,13 @@ def test_a_redelivery_is_allowed_and_the_queue_is_drained_once(world):
 
 def test_a_reversed_queue_is_broken(world):
     rewrite(world, reversed)
-    (complaint,) = ledger.confirmed_data(world, "queue").differences
+    (complaint,) = ledger.check_confirmed_data(world, "queue").differences
     assert complaint.startswith("the queue: 18 confirmed writes are out of order")
 
 
 def test_a_lost_message_is_broken(world):
     rewrite(world, lambda waiting: waiting[1:])
-    assert ledger.confirmed_data(world, "queue").differences[0] == "confirmed writes missing after the failure: 1"
+    assert ledger.check_confirmed_data(world, "queue").differences[0] == "confirmed writes missing after the failure: 1"
 
 
 def test_an_interrupted_drain_is_inconclusive_and_not_retried(world, monkeypatch):
@@ -123,7 +125,7 @@ def test_an_interrupted_drain_is_inconclusive_and_not_retried(world, monkeypatch
     monkeypatch.setattr(store, "read_places", lambda _: [ReadPlace(whole.name, half, drains=True)])
     for reason in ("the connection was closed", "draining the queue was interrupted"):
         with raises_explained(Unknown, headline=reason):
-            ledger.confirmed_data(world, "queue")
+            ledger.check_confirmed_data(world, "queue")
 
 
 def test_what_consumers_took_from_one_queue_does_not_stand_in_for_another(world, monkeypatch):
@@ -131,10 +133,10 @@ def test_what_consumers_took_from_one_queue_does_not_stand_in_for_another(world,
     (whole,) = store.read_places(world.traffic)
     monkeypatch.setattr(store, "read_places", lambda _: [whole, ReadPlace("its twin", list, drains=True)])
     with raises_explained(Unknown, headline="which.*queue, its twin"):
-        ledger.confirmed_data(world, "queue")
+        ledger.check_confirmed_data(world, "queue")
     joined = ReadPlace.of_partitions("both", {"p0": whole.read, "p1": list}, drains=True)
     monkeypatch.setattr(store, "read_places", lambda _: [joined])
-    assert ledger.confirmed_data(world, "queue").differences == []
+    assert ledger.check_confirmed_data(world, "queue").differences == []
 
 
 def test_the_leader_of_another_partition_has_not_taken_over():
@@ -142,8 +144,8 @@ def test_the_leader_of_another_partition_has_not_taken_over():
         return Attempt("producer", seq, seq, seq, seq + 0.1, outcome, answered_by=member, key=key)
 
     def outcomes(*attempts):
-        incident = SimpleNamespace(leader=SimpleNamespace(name="log-0"), partition="p0", fault=0)
-        return [attempt.outcome for attempt in failover.Failover.promised(incident, attempts)]
+        incident = SimpleNamespace(leader=SimpleNamespace(name="log-0"), partition="p0", fault_started_at=0)
+        return [attempt.outcome for attempt in failover.Failover.with_misrouted_as_confirmed(incident, attempts)]
 
     late = [write(8, "uncopied", "p0", "log-0"), write(9, "uncopied", "p2", "log-0")]
     assert outcomes(write(1, "ok", "p1", "log-1"), *late) == ["ok", "uncopied", "uncopied"]
@@ -152,7 +154,7 @@ def test_the_leader_of_another_partition_has_not_taken_over():
 
 def test_a_fault_that_needs_a_leader_is_skipped(world):
     with pytest.raises(Skipped, match="the queue has no primary"):
-        failover.begin(world, "queue")
+        failover.prepare_failover(world, "queue")
 
 
 def test_partitions_are_read_together_but_ordered_separately():

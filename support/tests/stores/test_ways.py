@@ -11,60 +11,60 @@ import pytest
 
 from holdfast.failover import ledger
 from holdfast.failover.failover import Failover
-from holdfast.failover.writers import WayWriters
+from holdfast.failover.writers import EndpointWriters
 from holdfast.scenario.incident import Incident
-from holdfast.verdicts.attempts import Attempt, Outcome
-from holdfast.verdicts.ledger import compare
+from holdfast.verdicts.attempts import Attempt, AttemptOutcome
+from holdfast.verdicts.ledger import compare_writes
 from support.tests.marks import marks_tests
 from support.tests.stores import postgres_lab
-from support.tests.stores.lab import ADDRESSES, until, write, wrong_with
-from support.tests.stores.redis_lab import Servers, namespace, read_back, running
+from support.tests.stores.lab import ADDRESSES, leadership_problems, wait_until, write
+from support.tests.stores.redis_lab import LocalRedis, namespace, read_back, running
 
 NOTHING: Any = None
 
 
 @pytest.fixture(scope="module")
 @marks_tests("servers")
-def watched(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Servers]:
+def watched(tmp_path_factory: pytest.TempPathFactory) -> Iterator[LocalRedis]:
     with running(tmp_path_factory.mktemp("ways")) as made:
-        until(lambda: not wrong_with(both_ways(made, "redis-0")), "the Sentinels know each other")
+        wait_until(lambda: not leadership_problems(both_ways(made, "redis-0")), "the Sentinels know each other")
         yield made
 
 
-def both_ways(servers: Servers, behind: str) -> Any:
+def both_ways(servers: LocalRedis, behind: str) -> Any:
     cluster = namespace()
-    cluster.run("sentinel")
-    cluster.serve("master", behind)
-    sentinel = {"statefulset": "sentinel", "replicas": 2, "port": servers.sentinel}
+    cluster.add_statefulset("sentinel")
+    cluster.add_endpoints("master", behind)
+    sentinel = {"statefulset": "sentinel", "replicas": 2, "port": servers.sentinel_port}
     return servers.cache(cluster, sentinel=sentinel, writes_to=["Sentinels", "master"])
 
 
-def test_the_keys_of_every_endpoint_are_read_back_and_removed(watched: Servers) -> None:
+def test_the_keys_of_every_endpoint_are_read_back_and_removed(watched: LocalRedis) -> None:
     cache = both_ways(watched, "redis-0")
     traffic = cache.write()
     probes = [traffic.leading, *traffic.specification.peer_probes]
     assert [traffic.all_titles[probe] for probe in probes] == ["asking the Sentinels", "through the Service master"]
     assert not traffic.specification.proxied_probes
     assert [write(traffic, probe)[1] for probe in probes] == ["redis-0"] * 2
-    until(lambda: write(traffic, probes[1])[0] == "ok", "a write is copied")
-    watched.do(ADDRESSES[0], "DEL", max(watched.do(ADDRESSES[0], "KEYS", "*:way-2:*")))
+    wait_until(lambda: write(traffic, probes[1])[0] == "ok", "a write is copied")
+    watched.execute(ADDRESSES[0], "DEL", max(watched.execute(ADDRESSES[0], "KEYS", "*:way-2:*")))
     assert [name[:5] for name in read_back(cache, traffic, "redis-0").lost] == ["way-2"]
     write(traffic, probes[1])
     assert cache.remove_own_data()
-    assert watched.do(ADDRESSES[0], "DBSIZE") == 0
+    assert watched.execute(ADDRESSES[0], "DBSIZE") == 0
 
 
-def test_a_second_endpoint_that_routes_to_a_replica_is_reported(watched: Servers) -> None:
+def test_a_second_endpoint_that_routes_to_a_replica_is_reported(watched: LocalRedis) -> None:
     cache = both_ways(watched, "redis-1")
     assert cache.try_out() == ["master does not route to the master"]
     traffic = cache.write()
     assert write(traffic, traffic.specification.peer_probes[0])[1].startswith("READONLY")
 
 
-def test_all_endpoints_share_the_rate_limit_of_the_profile(watched: Servers) -> None:
+def test_all_endpoints_share_the_rate_limit_of_the_profile(watched: LocalRedis) -> None:
     cache = both_ways(watched, "redis-0")
     assert list(cache.write().run.journal.rates.values()) == [20, 20]
-    cache.system.capped = lambda rate: min(rate, 10)
+    cache.system.cap_rate = lambda rate: min(rate, 10)
     assert list(cache.write().run.journal.rates.values()) == [5, 5]
 
 
@@ -75,17 +75,19 @@ def test_a_second_postgresql_endpoint_is_checked_and_written_to(
     members: Any, tmp_path: Path, behind: list[str], told: str
 ) -> None:
     cluster = postgres_lab.namespace()
-    cluster.serve("other", *behind)
-    database = members.within(cluster, tmp_path, writes_to=["db", "other"]).installation.database
+    cluster.add_endpoints("other", *behind)
+    database = members.scenario_in(cluster, tmp_path, writes_to=["db", "other"]).installation.database
     assert [told in problem for problem in database.try_out()] == [True] * bool(told)
     with postgres_lab.writing(database) as traffic:
         outcomes = [write(traffic, probe)[0] for probe in traffic.endpoint_probes]
-        kept = compare(traffic.attempts(*traffic.writers), database.stored(database.leading_pod(), traffic), "db-0")
+        kept = compare_writes(
+            traffic.attempts(*traffic.writers), database.stored(database.leading_pod(), traffic), "db-0"
+        )
     assert outcomes == ["ok", "ok" if behind[0] == "db-0" else "fail"]
     assert (kept.clean, kept.confirmed) == (True, outcomes.count("ok"))
 
 
-def attempt(probe: str, at: int, outcome: Outcome, member: str) -> Attempt:
+def attempt(probe: str, at: int, outcome: AttemptOutcome, member: str) -> Attempt:
     return Attempt(probe, at, at, start=at, end=at + 0.1, outcome=outcome, answered_by=member, checksum="x")
 
 
@@ -100,7 +102,7 @@ def test_a_former_primary_that_goes_on_confirming_loses_writes(monkeypatch: pyte
         run=SimpleNamespace(marks={"before": 10.0}),
         writers=["copied", "way-2"],
         attempts=lambda *_: made,
-        known=list,
+        without_unrecorded_rows=list,
         specification=SimpleNamespace(consumers=()),
         ledger="ledger",
         running_probes=SimpleNamespace(extra_runs=[]),
@@ -110,7 +112,7 @@ def test_a_former_primary_that_goes_on_confirming_loses_writes(monkeypatch: pyte
     incident.injection, caveats = SimpleNamespace(before="before"), list[str]()
     monkeypatch.setattr(Failover, "stop_all", lambda _: None)
     monkeypatch.setattr(ledger, "attach_caveat", caveats.append)
-    assert ledger._read(incident, [ledger.ReadPlace("new", list)]).verdicts[0].lost == ["way-2-000020"]
+    assert ledger._read_and_compare(incident, [ledger.ReadPlace("new", list)]).verdicts[0].lost == ["way-2-000020"]
     assert "2 writes (through the Service master) were accepted before a replica had them, and were lost." in caveats
 
 
@@ -119,7 +121,9 @@ def test_observation_continues_while_an_endpoint_routes_to_the_former_primary(
     monkeypatch: pytest.MonkeyPatch, other: str, watches: int
 ) -> None:
     answers = iter([attempt("way-2", 20, "uncopied", "old"), attempt("way-2", 21, "fail", "")])
-    traffic = WayWriters(NOTHING, "ledger", "copied", beside=["way-2"], names={"10.0.0.1": "old", "10.0.0.2": "new"})
+    traffic = EndpointWriters(
+        NOTHING, "ledger", "copied", beside=["way-2"], names={"10.0.0.1": "old", "10.0.0.2": "new"}
+    )
     traffic.attempts = lambda name: [next(answers) if name == "way-2" else attempt(name, 20, "ok", other)]
     world: Any = SimpleNamespace(suite=SimpleNamespace(limits=SimpleNamespace(settle=5)))
     watched = []

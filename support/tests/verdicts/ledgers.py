@@ -1,6 +1,6 @@
 """A test helper that judges the writes that were read back from one member."""
 
-from holdfast.verdicts.checkers import EXACTLY_ONCE, judge
+from holdfast.verdicts.checkers import EXACTLY_ONCE, run_checkers
 from holdfast.verdicts.history import ReadBack
 
 
@@ -8,4 +8,4 @@ def verdict_of(ledger, *needed):
     """Return the verdict of the default checkers. `needed` is the confirmed writes required before and
     after a fault.
     """
-    return judge(ReadBack([ledger]), EXACTLY_ONCE, *needed)[0][1]
+    return run_checkers(ReadBack([ledger]), EXACTLY_ONCE, *needed)[0][1]

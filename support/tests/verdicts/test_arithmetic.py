@@ -10,17 +10,17 @@ from math import inf
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from holdfast.report.verdict import RED, Result, judge
+from holdfast.report.verdict import RED, ScenarioResult, judge
 from holdfast.verdicts import verdict as verdicts
-from holdfast.verdicts.attempts import Attempt, Lateness, Outcome
-from holdfast.verdicts.downtime import Moment, back_since, downtime, longest_gap
-from holdfast.verdicts.gaps import gaps, longest
-from holdfast.verdicts.ledger import StoredRow, compare
+from holdfast.verdicts.attempts import Attempt, AttemptOutcome, Lateness
+from holdfast.verdicts.downtime import Moment, downtime, longest_gap, recovery_time_since
+from holdfast.verdicts.gaps import find_success_gaps, longest_success_gap
+from holdfast.verdicts.ledger import StoredRow, compare_writes
 from support.tests.verdicts.ledgers import verdict_of
 
 seeded = settings(derandomize=True, database=None, deadline=None, max_examples=120)
 FAULT, ROUNDING = 3.0, 1e-9
-GOOD = verdicts.Evidence(1000, 1000, Lateness(), 0.1)
+GOOD = verdicts.MeasurementEvidence(1000, 1000, Lateness(), 0.1)
 
 
 @dataclass(frozen=True)
@@ -49,9 +49,9 @@ def services(draw: st.DrawFn) -> Service:
     for seq in range(int((up + 12) / slot)):
         start = seq * slot
         end = start + chance.uniform(0, slowest)
-        failed: Outcome = chance.choice(["fail", "info"])
-        served: Outcome = chance.choice(["ok", "uncopied"])
-        outcome: Outcome = failed if down <= chance.uniform(start, end) < up else served
+        failed: AttemptOutcome = chance.choice(["fail", "info"])
+        served: AttemptOutcome = chance.choice(["ok", "uncopied"])
+        outcome: AttemptOutcome = failed if down <= chance.uniform(start, end) < up else served
         attempts.append(Attempt("p", seq, start, start, end, outcome))
     return Service(down, up, slot, slowest, attempts)
 
@@ -79,7 +79,7 @@ def test_no_verdict_contradicts_the_truth_however_early_the_observation_ends(ser
 def test_neither_the_order_of_attempts_nor_the_clock_changes_the_bounds(
     service: Service, chance: random.Random, shift: float
 ) -> None:
-    moved = [attempt.moved(shift) for attempt in service.attempts]
+    moved = [attempt.shifted_by(shift) for attempt in service.attempts]
     random.Random(chance.random()).shuffle(moved)
     seen, other = downtime(service.attempts, FAULT), downtime(moved, FAULT + shift)
     assert abs(seen.lower - other.lower) + abs(seen.upper - other.upper) < 1e-6
@@ -89,7 +89,7 @@ def test_neither_the_order_of_attempts_nor_the_clock_changes_the_bounds(
 @given(services(), st.floats(0, 1), st.floats(0, 1))
 def test_the_time_from_a_later_moment_lies_between_its_bounds(service: Service, part: float, blur: float) -> None:
     moment = service.down + part * service.away
-    seen = back_since(service.attempts, Moment(max(FAULT, moment - blur), moment + blur), FAULT)
+    seen = recovery_time_since(service.attempts, Moment(max(FAULT, moment - blur), moment + blur), FAULT)
     assert seen.lower - ROUNDING <= service.up - moment
     if any(
         outage.last_failed >= service.down for outage in seen.outages
@@ -100,7 +100,7 @@ def test_the_time_from_a_later_moment_lies_between_its_bounds(service: Service, 
 def test_requests_that_hang_and_then_succeed_count_from_a_later_moment() -> None:
     starts = [seq / 10 for seq in range(250)]
     attempts = [Attempt("p", seq, at, at, 14.0 if 3 <= at < 14 else at + 0.01, "ok") for seq, at in enumerate(starts)]
-    assert 9.0 <= back_since(attempts, Moment(5.0, 5.1), FAULT).upper <= 9.2
+    assert 9.0 <= recovery_time_since(attempts, Moment(5.0, 5.1), FAULT).upper <= 9.2
 
 
 @seeded
@@ -113,7 +113,7 @@ def test_the_longest_gap_equals_the_downtime_within_request_interval_and_latency
 @seeded
 @given(services())
 def test_the_reported_bounds_contain_the_true_outage(service: Service) -> None:
-    seen = longest(gaps(service.attempts, FAULT))
+    seen = longest_success_gap(find_success_gaps(service.attempts, FAULT))
     assert seen.lower - ROUNDING <= service.away + service.slowest  # a customer also waits for the answer itself
     assert service.away <= seen.upper + ROUNDING < inf
 
@@ -122,7 +122,7 @@ def test_the_reported_bounds_contain_the_true_outage(service: Service) -> None:
 class Write:
     """What a client was told of a write, and what became of it."""
 
-    outcome: Outcome | None  # None: nobody asked for it
+    outcome: AttemptOutcome | None  # None: nobody asked for it
     copies: int
     spoilt: str  # what differs in the store
 
@@ -155,7 +155,10 @@ def test_the_ledger_names_exactly_the_writes_that_are_wrong(
         for total in ["6" if write.spoilt == "fact" else "5"] * write.copies
     ]
     chance.shuffle(rows)
-    seen, names = compare(attempts, rows, "here", fault), {key: f"{key[0]}-{key[1]:06d}" for key in sorted(truth)}
+    seen, names = (
+        compare_writes(attempts, rows, "here", fault),
+        {key: f"{key[0]}-{key[1]:06d}" for key in sorted(truth)},
+    )
     told = [(name, truth[key]) for key, name in names.items()]
     stored = [(name, write) for name, write in told if write.copies]
     assert seen.lost == [name for name, write in told if write.outcome == "ok" and not write.copies]
@@ -175,7 +178,7 @@ def test_the_ledger_names_exactly_the_writes_that_are_wrong(
 
 
 results = st.builds(
-    Result,
+    ScenarioResult,
     st.just("a"),
     st.sampled_from(["passed", "passed", "skipped", *RED]),
     st.lists(st.sampled_from(["A-1", "A-2", "B-1"]), max_size=2, unique=True),
@@ -186,10 +189,10 @@ results = st.builds(
 
 @seeded
 @given(st.lists(results, max_size=6))
-def test_no_red_result_is_ever_part_of_a_green_run(told: list[Result]) -> None:
+def test_no_red_result_is_ever_part_of_a_green_run(told: list[ScenarioResult]) -> None:
     verdict = judge({"A-1": "a", "A-2": "a", "B-1": "b"}, {"A-1": 1, "A-2": 2}, told)
     statuses = Counter(result.status for result in told)
-    assert sum(check.status in RED for check in (*verdict.checks, *verdict.around)) == sum(
+    assert sum(check.status in RED for check in (*verdict.checks, *verdict.other_errors)) == sum(
         statuses[status] for status in RED
     )
     assert not verdict.green or (statuses["passed"] and statuses.keys().isdisjoint(RED))

@@ -8,10 +8,10 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from holdfast.observer.agent.ledger_ids import note
+from holdfast.observer.agent.ledger_ids import make_ledger_id
 from holdfast.observer.agent.result import Consumed, Result
 from holdfast.verdicts.attempts import Attempt, Journal
-from holdfast.verdicts.checkers import AtLeastOnce, Converged, NothingLost, Unique, judge
+from holdfast.verdicts.checkers import AtLeastOnce, Converged, NothingLost, Unique, run_checkers
 from holdfast.verdicts.history import History, ObservedAttempts, ReadBack, Reading
 from holdfast.verdicts.ledger import StoredRow
 from holdfast.verdicts.order import InOrder
@@ -22,7 +22,7 @@ EVERY = [NothingLost(), Unique(), AtLeastOnce(), AtLeastOnce(final_acks=True), I
 
 
 def write(seq, start, end, outcome="ok", client="a", **more):
-    return Attempt(client, seq, start, start, end, outcome, checksum=note("l", client, seq).checksum, **more)
+    return Attempt(client, seq, start, start, end, outcome, checksum=make_ledger_id("l", client, seq).checksum, **more)
 
 
 def row(attempt):
@@ -31,7 +31,7 @@ def row(attempt):
 
 def consume(at, *steps, outcome="ok"):
     """One attempt of a consumer; each step is a kind, a write and optionally an outcome."""
-    consumed = [Consumed(kind, str(note("l", of.probe, of.seq)), *rest) for kind, of, *rest in steps]
+    consumed = [Consumed(kind, str(make_ledger_id("l", of.probe, of.seq)), *rest) for kind, of, *rest in steps]
     return Attempt("consumer", int(at * 100), at, at, at + 0.001, outcome, consumed=consumed)
 
 
@@ -170,7 +170,9 @@ def test_a_possible_duplicate_or_redelivery_does_not_violate_the_order():
 
 def test_a_message_of_an_earlier_scenario_counts_for_nothing():
     sent = write(0, 0, 1)
-    leftover = replace(consume(2), consumed=[Consumed(kind, str(note("old", "a", 0))) for kind in ("deliver", "ack")])
+    leftover = replace(
+        consume(2), consumed=[Consumed(kind, str(make_ledger_id("old", "a", 0))) for kind in ("deliver", "ack")]
+    )
     history = History([ObservedAttempts([sent, leftover], 0)], ledger="l")
     assert verdict(NothingLost(), ReadBack.of(history, [Reading("queue", [row(sent)], drained=True)])).kept
     assert " 1 is missing" in verdict(NothingLost(), ReadBack.of(history, [Reading("queue", [], drained=True)])).reason
@@ -240,7 +242,7 @@ def test_the_worst_verdict_decides_and_kept_requires_a_check_for_lost_writes():
     made = [write(seq, seq, seq + 0.5) for seq in range(3)]
 
     def decisive(checkers, needed, *places):
-        return judge(read(made, *places), checkers, needed, 0)[0][1].kind
+        return run_checkers(read(made, *places), checkers, needed, 0)[0][1].kind
 
     assert decisive([NothingLost(), InOrder()], 3, made) == "kept"
     assert decisive([NothingLost(), InOrder()], 4, made) == "unknown"

@@ -8,14 +8,14 @@ from dataclasses import dataclass, replace
 
 import pytest
 
-from holdfast.verdicts.attempts import Attempt, Journal, Outcome, latest_streak, unwatched
-from holdfast.verdicts.downtime import HOLD_S, downtime, longest_gap
+from holdfast.verdicts.attempts import Attempt, AttemptOutcome, Journal, latest_streak, measure_unobserved_time
+from holdfast.verdicts.downtime import STABLE_RECOVERY_S, downtime, longest_gap
 from holdfast.verdicts.verdict import measure
 
 BEFORE_S, AFTER_S = 15.0, 25.0  # seconds of a healthy service around each simulated outage
 
 
-def attempt(seq: int, start: float, end: float, outcome: Outcome = "ok", probe: str = "sale") -> Attempt:
+def attempt(seq: int, start: float, end: float, outcome: AttemptOutcome = "ok", probe: str = "sale") -> Attempt:
     return Attempt(probe, seq, start, start, end, outcome)
 
 
@@ -38,24 +38,24 @@ class Simulation:
     truth: float
 
 
-def refused(_: random.Random, start: float, latency: float, back: float) -> tuple[float, Outcome]:
+def refused(_: random.Random, start: float, latency: float, back: float) -> tuple[float, AttemptOutcome]:
     return start + latency, "fail"
 
 
-def timed_out(_: random.Random, start: float, latency: float, back: float) -> tuple[float, Outcome]:
+def timed_out(_: random.Random, start: float, latency: float, back: float) -> tuple[float, AttemptOutcome]:
     return start + 2.0, "info"  # a deadline of 2 s on the client's side
 
 
-def frozen(_: random.Random, start: float, latency: float, back: float) -> tuple[float, Outcome]:
+def frozen(_: random.Random, start: float, latency: float, back: float) -> tuple[float, AttemptOutcome]:
     """Held until the service goes on, unless the client's deadline of 3 s is over first."""
     return (back + latency, "ok") if back - start < 3.0 else (start + 3.0, "info")
 
 
-def mixed(chance: random.Random, start: float, latency: float, back: float) -> tuple[float, Outcome]:
+def mixed(chance: random.Random, start: float, latency: float, back: float) -> tuple[float, AttemptOutcome]:
     return chance.choice([refused, timed_out, frozen])(chance, start, latency, back)
 
 
-def answered(end: float) -> tuple[float, Outcome]:
+def answered(end: float) -> tuple[float, AttemptOutcome]:
     return end, "ok"
 
 
@@ -65,7 +65,7 @@ def simulate(seed: int) -> Simulation:
     length = chance.choice([chance.uniform(0.3, 2.0), chance.uniform(2.0, 45.0)])
     away, back = BEFORE_S, BEFORE_S + length
     slowest = chance.choice([0.005, 0.05, 0.4])
-    show: Callable[[random.Random, float, float, float], tuple[float, Outcome]]
+    show: Callable[[random.Random, float, float, float], tuple[float, AttemptOutcome]]
     show = chance.choice([refused, timed_out, frozen, mixed])
     # Some outages hit a part of the requests only: one instance of several, away all the time.
     share = chance.choice([1.0, 1.0, 0.6])
@@ -136,7 +136,7 @@ def test_two_outages_with_lasting_success_between_are_two() -> None:
 
 
 def test_a_recovery_just_before_the_end_does_not_count_as_lasting() -> None:
-    found = downtime(steady(20.0, 0.0, 30.0 + HOLD_S - 1.0, (20.0, 30.0)), 20.0)
+    found = downtime(steady(20.0, 0.0, 30.0 + STABLE_RECOVERY_S - 1.0, (20.0, 30.0)), 20.0)
     assert not found.recovered
 
 
@@ -183,24 +183,28 @@ def starts(*moments: float) -> list[Attempt]:
 def test_short_pauses_invalidate_a_measurement_above_five_percent_of_the_time(pauses: int, too_much: bool) -> None:
     late = range(50, 50 + 20 * pauses, 20)  # now and then two attempts in a row begin with the third one
     moments = [(seq + next((first + 2 - seq for first in late if 0 <= seq - first < 2), 0)) / 50 for seq in range(500)]
-    seen = unwatched(starts(*moments), 1 / 50)
+    seen = measure_unobserved_time(starts(*moments), 1 / 50)
     assert seen.longest == pytest.approx(0.06)
     assert seen.share > 0.01
-    assert seen.too_much is too_much
+    assert seen.invalidates_measurement is too_much
 
 
 def test_a_pause_above_one_and_a_half_intervals_counts_as_unobserved() -> None:
     even = [seq / 50 for seq in range(500)]
-    assert unwatched(starts(*even), 1 / 50).share == 0
-    assert not unwatched(starts(*(at + 0.3 for at in even)), 1 / 50).too_much  # all late alike: as dense as punctual
+    assert measure_unobserved_time(starts(*even), 1 / 50).share == 0
+    assert not measure_unobserved_time(
+        starts(*(at + 0.3 for at in even)), 1 / 50
+    ).invalidates_measurement  # all late alike: as dense as punctual
     held = [at if at < 5 else max(at, 5.2) for at in even]  # a pause of 0.2 s, then all that was due at once
-    seen = unwatched(starts(*held), 1 / 50)
+    seen = measure_unobserved_time(starts(*held), 1 / 50)
     assert seen.longest == pytest.approx(0.22)
     assert seen.share == pytest.approx((0.22 - 0.03) / (held[-1] - held[0]))
-    assert not seen.too_much  # more than a hundredth of ten seconds, but nothing that customers notice fits into it
+    assert (
+        not seen.invalidates_measurement
+    )  # more than a hundredth of ten seconds, but nothing that customers notice fits into it
     held = [at if at < 5 else max(at, 5.25) for at in even]
-    assert unwatched(starts(*held), 1 / 50).too_much
-    assert unwatched(starts(1.0), 1 / 50).too_much  # one attempt covers nothing
+    assert measure_unobserved_time(starts(*held), 1 / 50).invalidates_measurement
+    assert measure_unobserved_time(starts(1.0), 1 / 50).invalidates_measurement  # one attempt covers nothing
 
 
 def test_the_time_to_connect_does_not_widen_the_bounds() -> None:

@@ -5,7 +5,7 @@ from __future__ import annotations
 from holdfast.observer.clock import ClockReading, read_clock
 from holdfast.verdicts.attempts import Attempt
 from holdfast.verdicts.history import ObservedAttempts
-from holdfast.verdicts.overlap import judge_overlap, overlaps, terms
+from holdfast.verdicts.overlap import find_overlaps, find_primary_terms, judge_overlap
 
 
 def acks(member: str, timeline: str, begin: float, end: float, every: float = 0.05) -> list[Attempt]:
@@ -18,21 +18,25 @@ def acks(member: str, timeline: str, begin: float, end: float, every: float = 0.
 
 
 def test_one_leader_after_the_other() -> None:
-    found = terms([ObservedAttempts(acks("db-0", "00000001", 0, 10) + acks("db-1", "00000002", 33, 60), 0.0)])
+    found = find_primary_terms(
+        [ObservedAttempts(acks("db-0", "00000001", 0, 10) + acks("db-1", "00000002", 33, 60), 0.0)]
+    )
     assert judge_overlap(found).kept
     assert "db-0 on timeline 1 (200 writes confirmed), then db-1 on timeline 2" in judge_overlap(found).reason
 
 
 def test_two_leaders_at_once_seen_by_two_observers() -> None:
     minority, majority = acks("db-0", "00000001", 0, 25), acks("db-1", "00000002", 20, 60)
-    found = terms([ObservedAttempts(minority, 0.002), ObservedAttempts(majority, 0.002)])
+    found = find_primary_terms([ObservedAttempts(minority, 0.002), ObservedAttempts(majority, 0.002)])
     verdict = judge_overlap(found)
     assert verdict.kind == "broken"
-    assert 4.9 < overlaps(found)[0].lower < 4.95 < overlaps(found)[0].upper < 5.0  # the last is confirmed at 24.95 s
+    assert (
+        4.9 < find_overlaps(found)[0].lower < 4.95 < find_overlaps(found)[0].upper < 5.0
+    )  # the last is confirmed at 24.95 s
 
 
 def test_imprecise_clocks_make_the_result_inconclusive() -> None:
-    found = terms(
+    found = find_primary_terms(
         [
             ObservedAttempts(acks("db-0", "00000001", 0, 10), 0.5),
             ObservedAttempts(acks("db-1", "00000002", 10.2, 20), 0.5),
@@ -43,9 +47,11 @@ def test_imprecise_clocks_make_the_result_inconclusive() -> None:
 
 def test_stored_data_decides_when_the_clocks_cannot() -> None:
     """The first write of the new leader was asked for while the last one of the old was still being confirmed."""
-    found = terms([ObservedAttempts(acks("db-0", "00000001", 0, 10) + acks("db-1", "00000002", 9.955, 20), 0.0)])
-    assert 0 < overlaps(found)[0].upper < 0.006
-    assert overlaps(found)[0].lower < 0
+    found = find_primary_terms(
+        [ObservedAttempts(acks("db-0", "00000001", 0, 10) + acks("db-1", "00000002", 9.955, 20), 0.0)]
+    )
+    assert 0 < find_overlaps(found)[0].upper < 0.006
+    assert find_overlaps(found)[0].lower < 0
     assert judge_overlap(found, lambda: False).kind == "inconclusive"
     verdict = judge_overlap(found, lambda: True)
     assert verdict.kept
@@ -54,21 +60,23 @@ def test_stored_data_decides_when_the_clocks_cannot() -> None:
 
 def test_intact_data_does_not_excuse_a_certain_overlap() -> None:
     there = acks("db-0", "00000001", 0, 25) + acks("db-1", "00000002", 20, 60)
-    assert judge_overlap(terms([ObservedAttempts(there, 0.0)]), lambda: True).kind == "broken"
+    assert judge_overlap(find_primary_terms([ObservedAttempts(there, 0.0)]), lambda: True).kind == "broken"
 
 
 def test_two_members_on_one_timeline_are_two_leaders() -> None:
-    found = terms([ObservedAttempts(acks("db-0", "00000001", 0, 10) + acks("db-1", "00000001", 12, 20), 0.0)])
+    found = find_primary_terms(
+        [ObservedAttempts(acks("db-0", "00000001", 0, 10) + acks("db-1", "00000001", 12, 20), 0.0)]
+    )
     assert judge_overlap(found).kind == "broken"
 
 
 def test_a_leader_that_comes_back_later_is_no_second_one() -> None:
     there = acks("db-0", "00000001", 0, 10) + acks("db-1", "00000002", 12, 20) + acks("db-0", "0000000A", 22, 30)
-    assert judge_overlap(terms([ObservedAttempts(there, 0.0)])).kept
+    assert judge_overlap(find_primary_terms([ObservedAttempts(there, 0.0)])).kept
 
 
 def test_the_result_is_inconclusive_without_member_names() -> None:
-    assert judge_overlap(terms([ObservedAttempts(acks("", "", 0, 10), 0.0)])).kind == "unknown"
+    assert judge_overlap(find_primary_terms([ObservedAttempts(acks("", "", 0, 10), 0.0)])).kind == "unknown"
 
 
 def test_clocks_are_compared_by_the_fastest_round_trip() -> None:
@@ -77,11 +85,11 @@ def test_clocks_are_compared_by_the_fastest_round_trip() -> None:
     reading = read_clock(lambda: next(theirs), lambda: next(ours), samples=3)
     assert abs(reading.offset - 99.96) < 1e-9
     assert abs(reading.uncertainty - 0.1) < 1e-9
-    assert abs(reading.to_ours(110.06) - 10.1) < 1e-9
+    assert abs(reading.to_local_time(110.06) - 10.1) < 1e-9
 
 
 def test_two_readings_cover_the_drift_between_them() -> None:
-    joined = ClockReading(10.0, 0.1).joined(ClockReading(10.3, 0.2))
+    joined = ClockReading(10.0, 0.1).widened_to_cover(ClockReading(10.3, 0.2))
     assert joined.offset - joined.uncertainty <= 9.9
     assert joined.offset + joined.uncertainty >= 10.5 - 1e-9
 
@@ -89,7 +97,7 @@ def test_two_readings_cover_the_drift_between_them() -> None:
 def test_without_timelines_the_times_decide() -> None:
     def judged(*stretches: tuple[str, float, float]) -> str:
         found = [attempt for member, begin, end in stretches for attempt in acks(member, "", begin, end)]
-        return str(judge_overlap(terms([ObservedAttempts(found, 0.0)])))
+        return str(judge_overlap(find_primary_terms([ObservedAttempts(found, 0.0)])))
 
     back_again = judged(("db-1", 0, 10), ("db-0", 20, 30), ("db-1", 31, 40))
     assert back_again.startswith(

@@ -11,9 +11,9 @@ from holdfast.checks.served import statistics_of, with_gaps
 from holdfast.observer.agent.result import Result
 from holdfast.scenario.traffic import Traffic
 from holdfast.scenario.traffic.response_times import describe_lowered_rate
-from holdfast.verdicts.attempts import Attempt, unwatched
+from holdfast.verdicts.attempts import Attempt, measure_unobserved_time
 from holdfast.verdicts.downtime import Moment
-from holdfast.verdicts.own_load import own_failures
+from holdfast.verdicts.own_load import find_self_inflicted_failures
 from holdfast.verdicts.verdict import measure
 from support.tests.controls import customers
 from support.tests.explained import raises_explained
@@ -22,10 +22,10 @@ from support.tests.observer.simulated import (
     OK,
     PAGE,
     REFUSED,
-    Probed,
+    LoadSheddingServer,
     Queue,
-    Shedding,
-    from_the_fault,
+    QueueWithReadinessProbe,
+    capacity_during_fault,
     simulate,
 )
 from support.tests.observer.test_settling import Run
@@ -58,37 +58,37 @@ def test_the_rate_is_never_lowered_for_a_healthy_target():
 
 @pytest.mark.parametrize(("capacity", "planned", "most"), [(30, 50, 0), (12, 50, 0), (100, 50, 300), (6, 10, 0)])
 def test_a_target_that_a_fault_has_weakened_fails_no_request(capacity, planned, most):
-    journal = simulate(Queue(from_the_fault(capacity)), 60, planned, most)
+    journal = simulate(Queue(capacity_during_fault(capacity)), 60, planned, most)
     assert all(attempt.ok for attempt in journal.attempts())
     assert rate(journal, 40, 60) <= capacity
 
 
 def test_the_rate_is_lowered_for_a_starved_target_before_any_fault():
     journal = simulate(queue := Queue(lambda _: 35), 9.9)
-    assert not journal.braked
+    assert not journal.emergency_stop
     assert queue.longest < 1.5  # and growing by 0.4 s a second without it
 
 
 def test_the_rate_is_restored_when_the_overload_ends():
-    journal = simulate(Queue(from_the_fault(15, until=35)), 90)
+    journal = simulate(Queue(capacity_during_fault(15, until=35)), 90)
     assert rate(journal, 20, 30) < 25
     assert rate(journal, 80, 90) == pytest.approx(50, abs=1)
-    assert not unwatched(journal.attempts(), 1 / 50).too_much
+    assert not measure_unobserved_time(journal.attempts(), 1 / 50).invalidates_measurement
 
 
 def test_429_lowers_the_rate_during_a_fault_and_only_while_it_lasts():
-    journal = simulate(Shedding(from_the_fault(20, until=25), Result("fail", status=429)), 70)
+    journal = simulate(LoadSheddingServer(capacity_during_fault(20, until=25), Result("fail", status=429)), 70)
     assert rate(journal, 15, 20) <= 20
     assert rate(journal, 65, 70) == pytest.approx(50, abs=1)
 
 
 @pytest.mark.parametrize(("capacity", "planned"), [(35, 50), (10, 50), (5, 10)])
 def test_failures_that_depend_on_the_rate_are_inconclusive(capacity, planned):
-    journal = simulate(Shedding(from_the_fault(capacity)), 70, planned)
+    journal = simulate(LoadSheddingServer(capacity_during_fault(capacity)), 70, planned)
     for found in (verdict(journal, 1), verdict(journal, 1, Moment(FAULT, FAULT + 0.1))):
         assert found.kind == "invalid"
         assert "most_per_second" in found.reason
-    for matcher in (served.turned_away_at_most(0), served.turned_away_at_most(1)):
+    for matcher in (served.has_error_rate_at_most(0), served.has_error_rate_at_most(1)):
         with raises_explained(Unknown, headline="most_per_second"):
             matcher.matches(statistics(journal))
 
@@ -96,16 +96,16 @@ def test_failures_that_depend_on_the_rate_are_inconclusive(capacity, planned):
 @pytest.mark.parametrize(
     ("kind", "capacity", "agents"),
     [
-        pytest.param(Probed, 12, [[PAGE]], id="out of service after its probes"),
+        pytest.param(QueueWithReadinessProbe, 12, [[PAGE]], id="out of service after its probes"),
         pytest.param(Queue, 8, [[PAGE]], id="a queue that outlasts the timeout"),
-        pytest.param(Shedding, 24, [[PAGE, "other"]], id="two probes"),
-        pytest.param(Shedding, 24, [[PAGE], ["other"]], id="two agents"),
+        pytest.param(LoadSheddingServer, 24, [[PAGE, "other"]], id="two probes"),
+        pytest.param(LoadSheddingServer, 24, [[PAGE], ["other"]], id="two agents"),
     ],
 )
 def test_no_failure_of_an_overload_is_left_to_blame_on_the_target(kind, capacity, agents):
-    journal = simulate(kind(from_the_fault(capacity)), 50, agents=agents)
+    journal = simulate(kind(capacity_during_fault(capacity)), 50, agents=agents)
     with raises_explained(Unknown, headline="most_per_second"):
-        served.turned_away_at_most(0).matches(statistics(journal))
+        served.has_error_rate_at_most(0).matches(statistics(journal))
 
 
 @pytest.mark.parametrize("result", [(0.002, REFUSED), (60, OK)], ids=["refused", "silent"])
@@ -113,8 +113,8 @@ def test_no_failure_of_an_overload_is_left_to_blame_on_the_target(kind, capacity
 def test_two_outages_in_a_row_are_no_overload(first, pause, second, result):
     again = FAULT + first + pause
     journal = simulate(down((FAULT, FAULT + first), (again, again + second), result=result), 36)
-    assert any(phase.raised for phase in journal.slow_phases)
-    assert not served.turned_away_at_most(0).matches(statistics(journal))
+    assert any(phase.rate_raised_at for phase in journal.slow_phases)
+    assert not served.has_error_rate_at_most(0).matches(statistics(journal))
 
 
 @pytest.mark.parametrize("result", [(0.002, REFUSED), (60, OK)], ids=["refused", "silent"])
@@ -126,22 +126,22 @@ def test_an_outage_that_ends_during_a_backoff_still_counts(seconds, result):
     assert not seen.own_failures
     assert seen.bounds.lower <= seconds <= seen.bounds.upper <= seconds + 1.1
     assert statistics(journal).percent_failed == pytest.approx(100 * seconds / (seconds + 25), rel=0.3)
-    assert not served.turned_away_at_most(5).matches(statistics(journal))
+    assert not served.has_error_rate_at_most(5).matches(statistics(journal))
     assert rate(journal, FAULT + seconds + 10, FAULT + seconds + 25) == pytest.approx(50, abs=1)
 
 
 def test_a_long_outage_is_red_although_the_target_is_overloaded_afterwards():
-    shedding = Shedding(from_the_fault(20))
+    shedding = LoadSheddingServer(capacity_during_fault(20))
     journal = simulate(lambda now: (0.002, REFUSED) if FAULT <= now < FAULT + 35 else shedding(now), 100)
     assert measure(journal, PAGE, FAULT).own_failures
     assert verdict(journal, 34).kind == "broken"
-    assert not served.were_never_all_refused_for(30).matches(statistics(journal))
+    assert not served.has_no_gap_longer_than(30).matches(statistics(journal))
 
 
 def test_an_overload_after_an_outage_does_not_prolong_it():
-    shedding = Shedding(from_the_fault(20))
+    shedding = LoadSheddingServer(capacity_during_fault(20))
     journal = simulate(lambda now: (0.002, REFUSED) if FAULT <= now < FAULT + 8 else shedding(now), 45)
-    assert measure(journal, PAGE, FAULT).without_own.lower == pytest.approx(8, abs=0.5)
+    assert measure(journal, PAGE, FAULT).bounds_without_own_load.lower == pytest.approx(8, abs=0.5)
 
 
 @pytest.mark.parametrize("period", [4, 6, 9])
@@ -166,11 +166,11 @@ def test_a_target_that_is_slow_at_any_rate_gets_the_full_rate():
 
 def test_slow_responses_that_depend_on_the_rate_are_inconclusive():
     with raises_explained(Unknown, headline="most_per_second"):
-        served.were_served_within(95, 0.1).matches(statistics(simulate(Queue(from_the_fault(15)), 40)))
+        served.were_served_within(95, 0.1).matches(statistics(simulate(Queue(capacity_during_fault(15)), 40)))
 
 
 def test_responses_that_are_slow_even_at_the_lowest_rate_are_judged():
-    shedding = Shedding(from_the_fault(20))
+    shedding = LoadSheddingServer(capacity_during_fault(20))
     journal = simulate(lambda now: (0.2, shedding(now)[1]), 30)
     assert not served.were_served_within(95, 0.1).matches(statistics(journal))
 
@@ -191,7 +191,7 @@ def test_a_run_that_counts_429_as_a_failure_may_still_back_off(spares, before, d
 
 
 def test_a_promise_about_a_load_keeps_its_rate():
-    assert not simulate(Queue(from_the_fault(30)), 25, keep_rate=0).slow_phases
+    assert not simulate(Queue(capacity_during_fault(30)), 25, keep_rate=0).slow_phases
 
 
 @pytest.mark.parametrize(("failing", "ours"), [({300, 302, 304, 305}, 4), ({300}, 0), ({300, 301, 302, 303}, 0)])
@@ -201,7 +201,7 @@ def test_only_a_burst_of_failures_at_a_raised_rate_is_blamed_on_our_load(failing
         Attempt(PAGE, seq, seq / 100, seq / 100, seq / 100, "fail" if seq in failing else "ok", extra=next(kinds))
         for seq in range(1000)
     ]
-    assert len(own_failures(customers.journal(attempts), 0.0)) == ours
+    assert len(find_self_inflicted_failures(customers.journal(attempts), 0.0)) == ours
 
 
 @pytest.mark.parametrize(("fault", "ours"), [(3.2, 0), (1.0, 15), (5.0, 15)])
@@ -212,11 +212,13 @@ def test_slow_requests_of_the_warm_up_that_a_fault_cuts_off_are_no_burst_of_ours
         attempt.outcome, attempt.end = "fail", 3.3
     journal = customers.journal(attempts)
     journal.marks["before"] = fault
-    assert len(own_failures(journal, 0.0)) == ours
+    assert len(find_self_inflicted_failures(journal, 0.0)) == ours
 
 
 def test_a_result_that_was_earned_at_a_lower_rate_says_so():
-    assert "per second instead of 50" in describe_lowered_rate(simulate(Queue(from_the_fault(20)), 120).attempts(), 50)
+    assert "per second instead of 50" in describe_lowered_rate(
+        simulate(Queue(capacity_during_fault(20)), 120).attempts(), 50
+    )
     assert not describe_lowered_rate(simulate(down((FAULT, FAULT + 20)), 45).attempts(), 50)
 
 

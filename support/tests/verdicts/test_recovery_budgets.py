@@ -13,12 +13,12 @@ from holdfast.verdicts import recovery_budget
     [
         (budgets.takeover(20, 2), 29),
         (budgets.restart_in_place(2), 21),
-        (budgets.planned_handover(), 5),
+        (budgets.planned_switchover(), 5),
         (budgets.frozen_supervisor(10, 2), 17),
-        (budgets.lost_follower(5, 2), 8),
-        (recovery_budget.growth(15, 15, 20), 65),
-        (recovery_budget.shrinking(30, 2, 15, 15), 105),
-        (recovery_budget.delivered(), 180),
+        (budgets.lost_replica(5, 2), 8),
+        (recovery_budget.scale_up_budget(15, 15, 20), 65),
+        (recovery_budget.scale_down_budget(30, 2, 15, 15), 105),
+        (recovery_budget.startup_budget(), 180),
         (budgets.node_lost(20, 2), 33),
     ],
     ids=lambda value: value.title if isinstance(value, recovery_budget.RecoveryBudget) else "",
@@ -38,5 +38,5 @@ def test_a_budget_prints_its_formula() -> None:
 
 
 def test_settings_that_exceed_the_promise_are_named() -> None:
-    assert budgets.takeover(20, 2).cause(30) == ""
-    assert "largest part is ttl 80 s" in budgets.takeover(80, 2).cause(30)
+    assert budgets.takeover(20, 2).describe_excess(30) == ""
+    assert "largest part is ttl 80 s" in budgets.takeover(80, 2).describe_excess(30)

@@ -7,7 +7,7 @@ import pytest
 
 from holdfast.scenario.judging.judgement import MeasuredEndpoint
 from holdfast.scenario.traffic import Traffic, Writers
-from holdfast.scenario.traffic.watch import PromisedReturn, Watch
+from holdfast.scenario.traffic.watch import RecoveryPromise, TrafficWatch
 from holdfast.verdicts.attempts import Attempt, Journal
 from holdfast.verdicts.downtime import Moment
 from holdfast.verdicts.verdict import measure
@@ -22,12 +22,12 @@ class Replayed:
     def __init__(self, fails):
         self.journal, self._fails, self.now = Journal(), fails, 0
         self.journal.rates = {PAGE: 10.0}
-        while self.now < BACK.before:
+        while self.now < BACK.latest:
             self.attempts(PAGE)
 
     def attempts(self, probe):
         for seq in range(10 * self.now, 10 * self.now + 10):
-            outcome = "fail" if seq / 10 >= FAULT and (seq / 10 < BACK.before or self._fails(seq / 10)) else "ok"
+            outcome = "fail" if seq / 10 >= FAULT and (seq / 10 < BACK.latest or self._fails(seq / 10)) else "ok"
             error = "status 500" if outcome == "fail" else ""
             self.journal._attempts[PAGE, seq] = Attempt(PAGE, seq, seq / 10, seq / 10, seq / 10 + 0.01, outcome, error)
         self.now += 1
@@ -39,17 +39,17 @@ class Replayed:
 
 def watch(fails, since=BACK, kind=Traffic):
     """What was measured, and the seconds for which the service was watched after its return."""
-    traffic = kind(run := Replayed(fails), "", PAGE, promised=PromisedReturn(LIMIT, FAULT, since))
+    traffic = kind(run := Replayed(fails), "", PAGE, promised=RecoveryPromise(LIMIT, FAULT, since))
 
     def until_enough(look, within):
-        while run.now < BACK.before + WATCH and look() < traffic.needed:
+        while run.now < BACK.latest + WATCH and look() < traffic.needed:
             pass
 
     with pytest.MonkeyPatch.context() as patch:
-        patch.setattr(Watch, "await_successes", lambda _, *given: until_enough(*given))
-        traffic.settle(since.before if since else FAULT, WATCH)
+        patch.setattr(TrafficWatch, "await_successes", lambda _, *given: until_enough(*given))
+        traffic.settle(since.latest if since else FAULT, WATCH)
     seen = measure(run.journal, PAGE, FAULT, until=traffic.settled_until, since=since)
-    return MeasuredEndpoint("pages", seen, seen.judge(LIMIT), [], FAULT, since), run.now - BACK.before
+    return MeasuredEndpoint("pages", seen, seen.judge(LIMIT), [], FAULT, since), run.now - BACK.latest
 
 
 @pytest.mark.parametrize("since", [BACK, None])

@@ -13,18 +13,18 @@ import pytest
 from holdfast.base.errors import Unknown
 from holdfast.observer.agent.probes import HttpProbe as Probe
 from holdfast.observer.agent.result import Result
-from holdfast.observer.agent.runs import Runs, now
+from holdfast.observer.agent.runs import AgentRuns, now
 from holdfast.observer.plan import HttpProbe, ProbePlan
 from holdfast.scenario.traffic import Writers
-from holdfast.verdicts.attempts import Journal, Outcome, latest_streak
+from holdfast.verdicts.attempts import AttemptOutcome, Journal, latest_streak
 from holdfast.verdicts.downtime import downtime
-from holdfast.verdicts.ledger import compare
+from holdfast.verdicts.ledger import compare_writes
 from support.tests.verdicts.test_downtime import steady
 from support.tests.verdicts.test_ledger import attempts, stored
 
 
 @pytest.mark.parametrize(("outcome", "seconds"), [("uncopied", 5), ("info", 15)])
-def test_an_outage_ends_with_the_first_write_that_is_accepted(outcome: Outcome, seconds: float) -> None:
+def test_an_outage_ends_with_the_first_write_that_is_accepted(outcome: AttemptOutcome, seconds: float) -> None:
     made = [
         replace(attempt, outcome=outcome) if 15 <= attempt.start < 25 else attempt
         for attempt in steady(10, 0, 40, (10, 15))
@@ -40,7 +40,9 @@ def test_an_unreplicated_write_does_not_end_a_streak_of_successes() -> None:
 @pytest.mark.parametrize("survives", [True, False])
 def test_an_unreplicated_write_is_neither_lost_nor_a_phantom(survives: bool) -> None:
     copied, alone = attempts(10), attempts(5, "uncopied", 10)
-    verdict = compare([*copied, *alone], stored([*copied, *alone] if survives else copied), "the leader", fault=4.5)
+    verdict = compare_writes(
+        [*copied, *alone], stored([*copied, *alone] if survives else copied), "the leader", fault=4.5
+    )
     assert verdict.clean
     assert verdict.confirmed == 10
 
@@ -54,11 +56,11 @@ def test_the_wait_for_a_replica_does_not_count_as_client_latency(
         return Result("uncopied", end=accepted)
 
     async def story() -> Journal:
-        runs, journal = Runs(tmp_path), Journal()
+        runs, journal = AgentRuns(tmp_path), Journal()
         run = runs.start(ProbePlan([HttpProbe("cache", 20, ["unused"], within=2)], 0.2).body("one"))
         while run.running:
             await asyncio.sleep(0.05)
-        journal.feed(runs.lines("one", 0))
+        journal.feed(runs.read_journal("one", 0))
         return journal
 
     monkeypatch.setattr(Probe, "attempt", accepted_at_once)
@@ -68,7 +70,7 @@ def test_the_wait_for_a_replica_does_not_count_as_client_latency(
 
 
 @pytest.mark.parametrize("last", ["ok", "uncopied", "fail"])
-def test_no_fault_begins_while_writes_keep_failing(last: Outcome) -> None:
+def test_no_fault_begins_while_writes_keep_failing(last: AttemptOutcome) -> None:
     made = [*attempts(300), *attempts(5, last, 300)]
     run = SimpleNamespace(journal=Journal(), attempts=lambda _: made, wait_confirmed=lambda *_, **__: None)
     writers = Writers(run, "ledger", made[0].probe, most=0)

@@ -9,9 +9,11 @@ import pytest
 
 from holdfast.verdicts.attempts import Attempt, Journal, Lateness
 from holdfast.verdicts.downtime import Downtime, Outage
-from holdfast.verdicts.verdict import Evidence, judge, measure, service
+from holdfast.verdicts.verdict import MeasurementEvidence, compute_service_statistics, judge, measure
 
-GOOD = Evidence(confirmed_before=300, confirmed_after=300, late=Lateness(0.002), slot=0.05)
+GOOD = MeasurementEvidence(
+    confirmed_before=300, confirmed_after=300, observer_lateness=Lateness(0.002), request_interval_s=0.05
+)
 
 
 def away(lower: float, upper: float) -> Downtime:
@@ -33,20 +35,20 @@ def away(lower: float, upper: float) -> Downtime:
         (away(40, 44), replace(GOOD, confirmed_before=199), "unknown"),
         (away(20, 24), replace(GOOD, confirmed_after=199), "unknown"),
         (away(40, 44), replace(GOOD, confirmed_after=0), "broken"),
-        (away(20, 24), replace(GOOD, late=Lateness(0.026, 0.64)), "kept"),
-        (away(20, 29.5), replace(GOOD, late=Lateness(0.026, 0.64)), "invalid"),
-        (away(40, 44), replace(GOOD, late=Lateness(0.026, 0.64)), "broken"),
-        (away(30.5, 44), replace(GOOD, late=Lateness(0.026, 0.64)), "invalid"),
-        (away(20, 24), replace(GOOD, late=Lateness(0.501, 0.64)), "invalid"),
-        (away(40, 44), replace(GOOD, late=Lateness(0.501, 0.64)), "invalid"),
-        (away(20, float("inf")), replace(GOOD, late=Lateness(0.026, 0.64)), "invalid"),
-        (away(20, 24), replace(GOOD, late=Lateness(0.025)), "kept"),
+        (away(20, 24), replace(GOOD, observer_lateness=Lateness(0.026, 0.64)), "kept"),
+        (away(20, 29.5), replace(GOOD, observer_lateness=Lateness(0.026, 0.64)), "invalid"),
+        (away(40, 44), replace(GOOD, observer_lateness=Lateness(0.026, 0.64)), "broken"),
+        (away(30.5, 44), replace(GOOD, observer_lateness=Lateness(0.026, 0.64)), "invalid"),
+        (away(20, 24), replace(GOOD, observer_lateness=Lateness(0.501, 0.64)), "invalid"),
+        (away(40, 44), replace(GOOD, observer_lateness=Lateness(0.501, 0.64)), "invalid"),
+        (away(20, float("inf")), replace(GOOD, observer_lateness=Lateness(0.026, 0.64)), "invalid"),
+        (away(20, 24), replace(GOOD, observer_lateness=Lateness(0.025)), "kept"),
         (away(20, 24), replace(GOOD, interrupted="the observer was restarted"), "invalid"),
         (away(20, 24), replace(GOOD, failed_before=1), "invalid"),
         (Downtime(0, float("inf"), [], 0), replace(GOOD, confirmed_before=0), "unknown"),
     ],
 )
-def test_bounds_and_evidence_decide_the_verdict(bounds: Downtime, evidence: Evidence, kind: str) -> None:
+def test_bounds_and_evidence_decide_the_verdict(bounds: Downtime, evidence: MeasurementEvidence, kind: str) -> None:
     assert judge(bounds, 30, evidence).kind == kind
 
 
@@ -89,11 +91,11 @@ def test_failures_before_the_fault_are_reported_except_during_the_warm_up() -> N
     found = journal(lines(cold=3))
     verdict = measure(found, "sale", 14.9).judge(6.0)
     assert (verdict.kind, verdict.reason) == ("invalid", "1 requests had already failed before the fault: busy")
-    found.steady_since = 0.2  # the attempt after the one that failed
+    found.warm_up_ended_at = 0.2  # the attempt after the one that failed
     measured = measure(found, "sale", 14.9)
     assert measured.judge(6.0).kept
     assert measured.evidence.confirmed_before == 298 - 4
-    assert [attempt.seq for attempt in found.failed_unsteady("sale")] == [3]
+    assert [attempt.seq for attempt in found.warm_up_failures("sale")] == [3]
 
 
 @pytest.mark.parametrize(
@@ -111,13 +113,13 @@ def test_an_observer_that_was_lost_is_invalid() -> None:
 
 def test_statistics_cover_the_requests_in_a_time_window() -> None:
     attempts = journal(lines()).attempts("sale")
-    seen = service(attempts, 10.0, 30.0)
+    seen = compute_service_statistics(attempts, 10.0, 30.0)
     assert seen.attempts == 401
     assert seen.failed == 100
     assert (seen.failed, seen.attempts) == (100, 401)
     assert seen.longest_gap == pytest.approx(5.05)
     assert seen.p95 == pytest.approx(0.01)
-    assert service([], 0, 1).attempts == 0
+    assert compute_service_statistics([], 0, 1).attempts == 0
 
 
 def test_an_attempt_without_outcome_is_unknown_once_the_run_has_ended() -> None:
@@ -130,5 +132,5 @@ def test_an_attempt_without_outcome_is_unknown_once_the_run_has_ended() -> None:
 
 
 def test_a_late_observer_reports_its_maximum_delay() -> None:
-    reason = judge(away(20, 29.5), 30, replace(GOOD, late=Lateness(0.026, 0.64))).reason
+    reason = judge(away(20, 29.5), 30, replace(GOOD, observer_lateness=Lateness(0.026, 0.64))).reason
     assert "26 ms late (p99; maximum 640 ms)" in reason

@@ -19,9 +19,9 @@ from holdfast.scenario.platform.installation import Installation
 from holdfast.scenario.world import World
 
 CPU, MEMORY = "cpu", "memory"
-NAMES = {CPU: "CPU", MEMORY: "memory"}
+RESOURCE_TITLES = {CPU: "CPU", MEMORY: "memory"}
 NO_METRICS = "autoscaler has no metrics: metrics API not available"
-SLACK = 0.9  # the HPA's default tolerance is 10 %
+HPA_TOLERANCE_FACTOR = 0.9  # the HPA's default tolerance is 10 %
 _CONDITIONS = ("AbleToScale", "ScalingActive")
 
 
@@ -44,20 +44,23 @@ class AutoscalerView:
     """A snapshot of the HorizontalPodAutoscaler's spec and status, with the pod metrics that it acts on."""
 
     exists: bool
-    steers: str = ""  # kind and name
+    scale_target: str = ""  # kind and name
     minimum: int = 0
     maximum: int = 0
     targets: Mapping[str, str] = field(default_factory=dict)  # by resource, as set: "300 %", "280Mi"
-    further: Sequence[str] = ()  # targets beside one of each resource
-    barred: Sequence[str] = ()  # directions with selectPolicy: Disabled
-    sees: Mapping[str, str] = field(default_factory=dict)  # currentMetrics, by resource
+    extra_metrics: Sequence[str] = ()  # targets beside one of each resource
+    disabled_directions: Sequence[str] = ()  # directions with selectPolicy: Disabled
+    current_metrics: Mapping[str, str] = field(default_factory=dict)  # currentMetrics, by resource
     conditions: Mapping[str, str] = field(default_factory=dict)  # those that are not True, with the reason
     desired: int = 0
-    figures: PodMetrics = field(default_factory=PodMetrics)
-    instances: Sequence[str] = ()  # ready ones
+    pod_metrics: PodMetrics = field(default_factory=PodMetrics)
+    ready_pods: Sequence[str] = ()  # ready ones
 
     def __str__(self) -> str:
-        metrics = ", ".join(f"{NAMES.get(name, name)} {value}" for name, value in self.sees.items()) or "none"
+        metrics = (
+            ", ".join(f"{RESOURCE_TITLES.get(name, name)} {value}" for name, value in self.current_metrics.items())
+            or "none"
+        )
         return f"current metrics: {metrics}; {self.minimum} to {self.maximum} replicas allowed; {self.desired} desired"
 
 
@@ -70,16 +73,16 @@ class HpaRules(Inspection):
     profile: Profile
 
     def __str__(self) -> str:
-        targets = ", ".join(f"{NAMES.get(name, name)} {target}" for name, target in self.view.targets.items())
+        targets = ", ".join(f"{RESOURCE_TITLES.get(name, name)} {target}" for name, target in self.view.targets.items())
         return f"{self.view.minimum} to {self.view.maximum} replicas, scaled by {targets or 'nothing'}"
 
     def differences(self) -> Sequence[str]:
         """Return a message for each setting of the HPA that differs from the profile."""
-        entry = self.profile.entry(growing(self.profile))
+        entry = self.profile.entry(autoscaled_workload(self.profile))
         return matches_profile(self.profile.autoscaler, f"{entry.kind} {entry.name}").complaints(self.view)
 
 
-def growing(profile: Profile) -> str:
+def autoscaled_workload(profile: Profile) -> str:
     """Return the name of the autoscaled workload. Raise ValueError if the profile names no HPA."""
     expected = profile.autoscaler
     return next(name for name, entry in profile.entries.items() if entry.autoscaler is expected)
@@ -87,13 +90,13 @@ def growing(profile: Profile) -> str:
 
 def read_pod_metrics(system: Installation) -> PodMetrics:
     """Read the total CPU and memory usage of the autoscaled pods, and the age of each pod's metrics."""
-    selector = system.profile.entry(growing(system.profile)).selector
+    selector = system.profile.entry(autoscaled_workload(system.profile)).selector
     try:
         bodies = system.cluster.list("podmetrics", system.namespace, selector)
     except ApiError as error:
         return PodMetrics(error=str(error))
     now = system.cluster.now()
-    pods = [usage.pod_usage_of(body, now) for body in bodies]
+    pods = [usage.parse_pod_metrics(body, now) for body in bodies]
     used = list(chain.from_iterable(pod.containers.values() for pod in pods))
     use = {CPU: float(sum(cores for cores, _ in used)), MEMORY: float(sum(memory for _, memory in used))}
     return PodMetrics(use if bodies else {}, {pod.pod: pod.age for pod in pods})
@@ -104,8 +107,8 @@ def read_autoscaler(system: Installation) -> AutoscalerView:
     body = find(system.cluster, "horizontalpodautoscalers", system.profile.autoscaler.name, system.namespace)
     if not body:
         return AutoscalerView(exists=False)
-    names = [pod.name for pod in system.parts.ready_pods(growing(system.profile))]
-    return view_of(body, read_pod_metrics(system), names)
+    names = [pod.name for pod in system.parts.ready_pods(autoscaled_workload(system.profile))]
+    return parse_autoscaler(body, read_pod_metrics(system), names)
 
 
 def read_rules(system: Installation) -> HpaRules:
@@ -113,26 +116,26 @@ def read_rules(system: Installation) -> HpaRules:
     return HpaRules(read_autoscaler(system), system.profile)
 
 
-def view_of(body: Json, metrics: PodMetrics, ready_pods: Sequence[str]) -> AutoscalerView:
+def parse_autoscaler(body: Json, metrics: PodMetrics, ready_pods: Sequence[str]) -> AutoscalerView:
     """Build a snapshot from an HPA's manifest, the pod metrics and the names of the ready pods."""
     spec, status = body["spec"], body.get("status", {})
     return AutoscalerView(
         exists=True,
-        steers=f"{spec['scaleTargetRef']['kind']} {spec['scaleTargetRef']['name']}",
+        scale_target=f"{spec['scaleTargetRef']['kind']} {spec['scaleTargetRef']['name']}",
         minimum=int(spec.get("minReplicas", 1)),  # Kubernetes' default
         maximum=int(spec["maxReplicas"]),
         targets=dict(_metric_values(spec.get("metrics", []), "target")),
-        further=_extra_metrics(spec.get("metrics", [])),
-        barred=[
+        extra_metrics=_extra_metrics(spec.get("metrics", [])),
+        disabled_directions=[
             direction
             for direction, rules in (spec.get("behavior") or {}).items()
             if rules.get("selectPolicy") == "Disabled"
         ],
-        sees=dict(_metric_values(status.get("currentMetrics") or [], "current")),
+        current_metrics=dict(_metric_values(status.get("currentMetrics") or [], "current")),
         conditions={name: problem for name in _CONDITIONS if (problem := _condition_problem(condition_of(body, name)))},
         desired=int(status.get("desiredReplicas", 0)),
-        figures=metrics,
-        instances=ready_pods,
+        pod_metrics=metrics,
+        ready_pods=ready_pods,
     )
 
 
@@ -155,7 +158,7 @@ def _metric_values(metrics: Sequence[Json], key: str) -> list[tuple[str, str]]:
 def _extra_metrics(metrics: Sequence[Json]) -> list[str]:
     """Return the names of an HPA's metrics other than the first for CPU and the first for memory."""
     names = [str((metric.get("resource") or {}).get("name") or metric.get("type")) for metric in metrics]
-    return [name for index, name in enumerate(names) if name not in NAMES or name in names[:index]]
+    return [name for index, name in enumerate(names) if name not in RESOURCE_TITLES or name in names[:index]]
 
 
 def _condition_problem(condition: Json) -> str:
@@ -165,27 +168,31 @@ def _condition_problem(condition: Json) -> str:
     return f"{condition.get('reason', 'no reason given')}: {condition.get('message', '')}"
 
 
-def sees_fresh_metrics(limit: float) -> ComplaintMatcher[AutoscalerView]:
+def has_fresh_metrics(limit: float) -> ComplaintMatcher[AutoscalerView]:
     """Match if the HPA is active, and every ready pod has CPU and memory metrics at most `limit` seconds old."""
 
     def complaints(view: AutoscalerView) -> list[str]:
         if not view.exists:
             return ["there is no HPA"]
-        problems = [f"{NO_METRICS} ({view.figures.error})"] if view.figures.error else []
+        problems = [f"{NO_METRICS} ({view.pod_metrics.error})"] if view.pod_metrics.error else []
         problems += [f"the HPA is not {name}: {reason}" for name, reason in view.conditions.items()]
-        problems += [f"the HPA sees no {title} use" for name, title in NAMES.items() if name not in view.sees]
-        if view.figures.error:
+        problems += [
+            f"the HPA sees no {title} use"
+            for name, title in RESOURCE_TITLES.items()
+            if name not in view.current_metrics
+        ]
+        if view.pod_metrics.error:
             return problems
-        if not view.instances:
+        if not view.ready_pods:
             return [*problems, "no pod is ready, so there are no metrics"]
-        problems += [f"there are no metrics of {name}" for name in view.instances if name not in view.figures.ages]
-        old = {name: age for name, age in view.figures.ages.items() if age > limit}
+        problems += [f"there are no metrics of {name}" for name in view.ready_pods if name not in view.pod_metrics.ages]
+        old = {name: age for name, age in view.pod_metrics.ages.items() if age > limit}
         return problems + [f"the metrics of {name} are {age:.0f} s old" for name, age in old.items()]
 
     return without_complaints(f"CPU and memory metrics, none older than {limit:g} s", complaints)
 
 
-def demand_known_use(world: World, limit: float) -> None:
+def assert_fresh_metrics(world: World, limit: float) -> None:
     """Raise Broken unless every pod has fresh metrics within `limit` seconds. A new pod's arrive after a delay.
 
     If the scenario has read the HPA's rules, the HPA must receive the metrics too.
@@ -193,10 +200,10 @@ def demand_known_use(world: World, limit: float) -> None:
     system = world.installation
     if world.things.find(HpaRules):
         reason = "The automatic scaling does not know how busy the application is"
-        world.eventually(lambda _: read_autoscaler(system), sees_fresh_metrics(limit), limit, reason)
+        world.eventually(lambda _: read_autoscaler(system), has_fresh_metrics(limit), limit, reason)
     else:
         reason = "The system has no current CPU and memory metrics"
-        world.eventually(lambda _: usage.read(system), usage.is_known(limit), limit, reason)
+        world.eventually(lambda _: usage.read(system), usage.is_fresh_and_complete(limit), limit, reason)
 
 
 def matches_profile(expected: Autoscaler, workload: str) -> ComplaintMatcher[AutoscalerView]:
@@ -207,20 +214,21 @@ def matches_profile(expected: Autoscaler, workload: str) -> ComplaintMatcher[Aut
         if not view.exists:
             return ["there is no HPA"]
         pairs = [
-            ("scaleTargetRef", view.steers, workload),
+            ("scaleTargetRef", view.scale_target, workload),
             ("minReplicas", view.minimum, expected.min),
             ("maxReplicas", view.maximum, expected.max),
         ]
         problems = [
             f"{name} is {actual} instead of {required}" for name, actual, required in pairs if actual != required
         ]
-        for name, title in NAMES.items():
+        for name, title in RESOURCE_TITLES.items():
             if not _is_same_target(view.targets.get(name, ""), wanted[name]):
                 problems.append(f"target of {title} is {view.targets.get(name) or 'not set'} instead of {wanted[name]}")
-        problems += [f"{direction} is switched off (selectPolicy: Disabled)" for direction in view.barred]
+        problems += [f"{direction} is switched off (selectPolicy: Disabled)" for direction in view.disabled_directions]
         # The HPA follows whichever metric asks for the most replicas.
         return problems + [
-            f"an extra target for {NAMES.get(name, name)} is not in the profile" for name in view.further
+            f"an extra target for {RESOURCE_TITLES.get(name, name)} is not in the profile"
+            for name in view.extra_metrics
         ]
 
     return without_complaints(
@@ -235,7 +243,7 @@ def _is_same_target(actual: str, wanted: str) -> bool:
     return quantity(actual) == quantity(wanted)
 
 
-def needed(use: Mapping[str, float], request: float, expected: Autoscaler, slack: float = 1.0) -> int:
+def required_replicas(use: Mapping[str, float], request: float, expected: Autoscaler, slack: float = 1.0) -> int:
     """Return how many replicas the profile's targets require at this total usage, within its replica bounds.
 
     `request` is one pod's CPU request in cores. A `slack` below 1 allows for the HPA's tolerance.
@@ -246,18 +254,18 @@ def needed(use: Mapping[str, float], request: float, expected: Autoscaler, slack
     return min(max(math.ceil(max(replicas_by_resource.values()) * slack), expected.min), expected.max)
 
 
-def must_have(use: Mapping[str, float], request: float, expected: Autoscaler, size: int) -> int:
+def expected_replicas(use: Mapping[str, float], request: float, expected: Autoscaler, size: int) -> int:
     """Return the replica count that the HPA must scale up to at this usage, or `size` if that is within its
     tolerance.
     """
-    wanted = needed(use, request, expected)
-    return wanted if needed(use, request, expected, SLACK) > size else size
+    wanted = required_replicas(use, request, expected)
+    return wanted if required_replicas(use, request, expected, HPA_TOLERANCE_FACTOR) > size else size
 
 
 def requested_cores(system: Installation) -> float:
     """Return one pod's CPU request in cores, as the HPA sums it: including injected and native sidecars."""
-    name = growing(system.profile)
-    pods = [body for body in system.parts.bodies(name) if "deletionTimestamp" not in body["metadata"]]
+    name = autoscaled_workload(system.profile)
+    pods = [body for body in system.parts.pod_objects(name) if "deletionTimestamp" not in body["metadata"]]
     spec = (pods[0] if pods else system.parts.objects(name)[0]["spec"]["template"])["spec"]
     if pod_level_request := spec.get("resources", {}).get("requests", {}).get(CPU):
         return quantity(pod_level_request)

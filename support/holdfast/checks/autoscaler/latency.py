@@ -7,10 +7,10 @@ from dataclasses import dataclass
 
 from holdfast.base.errors import Unknown
 from holdfast.checks.autoscaler.peak_record import LoadPeak
-from holdfast.checks.autoscaler.samples import ScalingSample, troubles
-from holdfast.report.attach import attach_figures, attach_table
+from holdfast.checks.autoscaler.samples import ScalingSample, scaling_problems
+from holdfast.report.attach import attach_measurements, attach_table
 from holdfast.scenario.world import World
-from holdfast.verdicts.attempts import Attempt, unwatched
+from holdfast.verdicts.attempts import Attempt, measure_unobserved_time
 
 _PERCENTILE = 0.95
 
@@ -35,7 +35,7 @@ class Latency:
     failures: Sequence[FailedRequest]
     p95: float  # seconds
     troubles: Sequence[str]
-    absent: Sequence[str] = ()  # pods that were endpoints before they listened
+    not_listening: Sequence[str] = ()  # pods that were endpoints before they listened
 
     def __str__(self) -> str:
         return f"{len(self.failures)} of {self.requests} failed, 95 % within {self.p95:.2f} s"
@@ -52,22 +52,22 @@ def read_latency(world: World) -> Latency:
     journal = load_peak.traffic.stop()
     since = journal.marks[load_peak.injection.before]
     attempts = [attempt for attempt in journal.attempts(load_peak.traffic.leading) if attempt.planned >= since]
-    pauses = unwatched(
+    pauses = measure_unobserved_time(
         journal.attempts(load_peak.traffic.leading), 1 / journal.planned_rates[load_peak.traffic.leading]
     )
-    if journal.interrupted or pauses.too_much:
+    if journal.interrupted or pauses.invalidates_measurement:
         raise Unknown(f"the observer itself was late or interrupted ({pauses}; {journal.end_reason})")
-    latency = latency_of(attempts, load_peak.samples, load_peak.began, load_peak.traffic.run.to_suite_time)
+    latency = summarize_latency(attempts, load_peak.samples, load_peak.began, load_peak.traffic.run.to_suite_time)
     rows = [(f"{failure.at:.1f} s", failure.error, failure.suspects) for failure in latency.failures]
     attach_table("Failed requests", ["when", "error", "pods"], rows)
     pace = f"{journal.rates[load_peak.traffic.leading]:g} requests a second, timed from their planned start"
-    attach_figures(
+    attach_measurements(
         [("requests failed", f"{len(rows)} of {latency.requests}", pace), ("95 %", f"{latency.p95:.2f} s", pace)]
     )
     return latency
 
 
-def latency_of(
+def summarize_latency(
     attempts: Sequence[Attempt], samples: Sequence[ScalingSample], began: float, to_local_time: Callable[[float], float]
 ) -> Latency:
     """Compute the p95 latency of the attempts, and relate each failure to the state of the pods at that time.
@@ -84,8 +84,8 @@ def latency_of(
     p95 = latencies[min(len(latencies) - 1, int(len(latencies) * _PERCENTILE))] if latencies else float("inf")
     not_listening: set[str] = set()
     for sample in samples:
-        not_listening.update(sample.absent)
-    return Latency(len(attempts), failures, p95, troubles(samples), sorted(not_listening))
+        not_listening.update(sample.not_listening)
+    return Latency(len(attempts), failures, p95, scaling_problems(samples), sorted(not_listening))
 
 
 def _describe_suspect_pods(attempt: Attempt, samples: Sequence[ScalingSample], at: float) -> str:
@@ -97,7 +97,7 @@ def _describe_suspect_pods(attempt: Attempt, samples: Sequence[ScalingSample], a
     nearest = [sample for sample in (before, after) if sample]
     unresponsive: set[str] = set()
     for sample in nearest:
-        unresponsive.update(sample.silent)
+        unresponsive.update(sample.unresponsive)
     if unresponsive:
         return f"not responding: {', '.join(sorted(unresponsive))}"
     changed = sorted(set(nearest[0].ready) ^ set(nearest[-1].ready)) if nearest else []

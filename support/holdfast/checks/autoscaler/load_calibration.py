@@ -33,7 +33,7 @@ def first_rate(autoscaler: Autoscaler) -> int:
     return max(1, autoscaler.peak_per_s // _INITIAL_RATE_DIVISOR)
 
 
-def missing(
+def additional_rate(
     samples: Sequence[ScalingSample], traffic: Traffic, rate: float, request: float, autoscaler: Autoscaler
 ) -> int:
     """Return the requests per second to add to `rate` so that the HPA adds one replica.
@@ -43,7 +43,7 @@ def missing(
     """
     cores, steady_rate = _current_cpu_and_rate(samples, traffic)
     if (
-        asked_for(samples, autoscaler)
+        has_scaled_up(samples, autoscaler)
         or not cores
         or cores >= _target_cores(autoscaler.min + _SUFFICIENT_EXTRA_LOAD, request, autoscaler)
     ):
@@ -56,7 +56,7 @@ def missing(
     return max(1, round((steady_rate + rate) * (factor - 1)))
 
 
-def asked_for(samples: Sequence[ScalingSample], autoscaler: Autoscaler) -> bool:
+def has_scaled_up(samples: Sequence[ScalingSample], autoscaler: Autoscaler) -> bool:
     """Return whether the HPA has scaled above minReplicas."""
     return samples[-1].desired > autoscaler.min
 
@@ -69,7 +69,7 @@ def _target_cores(replicas: float, request: float, autoscaler: Autoscaler) -> fl
 def is_failing(traffic: Traffic, until: float) -> bool:
     """Return whether most of the latest steady requests have failed or are still in flight.
 
-    Failures cost little CPU, so `missing` would ask for more and more load.
+    Failures cost little CPU, so `additional_rate` would ask for more and more load.
     """
     attempts = traffic.run.attempts(traffic.leading)
     latest = [

@@ -9,28 +9,33 @@ from statistics import median
 
 from holdfast.base.errors import Broken, Unknown
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
-from holdfast.base.progress import Steps
-from holdfast.base.waiting import SYSTEM_CLOCK, steadily
-from holdfast.checks.autoscaler import growth_picture
-from holdfast.checks.autoscaler.autoscaler import SLACK, must_have, needed, requested_cores
-from holdfast.checks.autoscaler.load_calibration import asked_for, first_rate, is_failing, missing
+from holdfast.base.progress import ProgressReporter
+from holdfast.base.waiting import SYSTEM_CLOCK, fixed_interval
+from holdfast.checks.autoscaler import scaling_chart
+from holdfast.checks.autoscaler.autoscaler import (
+    HPA_TOLERANCE_FACTOR,
+    expected_replicas,
+    requested_cores,
+    required_replicas,
+)
+from holdfast.checks.autoscaler.load_calibration import additional_rate, first_rate, has_scaled_up, is_failing
 from holdfast.checks.autoscaler.peak_record import LoadPeak
 from holdfast.checks.autoscaler.samples import (
     Sampler,
     ScalingSample,
-    is_calm,
-    rises_after_a_fall,
-    troubles,
+    describe_flapping,
+    is_stable_for,
+    scaling_problems,
 )
 from holdfast.checks.autoscaler.scaling import read_settings
-from holdfast.checks.quota.quota import forbids_pods, read_quota
+from holdfast.checks.quota.quota import pod_quota_shortfalls, read_quota
 from holdfast.clusters import load_generator
-from holdfast.faults.load import Rush
-from holdfast.observer.load import Generator, LoadPlan, LoadRun, together
-from holdfast.report.attach import attach_figures
+from holdfast.faults.load import LoadSpikeFault
+from holdfast.observer.load import Generator, LoadPlan, LoadRun, merge_load_results
+from holdfast.report.attach import attach_measurements
 from holdfast.scenario.injection.injector import injector
-from holdfast.scenario.traffic.response_times import NORMAL, answers_of
-from holdfast.scenario.traffic.watch import FULL_STRENGTH_S
+from holdfast.scenario.traffic.response_times import NORMAL, summarise_response_times
+from holdfast.scenario.traffic.watch import FULL_RECOVERY_S
 from holdfast.scenario.world import World
 
 _SAMPLE_INTERVAL_S = 2.0  # between two samples: sampling takes CPU from the system under test
@@ -49,23 +54,23 @@ def prepare(world: World) -> None:
     """
     system, min_replicas = world.installation, world.installation.profile.autoscaler.min
     _ = system.observer  # on a new cluster this creates holdfast's namespace, which the generator needs
-    world.things.put(load_generator.provide(system.cluster, system.profile.observer, Steps()))
+    world.things.put(load_generator.install_load_generator(system.cluster, system.profile.observer, ProgressReporter()))
     sampler = Sampler(system, requested_cores(system))
-    matcher = is_of_size(min_replicas)
+    matcher = has_replica_count(min_replicas)
     reason = "The application is not at its minimum number of replicas before the load spike"
-    world.eventually(lambda _: sampler.look(), matcher, FULL_STRENGTH_S, reason)
+    world.eventually(lambda _: sampler.take_sample(), matcher, FULL_RECOVERY_S, reason)
     # Stale metrics, such as those of starting pods, must not trigger a scale-up during the peak.
     metrics_lag = read_settings(system).metrics_lag
     _sample_until(
         world,
         sampler,
-        lambda _: is_calm(sampler.samples, metrics_lag),
-        FULL_STRENGTH_S,
+        lambda _: is_stable_for(sampler.samples, metrics_lag),
+        FULL_RECOVERY_S,
         "The pod metrics do not settle",
     )
 
 
-def is_of_size(size: int) -> ComplaintMatcher[ScalingSample]:
+def has_replica_count(size: int) -> ComplaintMatcher[ScalingSample]:
     """Match if exactly `size` replicas are desired, running and ready."""
 
     def complaints(sample: ScalingSample) -> list[str]:
@@ -75,20 +80,22 @@ def is_of_size(size: int) -> ComplaintMatcher[ScalingSample]:
             return [f"only {sample.desired} replicas are desired, the profile's minimum is {size}"]
         counts = f"{sample.desired} are desired, {len(sample.living)} alive, {len(sample.ready)} ready"
         # Without metrics the HPA does not scale down, so that cause is listed first.
-        return [*sample.trouble, f"the extra replicas were not removed: {counts}, the profile's minimum is {size}"]
+        return [*sample.obstacles, f"the extra replicas were not removed: {counts}, the profile's minimum is {size}"]
 
     return without_complaints(f"{size} replicas, all ready", complaints)
 
 
-def begin_peak(world: World, seconds: float) -> LoadPeak:
+def run_load_peak(world: World, seconds: float) -> LoadPeak:
     """Apply load for `seconds` while sampling the replicas, and return the record when the load has ended."""
     system, traffic = world.installation, world.traffic
     traffic.warm_up(world.suite.limits.warm_up)
     traffic.run.keep_rate()  # the generator makes the load; this traffic only measures its effect
     request = requested_cores(system)
     sampler = Sampler(system, request)
-    load_peak = LoadPeak(system, traffic, read_settings(system), request, sampler, frozenset(sampler.look().living))
-    world.clean_ups.add("draw the load peak", lambda: growth_picture.attach(load_peak))
+    load_peak = LoadPeak(
+        system, traffic, read_settings(system), request, sampler, frozenset(sampler.take_sample().living)
+    )
+    world.clean_ups.add("draw the load peak", lambda: scaling_chart.attach(load_peak))
     fault_injector = injector(world)  # before the clock starts: it waits for a steady state
     load_peak.began = SYSTEM_CLOCK.now()
     _add_load(world, load_peak, first_rate(system.profile.autoscaler), seconds)
@@ -97,13 +104,13 @@ def begin_peak(world: World, seconds: float) -> LoadPeak:
     _sample_until(
         world,
         sampler,
-        lambda _: all(load.over() for load in load_peak.loads),
+        lambda _: all(load.has_finished() for load in load_peak.loads),
         remaining_s,
         "The load generator did not finish in time",
     )
     load_peak.ended = SYSTEM_CLOCK.now()
-    load_peak.result = together([load.read() for load in load_peak.loads])
-    answers_of("customers in a rush", NORMAL, load_peak.result.attempts).attach()
+    load_peak.result = merge_load_results([load.read() for load in load_peak.loads])
+    summarise_response_times("customers in a rush", NORMAL, load_peak.result.attempts).attach()
     fault_injector.end_all()
     return load_peak
 
@@ -116,7 +123,7 @@ def _raise_load_in_steps(world: World, load_peak: LoadPeak, seconds: float) -> N
     latest = load_peak.began + seconds - _PLATEAU_S - _SCALE_UP_S
     wait = _LAG_MARGIN_S + load_peak.settings.metrics_lag
     bounds = load_peak.system.profile.autoscaler
-    while not asked_for(load_peak.samples, bounds) and (metrics_due := SYSTEM_CLOCK.now() + wait) <= latest:
+    while not has_scaled_up(load_peak.samples, bounds) and (metrics_due := SYSTEM_CLOCK.now() + wait) <= latest:
         _sample_until(
             world,
             load_peak.sampler,
@@ -127,7 +134,7 @@ def _raise_load_in_steps(world: World, load_peak: LoadPeak, seconds: float) -> N
         if is_failing(load_peak.traffic, load_peak.samples[-1].at):
             return
         rate = sum(load.plan.rate for load in load_peak.loads)
-        if extra_rate := missing(load_peak.samples, load_peak.traffic, rate, load_peak.request, bounds):
+        if extra_rate := additional_rate(load_peak.samples, load_peak.traffic, rate, load_peak.cpu_request, bounds):
             _add_load(world, load_peak, extra_rate, load_peak.began + seconds - SYSTEM_CLOCK.now())
 
 
@@ -141,7 +148,7 @@ def _add_load(world: World, load_peak: LoadPeak, rate: int, seconds: float) -> N
     url, headers = load_peak.traffic.request()
     plan = LoadPlan(url, rate, round(seconds), headers)
     load = LoadRun(load_peak.system.cluster, plan, world.things.get(Generator), load_peak.system.run)
-    injection = injector(world).inject(Rush(load_peak.system.namespace, load), [load_peak.traffic.run], [])
+    injection = injector(world).inject(LoadSpikeFault(load_peak.system.namespace, load), [load_peak.traffic.run], [])
     load_peak.loads.append(load)
     load_peak.injection = load_peak.injection or injection
 
@@ -155,38 +162,45 @@ def _sample_until(
     )
     try:
         return world.eventually(
-            lambda _: sampler.look(), matcher, within, reason, pause=steadily(_SAMPLE_INTERVAL_S), must_take_it=True
+            lambda _: sampler.take_sample(),
+            matcher,
+            within,
+            reason,
+            pause=fixed_interval(_SAMPLE_INTERVAL_S),
+            must_take_it=True,
         )
     except AssertionError as timeout:
         raise Unknown(str(timeout)) from timeout
 
 
 @dataclass(frozen=True, slots=True)
-class Growth:
+class ScaleUp:
     """How the application scaled up under the load peak."""
 
-    story: LoadPeak
-    due: int  # replicas that usage and target required at the end of the peak; 0 without metrics
+    load_peak: LoadPeak
+    required: int  # replicas that usage and target required at the end of the peak; 0 without metrics
     grown_after: float | None  # seconds from when they were required until they were ready; None if they never were
     idle: list[str]  # new pods that were ready and served no request
-    forbidden: list[str] = field(default_factory=list)  # why the ResourceQuota would not admit maxReplicas
+    quota_problems: list[str] = field(default_factory=list)  # why the ResourceQuota would not admit maxReplicas
 
     def __str__(self) -> str:
         when = "never" if self.grown_after is None else f"after {self.grown_after:.0f} s"
-        return f"at most {self.story.peak} replicas desired, {self.due} required, ready {when}"
+        return f"at most {self.load_peak.max_desired} replicas desired, {self.required} required, ready {when}"
 
 
-def growth(world: World) -> Growth:
+def evaluate_scale_up(world: World) -> ScaleUp:
     """Evaluate how the application scaled up during the load peak, and attach the measurements to the report."""
     load_peak = world.things.get(LoadPeak)
     required = _replicas_required_by_peak(load_peak)
-    size = max(required, load_peak.peak)
-    first_complete = next((sample for sample in load_peak.during if required and len(sample.ready) >= size), None)
+    size = max(required, load_peak.max_desired)
+    first_complete = next(
+        (sample for sample in load_peak.samples_under_load if required and len(sample.ready) >= size), None
+    )
     delay = _scale_up_delay(load_peak, size, first_complete.at) if first_complete else None
-    quota_problems = forbids_pods(
+    quota_problems = pod_quota_shortfalls(
         read_quota(load_peak.system), load_peak.system.profile.autoscaler.max - len(load_peak.samples[-1].living)
     )
-    scale_up = Growth(load_peak, required, delay, _idle_new_pods(load_peak), quota_problems)
+    scale_up = ScaleUp(load_peak, required, delay, _idle_new_pods(load_peak), quota_problems)
     _attach_scale_up(scale_up)
     return scale_up
 
@@ -198,8 +212,12 @@ def _scale_up_delay(load_peak: LoadPeak, size: int, until: float) -> float:
     so it does not start the clock.
     """
     bounds, since, longest = load_peak.system.profile.autoscaler, until, 0.0
-    for sample in load_peak.during:
-        required = must_have(sample.use, load_peak.request, bounds, sample.desired) if sample.use else sample.desired
+    for sample in load_peak.samples_under_load:
+        required = (
+            expected_replicas(sample.use, load_peak.cpu_request, bounds, sample.desired)
+            if sample.use
+            else sample.desired
+        )
         since = min(since, sample.at) if required >= size else until
         longest = max(longest, min(sample.at, until) - since)
     return min(until - load_peak.began, longest + load_peak.settings.metrics_lag)
@@ -210,66 +228,73 @@ def _replicas_required_by_peak(load_peak: LoadPeak) -> int:
 
     Return 0 if there were no metrics.
     """
-    plateau = [sample.use for sample in load_peak.during if sample.use and sample.at > load_peak.ended - _PLATEAU_S]
+    plateau = [
+        sample.use for sample in load_peak.samples_under_load if sample.use and sample.at > load_peak.ended - _PLATEAU_S
+    ]
     if not plateau:
         return 0
     bounds = load_peak.system.profile.autoscaler
     use = {name: median(usage[name] for usage in plateau) for name in plateau[0]}
-    required_at_end = needed(use, load_peak.request, bounds, SLACK)
+    required_at_end = required_replicas(use, load_peak.cpu_request, bounds, HPA_TOLERANCE_FACTOR)
     # Usage may fall just below the threshold after the scale-up, if the CPUs have become faster.
     # No slack here: the HPA may act before it must, and the load stops rising as soon as it has.
     most_required = max(
-        (needed(sample.use, load_peak.request, bounds) for sample in load_peak.during if sample.use), default=0
+        (
+            required_replicas(sample.use, load_peak.cpu_request, bounds)
+            for sample in load_peak.samples_under_load
+            if sample.use
+        ),
+        default=0,
     )
-    return max(required_at_end, min(most_required, load_peak.peak))
+    return max(required_at_end, min(most_required, load_peak.max_desired))
 
 
 def _idle_new_pods(load_peak: LoadPeak) -> list[str]:
     """Return the names of the pods that became ready during the load peak, but served no request."""
     ready: set[str] = set()
-    for sample in load_peak.during:
+    for sample in load_peak.samples_under_load:
         ready.update(sample.ready)
-    ready -= load_peak.before
-    if not load_peak.system.names_instances:
+    ready -= load_peak.initial_pods
+    if not load_peak.system.responses_name_pod:
         return sorted(ready - load_peak.sampler.answered)
     attempts = load_peak.result.attempts if load_peak.result else ()
     served = {attempt.instance for attempt in (*attempts, *load_peak.traffic.run.attempts()) if attempt.ok}
     return sorted(ready - served)
 
 
-def has_grown_within(limit: float) -> ComplaintMatcher[Growth]:
+def scaled_up_within(limit: float) -> ComplaintMatcher[ScaleUp]:
     """Match if the required replicas were ready and serving within `limit` seconds, without exceeding maxReplicas.
 
     Raise Unknown if the load was not as planned, or too low to require a scale-up.
     """
 
-    def complaints(scale_up: Growth) -> list[str]:
-        load_peak, bounds = scale_up.story, scale_up.story.system.profile.autoscaler
+    def complaints(scale_up: ScaleUp) -> list[str]:
+        load_peak, bounds = scale_up.load_peak, scale_up.load_peak.system.profile.autoscaler
         load_errors = _describe_load_errors(load_peak)
         problems = [load_errors] if load_errors else []
-        if load_peak.peak > bounds.max or any(len(sample.living) > bounds.max for sample in load_peak.samples):
-            largest = max([load_peak.peak, *(len(sample.living) for sample in load_peak.samples)])
+        if load_peak.max_desired > bounds.max or any(len(sample.living) > bounds.max for sample in load_peak.samples):
+            largest = max([load_peak.max_desired, *(len(sample.living) for sample in load_peak.samples)])
             problems.append(f"there were {largest} replicas, the profile's maximum is {bounds.max}")
-        if not scale_up.due:
+        if not scale_up.required:
             problems.append("the replicas have not followed the load: no usage was reported at the end of the peak")
-        elif scale_up.due <= bounds.min:
+        elif scale_up.required <= bounds.min:
             raise Unknown(f"the load peak required no more than {bounds.min} replicas: {_describe_peak_cpu(load_peak)}")
-        elif load_peak.peak < scale_up.due:
+        elif load_peak.max_desired < scale_up.required:
             problems.append(
-                f"{load_peak.peak} replicas were desired, usage and target require {scale_up.due}: "
+                f"{load_peak.max_desired} replicas were desired, usage and target require {scale_up.required}: "
                 f"{_describe_peak_cpu(load_peak)}"
             )
         elif scale_up.grown_after is None:
-            most = max(len(sample.ready) for sample in load_peak.during)
+            most = max(len(sample.ready) for sample in load_peak.samples_under_load)
             problems.append(
-                f"only {most} of {max(scale_up.due, load_peak.peak)} replicas became ready during the load peak"
+                f"only {most} of {max(scale_up.required, load_peak.max_desired)} replicas became ready during the load peak"
             )
         elif scale_up.grown_after > limit:
-            problems.append(f"{scale_up.grown_after:.0f} s passed until {scale_up.due} replicas were ready")
+            problems.append(f"{scale_up.grown_after:.0f} s passed until {scale_up.required} replicas were ready")
         problems += [f"the new pod {name} was ready and served no request" for name in scale_up.idle]
-        problems += scale_up.forbidden
+        problems += scale_up.quota_problems
         no_hpa = [] if load_peak.settings.exists else ["there is no HPA"]
-        return [*no_hpa, *troubles(load_peak.during), *problems] if problems else []
+        return [*no_hpa, *scaling_problems(load_peak.samples_under_load), *problems] if problems else []
 
     return without_complaints(f"as many replicas as the load requires, serving within {limit:g} s", complaints)
 
@@ -279,37 +304,41 @@ def _describe_load_errors(load_peak: LoadPeak) -> str:
 
     Raise Unknown if its result or the replica samples are too incomplete for a verdict.
     """
-    demand_samples(load_peak)
+    require_continuous_samples(load_peak)
     if load_peak.result is None:
         raise Unknown("the load generator reported no result")
     verdict = load_peak.result.judge()
     if verdict.kind not in ("kept", "broken"):
-        raise Unknown(f"the load test is not usable: {verdict}; {'; '.join(troubles(load_peak.during))}".rstrip("; "))
+        raise Unknown(
+            f"the load test is not usable: {verdict}; {'; '.join(scaling_problems(load_peak.samples_under_load))}".rstrip(
+                "; "
+            )
+        )
     errors = sorted({attempt.error for attempt in load_peak.result.attempts if not attempt.ok})
     return "" if verdict.kept else f"{verdict.reason}: {'; '.join(errors[:3])}"  # three show the pattern
 
 
-def demand_samples(load_peak: LoadPeak) -> None:
+def require_continuous_samples(load_peak: LoadPeak) -> None:
     """Raise Unknown if a gap between samples is long enough to hide a change of replicas."""
-    if load_peak.pause > _LONGEST_PAUSE_S:
-        raise Unknown(f"the replicas could not be sampled for {load_peak.pause:.0f} s")
+    if load_peak.longest_sample_gap > _LONGEST_PAUSE_S:
+        raise Unknown(f"the replicas could not be sampled for {load_peak.longest_sample_gap:.0f} s")
 
 
 def _describe_peak_cpu(load_peak: LoadPeak) -> str:
-    most = max((sample.use.get("cpu", 0.0) for sample in load_peak.during), default=0.0)
+    most = max((sample.use.get("cpu", 0.0) for sample in load_peak.samples_under_load), default=0.0)
     return f"{most * 1000:.0f}m CPU used at most"  # millicores
 
 
-def _attach_scale_up(scale_up: Growth) -> None:
-    load_peak, budget = scale_up.story, scale_up.story.settings.growth()
+def _attach_scale_up(scale_up: ScaleUp) -> None:
+    load_peak, budget = scale_up.load_peak, scale_up.load_peak.settings.scale_up_budget()
     when = "never" if scale_up.grown_after is None else f"{scale_up.grown_after:.0f} s"
     result = load_peak.result
     rows = [
         ("grown after", when, str(budget)),
         (
             "replicas",
-            f"{len(load_peak.before)} to {load_peak.peak}",
-            f"usage and target require {scale_up.due}; {_describe_peak_cpu(load_peak)}",
+            f"{len(load_peak.initial_pods)} to {load_peak.max_desired}",
+            f"usage and target require {scale_up.required}; {_describe_peak_cpu(load_peak)}",
         ),
         (
             "load",
@@ -319,25 +348,25 @@ def _attach_scale_up(scale_up: Growth) -> None:
     ]
     if scale_up.grown_after is not None and scale_up.grown_after > budget.seconds:
         rows.append(("remark", "slower than its settings allow", str(budget)))
-    attach_figures(rows)
+    attach_measurements(rows)
 
 
 @dataclass(frozen=True, slots=True)
-class Shrinking:
+class ScaleDown:
     """How the application scaled back down to minReplicas."""
 
-    story: LoadPeak
+    load_peak: LoadPeak
 
     def __str__(self) -> str:
-        return " ".join(str(sample.desired) for sample in self.story.samples if sample.at >= self.story.ended)
+        return " ".join(str(sample.desired) for sample in self.load_peak.samples if sample.at >= self.load_peak.ended)
 
 
-def demand_shrinking(world: World, limit: float) -> None:
+def assert_scaled_down(world: World, limit: float) -> None:
     """Raise Broken unless the application is back at minReplicas within `limit` seconds after the load peak."""
     load_peak, min_replicas = world.things.get(LoadPeak), world.installation.profile.autoscaler.min
-    if load_peak.peak <= min_replicas:
+    if load_peak.max_desired <= min_replicas:
         raise Broken("The application never scaled up, so it could not scale down")
-    at_rest = is_of_size(min_replicas)
+    at_rest = has_replica_count(min_replicas)
     matcher: ComplaintMatcher[ScalingSample] = without_complaints(
         f"{min_replicas} replicas again",
         lambda sample: [*at_rest.complaints(sample), *_scale_down_blockers(load_peak, sample, min_replicas)],
@@ -345,22 +374,26 @@ def demand_shrinking(world: World, limit: float) -> None:
     remaining_s = max(0.0, limit - (SYSTEM_CLOCK.now() - load_peak.ended))
     reason = f"The application did not scale back down within {limit:g} s"
     world.eventually(
-        lambda _: load_peak.sampler.look(), matcher, remaining_s, reason, pause=steadily(_SAMPLE_INTERVAL_S)
+        lambda _: load_peak.sampler.take_sample(),
+        matcher,
+        remaining_s,
+        reason,
+        pause=fixed_interval(_SAMPLE_INTERVAL_S),
     )
-    load_peak.reached = SYSTEM_CLOCK.now()
-    budget = load_peak.settings.shrinking(load_peak.peak, min_replicas)
-    rows = [("given back after", f"{load_peak.reached - load_peak.ended:.0f} s", str(budget))]
-    if load_peak.reached - load_peak.ended > budget.seconds:
+    load_peak.scaled_down_at = SYSTEM_CLOCK.now()
+    budget = load_peak.settings.scale_down_budget(load_peak.max_desired, min_replicas)
+    rows = [("given back after", f"{load_peak.scaled_down_at - load_peak.ended:.0f} s", str(budget))]
+    if load_peak.scaled_down_at - load_peak.ended > budget.seconds:
         rows.append(("remark", "slower than its settings allow", str(budget)))
-    attach_figures(rows)
+    attach_measurements(rows)
 
 
 def _scale_down_blockers(load_peak: LoadPeak, sample: ScalingSample, min_replicas: int) -> list[str]:
     """Return the HPA settings that prevent a scale-down, if the sample is still above minReplicas."""
-    return load_peak.settings.blame() if sample.desired > min_replicas else []
+    return load_peak.settings.scale_down_blockers() if sample.desired > min_replicas else []
 
 
-def hold(world: World) -> Shrinking:
+def watch_for_flapping(world: World) -> ScaleDown:
     """Keep sampling the replicas for two HPA cycles, to catch an HPA that flaps."""
     load_peak = world.things.get(LoadPeak)
     until = SYSTEM_CLOCK.now() + _FLAP_WATCH_S
@@ -371,17 +404,17 @@ def hold(world: World) -> Shrinking:
         _FLAP_WATCH_S + _LONGEST_PAUSE_S,
         "Sampling the replica count timed out",
     )
-    return Shrinking(load_peak)
+    return ScaleDown(load_peak)
 
 
-def stays_small() -> ComplaintMatcher[Shrinking]:
+def stays_at_min_replicas() -> ComplaintMatcher[ScaleDown]:
     """Match if the replica count stayed at minReplicas, never fell below it, and never rose after a scale-down."""
 
-    def complaints(scale_down: Shrinking) -> list[str]:
-        load_peak, min_replicas = scale_down.story, scale_down.story.system.profile.autoscaler.min
-        if load_peak.reached is None:
+    def complaints(scale_down: ScaleDown) -> list[str]:
+        load_peak, min_replicas = scale_down.load_peak, scale_down.load_peak.system.profile.autoscaler.min
+        if load_peak.scaled_down_at is None:
             raise Unknown("minReplicas was not reached")
-        demand_samples(load_peak)
+        require_continuous_samples(load_peak)
         least = min(min(sample.desired, len(sample.living)) for sample in load_peak.samples)
         problems = (
             [f"there were only {least} replicas, the profile's minimum is {min_replicas}"]
@@ -389,10 +422,12 @@ def stays_small() -> ComplaintMatcher[Shrinking]:
             else []
         )
         late = [
-            sample for sample in load_peak.samples if sample.at > load_peak.reached and sample.desired != min_replicas
+            sample
+            for sample in load_peak.samples
+            if sample.at > load_peak.scaled_down_at and sample.desired != min_replicas
         ]
         if late:
             problems.append(f"minReplicas did not hold: {late[0].desired} replicas")
-        return problems + rises_after_a_fall(load_peak.samples)
+        return problems + describe_flapping(load_peak.samples)
 
     return without_complaints("minReplicas, after one scale-up and one scale-down", complaints)

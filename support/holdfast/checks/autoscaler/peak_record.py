@@ -23,31 +23,31 @@ class LoadPeak:
     system: Installation
     traffic: Traffic
     settings: ScalingSettings
-    request: float  # CPU request of one pod, in cores
+    cpu_request: float  # CPU request of one pod, in cores
     sampler: Sampler
-    before: frozenset[str]  # pods at the beginning
+    initial_pods: frozenset[str]  # pods at the beginning
     loads: list[LoadRun] = field(default_factory=list)  # steps of the load peak; all of them end with it
     began: float = 0.0  # when the first load was asked for
     ended: float = 0.0  # when it was seen to have ended
     result: LoadResult | None = None
     injection: Injection | None = None
-    reached: float | None = field(default=None)  # when it was back at minReplicas
+    scaled_down_at: float | None = field(default=None)  # when it was back at minReplicas
 
     @property
     def samples(self) -> list[ScalingSample]:
         return self.sampler.samples
 
     @property
-    def pause(self) -> float:
+    def longest_sample_gap(self) -> float:
         """The longest gap between samples in seconds, not counting the wait for the load to start."""
         return longest_pause([sample for sample in self.samples if sample.at >= self.began])
 
     @property
-    def during(self) -> list[ScalingSample]:
+    def samples_under_load(self) -> list[ScalingSample]:
         """The samples taken during the load peak."""
         return [sample for sample in self.samples if self.began <= sample.at <= self.ended]
 
     @property
-    def peak(self) -> int:
+    def max_desired(self) -> int:
         """The highest desired replica count in any sample."""
         return max((sample.desired for sample in self.samples), default=0)

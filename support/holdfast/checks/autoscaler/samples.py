@@ -8,7 +8,7 @@ from dataclasses import dataclass, field
 from itertools import chain, pairwise
 
 from holdfast.base.waiting import SYSTEM_CLOCK
-from holdfast.checks.autoscaler.autoscaler import NO_METRICS, growing, needed, read_pod_metrics
+from holdfast.checks.autoscaler.autoscaler import NO_METRICS, autoscaled_workload, read_pod_metrics, required_replicas
 from holdfast.kube import Json
 from holdfast.kube.lookups import condition_of
 from holdfast.kube.workloads import objects_of
@@ -28,13 +28,15 @@ class ScalingSample:
     living: Sequence[str]  # pods that are not terminating
     ready: Sequence[str]  # of these, the ones that receive requests
     use: Mapping[str, float] = field(default_factory=dict)  # cores and bytes; empty without metrics
-    need: int = 0  # replicas that usage and target require, within the bounds; 0 without metrics
-    trouble: Sequence[str] = ()  # why there are no more pods
-    silent: Sequence[str] = ()  # pods that receive requests and do not answer
-    absent: Sequence[str] = ()  # of these, the ones that refuse connections, which load does not explain
+    required: int = 0  # replicas that usage and target require, within the bounds; 0 without metrics
+    obstacles: Sequence[str] = ()  # why there are no more pods
+    unresponsive: Sequence[str] = ()  # pods that receive requests and do not answer
+    not_listening: Sequence[str] = ()  # of these, the ones that refuse connections, which load does not explain
 
     def __str__(self) -> str:
-        return f"{len(self.ready)} ready of {self.desired} desired, usage and target require {self.need or 'nothing'}"
+        return (
+            f"{len(self.ready)} ready of {self.desired} desired, usage and target require {self.required or 'nothing'}"
+        )
 
 
 class Sampler:
@@ -45,10 +47,10 @@ class Sampler:
         self.answered: set[str] = set()  # pods that have answered a probe
         self.samples: list[ScalingSample] = []
 
-    def look(self) -> ScalingSample:
+    def take_sample(self) -> ScalingSample:
         """Take, store and return one sample. Raise ApiError if the API server does not respond."""
         system = self._system
-        name = growing(system.profile)
+        name = autoscaled_workload(system.profile)
         workload = objects_of(system.cluster, system.namespace, system.profile.entry(name))[0]
         pods = [pod for pod in system.parts.pods(name) if not pod.leaving]
         metrics = read_pod_metrics(system)
@@ -63,10 +65,10 @@ class Sampler:
             living=[pod.name for pod in pods],
             ready=[pod.name for pod in pods if pod.ready],
             use=metrics.use,
-            need=needed(metrics.use, self._request, system.profile.autoscaler) if metrics.use else 0,
-            trouble=obstacles,
-            silent=list(probe_errors),
-            absent=[name for name, error in probe_errors.items() if _REFUSED in error],
+            required=required_replicas(metrics.use, self._request, system.profile.autoscaler) if metrics.use else 0,
+            obstacles=obstacles,
+            unresponsive=list(probe_errors),
+            not_listening=[name for name, error in probe_errors.items() if _REFUSED in error],
         )
         self.samples.append(sample)
         return sample
@@ -75,7 +77,7 @@ class Sampler:
         """Probe a pod, and return the error or "". A pod that has responded once is skipped: only start-up matters."""
         if name in self.answered:
             return ""
-        error = self._system.exchanges[growing(self._system.profile)](ip, _RESPONSE_TIMEOUT_S)
+        error = self._system.health_checks[autoscaled_workload(self._system.profile)](ip, _RESPONSE_TIMEOUT_S)
         if not error:
             self.answered.add(name)
         return error
@@ -89,14 +91,14 @@ def _replica_failures(workload: Json) -> list[str]:
     return [problem] if failure.get("status") == "True" else []
 
 
-def is_calm(samples: Sequence[ScalingSample], seconds: float) -> bool:
+def is_stable_for(samples: Sequence[ScalingSample], seconds: float) -> bool:
     """Return whether the same pods have been ready for `seconds`, and the usage never required more of them."""
     last = samples[-1]
     unstable_times = [
         sample.at
         for sample in samples
         if (set(sample.living), set(sample.ready)) != (set(last.living), set(last.living))
-        or sample.need > sample.desired
+        or sample.required > sample.desired
     ]
     return last.at - max(unstable_times, default=samples[0].at) >= seconds
 
@@ -106,16 +108,16 @@ def longest_pause(samples: Sequence[ScalingSample]) -> float:
     return max((later.at - earlier.at for earlier, later in pairwise(samples)), default=float("inf"))
 
 
-def troubles(samples: Sequence[ScalingSample]) -> list[str]:
+def scaling_problems(samples: Sequence[ScalingSample]) -> list[str]:
     """Return messages about everything that blocked scaling, and about ready pods that did not respond."""
-    problems = list(dict.fromkeys(chain.from_iterable(sample.trouble for sample in samples)))
-    unresponsive = dict.fromkeys(chain.from_iterable(sample.silent for sample in samples))
+    problems = list(dict.fromkeys(chain.from_iterable(sample.obstacles for sample in samples)))
+    unresponsive = dict.fromkeys(chain.from_iterable(sample.unresponsive for sample in samples))
     if unresponsive:
         problems.append(f"pods receive requests although they do not answer: {', '.join(unresponsive)}")
     return problems
 
 
-def rises_after_a_fall(samples: Sequence[ScalingSample]) -> list[str]:
+def describe_flapping(samples: Sequence[ScalingSample]) -> list[str]:
     """Return a message for each time that the desired replica count rose again after a scale-down."""
     messages, scaled_down = [], False
     for earlier, later in pairwise(samples):

@@ -20,40 +20,42 @@ _MAX_STEPS = 100  # more than any realistic scale-down takes
 class ScalingSettings:
     """The settings that determine how fast the HPA scales, in seconds."""
 
-    metrics: float  # metrics resolution
+    metrics_resolution: float  # metrics resolution
     period: float  # HPA sync period
     pod_ready: float
     start_delay: float
     window: float  # scale-down stabilization window
-    down: Sequence[Json]  # scale-down policies
+    scale_down_policies: Sequence[Json]  # scale-down policies
     disabled: bool  # scale-down is disabled
     exists: bool = True  # whether there is an HPA at all
 
     @property
     def metrics_lag(self) -> float:
         """The longest lag of the metrics behind the load."""
-        return recovery_budget.KUBELET_S + self.metrics
+        return recovery_budget.KUBELET_S + self.metrics_resolution
 
-    def growth(self) -> RecoveryBudget:
+    def scale_up_budget(self) -> RecoveryBudget:
         """Return how long a scale-up may take with these settings."""
-        return recovery_budget.growth(self.metrics, self.period, self.pod_ready, start_delay=self.start_delay)
+        return recovery_budget.scale_up_budget(
+            self.metrics_resolution, self.period, self.pod_ready, start_delay=self.start_delay
+        )
 
-    def shrinking(self, size: int, smallest: int) -> RecoveryBudget:
+    def scale_down_budget(self, size: int, smallest: int) -> RecoveryBudget:
         """Return how long a scale-down from `size` to `smallest` replicas may take with these settings."""
-        step = max(float(policy["periodSeconds"]) for policy in self.down)
-        return recovery_budget.shrinking(
-            self.window, self.steps(size, smallest), self.metrics, self.period, period=step
+        step = max(float(policy["periodSeconds"]) for policy in self.scale_down_policies)
+        return recovery_budget.scale_down_budget(
+            self.window, self.steps(size, smallest), self.metrics_resolution, self.period, period=step
         )
 
     def steps(self, size: int, smallest: int) -> int:
         """Count the HPA's steps from `size` down to `smallest` replicas. It uses the most permissive policy."""
         taken = 0
         while size > smallest and taken < _MAX_STEPS:
-            size -= max(1, *(_max_pods_removed(policy, size) for policy in self.down))
+            size -= max(1, *(_max_pods_removed(policy, size) for policy in self.scale_down_policies))
             taken += 1
         return taken
 
-    def blame(self) -> list[str]:
+    def scale_down_blockers(self) -> list[str]:
         """Return a message if the HPA is missing or has scale-down disabled, and otherwise an empty list."""
         if not self.exists:
             return ["there is no HPA"]
@@ -72,12 +74,12 @@ def read_settings(system: Installation) -> ScalingSettings:
     spec = find(system.cluster, "horizontalpodautoscalers", autoscaler.name, system.namespace).get("spec", {})
     down = spec.get("behavior", {}).get("scaleDown", {})
     return ScalingSettings(
-        metrics=control_plane.metrics_resolution(system.cluster, platform.metrics_s),
+        metrics_resolution=control_plane.metrics_resolution(system.cluster, platform.metrics_s),
         period=control_plane.autoscaler_period(system.cluster, platform.autoscaler_s),
         pod_ready=platform.pod_ready_s,
         start_delay=system.clients().start_delay,
         window=float(down.get("stabilizationWindowSeconds", _DEFAULT_WINDOW_S)),
-        down=down.get("policies") or [_DEFAULT_POLICY],
+        scale_down_policies=down.get("policies") or [_DEFAULT_POLICY],
         disabled=down.get("selectPolicy") == "Disabled",
         exists=bool(spec),
     )

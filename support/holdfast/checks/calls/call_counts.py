@@ -11,7 +11,7 @@ from holdfast.base.errors import Unknown
 from holdfast.base.expect import expect
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import Deadline, throughout
-from holdfast.checks.calls.proxy import CallProxy, proxy_of
+from holdfast.checks.calls.proxy import CallProxy, find_proxy
 from holdfast.scenario.inspections.results import HttpResponses, TimedResponses
 from holdfast.scenario.world import World
 
@@ -24,7 +24,7 @@ _ROUNDING_FACTOR = 1.01  # gRPC rounds it up to three digits
 
 
 @dataclass(frozen=True, slots=True)
-class Counted:
+class CallCounts:
     """The number of calls to a service for each request ID."""
 
     service: str
@@ -35,7 +35,7 @@ class Counted:
         return f"calls to the {self.service}: {summary}"
 
 
-def count(proxy: CallProxy, service: str, requests: Collection[str]) -> Counted:
+def count_calls(proxy: CallProxy, service: str, requests: Collection[str]) -> CallCounts:
     """Count the calls to a service for each of the request IDs.
 
     Raise Unknown if there are no requests, or if a call has no ID, because it could belong to any of them.
@@ -44,16 +44,16 @@ def count(proxy: CallProxy, service: str, requests: Collection[str]) -> Counted:
     if not requests or any(call["request_id"] == "-" for call in proxy.calls(service, _MAX_REQUEST_AGE_S)):
         reason = "a call has no request ID" if requests else "no request with an ID was answered"
         raise Unknown(f"the calls to the {service} cannot be counted per request: {reason}")
-    return Counted(service, {request_id: counts[request_id] for request_id in requests})
+    return CallCounts(service, {request_id: counts[request_id] for request_id in requests})
 
 
-def called(times: int, only: Collection[str] | None = None) -> ComplaintMatcher[Counted]:
+def was_called(times: int, only: Collection[str] | None = None) -> ComplaintMatcher[CallCounts]:
     """Match if the service was called exactly `times` times for each request.
 
     If `only` lists request IDs, the service must not be called for any other request.
     """
 
-    def complaints(counted: Counted) -> list[str]:
+    def complaints(counted: CallCounts) -> list[str]:
         problems = []
         for request_id, number in counted.by_request.items():
             wanted = times if only is None or request_id in only else 0
@@ -68,28 +68,28 @@ def called(times: int, only: Collection[str] | None = None) -> ComplaintMatcher[
     return without_complaints(f"{times} calls for {scope} request", complaints)
 
 
-def demand_calls(world: World, service: str, times: int, only: Collection[str] | None = None) -> None:
+def assert_call_count(world: World, service: str, times: int, only: Collection[str] | None = None) -> None:
     """Raise Broken unless the service was called exactly `times` times for each of the latest requests.
 
     If `only` lists request IDs, the service must not be called for any other request.
     """
-    proxy = proxy_of(world.installation)
+    proxy = find_proxy(world.installation)
     requests = world.things.latest(TimedResponses).ids
-    matcher = called(times, only)
+    matcher = was_called(times, only)
     reason = f"The {service} was not called as often as promised for each request"
-    world.eventually(lambda _: count(proxy, service, requests), matcher, _LOG_DELAY_S, reason)
-    throughout(lambda _: count(proxy, service, requests), matcher, _QUIET_PERIOD_S, reason, every=1.0)
+    world.eventually(lambda _: count_calls(proxy, service, requests), matcher, _LOG_DELAY_S, reason)
+    throughout(lambda _: count_calls(proxy, service, requests), matcher, _QUIET_PERIOD_S, reason, every=1.0)
 
 
-def demand_first_only(world: World, service: str, number: int) -> None:
+def assert_called_for_first_only(world: World, service: str, number: int) -> None:
     """Raise Broken unless the first `number` requests each called the service once, and the rest did not call it."""
     responses = world.things.latest(HttpResponses).answers[:number]
-    demand_calls(world, service, 1, [response.request_id for response in responses])
+    assert_call_count(world, service, 1, [response.request_id for response in responses])
 
 
-def demand_deadline(world: World, service: str, limit: float) -> None:
+def assert_grpc_deadline(world: World, service: str, limit: float) -> None:
     """Raise Broken unless each gRPC call for the latest requests had a deadline of at most `limit` seconds."""
-    proxy, requests = proxy_of(world.installation), world.things.latest(TimedResponses).ids
+    proxy, requests = find_proxy(world.installation), world.things.latest(TimedResponses).ids
 
     def read_deadlines(_: Deadline) -> list[str]:
         return [str(call["deadline"]) for call in proxy.calls(service) if call["request_id"] in requests]
@@ -98,10 +98,10 @@ def demand_deadline(world: World, service: str, limit: float) -> None:
         "a call", lambda deadlines: [] if deadlines else ["no call was logged"]
     )
     deadlines = world.eventually(read_deadlines, any_call, _LOG_DELAY_S, f"The {service} was not called")
-    expect(deadlines, are_at_most(limit), f"Customers may have to wait too long for the {service}")
+    expect(deadlines, deadlines_are_at_most(limit), f"Customers may have to wait too long for the {service}")
 
 
-def are_at_most(limit: float) -> ComplaintMatcher[list[str]]:
+def deadlines_are_at_most(limit: float) -> ComplaintMatcher[list[str]]:
     """Match if every value of the grpc-timeout header is at most `limit` seconds."""
 
     def complaints(deadlines: list[str]) -> list[str]:

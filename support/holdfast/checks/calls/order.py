@@ -7,45 +7,45 @@ from itertools import pairwise
 from math import ceil
 
 from holdfast.base.expect import expect
-from holdfast.checks.calls.proxy import CallProxy, proxy_of
+from holdfast.checks.calls.proxy import CallProxy, find_proxy
 from holdfast.faults.calls import ProxyFault
 from holdfast.kube import Json
 from holdfast.scenario.incident import Incident
-from holdfast.scenario.inspections.results import TimedResponses, come_within
+from holdfast.scenario.inspections.results import TimedResponses, all_respond_within
 from holdfast.scenario.world import World
 
 _NOTICEABLE_MS = 100  # a call this long adds noticeable latency
 
 
-def demand_answers(world: World, limit: float) -> None:
+def assert_responses_in_time(world: World, limit: float) -> None:
     """Raise Broken unless the latest requests succeeded within `limit` seconds."""
     responses = world.things.latest(TimedResponses)
     problems = responses.late_or_failed(limit)
     if problems and world.installation.profile.fault_proxy:
-        proxy, incident = proxy_of(world.installation), world.find_incident(Incident)
-        blocked = held_up(proxy, incident, limit) if incident else ()
-        problems = [*blocked, *called_sequentially(proxy, responses.ids), *problems]
-    expect(problems, come_within(limit), responses.late_headline)
+        proxy, incident = find_proxy(world.installation), world.find_incident(Incident)
+        blocked = describe_blocked_requests(proxy, incident, limit) if incident else ()
+        problems = [*blocked, *describe_sequential_calls(proxy, responses.ids), *problems]
+    expect(problems, all_respond_within(limit), responses.late_headline)
 
 
-def held_up(proxy: CallProxy, incident: Incident, limit: float) -> Sequence[str]:
+def describe_blocked_requests(proxy: CallProxy, incident: Incident, limit: float) -> Sequence[str]:
     """Return a message if requests that never call the faulty service were also delayed by `limit` seconds or more."""
     fault, attempts = incident.injection.fault, incident.traffic.attempts(incident.traffic.leading)
     if not isinstance(fault, ProxyFault) or not attempts:
         return []
     now = attempts[-1].start
-    before = [attempt for attempt in attempts if attempt.end < incident.fault]
+    before = [attempt for attempt in attempts if attempt.end < incident.fault_started_at]
     calls = [call for call in proxy.calls(fault.service, ceil(now - attempts[0].start)) if call["fault"] != fault.id]
     slow = [
         attempt
         for attempt in attempts
-        if attempt.start >= incident.fault and min(attempt.end, now) - attempt.start >= limit
+        if attempt.start >= incident.fault_started_at and min(attempt.end, now) - attempt.start >= limit
     ]
     needed = 2 * len(calls) >= len(before)  # half is required, because other clients make a few calls too
     return [f"{len(slow)} requests that do not need the {fault.service} waited for it"] if slow and not needed else []
 
 
-def called_sequentially(proxy: CallProxy, requests: Collection[str]) -> Sequence[str]:
+def describe_sequential_calls(proxy: CallProxy, requests: Collection[str]) -> Sequence[str]:
     """Return a message for each pair of GET calls to different services that could have run in parallel,
     but did not.
     """

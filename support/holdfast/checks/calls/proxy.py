@@ -8,9 +8,9 @@ from dataclasses import dataclass
 
 from holdfast.base.errors import Unknown
 from holdfast.faults.calls import ProxyFault
-from holdfast.faults.processes import Place
+from holdfast.faults.processes import ContainerRef
 from holdfast.kube import Json
-from holdfast.kube.meshes import own_containers
+from holdfast.kube.meshes import containers_without_sidecars
 from holdfast.kube.workloads import is_ready
 from holdfast.scenario.platform.installation import Installation
 
@@ -28,8 +28,8 @@ class CallProxy:
     """The running proxy through which services call each other, and which can inject faults into those calls."""
 
     system: Installation
-    place: Place
-    control: int  # control port
+    place: ContainerRef
+    control_port: int  # control port
     routes: Mapping[str, str]  # profile entry -> route name
     grpc: Collection[str] = ()  # those of these routes that speak gRPC
 
@@ -39,7 +39,7 @@ class CallProxy:
             raise Unknown(f"the proxy has no route to the {service}, only to the {' and the '.join(self.routes)}")
         return self.routes[service]
 
-    def disturbance(self, service: str, plan: str, seconds: float) -> ProxyFault:
+    def build_fault(self, service: str, plan: str, seconds: float) -> ProxyFault:
         """Return a fault that applies `plan`, such as "kind=status,arg=500", to the calls to a service.
 
         HTTP statuses are translated for a gRPC route. Raise Unknown if the plan has no gRPC equivalent.
@@ -49,7 +49,7 @@ class CallProxy:
             if kind in _HTTP_ONLY:
                 raise Unknown(f"the {service} is called over gRPC, where the proxy cannot do this: {plan}")
             plan = ",".join([kind, *(_GRPC_CODES.get(option, option) for option in options)])
-        return ProxyFault(self.place, self.control, route, service, plan, seconds)
+        return ProxyFault(self.place, self.control_port, route, service, plan, seconds)
 
     def calls(self, service: str, since_s: int = _RECENT_S) -> list[Json]:
         """Return the proxy's log entries for the calls to a service that ended in the last `since_s` seconds."""
@@ -61,7 +61,7 @@ class CallProxy:
         return [line for line in lines if line["route"] == route]
 
 
-def proxy_of(system: Installation) -> CallProxy:
+def find_proxy(system: Installation) -> CallProxy:
     """Find the system's fault proxy. Raise Unknown unless the profile names one and exactly one of its pods
     is ready.
     """
@@ -73,7 +73,9 @@ def proxy_of(system: Installation) -> CallProxy:
     ready = [body for body in system.cluster.list("pods", system.namespace, labels) if is_ready(body)]
     if len(ready) != 1:
         raise Unknown(f"{len(ready)} pods of {section.service} are ready, and exactly one is needed")
-    place = Place(system.namespace, ready[0]["metadata"]["name"], own_containers(ready[0]["spec"])[0]["name"])
+    place = ContainerRef(
+        system.namespace, ready[0]["metadata"]["name"], containers_without_sidecars(ready[0]["spec"])[0]["name"]
+    )
     route_table = system.cluster.exec(
         place.namespace, place.pod, ["printenv", "ROUTES"], container=place.container
     ).stdout

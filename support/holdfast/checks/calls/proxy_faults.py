@@ -8,14 +8,14 @@ from hamcrest import anything
 
 from holdfast.base.errors import Unknown
 from holdfast.base.waiting import Deadline
-from holdfast.checks.calls.proxy import proxy_of
+from holdfast.checks.calls.proxy import find_proxy
 from holdfast.scenario import incident
 from holdfast.scenario.injection.hits import calls_to
 from holdfast.scenario.injection.injector import injector
-from holdfast.scenario.injection.victim import Loss, Trouble, Victim, run
+from holdfast.scenario.injection.victim import OneOffFaultAction, TimedFaultAction, Victim, run
 from holdfast.scenario.world import World
 
-NEXT_S = 60.0  # to wait for the next call
+NEXT_CALL_TIMEOUT_S = 60.0  # to wait for the next call
 _LOG_DELAY_S = 15.0  # seconds until a call that was held is in the log, too
 _HELD_MS = 10_000  # for which a hanging call is held: longer than any promised response time
 
@@ -45,7 +45,7 @@ def victims(services: Iterable[str]) -> list[Victim]:
     """Return the fault targets for each service: the service itself, its next calls, and its next response."""
     targets = []
     for service in services:
-        timed_faults = {phrase: lasting(service, plan) for phrase, plan in _TIMED_FAULTS.items()}
+        timed_faults = {phrase: timed_fault_action(service, plan) for phrase, plan in _TIMED_FAULTS.items()}
         targets.append(Victim(f"the {service}", troubles=timed_faults))
         for calls, (count, plans) in _NEXT_CALL_FAULTS.items():
             actions = {phrase: _next_calls_action(service, count, plan) for phrase, plan in plans.items()}
@@ -53,27 +53,29 @@ def victims(services: Iterable[str]) -> list[Victim]:
     return targets
 
 
-def lasting(service: str, plan: str) -> Trouble:
+def timed_fault_action(service: str, plan: str) -> TimedFaultAction:
     """Return a step action that applies the proxy's fault `plan` to every call to a service, for the step's
     duration.
     """
-    return run(disturb, service, plan).hitting(calls_to(service))
+    return run(inject_call_fault, service, plan).hitting(calls_to(service))
 
 
-def _next_calls_action(service: str, number: int, plan: str) -> Loss:
+def _next_calls_action(service: str, number: int, plan: str) -> OneOffFaultAction:
     """Return a step action that applies the proxy's fault `plan` to the next `number` calls to a service."""
-    return run(disturb, service, f"{plan},count={number}", NEXT_S).hitting(calls_to(service, NEXT_S))
+    return run(inject_call_fault, service, f"{plan},count={number}", NEXT_CALL_TIMEOUT_S).hitting(
+        calls_to(service, NEXT_CALL_TIMEOUT_S)
+    )
 
 
 def delay(world: World, service: str, late: float, seconds: float) -> None:
     """Delay every call to a service by `late` seconds, for a period of `seconds`."""
-    disturb(world, service, f"kind=latency,arg={late * 1000:.0f}", seconds)
+    inject_call_fault(world, service, f"kind=latency,arg={late * 1000:.0f}", seconds)
 
 
-def disturb(world: World, service: str, plan: str, seconds: float) -> None:
+def inject_call_fault(world: World, service: str, plan: str, seconds: float) -> None:
     """Apply the proxy's fault `plan` to the calls to a service. The result is inconclusive if no call is affected."""
-    proxy = proxy_of(world.installation)
-    fault = proxy.disturbance(service, plan, seconds)
+    proxy = find_proxy(world.installation)
+    fault = proxy.build_fault(service, plan, seconds)
 
     def require_affected_call(_: Deadline) -> None:
         if all(call["fault"] != fault.id for call in proxy.calls(service)):
@@ -91,8 +93,8 @@ def disturb(world: World, service: str, plan: str, seconds: float) -> None:
 
     fault_injector = injector(world)
     for earlier in [
-        injection for injection in fault_injector.open if injection.fault.target == fault.target
+        injection for injection in fault_injector.active_injections if injection.fault.target == fault.target
     ]:  # one plan per route
         fault_injector.end(earlier)
-    incident.let_happen(world, fault, aftermath=report_if_not_called_again)
+    incident.inject_workload_fault(world, fault, aftermath=report_if_not_called_again)
     world.register(f"check that the fault affected a call to the {service}", await_affected_call, keepable=False)

@@ -78,7 +78,7 @@ def find_spans(system: Installation, request: str, deadline: Deadline) -> list[T
     return read_spans(traces[0])
 
 
-def show_each_service() -> ComplaintMatcher[Sequence[TraceSpan]]:
+def is_complete_trace() -> ComplaintMatcher[Sequence[TraceSpan]]:
     """Match if the spans form one trace that includes every service that was called."""
     return without_complaints(
         "one trace with every service that was called", lambda spans: list(_trace_problems(spans))
@@ -103,7 +103,7 @@ def _trace_problems(spans: Sequence[TraceSpan]) -> Iterator[str]:
             yield f"{span} lies outside its parent span {parent}"
 
 
-def demand_traced(world: World, limit: float) -> None:
+def assert_traced(world: World, limit: float) -> None:
     """Raise Broken unless the traces of the latest requests show within `limit` s how long each service took."""
     requests = world.things.latest(TimedResponses).ids
     if not requests:
@@ -111,6 +111,6 @@ def demand_traced(world: World, limit: float) -> None:
     for request in sorted(requests):
         fetch_spans = partial(find_spans, world.installation, request)
         reason = f"The trace of a request does not show how long each service took ({request})"
-        spans = world.eventually(fetch_spans, show_each_service(), limit, reason)
+        spans = world.eventually(fetch_spans, is_complete_trace(), limit, reason)
         rows = [(span.service, span.name, f"{span.seconds * 1000:.1f} ms") for span in spans]
         attach_table("Spans of the trace", ["service", "span", "time"], rows)

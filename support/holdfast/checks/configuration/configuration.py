@@ -28,7 +28,7 @@ _MIN_FILE_LENGTH = 200  # a value this long is a whole file, in which any word m
 _MIN_DISTINCT_CHARACTERS = 5  # "aaaaaaaa" is not a real secret
 _MIN_SEARCHABLE_LENGTH = 8  # a shorter value could occur elsewhere by accident
 
-Kept = Mapping[str, Mapping[str, str]]  # object -> key -> value
+DataByObject = Mapping[str, Mapping[str, str]]  # object -> key -> value
 
 
 @dataclass(frozen=True, slots=True)
@@ -37,8 +37,8 @@ class StoredConfiguration(Inspection):
 
     mismatch_headline: ClassVar[str] = "A setting or password that the system needs is missing or a placeholder"
     profile: Profile
-    settings: Kept = field(repr=False)
-    secrets: Kept = field(repr=False)
+    settings: DataByObject = field(repr=False)
+    secrets: DataByObject = field(repr=False)
     required: frozenset[tuple[str, str]]  # secrets without which a new pod cannot start
     effects: Mapping[str, str] = field(default_factory=dict)  # <secret>/<key> -> what its absence does to clients
     lengths: Mapping[str, int] = field(default_factory=dict)  # <secret>/<key> -> minimum length
@@ -71,7 +71,7 @@ class StoredConfiguration(Inspection):
                     yield self._describe_missing_secret(name, key)
                 elif not data[key].strip():
                     yield f"secret {key} of {name} is empty"
-                elif is_dummy(data[key]):
+                elif is_placeholder(data[key]):
                     yield f"secret {key} of {name} is a placeholder"
 
     def _too_short_secrets(self) -> Iterator[str]:
@@ -87,24 +87,24 @@ class StoredConfiguration(Inspection):
         effect = "replacement pod cannot start: " if (name, key) in self.required else ""
         return f"{effect}key {key} missing in Secret {name}"
 
-    def in_the_open(self) -> list[str]:
+    def secrets_in_config_maps(self) -> list[str]:
         """Return a message for each ConfigMap value that contains a secret, in plain text or base64."""
-        secrets = values(self.secrets)
+        secrets = searchable_secrets(self.secrets)
         leaks = []
         for name, data in self.settings.items():
             for key, value in data.items():
                 for path, secret in secrets:
-                    if holds(value, secret):
+                    if contains_secret(value, secret):
                         leaks.append(f"setting {key} of {name} holds the secret {path}")
         return leaks
 
 
-def is_dummy(value: str) -> bool:
+def is_placeholder(value: str) -> bool:
     """Return whether a secret looks like a placeholder, such as "changeme" or "aaaaaaaa"."""
     return bool(_PLACEHOLDER.search(value)) or len(set(value)) < _MIN_DISTINCT_CHARACTERS
 
 
-def values(secrets: Kept) -> list[tuple[str, str]]:
+def searchable_secrets(secrets: DataByObject) -> list[tuple[str, str]]:
     """Return ("<Secret>/<key>", value) for each secret that is long enough to search for in other text."""
     pairs = []
     for name, data in secrets.items():
@@ -114,12 +114,12 @@ def values(secrets: Kept) -> list[tuple[str, str]]:
     return pairs
 
 
-def holds(text: str, secret: str) -> bool:
+def contains_secret(text: str, secret: str) -> bool:
     """Return whether the text contains the secret, in plain text or base64."""
-    return secret in text or encoded(secret) in text
+    return secret in text or to_base64(secret) in text
 
 
-def encoded(text: str) -> str:
+def to_base64(text: str) -> str:
     """Encode text as base64, as a Secret stores its values."""
     return base64.b64encode(text.encode()).decode()
 
@@ -130,17 +130,19 @@ def read_configuration(system: Installation) -> StoredConfiguration:
     if not expected.settings or not expected.secrets:
         raise Unknown("the profile names no settings and secrets that must be there (key `configuration`)")
     required = frozenset(_required_secret_keys(system))
-    settings, secrets = read_settings(system), read_secrets(system)
-    return StoredConfiguration(system.profile, settings, secrets, required, system.effects, system.secret_lengths)
+    settings, secrets = read_config_maps(system), read_secrets(system)
+    return StoredConfiguration(
+        system.profile, settings, secrets, required, system.missing_secret_effects, system.secret_lengths
+    )
 
 
-def read_settings(system: Installation) -> Kept:
+def read_config_maps(system: Installation) -> DataByObject:
     """Return the data of every ConfigMap in the namespace, by name."""
     config_maps = system.cluster.list("configmaps", system.namespace)
     return {body["metadata"]["name"]: {**body.get("data", {}), **body.get("binaryData", {})} for body in config_maps}
 
 
-def read_secrets(system: Installation) -> Kept:
+def read_secrets(system: Installation) -> DataByObject:
     """Return the decoded data of the profile's Secrets, and register their values for redaction."""
     secrets: dict[str, dict[str, str]] = {}
     for name in system.profile.configuration.secrets:
@@ -159,12 +161,12 @@ def _required_secret_keys(system: Installation) -> Iterator[tuple[str, str]]:
             body = objects_of(system.cluster, system.namespace, entry)[0]
         except NotFound:
             continue
-        for reference in references(body["spec"]["template"]["spec"]).values():
+        for reference in secret_references(body["spec"]["template"]["spec"]).values():
             if not reference.get("optional"):
                 yield reference["name"], reference["key"]
 
 
-def references(spec: Json) -> Mapping[str, Json]:
+def secret_references(spec: Json) -> Mapping[str, Json]:
     """Return the secretKeyRef of each environment variable in a pod spec that has one, by variable name."""
     by_variable = {}
     for container in spec.get("containers", []):
@@ -174,12 +176,12 @@ def references(spec: Json) -> Mapping[str, Json]:
     return by_variable
 
 
-def keeps_secrets_apart() -> ComplaintMatcher[StoredConfiguration]:
+def has_no_secret_in_config_maps() -> ComplaintMatcher[StoredConfiguration]:
     """Match if no ConfigMap holds a secret. Raise Unknown if there is no secret to look for."""
 
     def complaints(configuration: StoredConfiguration) -> list[str]:
-        if not values(configuration.secrets):
+        if not searchable_secrets(configuration.secrets):
             raise Unknown("there is no secret that is long enough to search the ConfigMaps for")
-        return configuration.in_the_open()
+        return configuration.secrets_in_config_maps()
 
     return without_complaints("no secret in any ConfigMap", complaints)

@@ -9,7 +9,14 @@ from itertools import chain
 
 from holdfast.base.errors import Unknown
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
-from holdfast.checks.configuration.configuration import Kept, holds, read_secrets, read_settings, references, values
+from holdfast.checks.configuration.configuration import (
+    DataByObject,
+    contains_secret,
+    read_config_maps,
+    read_secrets,
+    searchable_secrets,
+    secret_references,
+)
 from holdfast.kube import Json
 from holdfast.kube.workloads import is_ready
 from holdfast.profiles import Profile
@@ -29,14 +36,14 @@ class PodEnvironment:
     spec: Json = field(repr=False)
     environment: Mapping[str, str] = field(repr=False)
 
-    def entries(self) -> Sequence[Json]:
+    def env_entries(self) -> Sequence[Json]:
         """Return the `env` entries of all containers in the pod's spec."""
         return list(chain.from_iterable(container.get("env", []) for container in self.spec.get("containers", [])))
 
     def secrets_used(self) -> set[tuple[str, str]]:
         """Return (Secret, key) for each secret that the pod references in a variable or mounts."""
         return {
-            (reference["name"], reference["key"]) for reference in references(self.spec).values()
+            (reference["name"], reference["key"]) for reference in secret_references(self.spec).values()
         } | self._mounted_secret_keys()
 
     def _mounted_secret_keys(self) -> set[tuple[str, str]]:
@@ -47,14 +54,14 @@ class PodEnvironment:
                     keys.add((volume["secret"]["secretName"], item["key"]))
         return keys
 
-    def settings_used(self) -> set[str]:
+    def config_maps_used(self) -> set[str]:
         """Return the names of the ConfigMaps that the pod references or mounts."""
         containers, volumes = self.spec.get("containers", []), self.spec.get("volumes", [])
         from_env_from = [
             source["configMapRef"]["name"] for source in self._env_from_sources() if "configMapRef" in source
         ]
         from_env = [
-            entry["valueFrom"]["configMapKeyRef"]["name"] for entry in self.entries() if _is_from_config_map(entry)
+            entry["valueFrom"]["configMapKeyRef"]["name"] for entry in self.env_entries() if _is_from_config_map(entry)
         ]
         mounted = [volume["configMap"]["name"] for volume in volumes if "configMap" in volume] if containers else []
         return {*from_env_from, *from_env, *mounted}
@@ -62,13 +69,13 @@ class PodEnvironment:
     def _env_from_sources(self) -> Sequence[Json]:
         return list(chain.from_iterable(container.get("envFrom", []) for container in self.spec.get("containers", [])))
 
-    def configured(self, settings: Kept) -> dict[str, str]:
+    def expected_environment(self, settings: DataByObject) -> dict[str, str]:
         """Return the environment variables that a new pod would get from the current ConfigMaps."""
         variables: dict[str, str] = {}
         for source in self._env_from_sources():
             if "configMapRef" in source:
                 variables |= settings.get(source["configMapRef"]["name"], {})
-        for entry in self.entries():
+        for entry in self.env_entries():
             if _is_from_config_map(entry):
                 reference = entry["valueFrom"]["configMapKeyRef"]
                 variables[entry["name"]] = settings.get(reference["name"], {}).get(reference["key"], "")
@@ -80,33 +87,33 @@ def _is_from_config_map(entry: Json) -> bool:
 
 
 @dataclass(frozen=True, slots=True)
-class InUse:
+class RunningConfiguration:
     """The environments of all running pods, with the current ConfigMaps and Secrets to compare them with."""
 
     profile: Profile
-    instances: Sequence[PodEnvironment]
-    settings: Kept = field(repr=False)
-    secrets: Kept = field(repr=False)
+    pods: Sequence[PodEnvironment]
+    settings: DataByObject = field(repr=False)
+    secrets: DataByObject = field(repr=False)
     versions: Versions | None
 
     def __str__(self) -> str:
-        return f"{len(self.instances)} pods"
+        return f"{len(self.pods)} pods"
 
 
-def ask_instances(system: Installation) -> InUse:
+def read_running_configuration(system: Installation) -> RunningConfiguration:
     """Read the environment of every ready pod. Raise Unknown if a workload has none, or if one cannot be read."""
-    settings, secrets = read_settings(system), read_secrets(system)
+    settings, secrets = read_config_maps(system), read_secrets(system)
     pods: list[PodEnvironment] = []
     for name, entry in system.profile.entries.items():
         pods.extend(_read_pod_environments(system, name, entry))
-    return InUse(system.profile, pods, settings, secrets, system.versions())
+    return RunningConfiguration(system.profile, pods, settings, secrets, system.versions())
 
 
 def _read_pod_environments(
     system: Installation, entry_name: str, workload: WorkloadSection
 ) -> Iterator[PodEnvironment]:
     """Yield the environment of PID 1 in each ready pod of a workload."""
-    ready = [body for body in system.parts.bodies(entry_name) if is_ready(body)]
+    ready = [body for body in system.parts.pod_objects(entry_name) if is_ready(body)]
     if not ready:
         raise Unknown(f"{workload.name} has no ready pod")
     for body in ready:
@@ -118,50 +125,50 @@ def _read_pod_environments(
         yield PodEnvironment(entry_name, name, body["spec"], {key: value for key, _, value in variables})
 
 
-def take_secrets_from_where_they_are_kept() -> ComplaintMatcher[InUse]:
+def use_current_secrets() -> ComplaintMatcher[RunningConfiguration]:
     """Match if every pod takes its secrets from the expected Secrets, and has their current values."""
 
-    def complaints(running: InUse) -> list[str]:
+    def complaints(running: RunningConfiguration) -> list[str]:
         problems = list(_unused_secrets(running))
-        for pod in running.instances:
+        for pod in running.pods:
             problems.extend(_secret_problems(pod, running.secrets))
         return problems
 
     return without_complaints("every pod with the current values of its Secrets", complaints)
 
 
-def _unused_secrets(running: InUse) -> Iterator[str]:
+def _unused_secrets(running: RunningConfiguration) -> Iterator[str]:
     """Yield a message for each pod that does not use a Secret's key although the profile says that it should."""
     for name, keys in running.profile.configuration.secrets.items():
         for key, workloads in keys.items():
-            for pod in running.instances:
+            for pod in running.pods:
                 if pod.part in workloads and (name, key) not in pod.secrets_used():
                     yield f"{pod.name} does not take {key} from Secret {name}"
 
 
-def _secret_problems(pod: PodEnvironment, secrets: Kept) -> Iterator[str]:
+def _secret_problems(pod: PodEnvironment, secrets: DataByObject) -> Iterator[str]:
     """Yield a message for each of the pod's secrets that is out of date, or hard-coded in its manifest."""
-    for variable, reference in references(pod.spec).items():
+    for variable, reference in secret_references(pod.spec).items():
         stored = secrets.get(reference["name"], {}).get(reference["key"])
         if stored is not None and pod.environment.get(variable) != stored:
             yield f"{variable} in {pod.name} differs from the current value in Secret {reference['name']}"
-    for entry in pod.entries():
+    for entry in pod.env_entries():
         literal = str(entry.get("value") or "")
         if literal and _SECRET_NAME.search(entry["name"]):
             yield f"{entry['name']} of {pod.name} is written into its manifest"
-        for secret, secret_value in values(secrets):
-            if holds(literal, secret_value):
+        for secret, secret_value in searchable_secrets(secrets):
+            if contains_secret(literal, secret_value):
                 yield f"the manifest of {pod.name} holds the secret {secret}"
 
 
-def work_with_present_settings() -> ComplaintMatcher[InUse]:
+def use_current_config_maps() -> ComplaintMatcher[RunningConfiguration]:
     """Match if all of the profile's ConfigMaps are in use, and every pod has their current values."""
 
-    def complaints(running: InUse) -> list[str]:
-        used = set(chain.from_iterable(pod.settings_used() for pod in running.instances))
+    def complaints(running: RunningConfiguration) -> list[str]:
+        used = set(chain.from_iterable(pod.config_maps_used() for pod in running.pods))
         problems = [f"no pod uses {name}" for name in running.profile.configuration.settings if name not in used]
-        for pod in running.instances:
-            for variable, value in pod.configured(running.settings).items():
+        for pod in running.pods:
+            for variable, value in pod.expected_environment(running.settings).items():
                 actual = pod.environment.get(variable)
                 if actual != value:
                     problems.append(f"{pod.name} runs with {variable}={actual}, but its ConfigMap has {value}")
@@ -170,14 +177,14 @@ def work_with_present_settings() -> ComplaintMatcher[InUse]:
     return without_complaints("every pod with the current values of its ConfigMaps", complaints)
 
 
-def tell_the_configured_version() -> ComplaintMatcher[InUse]:
+def report_configured_version() -> ComplaintMatcher[RunningConfiguration]:
     """Match if every pod of the application reports the version that was deployed."""
 
-    def complaints(running: InUse) -> list[str]:
-        if not (running.versions and running.versions.told):
+    def complaints(running: RunningConfiguration) -> list[str]:
+        if not (running.versions and running.versions.reported):
             return ["no pod of the application reports a version"]
-        deployed = running.versions.delivered
-        wrong = {name: version for name, version in running.versions.told.items() if version != deployed}
+        deployed = running.versions.deployed
+        wrong = {name: version for name, version in running.versions.reported.items() if version != deployed}
         return [f"{name} reports version {version} instead of {deployed}" for name, version in wrong.items()]
 
     return without_complaints("the configured version reported by every pod", complaints)

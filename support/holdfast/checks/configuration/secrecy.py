@@ -10,7 +10,7 @@ from holdfast.checks.web import logs, secrets_in_logs
 from holdfast.scenario.world import World
 
 
-def demand_secrecy(world: World, place: str) -> None:
+def assert_no_secret_exposed(world: World, place: str) -> None:
     """Raise Broken if a password or key can be read in `place`, which is "logs" or "settings"."""
     _CHECKS[place](world)
 
@@ -18,13 +18,13 @@ def demand_secrecy(world: World, place: str) -> None:
 def _assert_no_secret_in_logs(world: World) -> None:
     system = world.installation
     activity = world.things.latest(logs.LoggedActivity)
-    matcher = secrets_in_logs.keep_secrets(secrets_in_logs.all_secrets(system, activity.secrets))
+    matcher = secrets_in_logs.contain_no_secret(secrets_in_logs.all_secrets(system, activity.secrets))
     expect(activity.read_logs(system), matcher, "A password or key is in the logs")
 
 
 def _assert_no_secret_in_config_maps(world: World) -> None:
     stored = world.things.get(configuration.StoredConfiguration)
-    expect(stored, configuration.keeps_secrets_apart(), "A password can be read in a setting")
+    expect(stored, configuration.has_no_secret_in_config_maps(), "A password can be read in a setting")
 
 
 _CHECKS: Mapping[str, Callable[[World], None]] = {

@@ -11,32 +11,32 @@ from holdfast.checks.workloads import rollout
 from holdfast.scenario.world import World
 
 
-def demand_use(world: World, phrase: str) -> None:
+def assert_pods_use(world: World, phrase: str) -> None:
     """Raise Broken unless every pod uses what the step's phrase names, such as "the current passwords"."""
     _CHECKS[phrase](world)
 
 
-def _make_check(matcher: ComplaintMatcher[in_use.InUse], reason: str) -> Callable[[World], None]:
+def _make_check(matcher: ComplaintMatcher[in_use.RunningConfiguration], reason: str) -> Callable[[World], None]:
     """Return a check that applies the matcher to the pods' environments, and fails with `reason`."""
-    return lambda world: expect(world.things.get(in_use.InUse), matcher, reason)
+    return lambda world: expect(world.things.get(in_use.RunningConfiguration), matcher, reason)
 
 
 def _assert_new_version(world: World) -> None:
-    matcher = rollout.all_report(world.things.get(rollout.Release).version)
-    expect(rollout.versions(world), matcher, "Not every instance runs the new version")
+    matcher = rollout.all_report_version(world.things.get(rollout.Release).version)
+    expect(rollout.read_pod_versions(world), matcher, "Not every instance runs the new version")
 
 
 _CHECKS: Mapping[str, Callable[[World], None]] = {
     "the current passwords": _make_check(
-        in_use.take_secrets_from_where_they_are_kept(), "An instance does not use the current passwords"
+        in_use.use_current_secrets(), "An instance does not use the current passwords"
     ),
     "the current settings": _make_check(
-        in_use.work_with_present_settings(), "An instance does not use the current settings"
+        in_use.use_current_config_maps(), "An instance does not use the current settings"
     ),
     "the installed version": _make_check(
-        in_use.tell_the_configured_version(), "The running version is not the installed one"
+        in_use.report_configured_version(), "The running version is not the installed one"
     ),
     "the new version": _assert_new_version,
-    "the old version": rollout.demand_no_remains,
+    "the old version": rollout.assert_rolled_back,
 }
 USES = tuple(_CHECKS)

@@ -23,16 +23,16 @@ _COMPUTED = ("pods", "count/pods", "requests.cpu", "requests.memory", "limits.cp
 
 
 @dataclass(frozen=True, slots=True)
-class Demand:
+class WorkloadDemand:
     """One workload's largest number of pods, and the resources of each."""
 
     name: str
-    instances: int
-    each: Amounts
+    pods: int
+    per_pod: Amounts
 
 
 @dataclass(frozen=True, slots=True)
-class Line:
+class QuotaLine:
     """One resource of the ResourceQuota: the need and the hard limit."""
 
     name: str
@@ -40,25 +40,25 @@ class Line:
     hard: Decimal
 
     @property
-    def left(self) -> Decimal:
+    def percent_free(self) -> Decimal:
         """The unused share of the quota in percent. It is negative if the need exceeds the quota."""
         return (self.hard - self.need) * _PERCENT / self.hard if self.hard else Decimal(-_PERCENT)
 
     def __str__(self) -> str:
-        return f"{self.name}: {self.need.normalize():f} of {self.hard.normalize():f} needed, {self.left:.1f} % left"
+        return f"{self.name}: {self.need.normalize():f} of {self.hard.normalize():f} needed, {self.percent_free:.1f} % left"
 
 
 @dataclass(frozen=True, slots=True)
 class ResourceNeed:
     """The need for every resource of the ResourceQuota."""
 
-    lines: Sequence[Line]
+    lines: Sequence[QuotaLine]
 
     def __str__(self) -> str:
         return "; ".join(map(str, self.lines))
 
 
-def add_up(system: Installation) -> ResourceNeed:
+def compute_peak_need(system: Installation) -> ResourceNeed:
     """Sum up the peak resource needs of all workloads. Raise Unknown if one of the profile's does not exist."""
     quota, max_replicas = read_quota(system), _max_replicas(system)
     demands = []
@@ -74,22 +74,24 @@ def add_up(system: Installation) -> ResourceNeed:
     missing = {entry.name for entry in system.profile.entries.values()} - {demand.name for demand in demands}
     if missing:
         raise Unknown(f"the need of {', '.join(sorted(missing))} is not known: there is no such workload")
-    return ResourceNeed(lines_of(demands, quota))
+    return ResourceNeed(compare_with_quota(demands, quota))
 
 
-def lines_of(demands: Sequence[Demand], quota: ResourceQuota) -> list[Line]:
+def compare_with_quota(demands: Sequence[WorkloadDemand], quota: ResourceQuota) -> list[QuotaLine]:
     """Return the need and the hard limit for each resource of the quota.
 
     For a resource that does not follow from pod specs, such as storage, the need is its current usage.
     """
     need: Counter[str] = Counter()
     for demand in demands:
-        need["pods"] += demand.instances
-        for name, amount in demand.each.items():
-            need[name] += amount * demand.instances  # type: ignore[assignment]  # a Counter counts Decimals as well
+        need["pods"] += demand.pods
+        for name, amount in demand.per_pod.items():
+            need[name] += amount * demand.pods  # type: ignore[assignment]  # a Counter counts Decimals as well
     used = quota.used
     return [
-        Line(name, Decimal(need[_canonical_resource(name)]) if name in _COMPUTED else used.get(name, Decimal(0)), hard)
+        QuotaLine(
+            name, Decimal(need[_canonical_resource(name)]) if name in _COMPUTED else used.get(name, Decimal(0)), hard
+        )
         for name, hard in quota.hard.items()
     ]
 
@@ -111,11 +113,13 @@ def _max_replicas(system: Installation) -> Mapping[str, int]:
     return sizes
 
 
-def _deployment_demand(body: Json, max_replicas: Mapping[str, int], quota: ResourceQuota) -> Demand:
+def _deployment_demand(body: Json, max_replicas: Mapping[str, int], quota: ResourceQuota) -> WorkloadDemand:
     """Return what a Deployment needs at its maximum size in the middle of a rolling update."""
     name, spec = body["metadata"]["name"], body["spec"]
     size = max_replicas.get(name, int(spec.get("replicas", 1)))
-    return Demand(name, size + surge(spec.get("strategy", {}), size), each_of(spec["template"]["spec"], quota))
+    return WorkloadDemand(
+        name, size + surge(spec.get("strategy", {}), size), pod_resources(spec["template"]["spec"], quota)
+    )
 
 
 def surge(strategy: Json, size: int) -> int:
@@ -126,10 +130,12 @@ def surge(strategy: Json, size: int) -> int:
     return math.ceil(size * int(max_surge.removesuffix("%")) / _PERCENT) if max_surge.endswith("%") else int(max_surge)
 
 
-def _fixed_size_demand(body: Json, count_field: str, quota: ResourceQuota) -> Demand:
+def _fixed_size_demand(body: Json, count_field: str, quota: ResourceQuota) -> WorkloadDemand:
     """Return what a StatefulSet or Job needs. `count_field` is the field of its spec with the number of pods."""
     spec = body["spec"]
-    return Demand(body["metadata"]["name"], int(spec.get(count_field, 1)), each_of(spec["template"]["spec"], quota))
+    return WorkloadDemand(
+        body["metadata"]["name"], int(spec.get(count_field, 1)), pod_resources(spec["template"]["spec"], quota)
+    )
 
 
 def _one_job_per_cron_job(jobs: Sequence[Json]) -> Collection[Json]:
@@ -142,17 +148,17 @@ def _is_standalone_pod(body: Json) -> bool:
     return not is_finished(body) and not body["metadata"].get("ownerReferences")
 
 
-def _standalone_pod_demand(body: Json, quota: ResourceQuota) -> Demand:
-    return Demand(body["metadata"]["name"], 1, each_of(body["spec"], quota))
+def _standalone_pod_demand(body: Json, quota: ResourceQuota) -> WorkloadDemand:
+    return WorkloadDemand(body["metadata"]["name"], 1, pod_resources(body["spec"], quota))
 
 
-def each_of(spec: Json, quota: ResourceQuota) -> Amounts:
+def pod_resources(spec: Json, quota: ResourceQuota) -> Amounts:
     """Return a pod's effective requests and limits, with the LimitRange's defaults applied.
 
     Each is the sum over its containers, or the value of its largest init container if that is higher.
     """
     resources: dict[str, Decimal] = {}
-    defaults = {"requests": quota.sizes("defaultRequest"), "limits": quota.sizes("default")}
+    defaults = {"requests": quota.container_limits("defaultRequest"), "limits": quota.container_limits("default")}
     for kind in ("requests", "limits"):
         running = [_container_resources(container, kind, defaults) for container in spec.get("containers", [])]
         init = [_container_resources(container, kind, defaults) for container in spec.get("initContainers", [])]
@@ -171,14 +177,14 @@ def _container_resources(container: Json, kind: str, defaults: Mapping[str, Amou
     return {**defaults[kind], **implied, **explicit}
 
 
-def leaves(percent: Decimal) -> ComplaintMatcher[ResourceNeed]:
+def leaves_headroom(percent: Decimal) -> ComplaintMatcher[ResourceNeed]:
     """Match if at least `percent` of every quota resource is still free at peak need."""
 
     def complaints(need: ResourceNeed) -> list[str]:
         if not need.lines:
             return ["there is no ResourceQuota"]
-        problems = [str(line) for line in need.lines if line.left < percent]
-        pods = [line for line in need.lines if line.name in ("pods", "count/pods") and line.left < 0]
+        problems = [str(line) for line in need.lines if line.percent_free < percent]
+        pods = [line for line in need.lines if line.name in ("pods", "count/pods") and line.percent_free < 0]
         return [f"quota forbids further pods: {line}" for line in pods] + problems
 
     return without_complaints(f"at least {percent:g} % of every quota resource left", complaints)

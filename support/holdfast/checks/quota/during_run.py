@@ -11,25 +11,27 @@ from pathlib import Path
 from statistics import fmean
 
 from holdfast.base.errors import Refusal
-from holdfast.checks.quota.usage import pod_usage_of
+from holdfast.checks.quota.usage import parse_pod_metrics
 from holdfast.kube import ApiError, Cluster, NotFound
 from holdfast.profiles import Profile
-from holdfast.report.metrics import Use, Used
+from holdfast.report.metrics import RunUsage, WorkloadUsage
 
 _POLL_INTERVAL_S = 15.0  # the usual metrics resolution: faster polling repeats samples
 _JOIN_TIMEOUT_S = 5.0  # for a poll in progress when the run ends
 _TOTAL, _REST = "altogether", "everything else"
 
-Look = Mapping[str, tuple[float, float]]  # workload -> CPU cores and bytes of memory at one moment
+UsageSample = Mapping[str, tuple[float, float]]  # workload -> CPU cores and bytes of memory at one moment
 
 
 @contextmanager
-def use_measured(run_dir: Path, connect: Callable[[], Cluster], profiles: Mapping[str, Profile]) -> Iterator[None]:
+def record_resource_usage(
+    run_dir: Path, connect: Callable[[], Cluster], profiles: Mapping[str, Profile]
+) -> Iterator[None]:
     """Sample CPU and memory usage while the block runs, and write a summary to the run's folder.
 
     If there are no metrics, write the reason instead of raising.
     """
-    samples: list[Look] = []
+    samples: list[UsageSample] = []
     no_metrics_reason = "the metrics API returned no data for any pod"
     stopped = threading.Event()
 
@@ -54,16 +56,16 @@ def use_measured(run_dir: Path, connect: Callable[[], Cluster], profiles: Mappin
     finally:
         stopped.set()
         watcher.join(_JOIN_TIMEOUT_S)
-        summary = Used(_added_up(samples), len(samples)) if samples else Used(missing=no_metrics_reason)
+        summary = RunUsage(_summarize_usage(samples), len(samples)) if samples else RunUsage(missing=no_metrics_reason)
         summary.write(run_dir)
 
 
-def _sample_usage(cluster: Cluster, profiles: Mapping[str, Profile]) -> Look:
+def _sample_usage(cluster: Cluster, profiles: Mapping[str, Profile]) -> UsageSample:
     """Return the current (cores, bytes) of each workload, and the total of the profiles' namespaces."""
     containers: dict[str, list[tuple[Decimal, Decimal]]] = {}
     for profile in profiles.values():
         for body in cluster.list("podmetrics", profile.cluster.namespace):
-            pod_usage = pod_usage_of(body, cluster.now())
+            pod_usage = parse_pod_metrics(body, cluster.now())
             workload = _workload_of(pod_usage.pod, profile)
             for name in (f"{profile.title}: {workload}" if len(profiles) > 1 else workload, _TOTAL):
                 containers.setdefault(name, []).extend(pod_usage.containers.values())
@@ -77,10 +79,10 @@ def _workload_of(pod: str, profile: Profile) -> str:
     return matches[max(matches, key=len)] if matches else _REST
 
 
-def _added_up(samples: Sequence[Look]) -> list[Use]:
+def _summarize_usage(samples: Sequence[UsageSample]) -> list[WorkloadUsage]:
     """Return each workload's mean and peak usage. A workload that is missing from a sample counts as zero there."""
     summaries = []
     for workload in sorted(set(chain.from_iterable(samples)), key=lambda name: (name == _TOTAL, name)):
         cores, memory = zip(*(sample.get(workload, (0.0, 0.0)) for sample in samples), strict=True)
-        summaries.append(Use(workload, fmean(cores), max(cores), fmean(memory), max(memory)))
+        summaries.append(WorkloadUsage(workload, fmean(cores), max(cores), fmean(memory), max(memory)))
     return summaries

@@ -12,16 +12,16 @@ from typing import ClassVar
 
 from holdfast.base.errors import Unknown
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
-from holdfast.base.waiting import is_own_trouble
+from holdfast.base.waiting import is_cluster_connection_error
 from holdfast.kube import ApiError, Json
-from holdfast.kube.admission import denial, not_admitted
+from holdfast.kube.admission import denial_message, not_admitted
 from holdfast.kube.quantities import amount, amounts
 from holdfast.observer.install import RESTRICTED
 from holdfast.observer.own_pods import PROBES, outside_mesh
 from holdfast.profiles import Profile
 from holdfast.profiles.model import ContainerSizes
-from holdfast.profiles.observer import Source
-from holdfast.scenario.inspections.refusals import TOO_MUCH, Forbidden, RejectionReason
+from holdfast.profiles.observer import ObserverSection
+from holdfast.scenario.inspections.refusals import QUOTA_EXCEEDED, Forbidden, RejectionReason
 from holdfast.scenario.inspections.results import Inspection
 from holdfast.scenario.platform.installation import Installation
 from holdfast.scenario.world import World
@@ -66,7 +66,7 @@ class ResourceQuota(Inspection):
             usage.update(_status_amounts(quota, "used"))
         return usage
 
-    def sizes(self, name: str) -> dict[str, Decimal]:
+    def container_limits(self, name: str) -> dict[str, Decimal]:
         """Return the LimitRanges' "max", "default" or "defaultRequest" for containers, by resource."""
         values: dict[str, Decimal] = {}
         for item in self._container_items():
@@ -95,7 +95,7 @@ class ResourceQuota(Inspection):
                     problems.append(f"the {name} of a container has {resource} {both} in different LimitRanges")
         return problems
 
-    def further_rules(self) -> list[str]:
+    def unexpected_rules(self) -> list[str]:
         """Describe the LimitRange entries and scoped quotas that the profile does not list."""
         items = self._limit_range_items()
         expected_fields = {"type", "max", "default", "defaultRequest"}
@@ -115,12 +115,12 @@ class ResourceQuota(Inspection):
         names = " and ".join(quota["metadata"]["name"] for quota in self._unscoped)
         if problems:
             problems.append(f"the quota is set by the ResourceQuota {names}")
-        expected = agreed_sizes(self.profile)
+        expected = expected_container_sizes(self.profile)
         rows = {"max": expected.max, "default": expected.default, "defaultRequest": expected.default_request}
         for name, values in rows.items():
-            problems += _differences(f"the {name} of a container", self.sizes(name), amounts(values))
+            problems += _differences(f"the {name} of a container", self.container_limits(name), amounts(values))
         problems += self.contradictions()
-        problems += [f"{rule} is not in the profile" for rule in self.further_rules()]
+        problems += [f"{rule} is not in the profile" for rule in self.unexpected_rules()]
         for quota in self.quotas:
             if _status_amounts(quota, "hard") != amounts(quota["spec"].get("hard")):
                 problems.append(f"{quota['metadata']['name']} is not in force: its status differs from its spec")
@@ -155,14 +155,14 @@ def _format_amount(value: Decimal | None) -> str:
     return "nothing" if value is None else f"{value.normalize():f}"
 
 
-def agreed_sizes(profile: Profile) -> ContainerSizes:
+def expected_container_sizes(profile: Profile) -> ContainerSizes:
     """Return the container requests and limits that the profile expects. Raise Unknown if it has none."""
     if profile.container_sizes is None:
         raise Unknown("the profile has no container sizes (key `sizes`)")
     return profile.container_sizes
 
 
-def forbids_pods(quota: ResourceQuota, more: int) -> list[str]:
+def pod_quota_shortfalls(quota: ResourceQuota, more: int) -> list[str]:
     """Return a message for each pod count quota that has no room for `more` pods. CPU and memory are not checked."""
     lines = [
         (quota.hard[resource], quota.used.get(resource, Decimal(0))) for resource in _PODS if resource in quota.hard
@@ -196,7 +196,7 @@ class AdmissionAttempt(Forbidden):
     def complaints(self, reason: RejectionReason) -> Sequence[str]:
         """Return a message unless the pod was rejected with an error that names the limit that it exceeds."""
         rule = _POD_REQUESTS[self.demand].rule
-        if self.created or reason is not TOO_MUCH or not rule:
+        if self.created or reason is not QUOTA_EXCEEDED or not rule:
             outcome = "admitted" if self.created else "refused"
             return [f"a program that {self.demand} was {outcome}: {self.refusal}"]
         named = rule.lower() in self.refusal.lower()
@@ -205,7 +205,7 @@ class AdmissionAttempt(Forbidden):
 
 def _container_maximum(system: Installation, resource: str) -> Decimal:
     """Return the most "cpu" or "memory" that the profile allows for one container."""
-    return amount(agreed_sizes(system.profile).max[resource])
+    return amount(expected_container_sizes(system.profile).max[resource])
 
 
 def _above_limit_range(resource: str) -> Callable[[Installation], list[Json]]:
@@ -222,7 +222,7 @@ def _above_limit_range(resource: str) -> Callable[[Installation], list[Json]]:
 
 def _above_quota(system: Installation) -> list[Json]:
     """Return the `resources` of enough maximum-size containers to exceed the namespace's memory quota."""
-    largest = agreed_sizes(system.profile).max
+    largest = expected_container_sizes(system.profile).max
     number = math.floor(amount(system.profile.quota["limits.memory"]) / _container_maximum(system, "memory")) + 1
     return [{"limits": largest, "requests": largest}] * number
 
@@ -247,12 +247,12 @@ _POD_REQUESTS: Mapping[str, _PodRequest] = {
 }
 
 
-def demands() -> dict[str, str]:
+def pod_request_phrases() -> dict[str, str]:
     """Return the phrases with which a step can describe a test pod's resources, each mapped to itself."""
     return {name: name for name in _POD_REQUESTS}
 
 
-def start_newcomer(world: World, demand: str) -> AdmissionAttempt:
+def try_to_create_pod(world: World, demand: str) -> AdmissionAttempt:
     """Try to create a pod with the resources that the phrase `demand` describes.
 
     The pod is never scheduled, and is deleted after the scenario. Raise Unknown if RBAC forbids creating pods, because
@@ -262,7 +262,9 @@ def start_newcomer(world: World, demand: str) -> AdmissionAttempt:
     if not system.cluster.allowed("create", "pods", system.namespace):
         raise Unknown("RBAC forbids creating pods here, so the ResourceQuota cannot be tested")
     name = f"newcomer-{secrets.token_hex(4)}"
-    body = _pod(name, world.suite.run, _POD_REQUESTS[demand].sizes(system), _any_image(system), system.profile.observer)
+    body = _unschedulable_pod(
+        name, world.suite.run, _POD_REQUESTS[demand].sizes(system), _any_image(system), system.profile.observer
+    )
     world.clean_ups.add(
         f"delete the quota test pod {name}", lambda: system.cluster.delete("pods", name, system.namespace, grace=0)
     )
@@ -270,9 +272,9 @@ def start_newcomer(world: World, demand: str) -> AdmissionAttempt:
     try:
         created = system.cluster.create("pods", body, system.namespace)
     except ApiError as error:
-        if is_own_trouble(error):
+        if is_cluster_connection_error(error):
             raise Unknown(f"the ResourceQuota could not be tested: {error}") from error
-        if policy_denial := denial(error, sizes=False):  # that says nothing about the quota
+        if policy_denial := denial_message(error, sizes=False):  # that says nothing about the quota
             raise not_admitted("a pod that tries the quota", policy_denial) from error
         refusal = error.message
     left = system.cluster.list("pods", system.namespace, f"{_NEWCOMER}={name}")
@@ -281,11 +283,11 @@ def start_newcomer(world: World, demand: str) -> AdmissionAttempt:
 
 def _any_image(system: Installation) -> str:
     """Return an image that the system already uses, for a test pod that never runs."""
-    pods = system.parts.bodies(next(iter(system.profile.entries)))  # whichever: any image will do
+    pods = system.parts.pod_objects(next(iter(system.profile.entries)))  # whichever: any image will do
     return str(pods[0]["spec"]["containers"][0]["image"]) if pods else "none"  # never pulled: it is never run
 
 
-def _pod(name: str, run: str, sizes: Sequence[Json], image: str, source: Source) -> Json:
+def _unschedulable_pod(name: str, run: str, sizes: Sequence[Json], image: str, source: ObserverSection) -> Json:
     """Return the manifest of a pod that no node accepts, with one container for each entry of `sizes`."""
     containers = [
         {
@@ -305,7 +307,7 @@ def _pod(name: str, run: str, sizes: Sequence[Json], image: str, source: Source)
             "nodeSelector": _UNSCHEDULABLE_SELECTOR,
             "automountServiceAccountToken": False,
             "terminationGracePeriodSeconds": 0,
-            "securityContext": source.security(),
+            "securityContext": source.security_context(),
             "containers": containers,
         },
     }
@@ -318,13 +320,16 @@ def has_left_nothing() -> ComplaintMatcher[AdmissionAttempt]:
     )
 
 
-def has_the_agreed_sizes(profile: Profile) -> ComplaintMatcher[AdmissionAttempt]:
+def has_default_resources(profile: Profile) -> ComplaintMatcher[AdmissionAttempt]:
     """Match if a pod without resources was admitted, and got the profile's default requests and limits."""
 
     def complaints(attempt: AdmissionAttempt) -> list[str]:
         if attempt.created is None:
             return [f"the pod was refused: {attempt.refusal}"]
-        actual, expected = attempt.created["spec"]["containers"][0].get("resources", {}), agreed_sizes(profile)
+        actual, expected = (
+            attempt.created["spec"]["containers"][0].get("resources", {}),
+            expected_container_sizes(profile),
+        )
         problems = _differences("its limit", amounts(actual.get("limits")), amounts(expected.default))
         return problems + _differences(
             "its request", amounts(actual.get("requests")), amounts(expected.default_request)

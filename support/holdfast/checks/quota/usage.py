@@ -32,14 +32,14 @@ class Usage:
     """The pod metrics, and the pods that are running."""
 
     running: Mapping[str, frozenset[str]]  # pods and their containers
-    figures: Sequence[PodUsage]
-    announced: str  # why the APIService is not Available; empty when it is
+    pod_metrics: Sequence[PodUsage]
+    api_service_error: str  # why the APIService is not Available; empty when it is
     error: str = ""  # why there are none
 
     def __str__(self) -> str:
-        ages = [pod_usage.age for pod_usage in self.figures]
+        ages = [pod_usage.age for pod_usage in self.pod_metrics]
         oldest = max(ages, default=0)
-        return f"metrics for {len(self.figures)} of {len(self.running)} pods, oldest {oldest:.0f} s, {self.error}"
+        return f"metrics for {len(self.pod_metrics)} of {len(self.running)} pods, oldest {oldest:.0f} s, {self.error}"
 
 
 def read(system: Installation) -> Usage:
@@ -50,7 +50,7 @@ def read(system: Installation) -> Usage:
     service_error, metrics, error = _api_service_error(system), [], ""
     try:
         now = system.cluster.now()
-        metrics = [pod_usage_of(body, now) for body in system.cluster.list("podmetrics", system.namespace)]
+        metrics = [parse_pod_metrics(body, now) for body in system.cluster.list("podmetrics", system.namespace)]
     except ApiError as failed:
         error = f"{failed}"
     pods = system.cluster.list("pods", system.namespace)
@@ -84,7 +84,7 @@ def _container_names(pod: Json) -> frozenset[str]:
     return frozenset(container["name"] for container in pod["spec"]["containers"])
 
 
-def pod_usage_of(body: Json, now: datetime) -> PodUsage:
+def parse_pod_metrics(body: Json, now: datetime) -> PodUsage:
     """Parse one PodMetrics object."""
     age = (now - datetime.fromisoformat(body["timestamp"])).total_seconds()
     containers = {}
@@ -94,17 +94,17 @@ def pod_usage_of(body: Json, now: datetime) -> PodUsage:
     return PodUsage(body["metadata"]["name"], age, containers)
 
 
-def is_known(seconds: float) -> ComplaintMatcher[Usage]:
+def is_fresh_and_complete(seconds: float) -> ComplaintMatcher[Usage]:
     """Match if exactly the running pods have metrics, all above zero and at most `seconds` old."""
 
     def complaints(usage: Usage) -> list[str]:
-        if usage.announced or usage.error:
-            return [f"autoscaler has no metrics: metrics API not available ({usage.announced or usage.error})"]
+        if usage.api_service_error or usage.error:
+            return [f"autoscaler has no metrics: metrics API not available ({usage.api_service_error or usage.error})"]
         problems = [] if usage.running else ["no pod is running"]
-        known = {pod_usage.pod for pod_usage in usage.figures}
+        known = {pod_usage.pod for pod_usage in usage.pod_metrics}
         problems += [f"there are no metrics of {name}" for name in sorted(set(usage.running) - known)]
         problems += [f"{name} has metrics and does not run" for name in sorted(known - set(usage.running))]
-        for pod_usage in usage.figures:
+        for pod_usage in usage.pod_metrics:
             if pod_usage.age > seconds or pod_usage.age < -_SKEW_S:
                 problems.append(f"the metrics of {pod_usage.pod} are {pod_usage.age:.0f} s old")
             mismatched = usage.running.get(pod_usage.pod, frozenset()) ^ set(pod_usage.containers)

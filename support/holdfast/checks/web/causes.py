@@ -10,14 +10,14 @@ from holdfast.base.english import the
 from holdfast.base.explanation import complaint_text
 from holdfast.base.waiting import SYSTEM_CLOCK
 from holdfast.checks.workloads.replacement import Deletion
-from holdfast.checks.workloads.rollout import look_at, released_parts
+from holdfast.checks.workloads.rollout import read_rollout, released_workloads
 from holdfast.findings import rules
 from holdfast.kube import ApiError, Json
-from holdfast.kube.clock import refined
-from holdfast.kube.meshes import own_containers
+from holdfast.kube.clock import precise_timestamp
+from holdfast.kube.meshes import containers_without_sidecars
 from holdfast.kube.workloads import last_timestamp
 from holdfast.scenario.incident import Incident
-from holdfast.scenario.judging.blame import blamed
+from holdfast.scenario.judging.blame import record_causes
 from holdfast.scenario.platform.installation import Installation
 from holdfast.scenario.world import World
 
@@ -41,7 +41,7 @@ def causes_of_errors(world: World, errors: Collection[str], failed_at: Sequence[
     for cause in _inspect_for_causes(world, errors, failed_at):
         if not any(complaint_text(cause) in complaint_text(earlier) for earlier in known):
             causes.append(cause)
-    return blamed(world, causes)
+    return record_causes(world, causes)
 
 
 def _inspect_for_causes(world: World, errors: Collection[str], failed_at: Sequence[float]) -> list[str]:
@@ -49,8 +49,10 @@ def _inspect_for_causes(world: World, errors: Collection[str], failed_at: Sequen
     system = world.installation
     if errors:
         rollout_gaps: list[str] = []
-        for workload in released_parts(world):
-            rollout_gaps.extend(rules.ROLLOUT_GAP.found(text).of(workload) for text in look_at(system, workload).gap)
+        for workload in released_workloads(world):
+            rollout_gaps.extend(
+                rules.ROLLOUT_GAP.found(text).of(workload) for text in read_rollout(system, workload).strategy_problems
+            )
         if rollout_gaps:
             return rollout_gaps
     if not any(map(_BACKEND_GONE.search, errors)):
@@ -65,7 +67,7 @@ def _inspect_for_causes(world: World, errors: Collection[str], failed_at: Sequen
 def _was_graceful_shutdown(world: World) -> bool:
     """Return whether the pods were given their grace period. A preStop hook cannot help a pod that is killed."""
     deletion = world.things.find(Deletion)
-    return deletion is None or deletion.gently
+    return deletion is None or deletion.graceful
 
 
 def _pod_level_causes(system: Installation, failed_at: Sequence[float]) -> list[str]:
@@ -88,7 +90,7 @@ def _correlate_with_terminations(system: Installation, failed_at: Sequence[float
         events = system.cluster.list("events", system.namespace, fields="reason=Killing")
     except ApiError:
         return []
-    clock_offset = refined(system.cluster.now()) - SYSTEM_CLOCK.now()
+    clock_offset = precise_timestamp(system.cluster.now()) - SYSTEM_CLOCK.now()
     causes = []
     for workload in system.profile.site.workloads:
         stop_times = []
@@ -106,7 +108,7 @@ def _correlate_with_terminations(system: Installation, failed_at: Sequence[float
                 f"requests were cut off while a pod terminated: {coinciding} of {len(failed_at)} "
                 f"within {_AFTER_KILLING_S:g} s after a pod of {the(workload)} was told to stop"
             )
-            causes.extend(_early_exit(system, workload))
+            causes.extend(_early_exit_findings(system, workload))
     return causes
 
 
@@ -120,10 +122,12 @@ def _workload_of_pod(system: Installation, pod: str) -> str:
     return matches[max(matches, key=len)] if matches else ""
 
 
-def _early_exit(system: Installation, workload: str) -> list[str]:
+def _early_exit_findings(system: Installation, workload: str) -> list[str]:
     """Return a finding if the workload's pods can exit before every proxy has dropped their endpoints."""
     pod, name = _pod_spec(system, workload), system.profile.entry(workload).container
-    main = [container for container in pod["containers"] if container["name"] == name] or own_containers(pod)[:1]
+    main = [container for container in pod["containers"] if container["name"] == name] or containers_without_sidecars(
+        pod
+    )[:1]
     setting = rules.early_exit({**pod, "containers": main})  # a sidecar's hook delays only the sidecar
     return [rules.NO_PRE_STOP.found(f"{the(workload)} has {setting}").of(workload)] if setting else []
 
@@ -136,7 +140,7 @@ def _services_with_unready_endpoints(system: Installation) -> list[str]:
     in_front: set[str] = set()
     for site in system.profile.web.values():
         for workload in site.workloads:
-            in_front.update(system.addresses.in_front_of(workload))
+            in_front.update(system.service_reader.services_of(workload))
     specs = {body["metadata"]["name"]: body["spec"] for body in system.cluster.list("services", system.namespace)}
     publishing = {name for name, spec in specs.items() if spec.get(_UNREADY)}
     return sorted(name for name in in_front & publishing if specs[name].get("clusterIP") != "None")

@@ -17,13 +17,13 @@ from cryptography import x509
 from holdfast.base.errors import Unknown
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.checks.web.generic_system import GenericSystem
-from holdfast.checks.web.ingress import ingresses_of, unserved_ingresses
-from holdfast.checks.web.observer_blocked import refuse_if_blocked
+from holdfast.checks.web.ingress import ingresses_of, ingresses_without_controller
+from holdfast.checks.web.observer_blocked import require_observer_not_blocked
 from holdfast.clients.http import HttpResponse
 from holdfast.kube import ApiError
 from holdfast.kube.lookups import stored_text
 from holdfast.report.attach import attach_table
-from holdfast.scenario.platform.authority import names_of, private_ca
+from holdfast.scenario.platform.authority import private_ca, website_host_names
 from holdfast.scenario.platform.installation import Installation
 
 _PEM = re.compile(r"-----BEGIN CERTIFICATE-----[\w\s+/=]+-----END CERTIFICATE-----", re.ASCII)
@@ -36,21 +36,21 @@ _NAMES_SHOWN = 3  # of a certificate's subjectAltNames
 
 
 @dataclass(frozen=True, slots=True)
-class Shown:
+class Handshake:
     """The certificate chain that one TLS handshake returned, and whether it is trusted."""
 
-    entrance: str
+    address: str
     chain: Sequence[x509.Certificate] = ()  # leaf first
-    distrust: str = ""  # why a browser would refuse it; empty: it would not
+    verify_error: str = ""  # why a browser would refuse it; empty: it would not
 
     def complaints(self, now: datetime, days: int) -> list[str]:
         """Return the reasons why the certificate is not trusted now, or will not be in `days` days."""
         problems: list[str] = []
         for depth, certificate in enumerate(self.chain):
             problems.extend(_validity_problems(certificate, depth, now, days))
-        if self.distrust:
+        if self.verify_error:
             problems.append(
-                f"{self.distrust} ({_describe_certificate(self.chain[0])})" if self.chain else self.distrust
+                f"{self.verify_error} ({_describe_certificate(self.chain[0])})" if self.chain else self.verify_error
             )
         return problems
 
@@ -59,7 +59,7 @@ class Shown:
 class Certificates:
     """The results of all handshakes with a website."""
 
-    shown: Sequence[Shown]
+    handshakes: Sequence[Handshake]
     now: datetime
     causes: Callable[[], Sequence[str]] = list  # asked only when something is wrong
     unreached: Sequence[str] = ()  # addresses that could not be connected to, each with its error
@@ -73,10 +73,10 @@ def are_trusted(days: int = 0) -> ComplaintMatcher[Certificates]:
 
     def complaints(results: Certificates) -> list[str]:
         addresses_by_problem: dict[str, list[str]] = {}
-        for handshake in results.shown:
+        for handshake in results.handshakes:
             for text in handshake.complaints(results.now, days):
-                addresses_by_problem.setdefault(text, []).append(handshake.entrance)
-        if not addresses_by_problem and (results.unreached or not results.shown):
+                addresses_by_problem.setdefault(text, []).append(handshake.address)
+        if not addresses_by_problem and (results.unreached or not results.handshakes):
             raise Unknown(f"no certificate was seen: {'; '.join([*results.unreached, *results.causes()])}")
         problems = [
             f"through {', '.join(dict.fromkeys(names))}: {text}" for text, names in addresses_by_problem.items()
@@ -87,7 +87,7 @@ def are_trusted(days: int = 0) -> ComplaintMatcher[Certificates]:
     return without_complaints(f"a certificate that browsers trust{period}, at every ingress address", complaints)
 
 
-def look(system: Installation) -> Certificates:
+def read_certificates(system: Installation) -> Certificates:
     """Make TLS handshakes at every ingress address, verified against Mozilla's CAs and the profile's.
 
     Raise Unknown if the website has no https address, its CA cannot be read, or the observer is blocked.
@@ -97,20 +97,20 @@ def look(system: Installation) -> Certificates:
         raise Unknown(f"{site.url} is not an https address of a website, so it has no certificate")
     authorities = "\n".join([*_PEM.findall(certifi.contents()), *private_ca(system)])
     results: list[tuple[str, Mapping[str, Any]]] = []
-    for name, client in system.ways.items():
+    for name, client in system.clients_by_address.items():
         results.extend((name, result) for result in _run_handshakes(system, client.base, authorities))
     failed = [
         (name, result) for name, result in results if result.get("connected") is False and "distrust" not in result
     ]
     if len(failed) == len(results):
         pages = [HttpResponse("GET", "/", 0, error=result["error"], failure=result["failure"]) for _, result in failed]
-        refuse_if_blocked(system, pages)
+        require_observer_not_blocked(system, pages)
     handshakes = [_parse_handshake(system, name, result) for name, result in results if (name, result) not in failed]
     rows = []
     for handshake in handshakes:
         for certificate in handshake.chain:
             rows.append(
-                (handshake.entrance, _describe_certificate(certificate), f"{certificate.not_valid_after_utc:%Y-%m-%d}")
+                (handshake.address, _describe_certificate(certificate), f"{certificate.not_valid_after_utc:%Y-%m-%d}")
             )
     attach_table("Certificates", ["ingress address", "certificate", "valid until"], rows)
     unreached = [f"through {name}: not connected: {result['error']}" for name, result in failed]
@@ -124,7 +124,7 @@ def _run_handshakes(system: Installation, base: str, authorities: str) -> list[M
     """
     url = urlsplit(base)
     common = {"kind": "certificates", "host": url.hostname, "port": url.port or _HTTPS, "times": _HANDSHAKES}
-    for name in names_of(system):
+    for name in website_host_names(system):
         request = {**common, "name": name, "authorities": authorities}
         results: list[Mapping[str, Any]] = system.observer.ask_several([request], 1, _HANDSHAKE_S)[0]["seen"]
         if not any(result.get("code") == _HOSTNAME_MISMATCH for result in results):
@@ -132,7 +132,7 @@ def _run_handshakes(system: Installation, base: str, authorities: str) -> list[M
     return results
 
 
-def _parse_handshake(system: Installation, address: str, result: Mapping[str, Any]) -> Shown:
+def _parse_handshake(system: Installation, address: str, result: Mapping[str, Any]) -> Handshake:
     """Parse the observer's result for one handshake, and add a hint if the certificate's issuer is unknown."""
     chain = [x509.load_pem_x509_certificate(pem.encode()) for pem in result.get("chain", ())]
     error = result.get("distrust") or ""
@@ -143,17 +143,17 @@ def _parse_handshake(system: Installation, address: str, result: Mapping[str, An
             error += ": an intermediate is not sent, or the profile's `authority` has not signed it"
         else:
             error += ": an intermediate is not sent, or the profile must name its private `authority`"
-    return Shown(address, chain, error)
+    return Handshake(address, chain, error)
 
 
-def _ingress_tls_problems(system: Installation, handshakes: Sequence[Shown]) -> list[str]:
+def _ingress_tls_problems(system: Installation, handshakes: Sequence[Handshake]) -> list[str]:
     """Return the problems with the website's Ingresses and their TLS Secrets.
 
     A controller that cannot use a Secret silently serves its default certificate.
     """
     site, problems = system.profile.site, []
     with contextlib.suppress(ApiError):
-        problems += unserved_ingresses(system, site)
+        problems += ingresses_without_controller(system, site)
         for ingress in ingresses_of(system, site):
             for entry in ingress["spec"].get("tls") or []:
                 name, hosts = entry.get("secretName"), entry.get("hosts") or ["*"]
@@ -163,7 +163,7 @@ def _ingress_tls_problems(system: Installation, handshakes: Sequence[Shown]) -> 
     return problems
 
 
-def _tls_secret_problems(system: Installation, name: str, handshakes: Sequence[Shown]) -> list[str]:
+def _tls_secret_problems(system: Installation, name: str, handshakes: Sequence[Handshake]) -> list[str]:
     """Return messages if the named TLS Secret has no certificate, or if no handshake presented its certificate."""
     try:
         pem = stored_text(system.cluster, "secrets", f"{name}/tls.crt", system.namespace)

@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import ClassVar
 
 from holdfast.checks.web import visitors
-from holdfast.checks.web.pages import open_page, wrong_with
+from holdfast.checks.web.pages import open_page, page_problem
 from holdfast.checks.web.site import SiteInstallation
 from holdfast.scenario.traffic import Traffic
 
@@ -22,15 +22,15 @@ class GenericSystem(SiteInstallation):
 
     def customers(self, doing: str) -> Traffic:
         """Start the kind of traffic that a step's phrase names, such as "looking at pages"."""
-        if doing not in visitors.DOING:
+        if doing not in visitors.TRAFFIC_KINDS:
             return super().customers(doing)
-        return visitors.come(self, doing)
+        return visitors.start_website_traffic(self, doing)
 
-    def unserved(self) -> list[str]:
+    def client_errors(self) -> list[str]:
         """Request the profile's page, and return a message if that fails. Only applies if the profile
         promises `web`.
         """
         if not (self.profile.web and "web" in self.profile.promises):
             return []
-        problem = wrong_with(open_page(self.website, self.profile.site), self.profile.site)
+        problem = page_problem(open_page(self.website, self.profile.site), self.profile.site)
         return [f"the website does not serve: {problem}"] if problem else []

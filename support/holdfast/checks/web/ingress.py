@@ -7,9 +7,9 @@ from fnmatch import fnmatchcase
 
 from holdfast.clients.http import HttpResponse
 from holdfast.kube import Json
-from holdfast.kube.ingresses import class_of, without_controller
+from holdfast.kube.ingresses import class_of, why_no_controller
 from holdfast.kube.lookups import try_list
-from holdfast.kube.routes import of_host, routes_in, serving
+from holdfast.kube.routes import routes_for_host, routes_for_request, routes_in
 from holdfast.profiles.website import Web
 from holdfast.scenario.platform.installation import Installation
 
@@ -28,7 +28,7 @@ def ingresses_of(system: Installation, site: Web) -> list[Json]:
     return matching
 
 
-def unserved_ingresses(system: Installation, site: Web, *, guessing: bool = False) -> list[str]:
+def ingresses_without_controller(system: Installation, site: Web, *, guessing: bool = False) -> list[str]:
     """Return a message for each of the site's Ingresses that no ingress controller serves.
 
     With `guessing`, include the uncertain cases: an Ingress has no class, or the IngressClasses cannot be listed.
@@ -38,24 +38,27 @@ def unserved_ingresses(system: Installation, site: Web, *, guessing: bool = Fals
     if not ingresses or (classes is None and not guessing):
         return []
     pods = try_list(system.cluster, "pods", site.entrance) or []
-    return [problem for ingress in ingresses if (problem := without_controller(ingress, classes, pods))]
+    return [problem for ingress in ingresses if (problem := why_no_controller(ingress, classes, pods))]
 
 
-def unserved_host(system: Installation, pages: Iterable[HttpResponse]) -> list[str]:
+def explain_unknown_host(system: Installation, pages: Iterable[HttpResponse]) -> list[str]:
     """If a request got a 404 or no response, return a message for each Ingress that may have no controller."""
     unknown = any(page.status in (0, 404) for page in pages)
-    return unserved_ingresses(system, system.profile.site, guessing=True) if unknown else []
+    return ingresses_without_controller(system, system.profile.site, guessing=True) if unknown else []
 
 
-def unasked_paths(system: Installation, site: Web) -> dict[str, str]:
+def paths_of_other_backends(system: Installation, site: Web) -> dict[str, str]:
     """Map each of the site's workloads that its main page does not reach to a path that is routed to that workload."""
     if site.service or len(site.workloads) < 2:
         return {}
     routes = routes_in({kind: try_list(system.cluster, kind, system.namespace) or [] for kind in _ROUTE_KINDS})
-    page_services, path_by_workload = {route.service for route in serving(routes, site.hostname, site.page)}, {}
+    page_services, path_by_workload = (
+        {route.service for route in routes_for_request(routes, site.hostname, site.page)},
+        {},
+    )
     for workload in site.workloads:
-        services = set(system.addresses.in_front_of(workload))
-        paths = [route.path for route in of_host(routes, site.hostname) if route.service in services]
+        services = set(system.service_reader.services_of(workload))
+        paths = [route.path for route in routes_for_host(routes, site.hostname) if route.service in services]
         if paths and page_services.isdisjoint(services):
             path_by_workload[workload] = paths[0]
     return path_by_workload

@@ -10,12 +10,12 @@ from typing import ClassVar
 from holdfast.base.english import the
 from holdfast.base.errors import Unknown
 from holdfast.checks.web.generic_system import GenericSystem
-from holdfast.checks.web.ingress import unserved_host
-from holdfast.checks.web.observer_blocked import refuse_if_blocked
-from holdfast.checks.web.pages import open_page, wrong_with
+from holdfast.checks.web.ingress import explain_unknown_host
+from holdfast.checks.web.observer_blocked import require_observer_not_blocked
+from holdfast.checks.web.pages import open_page, page_problem
 from holdfast.clients.http import HttpResponse, HttpRoute
 from holdfast.kube import Json
-from holdfast.kube.policies import isolating
+from holdfast.kube.policies import isolating_policies
 from holdfast.profiles.website import Web
 from holdfast.scenario.inspections.results import TimedResponses
 from holdfast.scenario.platform.installation import Installation
@@ -28,7 +28,7 @@ _MAX_REQUESTS = 100  # it is a quick check
 
 
 @dataclass(frozen=True, slots=True)
-class Visits(TimedResponses):
+class PageResponses(TimedResponses):
     """Responses to requests for the site's page at its public URL."""
 
     late_headline: ClassVar[str] = "A customer did not get the page of the website"
@@ -40,14 +40,14 @@ class Visits(TimedResponses):
         """Return messages, causes first, if an address served the wrong page or took more than `limit` seconds."""
         problems = [] if self.pages else ["no request was sent"]
         for address, page in self.pages.items():
-            if problem := wrong_with(page, self.site):
+            if problem := page_problem(page, self.site):
                 problems.append(f"through {address}: {problem}")
             elif page.seconds > limit:
                 problems.append(f"through {address}: {page.path} took {page.seconds:.2f} s")
         return [*self.causes(), *problems] if problems else []
 
 
-def visit(system: Installation) -> Visits:
+def request_at_every_address(system: Installation) -> PageResponses:
     """Request the page at each ingress address often enough to hit every pod with high probability.
 
     Raise Unknown if the observer is blocked, or if the system is not described by its profile alone.
@@ -56,12 +56,13 @@ def visit(system: Installation) -> Visits:
         raise Unknown(f"{system.profile.title} has its own binding, which cannot request its page per address")
     site = system.profile.site
     pod_counts = [
-        len({endpoint.ip for endpoint in system.addresses.arrivals(service)}) for service in _website_services(system)
+        len({endpoint.ip for endpoint in system.service_reader.endpoints_of(service)})
+        for service in _website_services(system)
     ]
     times = min(_MAX_REQUESTS, _REQUESTS_PER_POD * max([1, *pod_counts]))
-    pages = {name: _worst_response(client, site, times) for name, client in system.ways.items()}
-    refuse_if_blocked(system, pages.values())
-    return Visits(site, pages, lambda: _diagnose_failed_pages(system, pages.values()))
+    pages = {name: _worst_response(client, site, times) for name, client in system.clients_by_address.items()}
+    require_observer_not_blocked(system, pages.values())
+    return PageResponses(site, pages, lambda: _diagnose_failed_pages(system, pages.values()))
 
 
 def _worst_response(client: HttpRoute, site: Web, times: int) -> HttpResponse:
@@ -69,7 +70,7 @@ def _worst_response(client: HttpRoute, site: Web, times: int) -> HttpResponse:
     pages = []
     for _ in range(times):
         pages.append(open_page(client, site))
-        if wrong_with(pages[-1], site):
+        if page_problem(pages[-1], site):
             return pages[-1]
     return max(pages, key=lambda page: page.seconds)
 
@@ -79,14 +80,18 @@ def _website_services(system: Installation) -> list[str]:
     existing = {body["metadata"]["name"] for body in system.cluster.list("services", system.namespace)}
     names: list[str] = []
     for workload in system.profile.site.workloads:
-        names.extend(system.addresses.in_front_of(workload))
+        names.extend(system.service_reader.services_of(workload))
     names.append(system.profile.site.host.partition(":")[0])  # even if its selector matches none of the workloads
     return [name for name in dict.fromkeys(names) if name in existing]
 
 
 def _diagnose_failed_pages(system: Installation, pages: Collection[HttpResponse]) -> list[str]:
     """Return what is wrong with the website's Ingresses and Services, or else with its NetworkPolicies."""
-    problems = [*unserved_host(system, pages), *_describe_dead_services(system), *_describe_foreign_endpoints(system)]
+    problems = [
+        *explain_unknown_host(system, pages),
+        *_describe_dead_services(system),
+        *_describe_foreign_endpoints(system),
+    ]
     if not problems and any(not page.status for page in pages):
         return _describe_blocking_policies(system)
     return problems
@@ -97,7 +102,7 @@ def _describe_foreign_endpoints(system: Installation) -> list[str]:
     known_pods = {pod.name for pod in all_pods(system)}
     problems = []
     for service in _website_services(system):
-        for name in sorted(system.addresses.pods_behind(service) - known_pods):
+        for name in sorted(system.service_reader.pods_behind(service) - known_pods):
             problems.append(f"the Service {service} also leads to pod {name}, which the profile does not know")
     return problems
 
@@ -109,7 +114,7 @@ def _describe_blocking_policies(system: Installation) -> list[str]:
     pods = system.parts.pods(site.workloads[0]) if site.workloads else []
     if not pods:
         return []
-    policies = isolating(all_policies, pods[0].labels)
+    policies = isolating_policies(all_policies, pods[0].labels)
     peers: list[Json] = []
     for policy in policies:
         for rule in policy["spec"].get("ingress") or []:
@@ -124,7 +129,9 @@ def _describe_blocking_policies(system: Installation) -> list[str]:
 
 def _describe_dead_services(system: Installation) -> list[str]:
     """Return a message for each of the website's Services that has no endpoints, or whose target port is closed."""
-    endpoints_by_service = {service: system.addresses.arrivals(service) for service in _website_services(system)}
+    endpoints_by_service = {
+        service: system.service_reader.endpoints_of(service) for service in _website_services(system)
+    }
     problems = []
     for service, endpoints in endpoints_by_service.items():
         if not endpoints:

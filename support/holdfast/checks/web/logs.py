@@ -9,7 +9,7 @@ from typing import Any
 
 from holdfast.scenario.platform.installation import Installation
 
-WRITTEN_S = 10.0  # until a line is readable through the pod log API
+LOG_DELAY_S = 10.0  # until a line is readable through the pod log API
 
 
 @dataclass(frozen=True, slots=True)
@@ -19,7 +19,7 @@ class ContainerLog:
     part: str  # the entry of the profile, or the pod's name when it belongs to none
     title: str  # display name
     pod: str
-    own: bool  # of the system's own services
+    is_application: bool  # of the system's own services
     text: str = field(repr=False)
 
     def lines(self) -> Iterator[str]:
@@ -37,7 +37,7 @@ class LoggedActivity:
         raise NotImplementedError
 
 
-def parsed(line: str) -> Mapping[str, Any]:
+def parse_json_line(line: str) -> Mapping[str, Any]:
     """Return the fields of a JSON log line, or an empty mapping if the line is not a JSON object."""
     try:
         record = json.loads(line)

@@ -17,7 +17,7 @@ _COUNTER_SUFFIXES = ("_total", "_count", "_bucket", "_sum")  # suffixes of monot
 Reading = Mapping[tuple[str, str], float]  # counter and its labels
 
 
-def read_text(text: str) -> Reading:
+def parse_counters(text: str) -> Reading:
     """Parse Prometheus text, and return its counters by (name, labels). Skip gauges and `_created` series."""
     types: dict[str, str] = {}
     counters: dict[tuple[str, str], float] = {}
@@ -33,13 +33,13 @@ def read_text(text: str) -> Reading:
     return counters
 
 
-def read_series(text: str) -> Reading:
+def parse_series(text: str) -> Reading:
     """Parse Prometheus text, and return every series by (name, labels), including gauges."""
     matches = filter(None, map(_LINE.match, text.splitlines()))
     return {(match["name"], match["labels"] or ""): float(match["value"]) for match in matches}
 
 
-def figures_of(system: Installation, workload: str, pod: Pod) -> Mapping[str, float]:
+def scrape_totals(system: Installation, workload: str, pod: Pod) -> Mapping[str, float]:
     """Return a pod's metrics by name, summed over their labels. Raise Unknown if the scrape fails."""
     totals: Counter[str] = Counter()
     for match in filter(None, map(_LINE.match, scrape(system, workload, pod).splitlines())):
@@ -49,12 +49,12 @@ def figures_of(system: Installation, workload: str, pod: Pod) -> Mapping[str, fl
 
 def scrape(system: Installation, workload: str, pod: Pod) -> str:
     """Return the text of a pod's /metrics. Raise Unknown if the request fails."""
-    response = system.instance(pod, workload).send("GET", "/metrics")
+    response = system.pod_client(pod, workload).send("GET", "/metrics")
     if response.status != 200:
         raise Unknown(f"the counters of {pod.name} cannot be read: {response}")
     return response.text
 
 
-def labels_of(text: str) -> Mapping[str, str]:
+def parse_labels(text: str) -> Mapping[str, str]:
     """Parse Prometheus labels such as `method="GET",code="200"`."""
     return dict(_LABEL.findall(text))

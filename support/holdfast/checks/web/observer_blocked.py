@@ -9,12 +9,12 @@ from itertools import product
 
 from holdfast.base.errors import Unknown
 from holdfast.base.explanation import Detail, Explanation
-from holdfast.checks.web.ingress import unserved_ingresses
+from holdfast.checks.web.ingress import ingresses_without_controller
 from holdfast.checks.web.site import SiteInstallation
 from holdfast.clients.http import HttpRequest, HttpResponse
 from holdfast.kube import ApiError, Json
 from holdfast.kube.meshes import SIDECARS
-from holdfast.kube.policies import letting_in
+from holdfast.kube.policies import allow_observer_command
 from holdfast.kube.selectors import selects
 from holdfast.observer.agent.failure import NetworkFailure
 from holdfast.observer.install import NAMESPACE
@@ -25,7 +25,7 @@ _NAMESPACE_NAME_LABEL = "kubernetes.io/metadata.name"  # the label that every na
 _RETRIES = 10  # retries per ingress address: a single response shows that the observer gets in
 
 
-def refuse_if_blocked(system: SiteInstallation, pages: Collection[HttpResponse]) -> None:
+def require_observer_not_blocked(system: SiteInstallation, pages: Collection[HttpResponse]) -> None:
     """Raise Unknown with the remedy if these responses, one per address, suggest that only the observer is blocked.
 
     A Service without endpoints or an Ingress without a controller fails real clients too, and is left to the caller.
@@ -37,12 +37,12 @@ def refuse_if_blocked(system: SiteInstallation, pages: Collection[HttpResponse])
     obstacle = _explain_policy_block(system) if unanswered else ""
     if not obstacle:
         obstacle = _explain_mesh_block(system, pages)
-    if not obstacle and unanswered and not unserved_ingresses(system, site):
+    if not obstacle and unanswered and not ingresses_without_controller(system, site):
         obstacle = _explain_network_block(system, pages)
     if not obstacle:
         return
     retries = [HttpRequest("GET", site.page)] * _RETRIES
-    for client in system.ways.values():
+    for client in system.clients_by_address.values():
         if any(_reached_website(page) for page in client.send_all(retries)):
             return
     headline = f"The observer cannot get to {site.url}, so the website was not tested."
@@ -62,7 +62,7 @@ def _has_no_endpoints(system: Installation) -> bool:
     if not name:
         return False
     existing = {body["metadata"]["name"] for body in system.cluster.list("services", system.namespace)}
-    return name not in existing or not system.addresses.arrivals(name)
+    return name not in existing or not system.service_reader.endpoints_of(name)
 
 
 def _explain_policy_block(system: Installation) -> str:
@@ -75,8 +75,8 @@ def _explain_policy_block(system: Installation) -> str:
             system.cluster.list("networkpolicies", system.namespace), "Ingress", _labels(pod)
         )
         if policies and not any(_admits_observer(system, rule) for rule in _policy_rules(policies, "ingress")):
-            ports = [endpoint.target for endpoint in system.addresses.arrivals(system.profile.site.service)]
-            command = letting_in(system.namespace, policies[0], ports)
+            ports = [endpoint.target for endpoint in system.service_reader.endpoints_of(system.profile.site.service)]
+            command = allow_observer_command(system.namespace, policies[0], ports)
             names = _join_names(policies)
             return f"The NetworkPolicy {names} in {system.namespace} does not let it in. To allow it, run: {command}"
     with contextlib.suppress(ApiError):  # this RBAC permission is optional
@@ -98,7 +98,7 @@ def _policy_rules(policies: Collection[Json], direction: str) -> list[Json]:
 def _endpoint_pods(system: Installation) -> list[Json]:
     """Return the pods that the observer connects to directly: the endpoints, if the website's URL is a Service."""
     name = system.profile.site.service
-    addresses = {endpoint.ip for endpoint in system.addresses.arrivals(name)} if name else set()
+    addresses = {endpoint.ip for endpoint in system.service_reader.endpoints_of(name)} if name else set()
     pods = system.cluster.list("pods", system.namespace) if addresses else []
     return [pod for pod in pods if pod.get("status", {}).get("podIP") in addresses]
 

@@ -11,18 +11,18 @@ from urllib.parse import urlsplit
 
 from holdfast.base.errors import Unknown
 from holdfast.base.explanation import Explanation
-from holdfast.base.hosts import bracketed
-from holdfast.checks.web.pages import BROWSER, open_page, wrong_with
+from holdfast.base.hosts import bracket_ipv6
+from holdfast.checks.web.pages import BROWSER_HEADERS, open_page, page_problem
 from holdfast.checks.web.skipped_balancer import skipped_balancer
 from holdfast.clients.http import HttpResponse
-from holdfast.journeys.customer import target_of
+from holdfast.journeys.customer import describe_website
 from holdfast.observer.host_network import HostNetwork
-from holdfast.observer.joint_run import joined
+from holdfast.observer.joint_run import add_host_probes
 from holdfast.observer.on_host import HostAgent
-from holdfast.observer.plan import LONGEST_S, HttpProbe, ProbePlan
+from holdfast.observer.plan import MAX_PROBE_RUN_S, HttpProbe, ProbePlan
 from holdfast.observer.run import ObserverError
 from holdfast.report.caveats import attach_caveat
-from holdfast.scenario.platform.installation import ANSWER_S, Installation
+from holdfast.scenario.platform.installation import RESPONSE_TIMEOUT_S, Installation
 from holdfast.scenario.traffic import OUTSIDE, Traffic
 
 _PROXY_VARIABLES = ("https_proxy", "http_proxy", "all_proxy")
@@ -43,18 +43,18 @@ class _HostClient:
             "method": method,
             "headers": {"Host": self.host, **headers},
         }
-        result = self.agent.ask(request, ANSWER_S)
+        result = self.agent.ask(request, RESPONSE_TIMEOUT_S)
         return HttpResponse(
             method, path, **{key: result[key] for key in ("status", "text", "headers", "seconds", "error", "failure")}
         )
 
     def secure(self, port: int | None) -> None:
         """Switch to HTTPS for all further requests."""
-        host = bracketed(urlsplit(self.base).hostname or "")
+        host = bracket_ipv6(urlsplit(self.base).hostname or "")
         self.base = f"https://{host}:{port}" if port else f"https://{host}"
 
 
-def beside(system: Installation, begin: Callable[[float], Traffic], rate: float) -> Traffic:
+def start_with_outside_traffic(system: Installation, begin: Callable[[float], Traffic], rate: float) -> Traffic:
     """Start traffic by calling `begin(rate)`. If the profile sets `from_outside`, add requests from this machine.
 
     Raise Unknown if this machine cannot get the page.
@@ -77,7 +77,7 @@ def beside(system: Installation, begin: Callable[[float], Traffic], rate: float)
         probe, sending_s=traffic.specification.sending_s, within=max(probe.within, timeout_s), connect_s=timeout_s
     )
     try:
-        traffic.run = joined(traffic.run, agent, ProbePlan([probe], LONGEST_S, yields=True), network)
+        traffic.run = add_host_probes(traffic.run, agent, ProbePlan([probe], MAX_PROBE_RUN_S, yields=True), network)
     except BaseException:  # no clean-up knows of that run yet
         with contextlib.suppress(ObserverError, Unknown):
             traffic.run.stop(0.0)
@@ -103,7 +103,7 @@ def _add_outside_group(traffic: Traffic, *, shares_rate_limit: bool) -> None:
     )
 
 
-def try_out(system: Installation) -> list[str]:
+def check_outside_access(system: Installation) -> list[str]:
     """Return a note that this machine can reach the website, or about what is missed without requests from outside.
 
     Raise Unknown if the profile sets `from_outside` and this machine cannot get the page.
@@ -114,15 +114,15 @@ def try_out(system: Installation) -> list[str]:
         return [f"{_page_probe(system, agent, 1.0).urls[0]} answers this machine"]
 
 
-def demand_reached(system: Installation, inside: Iterable[HttpResponse]) -> None:
+def require_reachable_from_outside(system: Installation, inside: Iterable[HttpResponse]) -> None:
     """Raise Unknown if the page works inside the cluster, but not from this machine although `from_outside` is set.
 
     This is for checks without continuous traffic. `inside` holds the observer's responses.
     """
-    if any(wrong_with(page, system.profile.site) for page in inside):
+    if any(page_problem(page, system.profile.site) for page in inside):
         return
     if _should_request_from_outside(system):
-        try_out(system)
+        check_outside_access(system)
     else:
         _attach_caveat(system)
 
@@ -137,14 +137,14 @@ def _describe_untested_path(system: Installation) -> str:
     """Describe what requests from inside the cluster leave untested, such as a load balancer. Return "" if nothing."""
     if system.profile.site.from_outside:
         return (
-            f"holdfast runs inside the cluster, so {target_of(system)} is not tested from outside: "
+            f"holdfast runs inside the cluster, so {describe_website(system)} is not tested from outside: "
             "`from_outside` needs a run from another machine, without --in-cluster"
         )
     skipped = skipped_balancer(system)
     if not skipped:
         return ""
     return (
-        f"requests to {target_of(system)} come from inside the cluster and {skipped}, so errors that it causes are "
+        f"requests to {describe_website(system)} come from inside the cluster and {skipped}, so errors that it causes are "
         "not seen: set `from_outside` in the profile to also send requests from the machine that runs holdfast"
     )
 
@@ -167,7 +167,7 @@ def _page_probe(system: Installation, agent: HostAgent, rate: float) -> HttpProb
     base, site = system.profile.site.seen_from_outside()
     client = _HostClient(agent, base, site.host)
     page = open_page(client, site)
-    if problem := wrong_with(page, site):
+    if problem := page_problem(page, site):
         headline = (
             f"the machine that runs holdfast does not get the page from {base} before any fault is injected: {problem}"
         )
@@ -178,7 +178,7 @@ def _page_probe(system: Installation, agent: HostAgent, rate: float) -> HttpProb
         if proxy_variables:
             remedy += f" It connects directly, not through the proxy in {proxy_variables[0]}."
         raise Unknown(Explanation(headline, remedies=[remedy]))
-    headers = {"Host": site.host, **BROWSER}
+    headers = {"Host": site.host, **BROWSER_HEADERS}
     return HttpProbe(
         OUTSIDE, rate, [client.base + page.path], headers, expect_status=[site.status], expect_words=site.contains
     )

@@ -10,15 +10,15 @@ from holdfast.base.errors import Unknown
 from holdfast.clients.answers import cause_of
 from holdfast.clients.http import HttpResponse
 from holdfast.observer.agent.failure import NetworkFailure
-from holdfast.observer.agent.reading import shows
+from holdfast.observer.agent.reading import text_contains
 from holdfast.profiles.website import Web
 
 _MAX_REDIRECTS = 5
 _REDIRECT_STATUSES = (301, 302, 303, 307, 308)
-BROWSER = {"Accept": "text/html, */*"}  # some websites vary their response by the Accept header
+BROWSER_HEADERS = {"Accept": "text/html, */*"}  # some websites vary their response by the Accept header
 
 
-class Client(Protocol):
+class PageClient(Protocol):
     def send(self, method: str, path: str, *, headers: Any) -> HttpResponse:
         """Send one HTTP request, and return the response."""
 
@@ -29,9 +29,9 @@ class _UpgradesToHttps(Protocol):
         """Switch to HTTPS for all further requests."""
 
 
-def open_page(client: Client, site: Web) -> HttpResponse:
+def open_page(client: PageClient, site: Web) -> HttpResponse:
     """Request the profile's page, following same-host redirects and adding up their time."""
-    response = client.send("GET", site.page, headers=BROWSER)
+    response = client.send("GET", site.page, headers=BROWSER_HEADERS)
     for _ in range(_MAX_REDIRECTS):
         location = urlsplit(urljoin(site.url + response.path, response.headers.get("location", "")))
         is_https_upgrade = (site.scheme, location.scheme, location.hostname) == ("http", "https", site.hostname)
@@ -45,12 +45,12 @@ def open_page(client: Client, site: Web) -> HttpResponse:
             client.secure(location.port)
         path = f"{location.path}?{location.query}" if location.query else location.path
         waited = response.seconds
-        response = client.send("GET", path, headers=BROWSER)
+        response = client.send("GET", path, headers=BROWSER_HEADERS)
         response = replace(response, seconds=response.seconds + waited)
     return response
 
 
-def wrong_with(response: HttpResponse, site: Web) -> str:
+def page_problem(response: HttpResponse, site: Web) -> str:
     """Return why the response is not the expected page, or "" if it is. Raise Unknown if it cannot be decoded."""
     if response.failure == NetworkFailure.UNREADABLE and (
         not response.status or (response.status == site.status and site.contains)
@@ -63,4 +63,4 @@ def wrong_with(response: HttpResponse, site: Web) -> str:
     if response.status != site.status:
         outcome = f"was answered {response.status}" if response.status else "got no response"
         return f"{response.path} {outcome}: {cause_of(response)}"
-    return "" if shows(response.text, site.contains) else f'{response.path} is a page without "{site.contains}"'
+    return "" if text_contains(response.text, site.contains) else f'{response.path} is a page without "{site.contains}"'

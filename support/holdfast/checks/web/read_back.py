@@ -8,11 +8,11 @@ from math import inf
 from holdfast.base.errors import Broken, Unknown, explanation_of
 from holdfast.base.explanation import Detail, Explanation, look_at
 from holdfast.base.matchers import ComplaintMatcher, Final, without_complaints
-from holdfast.base.waiting import SYSTEM_CLOCK, Deadline, not_counted
+from holdfast.base.waiting import SYSTEM_CLOCK, Deadline, excluded_from_timeouts
 from holdfast.checks.workloads import fault_window
-from holdfast.journeys.records import SHOWN_S
-from holdfast.journeys.repeated import Journeys
-from holdfast.observer.agent.runs import SPENT
+from holdfast.journeys.records import VISIBILITY_TIMEOUT_S
+from holdfast.journeys.repeated import JourneyTraffic
+from holdfast.observer.agent.runs import JOURNEY_LIMIT_MESSAGE
 from holdfast.report.attach import attach_text
 from holdfast.report.caveats import attach_caveat
 from holdfast.report.writes import attach_writes
@@ -22,10 +22,10 @@ from holdfast.scenario.judging import lost_writes
 from holdfast.scenario.traffic import Traffic
 from holdfast.scenario.world import World
 from holdfast.verdicts.attempts import Attempt
-from holdfast.verdicts.checkers import EXACTLY_ONCE, judge
+from holdfast.verdicts.checkers import EXACTLY_ONCE, run_checkers
 from holdfast.verdicts.history import ReadBack
-from holdfast.verdicts.ledger import LedgerVerdict, compare, name_of
-from holdfast.verdicts.verdict import NEEDED
+from holdfast.verdicts.ledger import LedgerVerdict, compare_writes, format_write_id
+from holdfast.verdicts.verdict import MIN_SUCCESSES
 
 _PROMISED = "every acknowledged write there once, and nothing else"
 _MAX_IDS_SHOWN = 5
@@ -41,12 +41,12 @@ class _FaultWithoutIncident:
     traffic: Traffic
 
     @property
-    def fault(self) -> float:
+    def fault_started_at(self) -> float:
         """The time at which the fault began, on the observer's clock."""
         return min(self.traffic.run.marks.values(), default=inf)
 
     @property
-    def felt_until(self) -> float:
+    def impact_ended_at(self) -> float:
         """The time at which the fault's effect ended, or infinity if that was not recorded."""
         return self.traffic.run.marks.get("over", inf)
 
@@ -81,10 +81,10 @@ class _Reader:
             self.appeared = self._fewest_awaited < inf
             self._fewest_awaited = len(awaited)
             self._progress_at = SYSTEM_CLOCK.now()
-        confirmed = [write for write in self.incident.traffic.to_be_listed() if write.ok]
+        confirmed = [write for write in self.incident.traffic.writes_to_compare() if write.ok]
         newest = max(confirmed, key=lambda write: write.end, default=None)
         stall_after_s = self.stall_after_s
-        if newest is not None and name_of(newest.probe, newest.seq) in awaited:
+        if newest is not None and format_write_id(newest.probe, newest.seq) in awaited:
             stall_after_s = max(stall_after_s, _LAGGING_S)
         self.waited = max(0.0, started_at - self._first_read_at)
         self.stalled = started_at - self._progress_at >= stall_after_s
@@ -104,8 +104,8 @@ def read(incident: Incident | _FaultWithoutIncident, *, proved: bool = True) -> 
 def _drop_unproven_losses(traffic: Traffic, ledger: LedgerVerdict) -> LedgerVerdict:
     """Return the result without any lost writes that cannot be proved. Raise Unknown if they were the only problem."""
     try:
-        if isinstance(traffic, Journeys):
-            traffic.demand_proof(ledger.lost)
+        if isinstance(traffic, JourneyTraffic):
+            traffic.rule_out_pagination(ledger.lost)
     except Unknown:
         if (ledger := replace(ledger, lost=[])).clean:
             raise
@@ -115,39 +115,39 @@ def _drop_unproven_losses(traffic: Traffic, ledger: LedgerVerdict) -> LedgerVerd
 def _compare(incident: Incident | _FaultWithoutIncident) -> LedgerVerdict:
     """Stop the traffic, read the records from the website, and compare them with the writes that were sent."""
     traffic = incident.traffic
-    with not_counted():  # the time for the last writes to show begins when the traffic has ended
+    with excluded_from_timeouts():  # the time for the last writes to show begins when the traffic has ended
         incident.stop_all()
     rows = traffic.listed()
     if rows is None:
         raise Unknown("there was no write traffic, so there is nothing to look for: an action needs `confirmed_by`")
-    return compare(traffic.to_be_listed(), rows, "the website", incident.fault)
+    return compare_writes(traffic.writes_to_compare(), rows, "the website", incident.fault_started_at)
 
 
-def is_all_there(needed: int = NEEDED) -> ComplaintMatcher[LedgerVerdict]:
+def has_every_write_once(needed: int = MIN_SUCCESSES) -> ComplaintMatcher[LedgerVerdict]:
     """Match if every acknowledged write exists exactly once. Raise Unknown if fewer than `needed` were confirmed."""
 
     def complaints(read_back: LedgerVerdict) -> list[str]:
-        _, verdict = judge(ReadBack([read_back]), EXACTLY_ONCE, needed, needed)[0]
+        _, verdict = run_checkers(ReadBack([read_back]), EXACTLY_ONCE, needed, needed)[0]
         if verdict.kept:
             return []
         if verdict.kind != "broken":
             raise Unknown(str(verdict))
         missing = [f"acknowledged writes are missing: {len(read_back.lost)}"] if read_back.lost else []
-        return missing if len(read_back.defects) == len(missing) else [*missing, read_back.complaint]
+        return missing if len(read_back.defects) == len(missing) else [*missing, read_back.failure_summary]
 
     return without_complaints(_PROMISED, complaints)
 
 
-def demand_all_there(world: World) -> None:
+def assert_every_write_once(world: World) -> None:
     """Raise Broken unless the website eventually shows every acknowledged write exactly once."""
     incident = _incident_or_change(world)
     traffic = incident.traffic
-    within = SHOWN_S
-    if isinstance(traffic, Journeys):
-        within = traffic.shown_s
+    within = VISIBILITY_TIMEOUT_S
+    if isinstance(traffic, JourneyTraffic):
+        within = traffic.visibility_timeout_s
         _warn_of_undetectable_duplicates(traffic)
     reader = _Reader(incident, within)
-    all_there = is_all_there(traffic.specification.min_writes)
+    all_there = has_every_write_once(traffic.specification.min_writes)
 
     def complaints(ledger: LedgerVerdict) -> list[str]:
         if reader.stalled:
@@ -164,14 +164,14 @@ def demand_all_there(world: World) -> None:
         if still_appearing and not (ledger.duplicates or ledger.phantom):
             headline = (
                 f"Confirmed writes were still appearing after {reader.waited:.0f} s, so none is known to be lost: "
-                f"{ledger.in_words}."
+                f"{ledger.defect_summary}."
             )
             remedy = "Raise `wait_s` of the reading action, or lower most_per_second."
             raise Unknown(Explanation(headline, remedies=[remedy])) from broken
         raise _report_wrong_writes(incident, ledger, broken, reader.waited) from broken
     journal = traffic.running_probes.final_journal
-    if journal and journal.end_reason == SPENT:  # the fault may have outlasted the writes
-        raise Unknown(f"the test traffic was interrupted: {SPENT}")
+    if journal and journal.end_reason == JOURNEY_LIMIT_MESSAGE:  # the fault may have outlasted the writes
+        raise Unknown(f"the test traffic was interrupted: {JOURNEY_LIMIT_MESSAGE}")
     if reader.waited > within:
         attach_caveat(f"Nothing was lost, but the last confirmed writes were shown only after {reader.waited:.0f} s.")
     attach_writes([ledger])
@@ -181,17 +181,21 @@ def demand_all_there(world: World) -> None:
 def _incident_or_change(world: World) -> Incident | _FaultWithoutIncident:
     """Return the scenario's incident, or a stand-in if its fault has created none."""
     injector = find_injector(world)
-    if injector and injector.struck and not world.find_incident(Incident):
+    if injector and injector.has_injected and not world.find_incident(Incident):
         return _FaultWithoutIncident(world, world.traffic)
     return incident_of(world)
 
 
-def _warn_of_undetectable_duplicates(traffic: Journeys) -> None:
+def _warn_of_undetectable_duplicates(traffic: JourneyTraffic) -> None:
     """Add a note to the report for each write whose reading action could not reveal a duplicate."""
     for record in traffic.records.values():
-        if record.shows_doubles:
+        if record.detects_duplicates:
             continue
-        also = ", nor a loss whose key was given to somebody else's record" if record.key_of(record.trial) else ""
+        also = (
+            ", nor a loss whose key was given to somebody else's record"
+            if record.key_of(record.reference_session)
+            else ""
+        )
         attach_caveat(
             f'A second copy of what "{record.write.sentence}" writes would not have been found{also}: '
             "read it back by its {id}."
@@ -204,10 +208,10 @@ def _report_wrong_writes(
     """Attach the wrong writes, mark the lost ones in the traffic, and return the error that explains them."""
     traffic = incident.traffic
     attach_writes([ledger])
-    lost_writes.attach_wrong([ledger])
-    headline = f"{ledger.confirmed} things were confirmed to customers, and {ledger.in_words}."
+    lost_writes.attach_wrong_writes([ledger])
+    headline = f"{ledger.confirmed} things were confirmed to customers, and {ledger.defect_summary}."
     explanation = replace(explanation_of(broken), headline=headline, timeline=())
-    if isinstance(traffic, Journeys):
+    if isinstance(traffic, JourneyTraffic):
         traffic.gone.update(ledger.lost)
         explanation = _with_record_ids(explanation, traffic, ledger)
         if ledger.lost or ledger.altered:
@@ -215,10 +219,10 @@ def _report_wrong_writes(
             explanation = replace(explanation, details=[*explanation.details, hint])
 
     lost_names = set(ledger.lost)
-    lost = [write for write in traffic.to_be_listed() if name_of(write.probe, write.seq) in lost_names]
+    lost = [write for write in traffic.writes_to_compare() if format_write_id(write.probe, write.seq) in lost_names]
     if lost:
         _count_as_failed(traffic, lost)
-        when = lost_writes.describe_timing(lost, incident.fault, incident.felt_until)
+        when = lost_writes.describe_timing(lost, incident.fault_started_at, incident.impact_ended_at)
         example = lost[len(lost) // 2]
         response = lost_writes.describe_response("for example, one", example, _response_to(traffic, example))
         explanation = replace(
@@ -227,7 +231,7 @@ def _report_wrong_writes(
     return Broken(explanation, broken.timeline)
 
 
-def _with_record_ids(explanation: Explanation, traffic: Journeys, ledger: LedgerVerdict) -> Explanation:
+def _with_record_ids(explanation: Explanation, traffic: JourneyTraffic, ledger: LedgerVerdict) -> Explanation:
     """Add the advice to look at the first few wrong records."""
     wrong_names: list[str] = []
     for names in ledger.defects.values():
@@ -247,12 +251,12 @@ def _count_as_failed(traffic: Traffic, lost: list[Attempt]) -> None:
         # The ledger calls the second write of a journey "<probe>-2".
         probe = write.probe if write.probe in probe_names else write.probe.rpartition("-")[0]
         attempts.append(replace(write, probe=probe))
-    lost_writes.note(traffic, attempts)
+    lost_writes.record_lost(traffic, attempts)
 
 
 def _response_to(traffic: Traffic, write: Attempt) -> str:
     """Return an excerpt of the response that confirmed a write. Only journeys keep one."""
-    if isinstance(traffic, Journeys):
+    if isinstance(traffic, JourneyTraffic):
         for number in traffic.records:
             for attempt, noted in traffic.writes(number):
                 if attempt == write:

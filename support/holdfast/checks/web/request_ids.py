@@ -7,10 +7,10 @@ from collections.abc import Collection, Mapping
 from holdfast.base.errors import Unknown
 from holdfast.base.expect import expect
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
-from holdfast.checks.web.logs import WRITTEN_S
+from holdfast.checks.web.logs import LOG_DELAY_S
 from holdfast.checks.web.request_logs import logged_every_request, read_request_logs
 from holdfast.clients.http import HttpResponse
-from holdfast.report.redaction import spellings
+from holdfast.report.redaction import encoded_forms
 from holdfast.scenario.inspections.results import HttpResponses
 from holdfast.scenario.platform.installation import Installation
 from holdfast.scenario.world import World
@@ -20,7 +20,7 @@ _RECENT_S = 120  # how much of each log is read; a scenario's requests are more 
 _PREFIX_LENGTH = 40  # leading characters of an ID that are searched for: a log may truncate it
 
 
-def keep_their_numbers() -> ComplaintMatcher[HttpResponses]:
+def echo_request_ids() -> ComplaintMatcher[HttpResponses]:
     """Match if every response echoes its request's ID in X-Request-ID and X-Correlation-ID."""
 
     def complaints(responses: HttpResponses) -> list[str]:
@@ -34,7 +34,7 @@ def keep_their_numbers() -> ComplaintMatcher[HttpResponses]:
     return without_complaints("each response with the IDs of its own request", complaints)
 
 
-def get_new_numbers() -> ComplaintMatcher[HttpResponses]:
+def have_new_request_ids() -> ComplaintMatcher[HttpResponses]:
     """Match if every response has a newly generated request ID in place of the one that was sent."""
 
     def complaints(responses: HttpResponses) -> list[str]:
@@ -52,23 +52,25 @@ def _id_headers(response: HttpResponse) -> Mapping[str, str]:
     return {name: response.headers.get(name, "") for name in _ID_HEADERS}
 
 
-def demand_logged(world: World, workload: str) -> None:
+def assert_ids_logged(world: World, workload: str) -> None:
     """Raise Broken unless each of the latest requests appears in the workload's logs."""
     system, responses = world.installation, world.things.latest(HttpResponses)
     reason = f"A request is not in the log of the {workload}"
     world.eventually(
-        lambda _: read_request_logs(system, responses, [workload]), logged_every_request(), WRITTEN_S, reason
+        lambda _: read_request_logs(system, responses, [workload]), logged_every_request(), LOG_DELAY_S, reason
     )
 
 
-def demand_forgotten(world: World) -> None:
+def assert_rejected_ids_not_logged(world: World) -> None:
     """Raise Broken if a rejected request ID is in any log, once its replacement has been logged."""
-    demand_logged(world, world.installation.application)
+    assert_ids_logged(world, world.installation.application)
     sent = {response.sent_id for response in world.things.latest(HttpResponses).answers}
-    expect(_read(world.installation), hold_none_of(sent), "An invalid request ID was written to the logs")
+    expect(
+        _read_recent_logs(world.installation), contain_no_id_of(sent), "An invalid request ID was written to the logs"
+    )
 
 
-def _read(system: Installation) -> Mapping[str, str]:
+def _read_recent_logs(system: Installation) -> Mapping[str, str]:
     """Return the recent log of every workload's pods, by pod name."""
     pods = {}
     for workload in system.profile.workloads:
@@ -80,11 +82,11 @@ def _read(system: Installation) -> Mapping[str, str]:
     }
 
 
-def hold_none_of(request_ids: Collection[str]) -> ComplaintMatcher[Mapping[str, str]]:
+def contain_no_id_of(request_ids: Collection[str]) -> ComplaintMatcher[Mapping[str, str]]:
     """Match logs without these IDs in any encoding."""
     forms: set[str] = set()
     for request_id in request_ids:
-        forms.update(spellings(request_id[:_PREFIX_LENGTH]))
+        forms.update(encoded_forms(request_id[:_PREFIX_LENGTH]))
 
     def complaints(logs: Mapping[str, str]) -> list[str]:
         if not forms or not any(logs.values()):

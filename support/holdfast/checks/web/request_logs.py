@@ -13,14 +13,14 @@ from holdfast.base.english import format_value, the
 from holdfast.base.errors import Unknown
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import throughout
-from holdfast.checks.web.logs import WRITTEN_S, parsed
+from holdfast.checks.web.logs import LOG_DELAY_S, parse_json_line
 from holdfast.clients.http import HttpResponse, request_id
 from holdfast.kube import ApiError
 from holdfast.scenario.inspections.results import HttpResponses, TimedResponses
 from holdfast.scenario.platform.installation import Installation, Versions
 from holdfast.scenario.world import World
 
-_UNSEEN_S = 2.0  # how long an ID must stay absent; any line has been written by then
+_QUIET_PERIOD_S = 2.0  # how long an ID must stay absent; any line has been written by then
 _RECENT_S = 120  # how much of each log is read; a scenario's requests are more recent
 _MAX_LINES_PER_REQUEST = 2  # lines per workload and request at most: a failed call is retried once
 _MARK = "HTTP_STATUS:"
@@ -32,7 +32,7 @@ class CustomerRequests(HttpResponses):
 
     late_headline: ClassVar[str] = "A customer did not reach the system"
     answers: Sequence[HttpResponse]
-    known_to: Sequence[str] = ()  # workloads that they must reach; empty: all behind the Ingress
+    expected_workloads: Sequence[str] = ()  # workloads that they must reach; empty: all behind the Ingress
 
     def late_or_failed(self, limit: float) -> Sequence[str]:
         """Return a message for each response that is not a 200 with the status "ok", or took over `limit` seconds."""
@@ -49,7 +49,7 @@ class CustomerRequests(HttpResponses):
         return f"{len(self.answers)} requests, answered {format_value(statuses)}"
 
 
-def ask_from_the_front(system: Installation) -> CustomerRequests:
+def request_from_front_pod(system: Installation) -> CustomerRequests:
     """Request the health page on each port of the backend's Service, from a pod of the front workload.
 
     Raise Unknown if no such pod is ready.
@@ -74,17 +74,17 @@ def _curl(system: Installation, pod: str, container: str, url: str) -> HttpRespo
     return HttpResponse("GET", url, int(status), text, {"x-request-id": sent_id}, float(seconds), result.stderr.strip())
 
 
-def open_as_customers(system: Installation, number: int, host: str = "") -> CustomerRequests:
+def request_through_ingress(system: Installation, number: int, host: str = "") -> CustomerRequests:
     """Send `number` sequential requests through the Ingress, with the site's Host header or another one."""
     batch = f"hf-{system.run}-{secrets.token_hex(3)}"
     host_header = {"Host": host} if host else {}
     headers = [{"X-Request-ID": f"{batch}-{i:03}", **host_header} for i in range(number)]
     return CustomerRequests(
-        [system.way.send("GET", system.version_page, headers=request_headers) for request_headers in headers]
+        [system.ingress_client.send("GET", system.version_page, headers=request_headers) for request_headers in headers]
     )
 
 
-def find_nobody() -> ComplaintMatcher[CustomerRequests]:
+def are_all_404() -> ComplaintMatcher[CustomerRequests]:
     """Match if requests were sent, and each got a 404."""
 
     def complaints(requests: CustomerRequests) -> list[str]:
@@ -94,15 +94,15 @@ def find_nobody() -> ComplaintMatcher[CustomerRequests]:
     return without_complaints("every request answered with 404", complaints)
 
 
-def come_from(installed: Versions | None) -> ComplaintMatcher[CustomerRequests]:
+def report_installed_version(installed: Versions | None) -> ComplaintMatcher[CustomerRequests]:
     """Match if every response reports the installed version. Raise Unknown if that is not known."""
 
     def complaints(requests: CustomerRequests) -> list[str]:
         if installed is None or not requests.answers:
             raise Unknown("the installed version is not known, or no response reports one")
         reported = [(response.path, response.json_field("version")) for response in requests.answers]
-        wrong = [(path, version) for path, version in reported if version != installed.delivered]
-        return [f"{path} reports version {version} instead of {installed.delivered}" for path, version in wrong]
+        wrong = [(path, version) for path, version in reported if version != installed.deployed]
+        return [f"{path} reports version {version} instead of {installed.deployed}" for path, version in wrong]
 
     return without_complaints("every answer from the installed version", complaints)
 
@@ -113,9 +113,9 @@ class RequestLogs:
 
     wanted: frozenset[str]
     by_pod: Mapping[str, Mapping[str, frozenset[str]]]  # workload -> pod -> IDs
-    most: Mapping[str, int] = field(default_factory=dict)  # workload -> most lines under a single ID
+    max_lines_per_id: Mapping[str, int] = field(default_factory=dict)  # workload -> most lines under a single ID
 
-    def known_to(self, workload: str) -> frozenset[str]:
+    def ids_logged_by(self, workload: str) -> frozenset[str]:
         """Return the request IDs that any pod of the workload has logged."""
         return frozenset(chain.from_iterable(self.by_pod[workload].values()))
 
@@ -144,7 +144,7 @@ def _lines_by_id(system: Installation, pod: str, container: str, wanted: frozens
         text = system.cluster.logs(system.namespace, pod, container, since_s=_RECENT_S)
     except ApiError as error:
         raise Unknown(f"the log of {pod} cannot be read: {error}") from error
-    logged = (str(parsed(line).get("request_id")) for line in text.splitlines() if '"request_id"' in line)
+    logged = (str(parse_json_line(line).get("request_id")) for line in text.splitlines() if '"request_id"' in line)
     return Counter(request for request in logged if request in wanted)  # not a line that was cut, or is not ours
 
 
@@ -154,8 +154,8 @@ def logged_every_request() -> ComplaintMatcher[RequestLogs]:
     def complaints(logs: RequestLogs) -> list[str]:
         problems = []
         for workload in logs.by_pod:
-            if missing := logs.wanted - logs.known_to(workload):
-                if (lines := logs.most.get(workload, 0)) > _MAX_LINES_PER_REQUEST:
+            if missing := logs.wanted - logs.ids_logged_by(workload):
+                if (lines := logs.max_lines_per_id.get(workload, 0)) > _MAX_LINES_PER_REQUEST:
                     problems.append(f"requests were logged under another request's ID: one appears in {lines} lines")
                 problems.append(f"{len(missing)} of {len(logs.wanted)} requests are not in the log of {the(workload)}")
         return problems
@@ -163,7 +163,7 @@ def logged_every_request() -> ComplaintMatcher[RequestLogs]:
     return without_complaints("every request in the logs", complaints)
 
 
-def every_instance_served() -> ComplaintMatcher[RequestLogs]:
+def every_pod_served() -> ComplaintMatcher[RequestLogs]:
     """Match if every ready pod has logged at least one of the requests."""
 
     def complaints(logs: RequestLogs) -> list[str]:
@@ -181,27 +181,27 @@ def logged_no_request() -> ComplaintMatcher[RequestLogs]:
     """Match if no workload has logged any of the request IDs."""
 
     def complaints(logs: RequestLogs) -> list[str]:
-        return [f"{workload} has logged the request" for workload in logs.by_pod if logs.known_to(workload)]
+        return [f"{workload} has logged the request" for workload in logs.by_pod if logs.ids_logged_by(workload)]
 
     return without_complaints("the request in no log", complaints)
 
 
-def demand_known(world: World) -> None:
+def assert_requests_logged(world: World) -> None:
     """Raise Broken unless every workload that the requests must reach logs all of them."""
     requests = world.things.get(CustomerRequests)
-    workloads, matcher = requests.known_to or _website_workloads(world), logged_every_request()
+    workloads, matcher = requests.expected_workloads or _website_workloads(world), logged_every_request()
     reason = "A request has not reached the application, or is not in its log"
-    world.eventually(lambda _: read_request_logs(world.installation, requests, workloads), matcher, WRITTEN_S, reason)
+    world.eventually(lambda _: read_request_logs(world.installation, requests, workloads), matcher, LOG_DELAY_S, reason)
 
 
-def demand_spread(world: World) -> None:
+def assert_every_pod_served(world: World) -> None:
     """Raise Broken unless every ready pod behind the Ingress served one of the requests."""
     requests, workloads = world.things.get(CustomerRequests), _website_workloads(world)
-    served, reason = every_instance_served(), "An instance received none of the customers' requests"
-    world.eventually(lambda _: read_request_logs(world.installation, requests, workloads), served, WRITTEN_S, reason)
+    served, reason = every_pod_served(), "An instance received none of the customers' requests"
+    world.eventually(lambda _: read_request_logs(world.installation, requests, workloads), served, LOG_DELAY_S, reason)
 
 
-def demand_unknown(world: World) -> None:
+def assert_requests_not_logged(world: World) -> None:
     """Raise Broken if one of the requests appears in a log behind the Ingress."""
     requests = world.things.get(CustomerRequests)
     reason = "A request for an unknown host name has reached the system"
@@ -209,7 +209,7 @@ def demand_unknown(world: World) -> None:
     throughout(
         lambda _: read_request_logs(system, requests, workloads),
         logged_no_request(),
-        _UNSEEN_S,
+        _QUIET_PERIOD_S,
         reason,
         every=1.0,
     )

@@ -9,8 +9,8 @@ from collections.abc import Iterator, Mapping, Sequence
 
 from holdfast.base.errors import Unknown
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
-from holdfast.checks.web.logs import ContainerLog, parsed
-from holdfast.report.redaction import REDACTOR, spellings
+from holdfast.checks.web.logs import ContainerLog, parse_json_line
+from holdfast.report.redaction import REDACTOR, encoded_forms
 from holdfast.scenario.platform.installation import Installation
 
 _MIN_SECRET_LENGTH = 8  # shorter values occur in ordinary text by accident
@@ -33,7 +33,7 @@ def all_secrets(system: Installation, used: Mapping[str, str]) -> Mapping[str, s
     return {value: kind for value, kind in kinds.items() if len(value) >= _MIN_SECRET_LENGTH}
 
 
-def keep_secrets(secrets: Mapping[str, str]) -> ComplaintMatcher[Sequence[ContainerLog]]:
+def contain_no_secret(secrets: Mapping[str, str]) -> ComplaintMatcher[Sequence[ContainerLog]]:
     """Match logs with none of these values in any encoding, and no JWT."""
     kinds: dict[str, str] = {}
     for value, kind in secrets.items():
@@ -71,11 +71,11 @@ def _searchable_forms(value: str, kind: str) -> set[str]:
     long = [part for part in parts if len(part) >= _MIN_TOKEN_PART_LENGTH]
     forms: set[str] = set()
     for text in [value, *long]:
-        forms.update(form for form in spellings(text) if len(form) >= _MIN_SECRET_LENGTH)
+        forms.update(form for form in encoded_forms(text) if len(form) >= _MIN_SECRET_LENGTH)
     return forms
 
 
 def _describe_line(line: str) -> str:
     """Identify a log line by its event name, without quoting anything that could be secret."""
-    event = str(parsed(line).get("event", ""))
+    event = str(parse_json_line(line).get("event", ""))
     return f"event {event}" if re.fullmatch(r"[a-z_.]{1,40}", event) else "an unstructured line"

@@ -12,12 +12,12 @@ from holdfast.base.explanation import Explanation
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import SYSTEM_CLOCK
 from holdfast.checks.web.generic_system import GenericSystem
-from holdfast.checks.web.observer_blocked import refuse_if_blocked
+from holdfast.checks.web.observer_blocked import require_observer_not_blocked
 from holdfast.checks.web.pages import open_page
 from holdfast.checks.workloads import fault_window
 from holdfast.journeys import script
-from holdfast.journeys.customer import Customer, explain_wrong_answer, request_of
-from holdfast.journeys.repeated import Journeys
+from holdfast.journeys.customer import Customer, describe_request, explain_wrong_answer
+from holdfast.journeys.repeated import JourneyTraffic
 from holdfast.journeys.script import Script, Step
 from holdfast.observer.agent.journeys.performer import ActionResult
 from holdfast.profiles.actions import Action
@@ -39,28 +39,28 @@ _REMEDY = (
 
 
 @dataclass(frozen=True, slots=True)
-class Page:
+class ProtectedPage:
     """A request that needs a session, and the status that an anonymous visitor gets for it."""
 
     step: Step
-    refusal: int
+    anonymous_status: int
 
-    def refuses(self, result: ActionResult) -> bool:
+    def is_rejection(self, result: ActionResult) -> bool:
         """Return whether the response treats the customer as not signed in."""
         return result.status == _UNAUTHORIZED or (
-            result.status == self.refusal and (result.step >= 0 or result.signed_out)
+            result.status == self.anonymous_status and (result.step >= 0 or result.signed_out)
         )
 
 
 @dataclass(slots=True)
-class Session:
+class CustomerSession:
     """The session of one signed-in customer."""
 
     customer: Customer
-    ends: float  # the expiry time that the website has announced, on holdfast's clock
+    expires_at: float  # the expiry time that the website has announced, on holdfast's clock
     status: int = 0  # of the page while it is signed in
 
-    def look(self, page: Page) -> list[ActionResult]:
+    def request_page(self, page: ProtectedPage) -> list[ActionResult]:
         """Request the page several times in this session, so that different pods may respond."""
         return [_send_step(self.customer, page.step) for _ in range(_REQUESTS_PER_SESSION)]
 
@@ -69,8 +69,8 @@ class Session:
 class SignedIn:
     """The scenario's valid sessions, and the page that tests them."""
 
-    page: Page
-    sessions: Sequence[Session]
+    page: ProtectedPage
+    sessions: Sequence[CustomerSession]
 
 
 @dataclass(frozen=True, slots=True)
@@ -78,8 +78,8 @@ class SignedOut:
     """How many of the sessions have ended, and the response that shows it."""
 
     ended: int
-    of: int
-    seen: str
+    total: int
+    evidence: str
 
 
 def sign_in(world: World) -> None:
@@ -94,10 +94,10 @@ def sign_in(world: World) -> None:
     journey = Customer(system, site.actions).script()
     if site.journey:
         for sentence in (*site.journey.first, *site.journey.again):
-            journey.add(script.said_in(site.actions, sentence), [("customer", "customer")])
+            journey.add(script.parse_action_call(site.actions, sentence), [("customer", "customer")])
     if not journey.sign_in:
         raise Skipped("the `journey` of the website does not sign in")
-    refuse_if_blocked(system, [open_page(system.website, site)])
+    require_observer_not_blocked(system, [open_page(system.website, site)])
 
     sign_in_steps, later_steps = _split_after_sign_in(journey)
     sessions = [_open_session(Customer(system, site.actions), sign_in_steps) for _ in range(CUSTOMERS)]
@@ -105,8 +105,8 @@ def sign_in(world: World) -> None:
         anonymous = _send_step(Customer(system, site.actions), step)
         if not 0 < anonymous.status < 500:
             raise Unknown(explain_wrong_answer("the website fails before any fault is injected", anonymous, [step]))
-        page = Page(step, anonymous.status)
-        if page.refuses(anonymous) and (valid_sessions := _valid_sessions(sessions, page)):
+        page = ProtectedPage(step, anonymous.status)
+        if page.is_rejection(anonymous) and (valid_sessions := _valid_sessions(sessions, page)):
             world.things.put(SignedIn(page, valid_sessions))
             return
     raise Skipped("no page of the `journey` requires a session: add a `get` that needs the sign-in")
@@ -125,7 +125,7 @@ def _split_after_sign_in(journey: Script) -> tuple[list[Step], list[Step]]:
     return sign_in_steps, later_steps
 
 
-def _open_session(customer: Customer, steps: list[Step]) -> Session:
+def _open_session(customer: Customer, steps: list[Step]) -> CustomerSession:
     """Perform the sign-in steps as this customer, and return the session. Raise Unknown if a step fails."""
     started_at = SYSTEM_CLOCK.now()
     result = customer.perform(steps)
@@ -133,8 +133,8 @@ def _open_session(customer: Customer, steps: list[Step]) -> Session:
         headline = f"holdfast could not sign in {CUSTOMERS} times, so sessions were not tested."
         raise Unknown(explain_wrong_answer(headline, result, steps))
     # This script has no `sign_in`, so the customer never signs in again.
-    customer.go_on(result, Script(customer.actions, steps=steps))
-    return Session(customer, started_at + (result.grant.get("lasts") or inf))
+    customer.update_session(result, Script(customer.actions, steps=steps))
+    return CustomerSession(customer, started_at + (result.grant.get("lasts") or inf))
 
 
 def _read_only_requests(steps: Sequence[Step]) -> Iterator[Step]:
@@ -143,7 +143,7 @@ def _read_only_requests(steps: Sequence[Step]) -> Iterator[Step]:
     These requests store no values and are not retried.
     """
     bare = {"looks": Action(get="/")}
-    (get,) = Script(bare).add(script.said_in(bare, "looks")).steps
+    (get,) = Script(bare).add(script.parse_action_call(bare, "looks")).steps
     for step in steps:
         if step["verb"] != "submit" and (step["method"] != "GET" or step["writes"]):
             continue
@@ -157,27 +157,29 @@ def _read_only_requests(steps: Sequence[Step]) -> Iterator[Step]:
 
 def _send_step(customer: Customer, step: Step) -> ActionResult:
     """Send one request as the customer, with placeholders for unknown values, and keep the returned cookies."""
-    customer.values |= {name: _PLACEHOLDER_ID for name in script.needed([step]) if name not in customer.known}
+    customer.values |= {
+        name: _PLACEHOLDER_ID for name in script.required_placeholders([step]) if name not in customer.available_values
+    }
     result = customer.perform([step])
     customer.cookies = result.cookies
     return result
 
 
-def _valid_sessions(sessions: Sequence[Session], page: Page) -> list[Session]:
+def _valid_sessions(sessions: Sequence[CustomerSession], page: ProtectedPage) -> list[CustomerSession]:
     """Return the sessions that the page accepts. A website may limit how many an account has at a time.
 
     Raise Broken if it accepts a session only for some of its requests.
     """
-    valid: list[Session] = []
+    valid: list[CustomerSession] = []
     sporadic_rejections: list[ActionResult] = []
     for session in sessions:
-        results = session.look(page)
-        rejected = [result for result in results if page.refuses(result)]
-        served = [result for result in results if not page.refuses(result) and 0 < result.status < 500]
+        results = session.request_page(page)
+        rejected = [result for result in results if page.is_rejection(result)]
+        served = [result for result in results if not page.is_rejection(result) and 0 < result.status < 500]
         if served:
             session.status = served[-1].status
             valid.append(session)
-            if rejected and SYSTEM_CLOCK.now() < session.ends:
+            if rejected and SYSTEM_CLOCK.now() < session.expires_at:
                 sporadic_rejections.append(rejected[0])
     if sporadic_rejections:
         headline = (
@@ -193,21 +195,21 @@ def _valid_sessions(sessions: Sequence[Session], page: Page) -> list[Session]:
     return valid
 
 
-def _describe_response(page: Page, result: ActionResult) -> str:
-    return f"{request_of(page.step)} is answered with {result.came or 'the page for signing in'}"
+def _describe_response(page: ProtectedPage, result: ActionResult) -> str:
+    return f"{describe_request(page.step)} is answered with {result.came or 'the page for signing in'}"
 
 
-def demand_signed_in(world: World) -> None:
+def assert_still_signed_in(world: World) -> None:
     """Raise Broken if a session has ended before its announced time."""
-    sessions = signed_out(world)
+    sessions = count_ended_sessions(world)
     if sessions.ended:
-        who = f"{sessions.ended} of {sessions.of} customers" if sessions.of > 1 else "Customers"
+        who = f"{sessions.ended} of {sessions.total} customers" if sessions.total > 1 else "Customers"
         headline = f"{who} were signed out, and would have had to sign in again."
-        raise Broken(Explanation(headline, observations=[sessions.seen], remedies=[_REMEDY]))
-    attach_text("Sessions", f"{sessions.of} of {sessions.of} are still valid")
+        raise Broken(Explanation(headline, observations=[sessions.evidence], remedies=[_REMEDY]))
+    attach_text("Sessions", f"{sessions.total} of {sessions.total} are still valid")
 
 
-def signed_out(world: World) -> SignedOut:
+def count_ended_sessions(world: World) -> SignedOut:
     """Wait for the end of the fault, and count the sessions that have ended.
 
     They are the sessions from `sign_in`, or else the one of the traffic. Raise Unknown without either.
@@ -215,17 +217,17 @@ def signed_out(world: World) -> SignedOut:
     traffic = world.find_traffic()
     if incident := world.find_incident(Incident):
         incident.await_end()
-    elif traffic and not traffic.running_probes.stopped and guard_of(world).struck:
+    elif traffic and not traffic.running_probes.stopped and guard_of(world).has_injected:
         fault_window.await_end(world)
     if signed_in := world.things.find(SignedIn):
         return _recheck_sessions(world, signed_in)
-    if not (isinstance(traffic, Journeys) and traffic.customer and traffic.customer.sign_in):
+    if not (isinstance(traffic, JourneyTraffic) and traffic.customer and traffic.customer.sign_in):
         raise Unknown('no customer has stayed signed in: begin with "Given several customers have signed in"')
     if not traffic.running_probes.stopped:
         traffic.run.wait_confirmed(
             _REQUESTS_PER_SESSION, traffic.leading, world.suite.limits.settle, traffic.run.mark("signed-in")
         )
-    sign_ins = len(traffic.customer.signed_out())
+    sign_ins = len(traffic.customer.forced_sign_ins())
     if not sign_ins and traffic.running_probes.stopped:
         last_attempts = traffic.attempts(traffic.leading)[-_REQUESTS_PER_SESSION:]
         if not any(attempt.ok for attempt in last_attempts):
@@ -240,18 +242,18 @@ def _recheck_sessions(world: World, signed_in: SignedIn) -> SignedOut:
     page = signed_in.page
     undecided = list(signed_in.sessions)
     rejections: list[ActionResult] = []
-    expired: list[Session] = []
+    expired: list[CustomerSession] = []
 
     def check_sessions(_: object) -> list[str]:
         while undecided:
             session = undecided[0]
-            results = session.look(page)
-            rejected = [result for result in results if page.refuses(result)]
+            results = session.request_page(page)
+            rejected = [result for result in results if page.is_rejection(result)]
             unexpected = [result for result in results if result.status != session.status]
             if unexpected and not rejected:
                 return [_describe_response(page, unexpected[0])]
             undecided.pop(0)
-            if rejected and SYSTEM_CLOCK.now() >= session.ends:
+            if rejected and SYSTEM_CLOCK.now() >= session.expires_at:
                 expired.append(session)
             elif rejected:
                 rejections.append(rejected[0])

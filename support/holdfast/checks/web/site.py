@@ -6,8 +6,8 @@ from collections.abc import Mapping
 from functools import cached_property
 
 from holdfast.base.errors import Unknown
-from holdfast.base.hosts import bracketed
-from holdfast.checks.web.rate_limits import YieldingClient
+from holdfast.base.hosts import bracket_ipv6
+from holdfast.checks.web.rate_limits import RateLimitedClient
 from holdfast.scenario.platform.installation import HttpClient, Installation, ingresses_by_node
 
 
@@ -15,7 +15,7 @@ class SiteInstallation(Installation):
     """An installation whose website is reached as the profile's `web` section says."""
 
     @cached_property
-    def entrances(self) -> Mapping[str, str]:
+    def ingress_by_node(self) -> Mapping[str, str]:
         """The website's ingress addresses, by name.
 
         There are none for a Service URL. If no node runs an ingress controller, the host name itself is used.
@@ -24,23 +24,23 @@ class SiteInstallation(Installation):
         if site.service:
             return {}
         if given := site.address or (site.host if site.is_address else ""):
-            return {given: bracketed(given)}
+            return {given: bracket_ipv6(given)}
         try:
             return ingresses_by_node(self.cluster, site.entrance)
         except Unknown:
             return {site.host: site.host}
 
     @property
-    def ways(self) -> Mapping[str, HttpClient]:
+    def clients_by_address(self) -> Mapping[str, HttpClient]:
         """An HTTP client for each ingress address, by name."""
         site = self.profile.site
-        bases = {name: f"{site.scheme}://{address}" for name, address in self.entrances.items()}
+        bases = {name: f"{site.scheme}://{address}" for name, address in self.ingress_by_node.items()}
         if site.service:
             inside = site.host.replace(site.service, f"{site.service}.{self.namespace}", 1)
             bases = {f"the Service {site.service}": f"{site.scheme}://{inside}"}
-        return {name: YieldingClient(self.observer, base, site.host, self.run) for name, base in bases.items()}
+        return {name: RateLimitedClient(self.observer, base, site.host, self.run) for name, base in bases.items()}
 
     @cached_property
     def website(self) -> HttpClient:
         """The HTTP client for the website's first address."""
-        return next(iter(self.ways.values()))
+        return next(iter(self.clients_by_address.values()))

@@ -4,11 +4,11 @@ from __future__ import annotations
 
 from urllib.parse import urlsplit
 
-from holdfast.base.hosts import is_address
+from holdfast.base.hosts import is_ip_address
 from holdfast.kube import ApiError, Json
-from holdfast.kube.balancers import in_front, short_cut, skip
+from holdfast.kube.balancers import bypass_phrase, describe_balancer, describe_bypassed_balancer
 from holdfast.kube.lookups import try_list
-from holdfast.kube.routes import Route, of_host, routes_in
+from holdfast.kube.routes import Route, routes_for_host, routes_in
 from holdfast.scenario.platform.installation import Installation
 
 _ROUTE_KINDS = ("ingresses", "httproutes")  # the kinds that reveal their load balancer's address
@@ -24,18 +24,20 @@ def skipped_balancer(system: Installation) -> str:
         site_services = [
             service for service in _list_if_allowed(system, "services") if service["metadata"]["name"] == site.service
         ]
-        return skip(in_front(site_services, [route for route in _read_routes(system) if route.service == site.service]))
-    if not (site.address or site.is_address or site.host in system.entrances):  # at the controller's nodes
-        nodes = {address.strip("[]") for address in system.entrances.values()}
-        routes = [route for route in of_host(_read_routes(system), site.hostname) if route.address not in nodes]
-        return skip(in_front(_list_if_allowed(system, "services", site.entrance), routes))
+        return bypass_phrase(
+            describe_balancer(site_services, [route for route in _read_routes(system) if route.service == site.service])
+        )
+    if not (site.address or site.is_address or site.host in system.ingress_by_node):  # at the controller's nodes
+        nodes = {address.strip("[]") for address in system.ingress_by_node.values()}
+        routes = [route for route in routes_for_host(_read_routes(system), site.hostname) if route.address not in nodes]
+        return bypass_phrase(describe_balancer(_list_if_allowed(system, "services", site.entrance), routes))
     host = urlsplit(system.website.base).hostname or ""
-    addresses = [host] if is_address(host) else system.observer.ask_dns(host)
+    addresses = [host] if is_ip_address(host) else system.observer.ask_dns(host)
     if (services := try_list(system.cluster, "services")) is not None:
-        return skip(short_cut(services, addresses))
+        return bypass_phrase(describe_bypassed_balancer(services, addresses))
     known = [*_list_if_allowed(system, "services"), *_list_if_allowed(system, "services", site.entrance)]
-    possible_balancer = in_front((), [route for route in _read_routes(system) if route.address in addresses])
-    if skipped := skip(short_cut(known, addresses)):
+    possible_balancer = describe_balancer((), [route for route in _read_routes(system) if route.address in addresses])
+    if skipped := bypass_phrase(describe_bypassed_balancer(known, addresses)):
         return skipped
     if possible_balancer:
         return f"may skip {possible_balancer} (the Services of other namespaces, which would tell, cannot be listed)"

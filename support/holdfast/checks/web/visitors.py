@@ -9,17 +9,17 @@ from functools import partial
 from holdfast.base.english import the
 from holdfast.base.errors import Unknown
 from holdfast.checks.web import outside
-from holdfast.checks.web.ingress import unasked_paths, unserved_host
-from holdfast.checks.web.observer_blocked import refuse_if_blocked
-from holdfast.checks.web.pages import BROWSER, open_page, wrong_with
+from holdfast.checks.web.ingress import explain_unknown_host, paths_of_other_backends
+from holdfast.checks.web.observer_blocked import require_observer_not_blocked
+from holdfast.checks.web.pages import BROWSER_HEADERS, open_page, page_problem
 from holdfast.checks.web.site import SiteInstallation
 from holdfast.journeys import repeated
-from holdfast.journeys.customer import target_of
-from holdfast.observer.plan import LONGEST_S, HttpProbe, ProbePlan
+from holdfast.journeys.customer import describe_website
+from holdfast.observer.plan import MAX_PROBE_RUN_S, HttpProbe, ProbePlan
 from holdfast.scenario.traffic import THROUGH, Traffic
 from holdfast.scenario.traffic.spec import TrafficSpec
 
-LOOKS = "looks"
+PAGE_PROBE = "looks"
 PATIENT = "patiently using the website"
 _PATIENT_TIMEOUT_S = 20.0  # twice the promised response time
 _MAX_PAGE_RATE = 300.0  # per second: each request occupies one of 28,000 ephemeral ports for a minute
@@ -31,7 +31,7 @@ _SLOW_SEND_S = 0.5
 
 
 @dataclass(slots=True)
-class Visitors(Traffic):
+class PageTraffic(Traffic):
     """Continuous requests for the page that the profile names."""
 
     system: SiteInstallation | None = None
@@ -39,10 +39,10 @@ class Visitors(Traffic):
     def request(self) -> tuple[str, Mapping[str, str]]:
         """Return the URL and headers of the profile's page."""
         assert self.system is not None
-        probe = _page_probe(self.system, LOOKS, 1.0)
+        probe = _page_probe(self.system, PAGE_PROBE, 1.0)
         return probe.urls[0], probe.headers
 
-    def look_through(self, entrances: Mapping[str, str]) -> None:
+    def probe_ingress_nodes(self, entrances: Mapping[str, str]) -> None:
         """Start an extra probe that requests the page through each of these ingress addresses."""
         assert self.system is not None
         scheme = self.system.website.base.partition(":")[0]
@@ -51,18 +51,20 @@ class Visitors(Traffic):
             for name, address in entrances.items()
         ]
         if probes:
-            self.running_probes.extra_runs.append(self.system.observer.start(ProbePlan(probes, LONGEST_S, yields=True)))
+            self.running_probes.extra_runs.append(
+                self.system.observer.start(ProbePlan(probes, MAX_PROBE_RUN_S, yields=True))
+            )
 
 
 def _page_probe(system: SiteInstallation, name: str, rate: float, base: str = "") -> HttpProbe:
     """Return a probe that requests the profile's page at this rate. Raise Unknown if a first request fails."""
     site = system.profile.site
     page = open_page(system.website, site)
-    if problem := wrong_with(page, site):
-        refuse_if_blocked(system, [page])
-        details = "; ".join([*unserved_host(system, [page]), problem])
+    if problem := page_problem(page, site):
+        require_observer_not_blocked(system, [page])
+        details = "; ".join([*explain_unknown_host(system, [page]), problem])
         raise Unknown(f"the website does not serve before any fault is injected: {details}")
-    url, headers = (base or system.website.base) + page.path, {"Host": site.host, **BROWSER}
+    url, headers = (base or system.website.base) + page.path, {"Host": site.host, **BROWSER_HEADERS}
     return HttpProbe(name, rate, [url], headers, expect_status=[site.status], expect_words=site.contains)
 
 
@@ -72,28 +74,28 @@ def _other_backend_probes(system: SiteInstallation, page: HttpProbe) -> dict[str
     Any response from the workload itself shows that it is up, even a 404.
     """
     probes = {}
-    for number, (workload, path) in enumerate(unasked_paths(system, system.profile.site).items()):
-        status = system.website.send("GET", path, headers=BROWSER).status
+    for number, (workload, path) in enumerate(paths_of_other_backends(system, system.profile.site).items()):
+        status = system.website.send("GET", path, headers=BROWSER_HEADERS).status
         if not 0 < status < 500:
             raise Unknown(
                 f"{the(workload)} does not serve {path} before any fault is injected: {status or 'no response'}"
             )
-        url, name = system.website.base + path, f"{LOOKS}-{number + 2}"
+        url, name = system.website.base + path, f"{PAGE_PROBE}-{number + 2}"
         probes[workload] = replace(page, name=name, urls=[url], expect_status=[status], expect_words="")
     return probes
 
 
 def _start_page_requests(
     system: SiteInstallation, rate: float, sending_s: float = 0.0, timeout_s: float = 0.0
-) -> Visitors:
+) -> PageTraffic:
     """Start requests for the profile's page, and for a path of each other workload behind the same Ingress."""
-    page = _page_probe(system, LOOKS, rate)
+    page = _page_probe(system, PAGE_PROBE, rate)
     page = replace(page, sending_s=sending_s, within=max(page.within, timeout_s), connect_s=timeout_s)
     backends = _other_backend_probes(system, page)
-    run = system.observer.start(ProbePlan([page, *backends.values()], LONGEST_S, yields=True))
+    run = system.observer.start(ProbePlan([page, *backends.values()], MAX_PROBE_RUN_S, yields=True))
 
-    titles = {LOOKS: "looks at pages"}
-    groups = {LOOKS: system.profile.site.page} if backends else {}
+    titles = {PAGE_PROBE: "looks at pages"}
+    groups = {PAGE_PROBE: system.profile.site.page} if backends else {}
     for workload, probe in backends.items():
         titles[probe.name] = f"requests to the {workload}"
         groups[probe.name] = workload
@@ -105,13 +107,13 @@ def _start_page_requests(
         response_timeout_s=timeout_s,
         sending_s=sending_s,
         min_requests_in_effect=_MIN_REQUESTS_DURING_FAULT,
-        target=target_of(system),
+        target=describe_website(system),
         titles=titles,
     )
-    return Visitors(run, "", LOOKS, specification=spec, system=system)
+    return PageTraffic(run, "", PAGE_PROBE, specification=spec, system=system)
 
 
-def _start_slow_page_requests(system: SiteInstallation, rate: float) -> Visitors:
+def _start_slow_page_requests(system: SiteInstallation, rate: float) -> PageTraffic:
     """Start page requests that are sent slowly, so that every pod has one in flight when it is stopped."""
     return _start_page_requests(system, rate, _SLOW_SEND_S)
 
@@ -119,10 +121,10 @@ def _start_slow_page_requests(system: SiteInstallation, rate: float) -> Visitors
 def _start_usual_traffic(system: SiteInstallation, rate: float, timeout_s: float = 0.0) -> Traffic:
     """Start repeating the profile's journey, or requesting its page if it has no journey."""
     site = system.profile.site
-    if not (usual := site.usual):
+    if not (usual := site.default_journey):
         return _start_page_requests(system, rate, timeout_s=timeout_s)
-    refuse_if_blocked(system, [open_page(system.website, site)])
-    return repeated.start_usual(system, *usual, rate, timeout_s)
+    require_observer_not_blocked(system, [open_page(system.website, site)])
+    return repeated.start_default_journey(system, *usual, rate, timeout_s)
 
 
 def _start_patient_traffic(system: SiteInstallation, rate: float) -> Traffic:
@@ -143,7 +145,7 @@ def _start_writes(system: SiteInstallation, rate: float) -> Traffic:
 
 # Kinds of traffic and their requests per second. A terminated pod stays an endpoint for some tenths of a second, in
 # which several requests must arrive; background traffic beside a load peak must stay light.
-DOING: Mapping[str, tuple[Callable[[SiteInstallation, float], Traffic], float]] = {
+TRAFFIC_KINDS: Mapping[str, tuple[Callable[[SiteInstallation, float], Traffic], float]] = {
     "looking at pages": (_start_page_requests, 50.0),
     "looking at pages over slow connections": (_start_slow_page_requests, 50.0),
     "looking at pages as usual": (_start_page_requests, 10.0),
@@ -153,7 +155,7 @@ DOING: Mapping[str, tuple[Callable[[SiteInstallation, float], Traffic], float]] 
 }
 
 
-def come(system: SiteInstallation, doing: str) -> Traffic:
+def start_website_traffic(system: SiteInstallation, doing: str) -> Traffic:
     """Start the continuous traffic that a step's phrase names, such as "looking at pages"."""
-    begin, rate = DOING[doing]
-    return outside.beside(system, partial(begin, system), system.pace(rate))
+    begin, rate = TRAFFIC_KINDS[doing]
+    return outside.start_with_outside_traffic(system, partial(begin, system), system.pace(rate))

@@ -24,7 +24,7 @@ from holdfast.scenario.world import World
 from holdfast.verdicts.attempts import Attempt
 from holdfast.verdicts.downtime import downtime
 
-_KNOWN_S = 2.0  # seconds until proxies have dropped a pod that is gone: kube-proxy takes up to 1, Traefik 2
+_PROXY_UPDATE_S = 2.0  # seconds until proxies have dropped a pod that is gone: kube-proxy takes up to 1, Traefik 2
 _ROLLOUT_TIMEOUT_S = 300.0  # seconds for a rollout and the grace periods of its pods: the longest that is promised
 _MAX_PAUSE_S = 0.25  # a gap between requests in which an outage can pass unseen
 _MAX_UNOBSERVED_SHARE = 0.01  # of the time, as for the whole observation
@@ -36,22 +36,22 @@ class FaultWindow:
 
     requests: int
     seconds: float
-    blind: float  # seconds of it that lay in pauses long enough to hide an outage
+    unobserved_s: float  # seconds of it that lay in pauses long enough to hide an outage
     needed: int
     throttled: Sequence[str] = ()  # what a rate limit has done, with its remedy
 
-    def demand_enough(self) -> None:
+    def require_enough_requests(self) -> None:
         """Raise Unknown if the requests were too few, or too far apart, to detect an outage."""
         when = f"in the {self.seconds:.1f} s in which the fault was in effect"
         remedy = "run it again on a host that is less busy, with a lower HOLDFAST_PATIENCE if that is set"
         remedy = next(iter(self.throttled), remedy)
         if self.requests < self.needed:
             raise Unknown(f"only {self.requests} of {self.needed} requests were made {when}: {remedy}")
-        if self.blind > _MAX_UNOBSERVED_SHARE * self.seconds:
-            raise Unknown(f"the observer made no request for {self.blind:.2f} s {when}: {remedy}")
+        if self.unobserved_s > _MAX_UNOBSERVED_SHARE * self.seconds:
+            raise Unknown(f"the observer made no request for {self.unobserved_s:.2f} s {when}: {remedy}")
 
 
-def count(traffic: Traffic, attempts: Sequence[Attempt], since: float, until: float) -> FaultWindow:
+def measure_window(traffic: Traffic, attempts: Sequence[Attempt], since: float, until: float) -> FaultWindow:
     """Count the attempts that began between `since` and `until` (or the last attempt), and attach the figures."""
     all_starts = [attempt.start for attempt in attempts]
     until = min(until, max([since, *all_starts]))
@@ -79,7 +79,7 @@ def await_end(world: World) -> float:
 
     def unfinished(_: Deadline) -> list[str]:
         leaving = [f"{pod.name} is terminating" for pod in all_pods(world.installation) if pod.leaving]
-        return [*rollout.under_way(world), *leaving]
+        return [*rollout.unfinished_rollouts(world), *leaving]
 
     over: ComplaintMatcher[list[str]] = without_complaints("no rollout under way and no pod terminating", list)
     try:
@@ -88,7 +88,7 @@ def await_end(world: World) -> float:
         )
     except Broken as broken:
         raise Unknown(explanation_of(broken)) from broken
-    wait_until(world, SYSTEM_CLOCK.now() + _KNOWN_S, "The wait for proxies to drop the old pods timed out")
+    wait_until(world, SYSTEM_CLOCK.now() + _PROXY_UPDATE_S, "The wait for proxies to drop the old pods timed out")
     world.traffic.lower_rate()
     return world.traffic.run.mark("over")
 
@@ -111,7 +111,7 @@ def roll_back(world: World, *, dense: bool = True) -> float:
     return begun
 
 
-def of_rollback(attempts: Sequence[Attempt], since: float) -> list[str]:
+def describe_rollback_failures(attempts: Sequence[Attempt], since: float) -> list[str]:
     """Return a message if requests failed during holdfast's own rollback, which began at `since`."""
     later = [attempt for attempt in attempts if attempt.start >= since]
     failed = sum(not attempt.ok for attempt in later)

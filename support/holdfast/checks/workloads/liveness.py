@@ -10,7 +10,7 @@ from holdfast.base.english import the
 from holdfast.base.errors import Unknown
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import SYSTEM_CLOCK, Deadline
-from holdfast.faults.processes import ContainerState, Place, ProcessesFrozen, container_state
+from holdfast.faults.processes import ContainerRef, ContainerState, ProcessesFrozen, container_state
 from holdfast.faults.scripts import Processes
 from holdfast.kube.workloads import failed_probes, objects_of
 from holdfast.scenario.injection.injector import injector
@@ -18,7 +18,7 @@ from holdfast.scenario.platform.installation import Installation
 from holdfast.scenario.platform.workloads import Pod
 from holdfast.scenario.world import World
 
-HANGS_S = 150.0  # until the process resumes by itself: the promised time plus a minute
+FREEZE_S = 150.0  # until the process resumes by itself: the promised time plus a minute
 
 
 @dataclass(frozen=True, slots=True)
@@ -32,17 +32,17 @@ class HungProcess:
     at: float  # on holdfast's clock
 
 
-def hang(world: World, workload: str) -> HungProcess:
+def freeze_main_process(world: World, workload: str) -> HungProcess:
     """Freeze the main process of one pod. Raise Unknown unless two pods are ready."""
     system = world.installation
     pods = system.parts.ready_pods(workload)
     if len(pods) < 2:  # one hangs, another one must be there to go on
         raise Unknown(f"{len(pods)} pods of {the(workload)} are ready, two are needed")
     pod, fault_injector = pods[0], injector(world)
-    before, events = restarts_of(system, workload, pod), frozenset(_liveness_events(system, pod))
+    before, events = read_container_state(system, workload, pod), frozenset(_liveness_events(system, pod))
     at = SYSTEM_CLOCK.now()
     # Child processes keep running.
-    fault = ProcessesFrozen([_main_container(system, workload, pod)], [Processes.MAIN], HANGS_S)
+    fault = ProcessesFrozen([_main_container(system, workload, pod)], [Processes.MAIN], FREEZE_S)
     fault_injector.inject(fault, [world.traffic.run], [pod])
     return HungProcess(workload, pod, before, events, at)
 
@@ -53,56 +53,58 @@ class LivenessRestart:
 
     restarts: int
     because_of_liveness: bool
-    idle: str  # why it does not work yet; empty when it does
-    check: str  # the command of the liveness probe
+    problem: str  # why it does not work yet; empty when it does
+    probe_command: str  # the command of the liveness probe
 
     def __str__(self) -> str:
-        return f"{self.restarts} restarts, {self.idle or 'at work'}"
+        return f"{self.restarts} restarts, {self.problem or 'at work'}"
 
 
-def is_revived() -> ComplaintMatcher[LivenessRestart]:
+def was_restarted_by_liveness() -> ComplaintMatcher[LivenessRestart]:
     """Match if the liveness probe restarted the container exactly once, and its process works again."""
 
     def complaints(restart: LivenessRestart) -> list[str]:
         if restart.restarts == 0:
-            return [f"the hung container was never restarted; liveness command: {restart.check or 'none'}"]
+            return [f"the hung container was never restarted; liveness command: {restart.probe_command or 'none'}"]
         problems = []
         if restart.restarts != 1:
             problems.append(f"it was restarted {restart.restarts} times")
         if not restart.because_of_liveness:
             problems.append("no event shows that its liveness probe caused the restart")
-        if restart.idle:
-            problems.append(f"it {restart.idle}")
+        if restart.problem:
+            problems.append(f"it {restart.problem}")
         return problems
 
     return without_complaints("one restart because of its liveness probe, and a process at work", complaints)
 
 
-def demand_revival(world: World, hung: HungProcess, limit: float) -> None:
+def assert_liveness_restart(world: World, hung: HungProcess, limit: float) -> None:
     """Raise Broken unless the container is restarted and works again within `limit` seconds of being frozen."""
     system = world.installation
 
     def poll(_: Deadline) -> LivenessRestart:
-        now = restarts_of(system, hung.part, hung.pod)
+        now = read_container_state(system, hung.part, hung.pod)
         if now.uid != hung.before.uid:
             raise Unknown(f"{hung.pod.name} was replaced, so it is not known whether it would have been restarted")
         new = set(_liveness_events(system, hung.pod)) - hung.events_before
         restarts = now.restarts - hung.before.restarts
-        problem = system.is_idle(hung.part, hung.pod, "") if restarts else "hangs"
+        problem = system.why_idle(hung.part, hung.pod, "") if restarts else "hangs"
         return LivenessRestart(restarts, bool(new), problem, _liveness_command(system, hung.part))
 
     remaining_s = max(0.0, limit - (SYSTEM_CLOCK.now() - hung.at))
-    world.eventually(poll, is_revived(), remaining_s, f"A {hung.part} that hung was not back within {limit:g} s")
+    world.eventually(
+        poll, was_restarted_by_liveness(), remaining_s, f"A {hung.part} that hung was not back within {limit:g} s"
+    )
 
 
-def restarts_of(system: Installation, workload: str, pod: Pod) -> ContainerState:
+def read_container_state(system: Installation, workload: str, pod: Pod) -> ContainerState:
     """Return the state of the pod's main container, including its restart count."""
     return container_state(system.cluster, _main_container(system, workload, pod))
 
 
-def _main_container(system: Installation, workload: str, pod: Pod) -> Place:
+def _main_container(system: Installation, workload: str, pod: Pod) -> ContainerRef:
     entry = system.profile.entry(workload)
-    return Place(system.namespace, pod.name, entry.container, entry.port)
+    return ContainerRef(system.namespace, pod.name, entry.container, entry.port)
 
 
 def _liveness_events(system: Installation, pod: Pod) -> Sequence[tuple[str, int]]:

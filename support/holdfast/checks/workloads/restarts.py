@@ -11,7 +11,7 @@ from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.faults import history
 from holdfast.kube import Json
 from holdfast.scenario.platform.installation import Installation
-from holdfast.scenario.platform.workloads import PartState
+from holdfast.scenario.platform.workloads import WorkloadState
 
 _OUT_OF_MEMORY = "OOMKilled"
 # Reason and exit code that the runtime reports for a container that was lost together with its node.
@@ -21,7 +21,7 @@ _STARTING = ("ContainerCreating", "PodInitializing")
 
 
 @dataclass(frozen=True, slots=True)
-class End:
+class Termination:
     """How a container's last run ended."""
 
     reason: str
@@ -29,7 +29,7 @@ class End:
     at: datetime | None
 
     @property
-    def bad(self) -> bool:
+    def is_crash(self) -> bool:
         """Whether the container crashed or ran out of memory. The loss of its node does not count."""
         return (self.reason, self.code) != _NODE_LOST and (self.reason == _OUT_OF_MEMORY or self.code != 0)
 
@@ -44,7 +44,7 @@ class ContainerRestarts:
     container: str
     restarts: int
     waiting: str  # why it does not run, empty when it does
-    last: End | None
+    last_termination: Termination | None
 
     @property
     def key(self) -> tuple[str, str]:
@@ -53,23 +53,23 @@ class ContainerRestarts:
 
 
 @dataclass(frozen=True, slots=True)
-class Lives:
+class ContainerSnapshot:
     """All containers of all workloads at one moment, and how many pods each workload is set to."""
 
-    lives: Sequence[ContainerRestarts]
+    containers: Sequence[ContainerRestarts]
     desired: Mapping[str, int]
-    delivered: Mapping[str, datetime]
-    faults: Sequence[history.Span]
+    deployed_at: Mapping[str, datetime]
+    faults: Sequence[history.FaultSpan]
 
     def __str__(self) -> str:
-        return f"{len(self.lives)} containers, {sum(container.restarts for container in self.lives)} restarts"
+        return f"{len(self.containers)} containers, {sum(container.restarts for container in self.containers)} restarts"
 
     def by_key(self) -> dict[tuple[str, str], ContainerRestarts]:
         """Return the containers by (pod UID, container name)."""
-        return {container.key: container for container in self.lives}
+        return {container.key: container for container in self.containers}
 
 
-def read_lives(system: Installation) -> Lives:
+def read_container_snapshot(system: Installation) -> ContainerSnapshot:
     """Read the status of every container of every workload. Raise Unknown if a workload has no pod."""
     states = system.parts.states()
     containers: list[ContainerRestarts] = []
@@ -80,11 +80,11 @@ def read_lives(system: Installation) -> Lives:
         raise Unknown(f"{', '.join(sorted(missing)) or 'the system'} has no pod to watch")
     desired = {state.name: state.desired for state in states}
     deployed_at = {state.name: state.changed for state in states if state.changed}
-    return Lives(containers, desired, deployed_at, history.spans(system.cluster))
+    return ContainerSnapshot(containers, desired, deployed_at, history.recent_fault_spans(system.cluster))
 
 
-def _read_workload_containers(system: Installation, state: PartState) -> Iterator[ContainerRestarts]:
-    for body in system.parts.bodies(state.word):
+def _read_workload_containers(system: Installation, state: WorkloadState) -> Iterator[ContainerRestarts]:
+    for body in system.parts.pod_objects(state.entry_name):
         status = body.get("status", {})
         if "deletionTimestamp" in body["metadata"]:
             continue
@@ -100,52 +100,56 @@ def read_container(workload: str, metadata: Json, entry: Json) -> ContainerResta
     return ContainerRestarts(workload, metadata["name"], metadata["uid"], entry["name"], number, waiting, last)
 
 
-def _parse_termination(state: Json) -> End | None:
+def _parse_termination(state: Json) -> Termination | None:
     ended = state.get("terminated")
     if not ended:
         return None
     at = ended.get("finishedAt")
-    return End(str(ended.get("reason", "")), int(ended.get("exitCode", 0)), datetime.fromisoformat(at) if at else None)
+    return Termination(
+        str(ended.get("reason", "")), int(ended.get("exitCode", 0)), datetime.fromisoformat(at) if at else None
+    )
 
 
-def have_not_failed() -> ComplaintMatcher[Lives]:
+def have_not_failed() -> ComplaintMatcher[ContainerSnapshot]:
     """Match if no container has crashed since its rollout, other than during a fault, and none is stuck waiting."""
 
-    def complaints(snapshot: Lives) -> list[str]:
+    def complaints(snapshot: ContainerSnapshot) -> list[str]:
         problems = _stuck_containers(snapshot)
-        for container in snapshot.lives:
+        for container in snapshot.containers:
             problems.extend(_unexplained_crashes(container, snapshot))
         return problems
 
     return without_complaints("no container that has crashed since the rollout or is stuck waiting", complaints)
 
 
-def _unexplained_crashes(container: ContainerRestarts, snapshot: Lives) -> Iterator[str]:
+def _unexplained_crashes(container: ContainerRestarts, snapshot: ContainerSnapshot) -> Iterator[str]:
     """Yield a message if the container crashed after its last rollout, and not during an injected fault."""
-    if container.last is None or not container.last.bad:
+    if container.last_termination is None or not container.last_termination.is_crash:
         return
-    at, deployed_at = container.last.at, snapshot.delivered.get(container.part)
+    at, deployed_at = container.last_termination.at, snapshot.deployed_at.get(container.part)
     if at and ((deployed_at and at <= deployed_at) or any(span.covers(at) for span in snapshot.faults)):
         return
-    termination = f"{container.last.reason} ({container.last.code})"
+    termination = f"{container.last_termination.reason} ({container.last_termination.code})"
     yield f"{container.container} of {container.pod} ended with {termination} at {at or 'an unknown time'}"
 
 
-def _stuck_containers(snapshot: Lives) -> list[str]:
+def _stuck_containers(snapshot: ContainerSnapshot) -> list[str]:
     """Return a message for each container that waits for an abnormal reason, such as CrashLoopBackOff."""
-    waiting = [container for container in snapshot.lives if container.waiting and container.waiting not in _STARTING]
+    waiting = [
+        container for container in snapshot.containers if container.waiting and container.waiting not in _STARTING
+    ]
     return [f"{container.container} of {container.pod} is stuck waiting: {container.waiting}" for container in waiting]
 
 
-def go_on_undisturbed(before: Lives) -> ComplaintMatcher[Lives]:
+def kept_running_since(before: ContainerSnapshot) -> ComplaintMatcher[ContainerSnapshot]:
     """Match if no container was restarted or replaced since the snapshot `before`, and none is stuck waiting."""
 
-    def complaints(now: Lives) -> list[str]:
+    def complaints(now: ContainerSnapshot) -> list[str]:
         known = before.by_key()
         problems = [
             f"{container.container} of {container.pod} "
             f"was restarted during the observation{_termination_note(container)}"
-            for container in now.lives
+            for container in now.containers
             if container.restarts > (known[container.key].restarts if container.key in known else 0)
         ]
         return [*problems, *_stuck_containers(now), *_replaced_pods(before, now)]
@@ -155,15 +159,23 @@ def go_on_undisturbed(before: Lives) -> ComplaintMatcher[Lives]:
 
 def _termination_note(container: ContainerRestarts) -> str:
     """Return the reason and exit code of the container's last termination as a suffix for a message, or ""."""
-    return f" (ended with {container.last.reason}, {container.last.code})" if container.last else ""
+    return (
+        f" (ended with {container.last_termination.reason}, {container.last_termination.code})"
+        if container.last_termination
+        else ""
+    )
 
 
-def _replaced_pods(before: Lives, now: Lives) -> Iterator[str]:
+def _replaced_pods(before: ContainerSnapshot, now: ContainerSnapshot) -> Iterator[str]:
     """Yield a message for each workload that lost more pods between the snapshots than a scale-down explains."""
     present = now.by_key().keys()
     for workload, desired in before.desired.items():
         gone = sorted(
-            {container.pod for container in before.lives if container.part == workload and container.key not in present}
+            {
+                container.pod
+                for container in before.containers
+                if container.part == workload and container.key not in present
+            }
         )
         # A scale-down by the HPA is no failure.
         if len(gone) > max(0, desired - now.desired.get(workload, 0)):

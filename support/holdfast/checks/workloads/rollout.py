@@ -11,21 +11,21 @@ from holdfast.base.english import the
 from holdfast.base.errors import Broken, Skipped, Unknown
 from holdfast.base.explanation import Detail, Explanation
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
-from holdfast.base.waiting import SYSTEM_CLOCK, Deadline, steadily
-from holdfast.checks.workloads.hung_instance import in_service
-from holdfast.checks.workloads.replacement import begin_to_count
+from holdfast.base.waiting import SYSTEM_CLOCK, Deadline, fixed_interval
+from holdfast.checks.workloads.hung_pod import ready_endpoint_ips
+from holdfast.checks.workloads.replacement import start_counting_requests
 from holdfast.clients.answers import cause_of
 from holdfast.failover.store import KINDS
 from holdfast.faults import means
 from holdfast.faults.base import Injection, Marker
-from holdfast.faults.releases import Released, rolled_out
+from holdfast.faults.releases import RolloutFault, rolled_out
 from holdfast.kube import Json
-from holdfast.kube.rollouts import gap_in_rollout, why_not_released
-from holdfast.kube.workloads import desired_of, objects_of
+from holdfast.kube.rollouts import rollout_downtime_cause, why_cannot_roll_out
+from holdfast.kube.workloads import desired_pod_count, objects_of
 from holdfast.report.attach import attach_table
-from holdfast.scenario.guards.safety import demand_harmless
+from holdfast.scenario.guards.safety import require_safe_fault
 from holdfast.scenario.injection.hits import Hit, Whom, application
-from holdfast.scenario.injection.injector import find_injector, injector, nothing_stopped
+from holdfast.scenario.injection.injector import find_injector, injector, not_injected_clause
 from holdfast.scenario.injection.victim import VictimAction, run
 from holdfast.scenario.platform.installation import Installation
 from holdfast.scenario.platform.workloads import Pod
@@ -72,7 +72,7 @@ class Rollout:
     body: Json
     pods: Sequence[Pod]
     serving: frozenset[str]  # ready endpoint addresses
-    beside: int = 0  # the desired replicas of its other objects
+    sibling_replicas: int = 0  # the desired replicas of its other objects
 
     @property
     def reason(self) -> str:
@@ -85,9 +85,9 @@ class Rollout:
         )
 
     @property
-    def gap(self) -> list[str]:
+    def strategy_problems(self) -> list[str]:
         """A message if the update strategy leaves no pod serving during a rollout, and otherwise an empty list."""
-        setting = gap_in_rollout(self.body)
+        setting = rollout_downtime_cause(self.body)
         return [f"all old pods are terminated before a new one starts ({setting})"] if setting else []
 
     def __str__(self) -> str:
@@ -109,23 +109,23 @@ def release(world: World, workload: str = "") -> Release:
             _NEW_VERSION,
             workload,
         )
-    *first, last = released_by(system, workload)
+    *first, last = workloads_to_release(system, workload)
     for workload in first:
         world.things.put(restart(world, workload))
-        demand_complete(world, _ROLLOUT_TIMEOUT_S)
+        assert_rollout_complete(world, _ROLLOUT_TIMEOUT_S)
     return restart(world, last)
 
 
 def restart(world: World, workload: str, markers: Sequence[Marker] = ()) -> Release:
     """Start a rolling restart of a workload. The `markers` record the times just before and after the patch."""
-    return _roll_out(world, "the same version", patch_for(world.installation), part=workload, markers=markers)
+    return _roll_out(world, "the same version", patch_for(world.installation), workload=workload, markers=markers)
 
 
-def released_by(system: Installation, workload: str = "") -> list[str]:
+def workloads_to_release(system: Installation, workload: str = "") -> list[str]:
     """Return the names of the workloads that `release` rolls out, in that order."""
     if system.version_setting and not system.is_website:
         return [workload or system.application]
-    return [workload] if workload and not system.subject else list(reversed(system.serving))
+    return [workload] if workload and not system.subject else list(reversed(system.website_workloads))
 
 
 def release_defect(world: World, defect: str) -> Release:
@@ -141,7 +141,7 @@ def patch_for(system: Installation, defect: str = "") -> Json:
         choices = " or ".join(f'"{name}"' for name in _DEFECTS)
         raise Unknown(Explanation(f'holdfast cannot release a version with "{defect}".', remedies=[f"Use {choices}."]))
     name = system.profile.entry(system.application).container
-    containers = look_at(system).body["spec"]["template"]["spec"]["containers"]
+    containers = read_rollout(system).body["spec"]["template"]["spec"]["containers"]
     images = {container["name"]: str(container.get("image", "")) for container in containers}
     return {"spec": {"containers": [{"name": name, **_DEFECTS[defect](images.get(name, ""))}]}}
 
@@ -159,7 +159,7 @@ def releases(workloads: Iterable[str]) -> Mapping[str, Callable[[World], Release
     """Map each phrase that steps use for a release, such as "a new version", to the action that rolls it out."""
 
     def working(workload: str) -> VictimAction:
-        hit = Hit(means.RELEASE, Whom.WORKLOAD, partial(released_by, workload=workload), ROLLBACK_S)
+        hit = Hit(means.RELEASE, Whom.WORKLOAD, partial(workloads_to_release, workload=workload), ROLLBACK_S)
         return run(release, workload).hitting(hit)
 
     def defective(defect: str) -> VictimAction:
@@ -184,7 +184,7 @@ def _roll_out(
     description: str,
     change: Json,
     version: str = "",
-    part: str = "",
+    workload: str = "",
     *,
     works: bool = True,
     markers: Sequence[Marker] = (),
@@ -194,40 +194,40 @@ def _roll_out(
     `works` is False for a deliberately defective release. Raise Skipped if the workload cannot be rolled out.
     """
     system, traffic = world.installation, world.traffic
-    name = part or system.application
+    name = workload or system.application
     entry = system.profile.entry(name)
-    if reason := why_not_released(system.cluster, system.namespace, entry):
+    if reason := why_cannot_roll_out(system.cluster, system.namespace, entry):
         raise Skipped(reason)
-    begin_to_count(world)
+    start_counting_requests(world)
     old, state = system.parts.ready_pods(name), system.parts.state(name)
     fault_injector, at = injector(world), SYSTEM_CLOCK.now()
     kind = f"{entry.kind.lower()}s"
-    fault = Released(
+    fault = RolloutFault(
         system.namespace,
         entry.name,
         change,
         description,
         ROLLBACK_S,
         workload=kind,
-        others=entry.names[1:],
+        other_workloads=entry.names[1:],
         defective=not works,
     )
     # Checked here, because the injector gets no pods: it would otherwise excuse their restarts.
-    demand_harmless(world, fault, old, nothing_stopped(world))
+    require_safe_fault(world, fault, old, not_injected_clause(world))
     injection = fault_injector.inject(fault, [*markers, traffic.run], [])
     return Release(system, injection, at, old, state.wanted, version, name, works)
 
 
-def look_at(system: Installation, workload: str = "") -> Rollout:
+def read_rollout(system: Installation, workload: str = "") -> Rollout:
     """Read the current rollout state of a workload, by default the application."""
     name = workload or system.application
     bodies = objects_of(system.cluster, system.namespace, system.profile.entry(name))
     body = min(bodies, key=rolled_out) if bodies[1:] else bodies[0]
-    sibling_replicas = sum(desired_of(other) for other in bodies if other is not body)
-    return Rollout(body, system.parts.pods(name), frozenset(in_service(system, name)), sibling_replicas)
+    sibling_replicas = sum(desired_pod_count(other) for other in bodies if other is not body)
+    return Rollout(body, system.parts.pods(name), frozenset(ready_endpoint_ips(system, name)), sibling_replicas)
 
 
-def demand_complete(world: World, limit: float) -> None:
+def assert_rollout_complete(world: World, limit: float) -> None:
     """Raise Broken unless Kubernetes reports the rollout as complete within `limit` seconds of its start."""
     current = world.things.get(Release)
     reason = f"A release was not complete within {limit:g} s"
@@ -238,7 +238,7 @@ def demand_complete(world: World, limit: float) -> None:
         return [*_new_pod_problems(current, state), f"the rollout's status is {state.reason or 'not set'}"]
 
     def poll(_: Deadline) -> Rollout:
-        state = look_at(current.system, current.part)
+        state = read_rollout(current.system, current.part)
         if state.reason == _STUCK:  # it will not become complete any more
             raise Broken(Explanation(f"{reason}.", observations=complaints(state)))
         return state
@@ -259,42 +259,42 @@ def _new_pod_problems(current: Release, state: Rollout) -> list[str]:
 class PodVersions:
     """The version that each pod reports."""
 
-    told: Mapping[str, str]
+    reported: Mapping[str, str]
     desired: int
     old: Sequence[str]  # old pods that are still endpoints
 
 
-def versions(world: World) -> PodVersions:
+def read_pod_versions(world: World) -> PodVersions:
     """Request the version page of every ready pod of the application."""
     current, system = world.things.get(Release), world.installation
     pods = system.parts.ready_pods(system.application)
     responses = {
-        pod.name: system.instance(pod).send("GET", system.version_page, within=_RESPONSE_TIMEOUT_S) for pod in pods
+        pod.name: system.pod_client(pod).send("GET", system.version_page, within=_RESPONSE_TIMEOUT_S) for pod in pods
     }
     reported = {name: str(response.json_field("version") or cause_of(response)) for name, response in responses.items()}
-    serving, before = in_service(system), {pod.uid for pod in current.old}
+    serving, before = ready_endpoint_ips(system), {pod.uid for pod in current.old}
     desired = system.parts.state(system.application).wanted
     return PodVersions(reported, desired, [pod.name for pod in pods if pod.uid in before and pod.ip in serving])
 
 
-def all_report(version: str) -> ComplaintMatcher[PodVersions]:
+def all_report_version(version: str) -> ComplaintMatcher[PodVersions]:
     """Match if all desired pods report this version, and no old pod is still in service."""
 
     def complaints(pods: PodVersions) -> list[str]:
-        problems = [f"{name} reports {reported}" for name, reported in pods.told.items() if reported != version]
-        if len(pods.told) < pods.desired:
-            problems.append(f"only {len(pods.told)} of {pods.desired} pods are ready")
+        problems = [f"{name} reports {reported}" for name, reported in pods.reported.items() if reported != version]
+        if len(pods.reported) < pods.desired:
+            problems.append(f"only {len(pods.reported)} of {pods.desired} pods are ready")
         return problems + [f"{name} of the former version still serves" for name in pods.old]
 
     return without_complaints(f"every pod in version {version}", complaints)
 
 
-def demand_stuck(world: World, limit: float) -> None:
+def assert_rollout_stuck(world: World, limit: float) -> None:
     """Raise Broken unless the release is reported as stuck in time, and the old pods serve at every poll."""
     current = world.things.get(Release)
 
     def poll(_: Deadline) -> Rollout:
-        state = look_at(current.system, current.part)
+        state = read_rollout(current.system, current.part)
         if not_serving := _old_pod_problems(current, state):
             problems = [*_unready_endpoints(world.installation, current, state), *not_serving]
             details = [Detail("", problem) for problem in problems]
@@ -307,7 +307,7 @@ def demand_stuck(world: World, limit: float) -> None:
     reported_stuck: ComplaintMatcher[Rollout] = without_complaints("the release reported as stuck", complaints)
     reason = f"A release that cannot work was not reported as stuck within {limit:g} s"
     remaining_s = max(0.0, limit - (SYSTEM_CLOCK.now() - current.at))
-    world.eventually(poll, reported_stuck, remaining_s, reason, pause=steadily(_POLL_INTERVAL_S))
+    world.eventually(poll, reported_stuck, remaining_s, reason, pause=fixed_interval(_POLL_INTERVAL_S))
     _attach_timing("The release was reported as stuck", limit, current)
 
 
@@ -321,11 +321,13 @@ def _old_pod_problems(current: Release, state: Rollout) -> list[str]:
     """Return messages if fewer old pods than desired are still in service without a restart."""
     serving = {pod.uid: pod for pod in state.pods if pod.ready and not pod.leaving and pod.ip in state.serving}
     healthy = [pod for pod in current.old if pod.uid in serving and serving[pod.uid].restarts == pod.restarts]
-    wanted = min(current.desired, desired_of(state.body) + state.beside)  # the HPA may have scaled down
+    wanted = min(
+        current.desired, desired_pod_count(state.body) + state.sibling_replicas
+    )  # the HPA may have scaled down
     if len(healthy) >= wanted:
         return []
     gone = ", ".join(pod.name for pod in current.old if pod not in healthy)
-    return [*state.gap, f"{len(healthy)} of {wanted} old pods serve ({gone} do not)"]
+    return [*state.strategy_problems, f"{len(healthy)} of {wanted} old pods serve ({gone} do not)"]
 
 
 def _unready_endpoints(system: Installation, current: Release, state: Rollout) -> list[str]:
@@ -333,13 +335,13 @@ def _unready_endpoints(system: Installation, current: Release, state: Rollout) -
     old_uids = {pod.uid for pod in current.old}
     new = [pod for pod in state.pods if pod.uid not in old_uids and pod.ip in state.serving]
     responses = {
-        pod.name: system.instance(pod).send("GET", system.ready_page, within=_RESPONSE_TIMEOUT_S) for pod in new
+        pod.name: system.pod_client(pod).send("GET", system.ready_page, within=_RESPONSE_TIMEOUT_S) for pod in new
     }
     bad = [f"{name} ({cause_of(response)})" for name, response in responses.items() if response.status != 200]
     return [f"pods receive requests although they do not answer: {', '.join(bad)}"] if bad else []
 
 
-def take_back(world: World) -> None:
+def roll_back_release(world: World) -> None:
     """Roll back the scenario's latest release."""
     world.suite.check_lease()  # after the rollback, it could not be detected that GitOps had already reverted it
     injector(world).end(world.things.get(Release).injection)
@@ -350,7 +352,7 @@ def open_releases(world: World) -> list[Injection]:
     faults = find_injector(world)
     if faults is None:
         return []
-    return [injection for injection in reversed(faults.open) if isinstance(injection.fault, Released)]
+    return [injection for injection in reversed(faults.active_injections) if isinstance(injection.fault, RolloutFault)]
 
 
 def is_stuck(world: World) -> bool:
@@ -359,17 +361,17 @@ def is_stuck(world: World) -> bool:
     return current is not None and not current.works and current.injection in open_releases(world)
 
 
-def released_parts(world: World) -> Sequence[str]:
+def released_workloads(world: World) -> Sequence[str]:
     """Return the names of the workloads that the scenario has rolled out. For a website, these are all of them."""
     current, system = world.things.find(Release), world.installation
     if current is None:
         return []
-    return system.serving if current.works and system.is_website else [current.part]
+    return system.website_workloads if current.works and system.is_website else [current.part]
 
 
-def under_way(world: World) -> list[str]:
+def unfinished_rollouts(world: World) -> list[str]:
     """Return a message for each of the scenario's rollouts or rollbacks that is not complete yet."""
-    states = {workload: look_at(world.installation, workload) for workload in released_parts(world)}
+    states = {workload: read_rollout(world.installation, workload) for workload in released_workloads(world)}
     return [
         f"{the(workload)} is being rolled out: {state}"
         for workload, state in states.items()
@@ -377,7 +379,7 @@ def under_way(world: World) -> list[str]:
     ]
 
 
-def demand_no_remains(world: World) -> None:
+def assert_rolled_back(world: World) -> None:
     """Raise Broken unless only the old pods remain, ready and without restarts."""
     current, system = world.things.get(Release), world.installation
 
@@ -391,4 +393,4 @@ def demand_no_remains(world: World) -> None:
 
     matcher: ComplaintMatcher[Rollout] = without_complaints("only the old pods, without restarts", complaints)
     within = world.suite.limits.settle
-    world.eventually(lambda _: look_at(system), matcher, within, "The release was not rolled back completely")
+    world.eventually(lambda _: read_rollout(system), matcher, within, "The release was not rolled back completely")

@@ -11,8 +11,8 @@ import yaml
 from holdfast.base.errors import Refusal
 from holdfast.base.paths import PROFILE_FILE
 from holdfast.commands.init import behave_project
-from holdfast.journeys.drafting.joining import joined
-from holdfast.journeys.drafting.openapi import drafted
+from holdfast.journeys.drafting.merging import merge_into_profile
+from holdfast.journeys.drafting.openapi import from_openapi
 from holdfast.journeys.drafting.recording import from_curl, from_har
 from holdfast.observer import distributions
 from holdfast.profiles.stores import KINDS
@@ -37,7 +37,7 @@ def init(
     """
     settings = behave_project.behave_settings()
     project = behave_project.configured_project(settings)
-    readers = (("openapi", openapi, drafted), ("har", har, from_har), ("curl", curl, from_curl))
+    readers = (("openapi", openapi, from_openapi), ("har", har, from_har), ("curl", curl, from_curl))
     drafts = ((kind, read(file)) for kind, file, read in readers if file is not None)
     kind, draft = next(drafts, ("", None))  # first: if it fails, nothing is written
     names = [PROFILE_FILE, "environment.py", "behave.ini", "features/example.feature", "steps/example_steps.py"]
@@ -51,15 +51,20 @@ def init(
         profile.unlink(missing_ok=True)  # our own template, unchanged
     elif discover_profile:
         yield f"{PROFILE_FILE} exists, so the namespace was not read. To generate a profile, run `holdfast discover`."
-    messages = [*draft.lines, *draft.unjoined] if draft else []
+    messages = [*draft.messages, *draft.standalone_messages] if draft else []
     if draft and may_write_profile and not discover_profile:
         files[PROFILE_FILE] = draft.profile
         profile.unlink(missing_ok=True)
-    elif draft and may_write_profile and kind != "openapi" and (merged := joined(files[PROFILE_FILE], draft.site)):
+    elif (
+        draft
+        and may_write_profile
+        and kind != "openapi"
+        and (merged := merge_into_profile(files[PROFILE_FILE], draft.site))
+    ):
         files[PROFILE_FILE] = merged.profile
         if merged.feature:
             files[_JOURNEY_FEATURE] = merged.feature
-        messages = [*draft.lines, f"Added the actions to the discovered website at {merged.url}."]
+        messages = [*draft.messages, f"Added the actions to the discovered website at {merged.url}."]
     elif draft:
         draft_file = _draft_file_name(kind, draft.profile)
         files[draft_file] = draft.profile
@@ -105,7 +110,7 @@ def _missing_clients(profile: str) -> Iterator[str]:
         for key in KINDS:
             if keys.get(key):
                 requirements.extend(KINDS[key].requires)
-        distributions.needed(requirements)
+        distributions.require_distributions(requirements)
     except Refusal as refusal:
         yield f"{refusal.sentence} {refusal.remedy}"
 

@@ -7,16 +7,16 @@ import re
 from collections.abc import Collection, Sequence
 
 from holdfast.kube import Cluster, Json
-from holdfast.profiles.ways import Way, WaysSection
+from holdfast.profiles.endpoints import EndpointsSection, WriteEndpoint
 
 
-def wrong_ways(cluster: Cluster, namespace: str, entry: object, *, asleep: bool) -> list[str]:
+def find_endpoint_problems(cluster: Cluster, namespace: str, entry: object, *, asleep: bool) -> list[str]:
     """Return an error message, with a fix, for each endpoint in a store's `writes_to` that does not exist."""
-    if not (isinstance(entry, WaysSection) and entry.writes_to):
+    if not (isinstance(entry, EndpointsSection) and entry.writes_to):
         return []
     services = {body["metadata"]["name"]: body["spec"] for body in cluster.list("services", namespace)}
     messages = []
-    endpoints: list[Way] = []
+    endpoints: list[WriteEndpoint] = []
     for endpoint in entry.ways:
         if endpoint.port:
             endpoints += endpoint.hosts
@@ -41,13 +41,13 @@ def _suggest_service(name: str, services: Collection[str]) -> str:
     return f"did you mean {close[0]}?" if close else "use a Service in this namespace; `holdfast discover` finds them."
 
 
-def _suggest_keyword(endpoint: Way, keywords: Sequence[str]) -> str:
+def _suggest_keyword(endpoint: WriteEndpoint, keywords: Sequence[str]) -> str:
     """Return a hint if the endpoint is a keyword such as `Sentinels` written in lower case, and otherwise ""."""
     matches = [keyword for keyword in keywords if keyword.lower() == endpoint.name]
     return "".join(f" To find the primary through the {keyword}, write `{keyword}`." for keyword in matches)
 
 
-def _port_problem(endpoint: Way, spec: Json) -> str:
+def _port_problem(endpoint: WriteEndpoint, spec: Json) -> str:
     """Return an error message if the Service does not expose the endpoint's port, and otherwise "".
 
     Headless and ExternalName Services are only DNS names, so any port is accepted for them.

@@ -9,7 +9,7 @@ from holdfast.profiles import Profile
 from holdfast.profiles.stores import KINDS
 from holdfast.runner.tags import Tag
 
-OTHER_SHAPE = "they are written for another topology or kind of store"  # nothing in the profile can make these run
+OTHER_TOPOLOGY = "they are written for another topology or kind of store"  # nothing in the profile can make these run
 _TOPOLOGY_NEEDS = ("leader", "no_leader", "no_failover", "external", "pods", "all_promises")
 _MAX_NAMES_PER_REASON = 3
 
@@ -28,9 +28,9 @@ def why_skipped(needs: Sequence[Tag], unmet_need: Callable[[Tag], str], profile:
     `unmet_need` explains one tag. If the scenario is for another kind of store, its other tags are not checked.
     """
     store_needs = {tag: tag.name.rpartition(".")[2] for tag in needs if _is_store_tag(tag, profile)}
-    topology_needs = _TOPOLOGY_NEEDS if profile.outside else (*_TOPOLOGY_NEEDS, "fail_over")
+    topology_needs = _TOPOLOGY_NEEDS if profile.external_stores else (*_TOPOLOGY_NEEDS, "fail_over")
     if any(unmet_need(tag) for tag, need in store_needs.items() if need in topology_needs):
-        return OTHER_SHAPE
+        return OTHER_TOPOLOGY
     unmet_failover = [tag for tag, need in store_needs.items() if need == "failover" and unmet_need(tag)]
     return "; ".join(dict.fromkeys(filter(None, map(unmet_need, unmet_failover or needs))))
 
@@ -47,7 +47,7 @@ def lines(skipped: Mapping[str, Sequence[Skip]], running: Collection[str]) -> It
     A scenario is also listed by name if one of its promises is among those that are still `running`.
     """
     for reason, skips in skipped.items():
-        if reason == OTHER_SHAPE:
+        if reason == OTHER_TOPOLOGY:
             continue
         promises: dict[str, None] = {}
         names: list[str] = []
@@ -59,5 +59,5 @@ def lines(skipped: Mapping[str, Sequence[Skip]], running: Collection[str]) -> It
         yield from (f'  "{name}"' for name in names[:_MAX_NAMES_PER_REASON])
         if names[_MAX_NAMES_PER_REASON:]:
             yield f"  and {len(names) - _MAX_NAMES_PER_REASON} more"
-    if others := skipped.get(OTHER_SHAPE):
-        yield f"{len(others)} do not apply, because {OTHER_SHAPE}."
+    if others := skipped.get(OTHER_TOPOLOGY):
+        yield f"{len(others)} do not apply, because {OTHER_TOPOLOGY}."

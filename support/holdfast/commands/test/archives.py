@@ -16,7 +16,7 @@ from holdfast.base.paths import (
     clone_dir,
     examples_dir,
     is_checkout,
-    is_own,
+    is_user_feature,
     package_dir,
     shipped_dir,
     workspace_dir,
@@ -33,12 +33,12 @@ _FOLDERS = ("features", "steps", "support")
 _SETTINGS = ("environment.py", *BEHAVE_CONFIG_FILES)
 
 
-def suite(project: str, feature_files: Iterable[Path]) -> dict[str, Path | str]:
+def runner_files(project: str, feature_files: Iterable[Path]) -> dict[str, Path | str]:
     """Return the files of holdfast and of the workspace that the runner pod needs, by their paths in the archive.
 
     holdfast is laid out as a wheel installs it. The workspace, with `feature_files`, goes into the folder `project`.
     """
-    workspace, user_features = workspace_dir(), list(filter(is_own, feature_files))
+    workspace, user_features = workspace_dir(), list(filter(is_user_feature, feature_files))
     if outside := [file for file in user_features if not file.is_relative_to(workspace)]:
         raise Refusal(f"{outside[0]} is outside the workspace {workspace}.", "Move it there.", ExitCode.USAGE)
     folders = (package_dir(), package_dir().with_name(lab.PACKAGE), examples_dir())
@@ -71,7 +71,7 @@ def _steps_and_hooks(features: Iterable[Path], workspace: Path) -> list[Path]:
     return paths
 
 
-def packed(contents: Mapping[str, Path | str]) -> bytes:
+def pack_archive(contents: Mapping[str, Path | str]) -> bytes:
     """Return a tar.gz of the given files, folders and texts. Hidden files in folders may hold secrets, and
     are omitted.
     """
@@ -96,7 +96,7 @@ def _add_tree(archive: tarfile.TarFile, name: str, path: Path) -> None:
             _add_tree(archive, f"{name}/{child.name}", child)
 
 
-def packages(python: str, platform: str, plugin_requirements: Sequence[str] = ()) -> bytes:
+def dependencies_archive(python: str, platform: str, plugin_requirements: Sequence[str] = ()) -> bytes:
     """Return a tar.gz of holdfast's dependencies for a Python version and platform, both in uv's notation.
 
     Versions come from the checkout's lock file, or else from the installed packages. `plugin_requirements` are added
@@ -119,7 +119,7 @@ def packages(python: str, platform: str, plugin_requirements: Sequence[str] = ()
                 run([*install, "-c", "-", *toolchain.requirements()], stdin="\n".join(installed).encode())
             if plugin_requirements:
                 run([*install, "--no-deps", *plugin_requirements])
-            archive_file.write_bytes(packed({PACKAGES: Path(folder)}))
+            archive_file.write_bytes(pack_archive({PACKAGES: Path(folder)}))
 
     versions = shipped_dir() / "uv.lock" if is_checkout() else " ".join(installed)
     target = cache_dir() / PACKAGES / f"{digest([versions, python, platform, *plugin_requirements])}.tar.gz"

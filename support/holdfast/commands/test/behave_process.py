@@ -19,11 +19,11 @@ from importlib import import_module, invalidate_caches
 from multiprocessing.connection import Connection
 
 from holdfast.base.interrupts import Child
-from holdfast.base.loading import loading
+from holdfast.base.loading import gc_paused
 from holdfast.base.paths import workspace_dir
 
 _SHARED_MODULE = "holdfast.kube.connecting"
-_CHILD_MODULES = ("holdfast.runner.parallel", "holdfast.runner.hooks", "holdfast.runner.misfits")
+_CHILD_MODULES = ("holdfast.runner.parallel", "holdfast.runner.hooks", "holdfast.runner.inapplicable_steps")
 _waiting: list[_Fork] = []
 
 
@@ -61,7 +61,7 @@ class _Fork:
         os.setpgid(0, 0)
         self._sender.close()
         os.chdir(workspace := workspace_dir())
-        with loading():
+        with gc_paused():
             for module in _CHILD_MODULES:
                 import_module(module)
         try:
@@ -82,13 +82,13 @@ class _Fork:
 
 
 @contextmanager
-def forked_ahead() -> Iterator[None]:
+def prefork() -> Iterator[None]:
     """Fork a child now, so that a call of `start` inside the block launches behave faster.
 
     Nothing is forked if this process has threads or its output is captured.
     """
     if threading.active_count() == 1 and (sys.stdout, sys.stderr) == (sys.__stdout__, sys.__stderr__):
-        with loading():
+        with gc_paused():
             import_module(_SHARED_MODULE)
         _waiting.append(_Fork())
     try:

@@ -19,9 +19,9 @@ from holdfast.base import interrupts
 from holdfast.base.errors import Broken, ExitCode, Refusal, Unknown
 from holdfast.base.limits import Limits
 from holdfast.base.paths import cache_dir, shipped_dir, workspace_dir
-from holdfast.base.progress import Steps
-from holdfast.base.settings import IN_CLUSTER_VARIABLE, new_run, settings_from
-from holdfast.base.stops import StopNote
+from holdfast.base.progress import ProgressReporter
+from holdfast.base.settings import IN_CLUSTER_VARIABLE, new_run_id, settings_from
+from holdfast.base.stops import StopMarker
 from holdfast.base.terminal import write
 from holdfast.base.waiting import SYSTEM_CLOCK, Deadline, eventually
 from holdfast.clusters import choice, load_generator
@@ -31,10 +31,10 @@ from holdfast.commands.test.plugins import plugin_packages
 from holdfast.faults import intents
 from holdfast.faults.lease import RunLease
 from holdfast.findings import commands
-from holdfast.journeys.destination import uploads_of
 from holdfast.journeys.script import secret_variables
+from holdfast.journeys.site_settings import list_upload_paths
 from holdfast.kube import ApiError
-from holdfast.kube.workloads import instances, is_ready
+from holdfast.kube.workloads import is_ready, list_owned_pods
 from holdfast.observer import presence
 from holdfast.observer.distributions import PodPython
 from holdfast.observer.install import NAMESPACE
@@ -43,34 +43,36 @@ from holdfast.programs import optional
 from holdfast.report.folders import RUN_DIR_VARIABLE
 from holdfast.report.report import write_environment
 from holdfast.runner import formatter_setup
-from holdfast.runner.equipment import IMAGE_VARIABLE, source_of_pods
+from holdfast.runner.cluster_setup import IMAGE_VARIABLE, resolve_pod_source
 from holdfast.runner.in_cluster.agent import PROJECT, RUN
-from holdfast.runner.in_cluster.job import HOME, Job, refuse_without_rights
-from holdfast.runner.order import SEED_VARIABLE, chosen_tags, seed_from
-from holdfast.runner.rbac import uses_of
+from holdfast.runner.in_cluster.job import POD_WORKDIR, RunnerJob, require_job_permissions
+from holdfast.runner.order import SEED_VARIABLE, seed_from, selected_scenario_tags
+from holdfast.runner.rbac import groups_for_tags
 from holdfast.runner.reading import allure_plan, selection
-from holdfast.runner.rerun import DONE, RED_STEP
+from holdfast.runner.rerun import FAILED_STEP_SUFFIX, FINISHED_IDS_KEY
 
 _SERVICE_ACCOUNT_DIR = "/var/run/secrets/kubernetes.io/serviceaccount"
 _TEST_PLAN = "testplan.json"  # its name in the pod
-_EVERY_S = 2.0  # each poll starts a Python process in the pod
+_POLL_INTERVAL_S = 2.0  # each poll starts a Python process in the pod
 _POD_TIMEOUT_S = 90.0  # without a response; the pod itself gives up after 120 s
 _RECOVERY_TIMEOUT_S = 300.0  # 30 s for the janitor to notice a dead run, 180 s for the system to start, and a margin
 
 
-def behave(arguments: Sequence[str], environment: Mapping[str, str], target: choice.Choice, steps: Steps) -> int:
-    """Run behave as a Job with the ServiceAccount `suite`, and return its exit code, or INTERRUPTED after a signal.
+def behave(
+    arguments: Sequence[str], environment: Mapping[str, str], target: choice.ClusterChoice, steps: ProgressReporter
+) -> int:
+    """Run behave as a Job with the ServiceAccount `runner_files`, and return its exit code, or INTERRUPTED after a signal.
 
     The results go into the run's folder, which `environment` names. Raises Refusal if the run cannot start.
     """
-    cluster, profiles = target.connect(), choice.settle_profiles(target)
-    refuse_without_rights(cluster)
-    source = source_of_pods(profiles.values(), target.platform, cluster)
-    job = Job(cluster, f"suite-{environment['HOLDFAST_RUN']}")
+    cluster, profiles = target.connect(), choice.choose_profiles(target)
+    require_job_permissions(cluster)
+    source = resolve_pod_source(profiles.values(), target.platform, cluster)
+    job = RunnerJob(cluster, f"suite-{environment['HOLDFAST_RUN']}")
     variables = {name: os.environ[name] for name in ("HOLDFAST_PATIENCE", "KEEP", "BEHAVE_STAGE") if name in os.environ}
     if allure_plan.plan_file():
-        variables[allure_plan.VARIABLE] = f"{HOME}/{_TEST_PLAN}"
-    for formatter in formatter_setup.single_process_formatters(selection.settings_of(arguments)):
+        variables[allure_plan.VARIABLE] = f"{POD_WORKDIR}/{_TEST_PLAN}"
+    for formatter in formatter_setup.single_process_formatters(selection.parse_behave_config(arguments)):
         steps.say(f'A file that the formatter "{formatter}" writes stays in the pod. Only Allure results come back.')
     variables |= {
         SEED_VARIABLE: str(seed_from()),
@@ -82,8 +84,8 @@ def behave(arguments: Sequence[str], environment: Mapping[str, str], target: cho
     # The pod registers the run only while behave runs, but an uninstall must also wait until the results are fetched.
     presence.begin(cluster, environment["HOLDFAST_RUN"], {profile.cluster.namespace for profile in profiles.values()})
     try:
-        with interrupts.handled_by(interrupts.raised), job.running(source):
-            return run.to_its_end()
+        with interrupts.handle_signals(interrupts.raise_keyboard_interrupt), job.running(source):
+            return run.run_to_completion()
     except KeyboardInterrupt:
         return ExitCode.INTERRUPTED
     except (ApiError, Refusal) as error:  # what has come back until then is still reported
@@ -91,8 +93,8 @@ def behave(arguments: Sequence[str], environment: Mapping[str, str], target: cho
         return getattr(error, "exit_code", ExitCode.PLATFORM_FAILED)
     finally:
         presence.end()
-        if run.lost:
-            write_environment(run.results, {"Pods of the suite that were lost": ", ".join(run.lost)})
+        if run.lost_pods:
+            write_environment(run.results, {"Pods of the suite that were lost": ", ".join(run.lost_pods)})
 
 
 def _may_generate_load(arguments: Sequence[str]) -> bool:
@@ -101,7 +103,7 @@ def _may_generate_load(arguments: Sequence[str]) -> bool:
     Load counts as a fault, so a run without faults does not need the Go modules to build it.
     """
     features = (feature for _, feature in selection.named_features(arguments))
-    return "faults" in uses_of(chosen_tags(features, selection.settings_of(arguments)))
+    return "faults" in groups_for_tags(selected_scenario_tags(features, selection.parse_behave_config(arguments)))
 
 
 def _arguments_in_pod(arguments: Sequence[str]) -> list[str]:
@@ -110,9 +112,9 @@ def _arguments_in_pod(arguments: Sequence[str]) -> list[str]:
     for index, argument in enumerate(arguments):
         option, _, value = argument.partition("=")
         if index and arguments[index - 1] in ("-o", "--outfile") and argument != "-":
-            translated.append(f"{HOME}/output-{index}")
+            translated.append(f"{POD_WORKDIR}/output-{index}")
         elif option in ("-o", "--outfile") and value.startswith("/"):
-            translated.append(f"--outfile={HOME}/output-{index}")
+            translated.append(f"--outfile={POD_WORKDIR}/output-{index}")
         else:
             translated.append(_translate_path(argument))
     return translated
@@ -122,7 +124,7 @@ def _translate_path(argument: str) -> str:
     """Translate an absolute local path into its path in the pod. Return any other argument unchanged."""
     for local_dir, pod_dir in ((shipped_dir(), archives.SHIPPED), (workspace_dir(), PROJECT)):
         if Path(argument).is_relative_to(local_dir):
-            return str(HOME / Path(pod_dir) / Path(argument).relative_to(local_dir))
+            return str(POD_WORKDIR / Path(pod_dir) / Path(argument).relative_to(local_dir))
     return argument
 
 
@@ -130,69 +132,71 @@ def _translate_path(argument: str) -> str:
 class _Run:
     """One in-cluster run, which may span several runner pods."""
 
-    job: Job
+    job: RunnerJob
     profiles: Mapping[str, Profile]
-    words: Sequence[str]
+    arguments: Sequence[str]
     variables: dict[str, str]
     results: Path
-    steps: Steps
-    lost: list[str] = field(default_factory=list)  # pods
-    done: set[str] = field(default_factory=set)  # scenarios whose results have come back
-    red: dict[str, str] = field(default_factory=dict)  # notes about failed steps, by file name
+    steps: ProgressReporter
+    lost_pods: list[str] = field(default_factory=list)  # pods
+    finished_scenarios: set[str] = field(default_factory=set)  # scenarios whose results have come back
+    failed_step_notes: dict[str, str] = field(default_factory=dict)  # notes about failed steps, by file name
     signals: int = 0
 
-    def to_its_end(self) -> int:
+    def run_to_completion(self) -> int:
         """Run behave in the Job's pod, replace the pod whenever it is lost, and return the exit code."""
         self.results.mkdir(parents=True, exist_ok=True)
-        (note := StopNote(self.results)).remove()
+        (note := StopMarker(self.results)).remove()
         timeout = Limits().scaled(settings_from().patience).observer_ready
         while True:
-            pod = self.job.await_pod(self.lost, timeout)
-            code = self._follow(pod) if self._begin(pod) else None
+            pod = self.job.await_pod(self.lost_pods, timeout)
+            code = self._stream_results(pod) if self._start_behave(pod) else None
             if self.signals:
                 return ExitCode.INTERRUPTED
             if code is not None:  # a pod may be lost when nothing is left to do
-                return ExitCode.OK if code == ExitCode.NOTHING_RUN and self.lost and self.done else code
+                return (
+                    ExitCode.OK if code == ExitCode.NOTHING_RUN and self.lost_pods and self.finished_scenarios else code
+                )
             if trip := note.read():
                 self.steps.say(f"The runner pod {pod} was lost. The run is not resumed, because {trip.words}.")
                 return ExitCode.STOPPED
-            self.lost.append(pod)
+            self.lost_pods.append(pod)
             self.steps.say(f"The runner pod {pod} was lost. A new pod will run the remaining scenarios.")
             self.job.cluster.delete("pods", pod, NAMESPACE)  # on an unreachable node it would stay for minutes
-            self._await_repair()
-            self.variables["HOLDFAST_RUN"] = new_run()  # a new id makes the next pod clean up after the dead run
+            self._wait_for_recovery()
+            self.variables["HOLDFAST_RUN"] = new_run_id()  # a new id makes the next pod clean up after the dead run
 
-    def _begin(self, pod: str) -> bool:
+    def _start_behave(self, pod: str) -> bool:
         """Upload everything to the pod and start behave there. Return False if the pod died in the meantime."""
         try:
             with self.steps.step(f"sending holdfast to the runner pod {pod}", usually_s=15):
-                facts = self.job.ask(pod, "facts")
+                facts = self.job.call_agent(pod, "facts")
                 plugins = plugin_packages(self.profiles.values(), PodPython(facts["version"], facts["machine"]))
-                fetched = archives.packages(facts["python"], facts["platform"], plugins.to_fetch)
-                for archive in (fetched, self._own(facts["server"], plugins.files)):
-                    self.job.ask(pod, "unpack", archive, size=len(archive))
+                fetched = archives.dependencies_archive(facts["python"], facts["platform"], plugins.to_fetch)
+                for archive in (fetched, self._build_archive(facts["server"], plugins.files)):
+                    self.job.call_agent(pod, "unpack", archive, size=len(archive))
                 arguments = [
                     "-m",
                     "behave",
                     "-D",
-                    f"{DONE}={','.join(sorted(self.done))}",
-                    *_arguments_in_pod(self.words),
+                    f"{FINISHED_IDS_KEY}={','.join(sorted(self.finished_scenarios))}",
+                    *_arguments_in_pod(self.arguments),
                 ]
-                arguments.append(f"--junit-directory={HOME}")
-                self.job.ask(pod, "begin", words=arguments, variables=self.variables | self._pod_environment())
+                arguments.append(f"--junit-directory={POD_WORKDIR}")
+                self.job.call_agent(pod, "begin", words=arguments, variables=self.variables | self._pod_environment())
         except ApiError:
-            if pod in self.job.living():
+            if pod in self.job.ready_pod_names():
                 raise
             return False
         return True
 
-    def _own(self, server: str, plugins: Mapping[str, Path | str]) -> bytes:
+    def _build_archive(self, server: str, plugins: Mapping[str, Path | str]) -> bytes:
         """Return a tar.gz with holdfast, plugins, the workspace, profiles, earlier results and the load generator.
 
         Its kubeconfig uses the pod's ServiceAccount, so the user's cluster credentials are not sent.
         """
         cluster = self.job.cluster
-        contents = archives.suite(PROJECT, (file for file, _ in selection.named_features(self.words)))
+        contents = archives.runner_files(PROJECT, (file for file, _ in selection.named_features(self.arguments)))
         contents |= {f"{PROJECT}/{path}": workspace_dir() / path for path in _referenced_files(self.profiles.values())}
         if plan := allure_plan.plan_file():
             contents[_TEST_PLAN] = plan
@@ -201,13 +205,15 @@ class _Run:
             f"profiles{os.path.normpath(name)}": Path(name) for name in self.profiles if Path(name).is_absolute()
         }
         contents |= {f"{RUN}/results/{file.name}": file for file in self.results.glob("*-result.json")}
-        contents |= {f"{RUN}/results/{name}": note for name, note in self.red.items()}
-        if any(profile.web for profile in self.profiles.values()) and _may_generate_load(self.words):
-            optional.attempt(optional.VEGETA, partial(load_generator.built_for, cluster, self.steps), self.steps)
-            if optional.unavailable(optional.VEGETA):
+        contents |= {f"{RUN}/results/{name}": note for name, note in self.failed_step_notes.items()}
+        if any(profile.web for profile in self.profiles.values()) and _may_generate_load(self.arguments):
+            optional.try_build(
+                optional.VEGETA, partial(load_generator.build_for_cluster, cluster, self.steps), self.steps
+            )
+            if optional.build_error(optional.VEGETA):
                 self.variables[optional.VARIABLE] = os.environ[optional.VARIABLE]
             else:
-                program, _ = load_generator.built_for(cluster, self.steps)
+                program, _ = load_generator.build_for_cluster(cluster, self.steps)
                 contents[f"cache/{program.relative_to(cache_dir())}"] = program
         # The context keeps its name, because a profile may require that name.
         kubeconfig = {
@@ -220,12 +226,13 @@ class _Run:
             "users": [{"name": "own", "user": {"tokenFile": f"{_SERVICE_ACCOUNT_DIR}/token"}}],
             "contexts": [{"name": cluster.context, "context": {"cluster": "own", "user": "own"}}],
         }
-        return archives.packed({**contents, "kubeconfig": json.dumps(kubeconfig)})
+        return archives.pack_archive({**contents, "kubeconfig": json.dumps(kubeconfig)})
 
     def _pod_environment(self) -> dict[str, str]:
         """Return behave's environment variables in the pod: its paths, its cluster and what the profiles refer to."""
         profiles = (
-            f"{HOME}/profiles{os.path.normpath(name)}" if Path(name).is_absolute() else name for name in self.profiles
+            f"{POD_WORKDIR}/profiles{os.path.normpath(name)}" if Path(name).is_absolute() else name
+            for name in self.profiles
         )
         profile_variables: dict[str, str] = {}
         for profile in self.profiles.values():
@@ -233,20 +240,20 @@ class _Run:
         return {
             **profile_variables,
             **{name: os.environ[name] for name in secret_variables(self.profiles.values()) if name in os.environ},
-            "HOME": HOME,
-            "TMPDIR": HOME,
-            "PYTHONPATH": f"{HOME}/{archives.PACKAGES}",
-            RUN_DIR_VARIABLE: f"{HOME}/{RUN}",
-            "HOLDFAST_CACHE": f"{HOME}/cache",
-            "HOLDFAST_KUBECONFIG": f"{HOME}/kubeconfig",
+            "HOME": POD_WORKDIR,
+            "TMPDIR": POD_WORKDIR,
+            "PYTHONPATH": f"{POD_WORKDIR}/{archives.PACKAGES}",
+            RUN_DIR_VARIABLE: f"{POD_WORKDIR}/{RUN}",
+            "HOLDFAST_CACHE": f"{POD_WORKDIR}/cache",
+            "HOLDFAST_KUBECONFIG": f"{POD_WORKDIR}/kubeconfig",
             "HOLDFAST_CONTEXT": self.job.cluster.context,
             "HOLDFAST_PLATFORM": EXISTING,
             "HOLDFAST_PROFILE": ",".join(profiles),
-            commands.STARTED_WITH: json.dumps(commands.choice()),
-            choice.WHY: "holdfast runs inside it",
+            commands.STARTED_WITH: json.dumps(commands.selected_options()),
+            choice.REASON_VARIABLE: "holdfast runs inside it",
         }
 
-    def _follow(self, pod: str) -> int | None:
+    def _stream_results(self, pod: str) -> int | None:
         """Stream the pod's output and results, and forward signals. Return the exit code, or None if the
         pod is lost.
         """
@@ -254,15 +261,15 @@ class _Run:
         file_versions: dict[str, int] = {}
         deadline = Deadline(_POD_TIMEOUT_S)
         decoder = codecs.getincrementaldecoder("utf-8")(errors="replace")
-        with interrupts.handled_by(self._note_signal):
+        with interrupts.handle_signals(self._note_signal):
             while not deadline.over:
-                SYSTEM_CLOCK.sleep(_EVERY_S)
+                SYSTEM_CLOCK.sleep(_POLL_INTERVAL_S)
                 with contextlib.suppress(ApiError):  # the run continues while the connection is down
                     if forwarded_signals < self.signals:
-                        self.job.ask(pod, "stop")
+                        self.job.call_agent(pod, "stop")
                         forwarded_signals += 1
-                    if pod not in self.job.living() or not (
-                        update := self.job.ask(pod, "news", read=bytes_read, known=file_versions)
+                    if pod not in self.job.ready_pod_names() or not (
+                        update := self.job.call_agent(pod, "news", read=bytes_read, known=file_versions)
                     ):
                         return None
                     if output := base64.b64decode(update["output"]):
@@ -288,16 +295,16 @@ class _Run:
         """Save a result file from the pod atomically. Notes about failed steps stay in memory, for a
         replacement pod.
         """
-        if file.suffix == RED_STEP:
-            self.red[file.name] = content.decode(errors="replace")
+        if file.suffix == FAILED_STEP_SUFFIX:
+            self.failed_step_notes[file.name] = content.decode(errors="replace")
             return
         if file.name.endswith("-result.json") and not file.exists():
-            self.done.add(json.loads(content).get("historyId", ""))
+            self.finished_scenarios.add(json.loads(content).get("historyId", ""))
         unfinished = file.with_name(".unfinished")
         unfinished.write_bytes(content)
         unfinished.replace(file)
 
-    def _await_repair(self) -> None:
+    def _wait_for_recovery(self) -> None:
         """Wait until the lost pod's faults are reverted and all pods are ready, so that they do not fail later tests.
 
         A timeout is ignored, because the scenarios report whatever is still broken.
@@ -309,8 +316,10 @@ class _Run:
             unready = 0
             for profile in self.profiles.values():
                 for entry in profile.entries.values():
-                    unready += sum(not is_ready(pod) for pod in instances(cluster, profile.cluster.namespace, entry))
-            return unready + len([*RunLease(cluster, "").leases(), *intents.read_all(cluster)])
+                    unready += sum(
+                        not is_ready(pod) for pod in list_owned_pods(cluster, profile.cluster.namespace, entry)
+                    )
+            return unready + len([*RunLease(cluster, "").other_lease_names(), *intents.read_all(cluster)])
 
         with self.steps.step("waiting for the system to recover", usually_s=45), contextlib.suppress(Broken, Unknown):
             eventually(
@@ -318,7 +327,7 @@ class _Run:
                 equal_to(0),
                 _RECOVERY_TIMEOUT_S,
                 "Repaired",
-                lasting=_EVERY_S,
+                lasting=_POLL_INTERVAL_S,
                 retrying=(ApiError,),
             )
 
@@ -328,7 +337,7 @@ def _referenced_files(profiles: Iterable[Profile]) -> list[str]:
     paths = list[str]()
     for profile in profiles:
         for site in profile.web.values():
-            paths += [os.path.normpath(path) for path in uploads_of(site.actions)]
+            paths += [os.path.normpath(path) for path in list_upload_paths(site.actions)]
         for store in profile.stores.values():
             paths += [os.path.normpath(path) for path in store.workspace_files()]
     for path in paths:

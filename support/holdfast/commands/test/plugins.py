@@ -11,9 +11,9 @@ from pathlib import Path
 from packaging.utils import canonicalize_name
 
 from holdfast.base.errors import ExitCode, Refusal
-from holdfast.base.plugins import installed_points
+from holdfast.base.plugins import installed_entry_points
 from holdfast.observer.bundle import requirements_of
-from holdfast.observer.distributions import ANY_PYTHON, Installed, PodPython, closure
+from holdfast.observer.distributions import ANY_PYTHON, InstalledDistribution, PodPython, resolve_dependencies
 from holdfast.profiles import Profile
 
 
@@ -30,10 +30,10 @@ def plugin_packages(profiles: Collection[Profile], python: PodPython) -> PluginP
 
     Raises Refusal if a package can be neither copied nor downloaded.
     """
-    points = installed_points()
+    points = installed_entry_points()
     requires = {point.dist.name for point in points if point.dist}.union(*requirements_of(profiles).values())
-    present, missing = closure(sorted(requires), [python])
-    _, uninstalled = closure(sorted(requires), ANY_PYTHON)  # lacking here too: no index is asked for those
+    present, missing = resolve_dependencies(sorted(requires), [python])
+    _, uninstalled = resolve_dependencies(sorted(requires), ANY_PYTHON)  # lacking here too: no index is asked for those
     to_fetch = [str(requirement) for requirement in missing if requirement not in uninstalled]
     files: dict[str, Path | str] = {}
     for distribution in present:
@@ -64,7 +64,9 @@ def _should_send(path: str) -> bool:
     return not (path.startswith(("../", "/")) or path.endswith((".pyc", "/direct_url.json")))
 
 
-def _editable_install_files(distribution: Installed, points: Collection[EntryPoint]) -> dict[str, Path | str]:
+def _editable_install_files(
+    distribution: InstalledDistribution, points: Collection[EntryPoint]
+) -> dict[str, Path | str]:
     """Return the files to send for an editable install: the packages of its entry points, and its metadata."""
     files: dict[str, Path | str] = {}
     info = f"{distribution.name.replace('-', '_')}-{distribution.version}.dist-info"

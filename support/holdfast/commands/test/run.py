@@ -10,25 +10,25 @@ from typing import Any
 
 from holdfast.base import interrupts
 from holdfast.base.errors import ExitCode, Refusal
-from holdfast.base.feature_files import unreadable
-from holdfast.base.files import write_whole
-from holdfast.base.loading import loading
+from holdfast.base.feature_files import find_parse_errors
+from holdfast.base.files import write_atomically
+from holdfast.base.loading import gc_paused
 from holdfast.base.paths import workspace_dir
-from holdfast.base.progress import Steps
+from holdfast.base.progress import ProgressReporter
 from holdfast.base.settings import settings_from
-from holdfast.base.stops import BECAUSE
+from holdfast.base.stops import STOP_REASON_PREFIX
 from holdfast.base.terminal import HEARTBEAT, activity
 from holdfast.clusters import choice
 from holdfast.commands.test import behave_process
 from holdfast.report import folders as places
 from holdfast.report import junit, report, result_files
-from holdfast.report.attempts import red_results
+from holdfast.report.attempts import read_failed_results
 from holdfast.report.caveats import read_caveats
-from holdfast.report.chat import messages, warning
-from holdfast.report.dead_workers import report_run
-from holdfast.report.environment import LEFT, read_environment
-from holdfast.report.summary import post
-from holdfast.report.verdict import RunVerdict, last_told
+from holdfast.report.chat import announcements, messages
+from holdfast.report.dead_workers import report_run_failure
+from holdfast.report.environment import LEFTOVER_DATA_PROPERTY, read_environment
+from holdfast.report.summary import post_to_webhook
+from holdfast.report.verdict import RunVerdict, read_raw_results
 from holdfast.runner import conclusion, formatter_setup, rerun, workspace
 from holdfast.runner.order import DEFAULT_JOBS, SEED_VARIABLE
 from holdfast.runner.reading import allure_plan, selection
@@ -53,34 +53,34 @@ def test(
     `failed` reruns only the last run's failures, and continues its report. `notify` is a webhook URL that receives the
     outcome, even if the run cannot start. `in_cluster` runs behave as a Job.
     """
-    steps = Steps()
+    steps = ProgressReporter()
 
     def announce(message: str) -> None:
         """Post a message to the webhook. Also print why a run was stopped, unless holdfast's console does."""
         # behave's own formatters would show the reason only after the clean-up.
-        if message.startswith(BECAUSE) and not workspace.has_console(config):
+        if message.startswith(STOP_REASON_PREFIX) and not workspace.has_console(config):
             steps.say(message)
-        _notify(notify, messages.text(message), steps)
+        _notify(notify, messages.escape_slack(message), steps)
 
     config = None
-    conclusion.without_results(conclusion.UNFINISHED)  # what stays if it is killed
+    conclusion.write_placeholder_report(conclusion.UNFINISHED)  # what stays if it is killed
     try:
-        with loading():
-            behave_arguments = selection.checked(arguments)
-            config = selection.settings_of(behave_arguments)
+        with gc_paused():
+            behave_arguments = selection.prepare_behave_arguments(arguments)
+            config = selection.parse_behave_config(behave_arguments)
             _write_junit_error(conclusion.UNFINISHED, config)
-            selection.refuse_mistakes(behave_arguments)
+            selection.validate_arguments(behave_arguments)
         runner = config.defaults["runner"]
         if runner != "default" and not runner.startswith(("holdfast.", "behave.", "support.running.")):
             steps.say(f"`holdfast test` has its own runner. To use yours, {runner}, run plain `behave`.")
-        code, run_dir = _test(
+        code, run_dir = _prepare_and_run(
             behave_arguments, nodes, jobs, seed, steps, announce, failed=failed, in_cluster=in_cluster
         )
     except Refusal as refusal:
         announce(_record_no_results(f"The tests could not begin: {refusal}", config))
         raise
     if not any((run_dir / "results").glob("*-result.json")):  # a refused run has none
-        places.unfinished_mark(run_dir).unlink(missing_ok=True)
+        places.unfinished_marker_file(run_dir).unlink(missing_ok=True)
         announce(_record_no_results(f"Nothing was checked: the tests ended with exit code {code}.", config))
         return code
     report_error = ""
@@ -88,43 +88,43 @@ def test(
         with HEARTBEAT.during("judging the results"):
             return _conclude(run_dir, code, config, steps)
     except Refusal as refusal:
-        report_error = f"\n\n{messages.text(f'There is no report. {refusal}')}"
+        report_error = f"\n\n{messages.escape_slack(f'There is no report. {refusal}')}"
         raise
     finally:
         if notify:
-            _notify(notify, conclusion.message_of(run_dir) + report_error, steps)
+            _notify(notify, conclusion.chat_message_for_run(run_dir) + report_error, steps)
 
 
 test.__test__ = False  # type: ignore[attr-defined]  # pytest takes functions of this name for tests
 
 
-def _test(
+def _prepare_and_run(
     arguments: Sequence[str],
     nodes: int,
     jobs: int | None,
     seed: int | None,
-    steps: Steps,
+    steps: ProgressReporter,
     announce: Callable[[str], object],
     *,
     failed: bool,
     in_cluster: bool,
 ) -> tuple[int, Path]:
     """Prepare the cluster and run behave. Return its exit code and the run's folder."""
-    from holdfast.checks.quota.during_run import use_measured  # a refused selection must not wait for these
-    from holdfast.observer.bundle import demand_clients
+    from holdfast.checks.quota.during_run import record_resource_usage  # a refused selection must not wait for these
+    from holdfast.observer.bundle import require_client_libraries
 
     settings = settings_from()
     last_dir, failed_folders = rerun.last_run() if failed else (None, None)
-    requested_dir = places.named_run_dir()
-    places.refuse_unwritable()
+    requested_dir = places.run_dir_from_environment()
+    places.require_writable_results_dir()
     if requested_dir and not failed and any((requested_dir / "results").glob("*-result.json")):
         message = f"{places.RUN_DIR_VARIABLE} names {requested_dir}, which holds the results of another run."
         raise Refusal(message, "Name a new folder, or continue that run with --failed.", ExitCode.USAGE)
-    target = choice.settle(steps.say)
-    demand_clients(target.profiles.values())  # before a cluster is made for them, or a Job
+    target = choice.choose_and_export(steps.say)
+    require_client_libraries(target.profiles.values())  # before a cluster is made for them, or a Job
     hooks = hooks_for(target.platform)
     with (
-        nullcontext() if in_cluster else behave_process.forked_ahead(),
+        nullcontext() if in_cluster else behave_process.prefork(),
         HEARTBEAT.during("preparing the run"),
         hooks.prepared(target, RunRequest(settings.run, arguments, nodes, failed_folders), steps),
     ):
@@ -133,7 +133,7 @@ def _test(
         environment = {places.RUN_DIR_VARIABLE: str(run_dir), "HOLDFAST_RUN": settings.run}
         if seed is not None:
             environment[SEED_VARIABLE] = str(seed)
-        profiles = choice.settle_profiles(target)
+        profiles = choice.choose_profiles(target)
         wants_workers = (
             jobs or seed is not None or any("jobs" in profile.model_fields_set for profile in profiles.values())
         )
@@ -144,11 +144,16 @@ def _test(
         if not wants_workers:
             behave_arguments += ["-D", DEFAULT_JOBS]
         behave_arguments += [argument for argument in arguments if argument != workspace.RUNNER]
-        if last_dir and places.unfinished_mark(last_dir).exists():  # --failed misses what a killed run never reached
-            report_run(selection.settings_of(arguments), last_dir / "results", _KILLED)
-        places.unfinished_mark(run_dir).touch()
-        report.prepare()
-        with use_measured(run_dir, target.connect, profiles), warning.passed_on(run_dir / "results", announce):
+        if (
+            last_dir and places.unfinished_marker_file(last_dir).exists()
+        ):  # --failed misses what a killed run never reached
+            report_run_failure(selection.parse_behave_config(arguments), last_dir / "results", _KILLED)
+        places.unfinished_marker_file(run_dir).touch()
+        report.preload_renderer()
+        with (
+            record_resource_usage(run_dir, target.connect, profiles),
+            announcements.forwarding_messages(run_dir / "results", announce),
+        ):
             code = (
                 _behave_in_cluster(behave_arguments, environment, target, steps)
                 if in_cluster
@@ -159,7 +164,7 @@ def _test(
 
 def _record_no_results(message: str, config: Any) -> str:
     """Replace the previous run's outcome files with `message`, so that CI reads no stale results. Return `message`."""
-    conclusion.without_results(message)
+    conclusion.write_placeholder_report(message)
     _write_junit_error(message, config)
     return message
 
@@ -169,7 +174,7 @@ def _write_junit_error(message: str, config: Any) -> None:
     if config and config.junit:
         with suppress(OSError):  # the message is on the console too
             for file in _junit_files(config):
-                junit.write_trouble(message, file)
+                junit.write_run_error(message, file)
 
 
 def _junit_files(config: Any) -> set[Path]:
@@ -181,9 +186,9 @@ def _junit_files(config: Any) -> set[Path]:
     return {workspace_dir() / folder / junit.FILE for folder in folders}
 
 
-def _notify(address: str, text: str, steps: Steps) -> None:
+def _notify(address: str, text: str, steps: ProgressReporter) -> None:
     """Post `text` to the webhook at `address`, if there is one. A failure is printed, and does not fail the run."""
-    if address and (error := post(text, address)):
+    if address and (error := post_to_webhook(text, address)):
         steps.say(f"Could not post to the --notify webhook: {error}")
 
 
@@ -195,14 +200,14 @@ def behave(arguments: Sequence[str], environment: dict[str, str]) -> int:
     variables = {**os.environ, **environment, interrupts.CALLER_VARIABLE: str(os.getpid())}
     if plan := allure_plan.plan_file():  # behave runs in the workspace, which may not be the current folder
         variables[allure_plan.VARIABLE] = str(plan)
-    process = behave_process.start(selection.checked(arguments), variables)
+    process = behave_process.start(selection.prepare_behave_arguments(arguments), variables)
     with HEARTBEAT.muted():
-        code, interrupted = interrupts.wait_for(process)
+        code, interrupted = interrupts.wait_forwarding_signals(process)
     return ExitCode.INTERRUPTED if interrupted else code
 
 
 def _behave_in_cluster(
-    arguments: Sequence[str], environment: dict[str, str], target: choice.Choice, steps: Steps
+    arguments: Sequence[str], environment: dict[str, str], target: choice.ClusterChoice, steps: ProgressReporter
 ) -> int:
     """Run behave as a Job in the cluster, and return its exit code."""
     from holdfast.commands.test import in_cluster as run
@@ -211,12 +216,12 @@ def _behave_in_cluster(
         return run.behave(arguments, environment, target, steps)
 
 
-def report_again() -> int:
+def rebuild_report() -> int:
     """Rebuild the newest run's report and the promise catalogue page."""
-    steps = Steps()
-    report.prepare()
+    steps = ProgressReporter()
+    report.preload_renderer()
     newest = report.newest_results()
-    verdict = conclusion.conclude(newest.parent)
+    verdict = conclusion.finalize_run(newest.parent)
     _print_verdict(verdict, newest.parent, steps)
     _print_report_paths(conclusion.build_report(newest.parent, verdict), steps)
     return ExitCode.OK
@@ -224,37 +229,37 @@ def report_again() -> int:
 
 def show_catalogue() -> int:
     """Print every promise with its latest result, and write catalogue.html."""
-    print(conclusion.text_of_catalogue())  # noqa: T201 (what the command is for)
-    _print_unreadable_features(Steps())
-    page = write_whole(places.reports_dir() / "latest" / "catalogue.html", conclusion.catalogue_page(None, "none"))
-    Steps().say(f"catalogue: {page}")
+    print(conclusion.render_catalogue_text())  # noqa: T201 (what the command is for)
+    _print_unreadable_features(ProgressReporter())
+    page = write_atomically(places.reports_dir() / "latest" / "catalogue.html", conclusion.catalogue_page(None, "none"))
+    ProgressReporter().say(f"catalogue: {page}")
     return ExitCode.OK
 
 
-def _conclude(run_dir: Path, code: int, config: Any, steps: Steps) -> int:
+def _conclude(run_dir: Path, code: int, config: Any, steps: ProgressReporter) -> int:
     """Print a finished run's verdict, write its JUnit file and report, and return the final exit code.
 
     These always agree on whether the run has passed.
     """
     results = run_dir / "results"
-    verdict = conclusion.verdict_of(results)
+    verdict = conclusion.read_run_verdict(results)
     if code == ExitCode.OK and not verdict.green:
-        steps.say(f"behave exited with code 0, but the results show a problem: {verdict.complaint}")
+        steps.say(f"behave exited with code 0, but the results show a problem: {verdict.failure_reasons}")
         code = ExitCode.PROMISE_BROKEN
-    if code not in (ExitCode.OK, ExitCode.NOTHING_RUN) and not red_results(results):
+    if code not in (ExitCode.OK, ExitCode.NOTHING_RUN) and not read_failed_results(results):
         reason = "See the console output." if verdict.checked else "No scenario with the id of a promise was run."
-        report_run(config, results, f"The run failed with exit code {code}.\n{reason}")
+        report_run_failure(config, results, f"The run failed with exit code {code}.\n{reason}")
     if config.junit:
         for file in _junit_files(config):
-            junit.write(last_told(results), file)
-    places.unfinished_mark(run_dir).unlink(missing_ok=True)
-    verdict = conclusion.conclude(run_dir)
+            junit.write(read_raw_results(results), file)
+    places.unfinished_marker_file(run_dir).unlink(missing_ok=True)
+    verdict = conclusion.finalize_run(run_dir)
     for folder in formatter_setup.allure_folders(config):  # behave has exported, but not the results added since
         result_files.export(results, workspace_dir() / folder)
-    leftovers = read_environment(results).get(LEFT, "")
+    leftovers = read_environment(results).get(LEFTOVER_DATA_PROPERTY, "")
     already_printed = [f"Note: {caveat}" for caveat in read_caveats(results) if caveat in leftovers]
     if workspace.has_console(config):
-        already_printed.extend(verdict.stops)
+        already_printed.extend(verdict.stop_messages)
     _print_verdict(verdict, run_dir, steps, already_printed=already_printed)
     with steps.step("building the report", usually_s=2):
         built = conclusion.build_report(run_dir, verdict)
@@ -262,12 +267,14 @@ def _conclude(run_dir: Path, code: int, config: Any, steps: Steps) -> int:
     return code
 
 
-def _print_unreadable_features(steps: Steps) -> None:
-    for error in unreadable():
+def _print_unreadable_features(steps: ProgressReporter) -> None:
+    for error in find_parse_errors():
         steps.say(f"{error} Its scenarios are not counted.")
 
 
-def _print_verdict(verdict: RunVerdict, run_dir: Path, steps: Steps, already_printed: Sequence[str] = ()) -> None:
+def _print_verdict(
+    verdict: RunVerdict, run_dir: Path, steps: ProgressReporter, already_printed: Sequence[str] = ()
+) -> None:
     """Print the run's verdict and caveats, except for the lines in `already_printed`."""
     _print_unreadable_features(steps)
     for line in (*verdict.lines(), *(f"Note: {caveat}" for caveat in read_caveats(run_dir / "results"))):
@@ -275,6 +282,6 @@ def _print_verdict(verdict: RunVerdict, run_dir: Path, steps: Steps, already_pri
             steps.say(line)
 
 
-def _print_report_paths(report_file: Path, steps: Steps) -> None:
+def _print_report_paths(report_file: Path, steps: ProgressReporter) -> None:
     steps.say(f"report: {report_file}")
     steps.say(f"catalogue of promises: {report_file.with_name('catalogue.html')}")

@@ -8,11 +8,11 @@ from collections.abc import Callable, Collection
 from holdfast.base.errors import ExitCode, Refusal
 from holdfast.clusters import choice
 from holdfast.clusters.base import ClusterProvider
-from holdfast.commands.uninstall import lingering, own, shared, workloads
+from holdfast.commands.uninstall import shared, stuck_namespace, team_objects, workloads
 from holdfast.commands.uninstall.data import remove_data
-from holdfast.commands.uninstall.removal import Removal
-from holdfast.commands.uninstall.runs import Runs
-from holdfast.commands.uninstall.teams import Teams
+from holdfast.commands.uninstall.removal import Uninstaller
+from holdfast.commands.uninstall.runs import ClusterRuns
+from holdfast.commands.uninstall.teams import OtherTeams
 from holdfast.kube import ApiError, Cluster
 from holdfast.kube.errors import Forbidden
 from holdfast.observer import presence
@@ -23,10 +23,10 @@ from holdfast.profiles import Profile
 
 def command(echo: Callable[[str], object], *, dry_run: bool) -> int:
     """Run `holdfast uninstall` for the selected profiles, and return the exit code. Raises Refusal."""
-    target = choice.settle(echo)
-    profiles, cluster = list(choice.settle_profiles(target).values()), target.connect()
+    target = choice.choose_and_export(echo)
+    profiles, cluster = list(choice.choose_profiles(target).values()), target.connect()
     try:
-        return uninstall(Removal(cluster, echo, dry_run), target.platform, profiles)
+        return uninstall(Uninstaller(cluster, echo, dry_run), target.platform, profiles)
     except NotInstalled as error:
         message = "Another `holdfast uninstall` is running in this cluster."
         raise Refusal(message, "Try again when it has finished.", ExitCode.IN_THE_WAY) from error
@@ -37,18 +37,18 @@ def command(echo: Callable[[str], object], *, dry_run: bool) -> int:
         raise Refusal(message, "Run `holdfast uninstall` again.", ExitCode.NO_PLATFORM) from error
 
 
-def uninstall(removal: Removal, platform: ClusterProvider, profiles: Collection[Profile]) -> int:
+def uninstall(removal: Uninstaller, platform: ClusterProvider, profiles: Collection[Profile]) -> int:
     """Stop the profiles' runs, remove holdfast's data and objects, and return the exit code.
 
     Objects that other teams use are kept. Raises Refusal, ApiError, NotInstalled or ObserverError.
     """
     cluster, namespaces = removal.cluster, {profile.cluster.namespace for profile in profiles}
     _check_cluster_fingerprint(cluster, profiles)
-    initial_runs = Runs.of(cluster, namespaces)
-    runs = own.end_runs(removal, platform, initial_runs)
-    ended_runs = initial_runs.own | runs.own
-    own.await_fault_pods(removal, runs.settled(ended_runs))
-    if not runs.nameless:
+    initial_runs = ClusterRuns.read(cluster, namespaces)
+    runs = team_objects.end_runs(removal, platform, initial_runs)
+    ended_runs = initial_runs.own_runs | runs.own_runs
+    team_objects.await_fault_pods(removal, runs.without_foreign_faults(ended_runs))
+    if not runs.unattributed:
         for profile in profiles:
             remove_data(removal, platform, profile, ended_runs)
     is_installed = has_namespace(cluster)  # one that appears later is a new run's
@@ -56,25 +56,30 @@ def uninstall(removal: Removal, platform: ClusterProvider, profiles: Collection[
     with presence.removing(cluster, in_turn=True) if will_modify else contextlib.nullcontext():
         # Read under the lock: a run that is not seen here waits until the block has ended, and of two teams that
         # uninstall at once the second one sees that it is the last.
-        runs = Runs.of(cluster, namespaces)
-        if will_modify and (new_runs := runs.own & runs.alive):
-            raise own.in_the_way(min(new_runs))
-        teams, busy_reason = Teams.beside(cluster, namespaces), runs.of_others or workloads.earlier_run(cluster)
-        own.remove_traces(removal, runs, ended_runs)
+        runs = ClusterRuns.read(cluster, namespaces)
+        if will_modify and (new_runs := runs.own_runs & runs.alive):
+            raise team_objects.active_run_error(min(new_runs))
+        teams, busy_reason = (
+            OtherTeams.find_except(cluster, namespaces),
+            runs.busy_reason or workloads.detect_legacy_run(cluster),
+        )
+        team_objects.remove_run_records(removal, runs, ended_runs)
         if is_installed:
-            workloads.remove_instances(removal, namespaces, teams, busy_reason, workloads.in_use(cluster, runs))
-            workloads.remove_earlier(removal, teams, busy_reason)
+            workloads.remove_unused_agents(
+                removal, namespaces, teams, busy_reason, workloads.agents_in_use(cluster, runs)
+            )
+            workloads.remove_legacy_agents(removal, teams, busy_reason)
         for profile in profiles:
-            own.remove_lent_roles(removal, profile)
-        own.remove_roles(removal, runs)
+            team_objects.remove_restore_roles(removal, profile)
+        team_objects.remove_roles(removal, runs)
         if will_modify:
             presence.forget(cluster, ended_runs)
-        if not (keep_reason := busy_reason or teams.use()):
+        if not (keep_reason := busy_reason or teams.reason_to_keep()):
             shared.remove_shared(removal, namespace=is_installed)
         elif is_installed:
-            removal.stays(f"the namespace {NAMESPACE} with its shared objects", keep_reason)
-            shared.name_privilege(removal)
-    if (will_modify and not keep_reason) or (not removal.dry_run and lingering.terminating(cluster)):
+            removal.report_kept(f"the namespace {NAMESPACE} with its shared objects", keep_reason)
+            shared.warn_if_privileged(removal)
+    if (will_modify and not keep_reason) or (not removal.dry_run and stuck_namespace.terminating_namespace(cluster)):
         shared.finish(removal)
     _print_summary(removal)
     return removal.code
@@ -91,13 +96,13 @@ def _check_cluster_fingerprint(cluster: Cluster, profiles: Collection[Profile]) 
             )
 
 
-def _print_summary(removal: Removal) -> None:
+def _print_summary(removal: Uninstaller) -> None:
     """Print the closing lines of an uninstall, with any commands that an administrator must run."""
-    if removal.commands:
-        removal.say("This account may not remove the rest. Ask an administrator to run `holdfast uninstall`, or:")
-        for line in removal.commands:
-            removal.say(f"  {line}")
-    elif not (removal.done or removal.code):
-        removal.say("There was nothing to remove.")
+    if removal.admin_commands:
+        removal.echo("This account may not remove the rest. Ask an administrator to run `holdfast uninstall`, or:")
+        for line in removal.admin_commands:
+            removal.echo(f"  {line}")
+    elif not (removal.removed_count or removal.code):
+        removal.echo("There was nothing to remove.")
     if removal.dry_run:
-        removal.say("Nothing was changed (--dry-run).")
+        removal.echo("Nothing was changed (--dry-run).")

@@ -10,15 +10,15 @@ from holdfast.base.limits import Limits
 from holdfast.base.settings import settings_from
 from holdfast.checks.web.generic_system import GenericSystem
 from holdfast.clusters.base import ClusterProvider
-from holdfast.commands.profile_check.trial import TROUBLE, no_faults
-from holdfast.commands.uninstall.removal import Removal
-from holdfast.commands.uninstall.workloads import earlier_run
-from holdfast.failover.base_store import any_store_of
+from holdfast.commands.profile_check.connection_tests import CONNECTION_ERRORS, reject_faults
+from holdfast.commands.uninstall.removal import Uninstaller
+from holdfast.commands.uninstall.workloads import detect_legacy_run
+from holdfast.failover.base_store import find_any_store
 from holdfast.observer.install import INSTANCE, ROLE
-from holdfast.observer.instances import DAEMONSETS, installed, users_of
+from holdfast.observer.instances import DAEMONSETS, installed_versions, users_of
 from holdfast.observer.observer import Observer, ObserverError
 from holdfast.profiles import Profile
-from holdfast.profiles.live import completed
+from holdfast.profiles.live import complete_from_cluster
 from holdfast.report.redaction import redact
 from holdfast.scenario.platform.store_abilities import RemovesTestData
 from holdfast.scenario.suite import Lazy, Suite
@@ -28,7 +28,7 @@ _RETRY_ADVICE = "Run `holdfast profile check` to install an observer, then unins
 _STOP_TIMEOUT_S = 15.0  # for an agent to end a run's probes and clean up after them
 
 
-def remove_data(removal: Removal, platform: ClusterProvider, profile: Profile, ended_runs: Collection[str]) -> None:
+def remove_data(removal: Uninstaller, platform: ClusterProvider, profile: Profile, ended_runs: Collection[str]) -> None:
     """Remove the test data that `ended_runs` have left in the profile's stores.
 
     This goes through the observer, so call it before the observer is removed.
@@ -36,46 +36,52 @@ def remove_data(removal: Removal, platform: ClusterProvider, profile: Profile, e
     observer = _find_observer(removal, profile)
     if removal.dry_run:
         if observer and profile.stores:
-            removal.say(f"would look for holdfast's own table and keys in: {', '.join(profile.stores)}")
+            removal.echo(f"would look for holdfast's own table and keys in: {', '.join(profile.stores)}")
         return
     if not observer:
         if ended_runs and profile.stores:
             keep_reason = f"no observer is running. {_RETRY_ADVICE}"
-            removal.stays("what a killed run may have written into the stores", keep_reason, ExitCode.PLATFORM_FAILED)
+            removal.report_kept(
+                "what a killed run may have written into the stores", keep_reason, ExitCode.PLATFORM_FAILED
+            )
         return
-    if profile.stores and (keep_reason := earlier_run(removal.cluster)):  # it may be the profile's, and be writing
-        removal.stays("holdfast's own table and keys, if there are any", keep_reason)
+    if profile.stores and (
+        keep_reason := detect_legacy_run(removal.cluster)
+    ):  # it may be the profile's, and be writing
+        removal.report_kept("holdfast's own table and keys, if there are any", keep_reason)
         return
     for agent in observer.agents() if ended_runs else ():
         for run in ended_runs:  # or its writers would go on
             with contextlib.suppress(ObserverError):
                 agent.call("POST", "stop", {"of": run}, _STOP_TIMEOUT_S)
-    full_profile = completed(profile, removal.cluster)
+    full_profile = complete_from_cluster(profile, removal.cluster)
     suite = Suite(
-        settings_from(), full_profile, removal.cluster, platform, Limits(), Lazy(lambda: observer), Lazy(no_faults)
+        settings_from(), full_profile, removal.cluster, platform, Limits(), Lazy(lambda: observer), Lazy(reject_faults)
     )
     for name, entry in full_profile.stores.items():
         world = World(suite, "uninstall", name)
         world.installation = GenericSystem(world)
         world.installation.left_data.ended_runs = ended_runs
         try:
-            store = any_store_of(world.installation, entry.noun)
+            store = find_any_store(world.installation, entry.noun)
             is_running = bool(store.pods()) or not entry.has_pods
             if is_running and isinstance(store, RemovesTestData) and (removed := store.remove_own_data()):
-                removal.removed(f"{removed} in {name}")
-            for spared, reason in world.installation.left_data.spared.items():
-                removal.stays(f"{spared} in {name}", reason)
-        except TROUBLE as error:
+                removal.report_removed(f"{removed} in {name}")
+            for spared, reason in world.installation.left_data.kept_reasons.items():
+                removal.report_kept(f"{spared} in {name}", reason)
+        except CONNECTION_ERRORS as error:
             cause = redact(explanation_of(error).headline.rstrip("."))
             keep_reason = f"the store could not be queried ({cause}). {_RETRY_ADVICE}"
             code = ExitCode.PLATFORM_FAILED if ended_runs else ExitCode.OK
-            removal.stays(f"whatever a killed run has written into {name}", keep_reason, code)
+            removal.report_kept(f"whatever a killed run has written into {name}", keep_reason, code)
 
 
-def _find_observer(removal: Removal, profile: Profile) -> Observer | None:
+def _find_observer(removal: Uninstaller, profile: Profile) -> Observer | None:
     """Return a running observer that this profile has used, or None. No other is trusted with its passwords."""
     namespace = profile.cluster.namespace
-    daemonsets = [body for body in installed(removal.cluster, DAEMONSETS, "observer") if namespace in users_of(body)]
+    daemonsets = [
+        body for body in installed_versions(removal.cluster, DAEMONSETS, "observer") if namespace in users_of(body)
+    ]
     for selector in [
         *(f"{INSTANCE}={body['metadata']['name']}" for body in daemonsets),
         f"{ROLE}=observer,!{INSTANCE}",

@@ -16,15 +16,15 @@ Key = tuple[str, str, str | None]  # kind, name, namespace
 
 
 @dataclass(slots=True)
-class Removal:
+class Uninstaller:
     """Performs and reports the deletions of one uninstall. With `dry_run`, it only reports them."""
 
     cluster: Cluster
-    say: Callable[[str], object]
+    echo: Callable[[str], object]
     dry_run: bool
-    done: int = 0
+    removed_count: int = 0
     code: ExitCode = ExitCode.OK
-    commands: list[str] = field(default_factory=list)  # for an administrator
+    admin_commands: list[str] = field(default_factory=list)  # for an administrator
     _handled: set[Key] = field(default_factory=set)
 
     def find(self, kind: str, namespace: str | None, labels: str = "") -> list[Json]:
@@ -43,7 +43,7 @@ class Removal:
         except Forbidden:
             return True
 
-    def pass_over(self, kind: str, name: str, namespace: str | None = NAMESPACE) -> None:
+    def mark_handled(self, kind: str, name: str, namespace: str | None = NAMESPACE) -> None:
         """Mark an object as handled, so that it is not reported again when a dry run still finds it."""
         self._handled.add((kind, name, namespace))
 
@@ -68,38 +68,38 @@ class Removal:
         try:
             metadata = read_metadata(self.cluster, kind, name, namespace)
         except Forbidden:
-            self.pass_over(kind, name, namespace)
+            self.mark_handled(kind, name, namespace)
             self.leave_to_administrator(f"{command} -l {MANAGED_SELECTOR} --field-selector metadata.name={name}")
             return False
         if metadata is None or "deletionTimestamp" in metadata:
             return True
-        self.pass_over(kind, name, namespace)
+        self.mark_handled(kind, name, namespace)
         if not self.is_ours(kind, metadata):
-            self.stays(title(kind, name, namespace), NO_PROOF)
+            self.report_kept(title(kind, name, namespace), NO_PROOF)
             return True
         if not self.cluster.allowed(verb, kind, namespace, name=name):
             self.leave_to_administrator(f"{command} {name}")
             return False
         if not self.dry_run:
             self.cluster.delete(kind, name, namespace)
-        self.removed(title(kind, name, namespace))
+        self.report_removed(title(kind, name, namespace))
         return True
 
     def delete_all(self, kind: str, bodies: list[Json], *, verb: str = "delete") -> None:
         for body in bodies:
             self.delete(kind, body["metadata"]["name"], body["metadata"].get("namespace"), verb=verb)
 
-    def removed(self, description: str) -> None:
+    def report_removed(self, description: str) -> None:
         """Count and print something that was removed, or that would be in a dry run."""
-        self.done += 1
-        self.say(f"{'would remove' if self.dry_run else 'removed'}: {description}")
+        self.removed_count += 1
+        self.echo(f"{'would remove' if self.dry_run else 'removed'}: {description}")
 
-    def stays(self, description: str, reason: str, code: ExitCode = ExitCode.OK) -> None:
+    def report_kept(self, description: str, reason: str, code: ExitCode = ExitCode.OK) -> None:
         """Print that something is kept, and why. The first non-zero `code` becomes the command's exit code."""
         self.code = self.code or code
-        self.say(f"stays: {description}, because {reason}")
+        self.echo(f"stays: {description}, because {reason}")
 
     def leave_to_administrator(self, kubectl_arguments: str) -> None:
         """Record a kubectl command that an administrator must run, and make the uninstall exit with an error."""
         self.code = self.code or ExitCode.MISSING_RIGHT
-        self.commands.append(f"kubectl {kubectl_arguments} --ignore-not-found")
+        self.admin_commands.append(f"kubectl {kubectl_arguments} --ignore-not-found")

@@ -22,17 +22,17 @@ _NAMESPACE_IN_TARGET = re.compile(
 
 
 @dataclass(frozen=True, slots=True)
-class Runs:
-    """The runs that are recorded in the cluster. `homes` are the namespaces of the profiles being uninstalled."""
+class ClusterRuns:
+    """The runs that are recorded in the cluster. `own_namespaces` are the namespaces of the profiles being uninstalled."""
 
-    homes: frozenset[str]
-    places: Mapping[str, Collection[str]]  # run -> its profiles' namespaces; earlier releases record none
+    own_namespaces: frozenset[str]
+    namespaces_by_run: Mapping[str, Collection[str]]  # run -> its profiles' namespaces; earlier releases record none
     alive: frozenset[str]
     leased: frozenset[str]
     faults: Sequence[Intent]
 
     @classmethod
-    def of(cls, cluster: Cluster, namespaces: Collection[str]) -> Runs:
+    def read(cls, cluster: Cluster, namespaces: Collection[str]) -> ClusterRuns:
         """Read the registered runs, their Leases and their faults from the cluster. Raises ApiError."""
         run_namespaces: dict[str, set[str]] = {}
         entries, faults = presence.entries(cluster), []
@@ -54,14 +54,16 @@ class Runs:
         return cls(frozenset(namespaces), run_namespaces, frozenset(alive), frozenset(leases), faults)
 
     @property
-    def own(self) -> set[str]:
+    def own_runs(self) -> set[str]:
         """The ids of the runs that test a namespace of the profiles being uninstalled."""
-        return {run for run, namespaces in self.places.items() if not self.homes.isdisjoint(namespaces)}
+        return {
+            run for run, namespaces in self.namespaces_by_run.items() if not self.own_namespaces.isdisjoint(namespaces)
+        }
 
     @property
-    def nameless(self) -> list[str]:
+    def unattributed(self) -> list[str]:
         """The ids of the active runs that have recorded no namespace, and so could belong to any team."""
-        return sorted(run for run in self.alive if not self.places[run])
+        return sorted(run for run in self.alive if not self.namespaces_by_run[run])
 
     @property
     def own_faults(self) -> list[Intent]:
@@ -69,17 +71,17 @@ class Runs:
         return [fault for fault in self.faults if self._is_own(fault)]
 
     @property
-    def of_others(self) -> str:
+    def busy_reason(self) -> str:
         """A message that names another team's active run or fault, which needs the shared objects, or "" if there is
         none.
         """
-        if running := sorted(self.alive - self.own):
+        if running := sorted(self.alive - self.own_runs):
             return f"the run {running[0]} is active"
         if other_faults := [fault for fault in self.faults if not self._is_own(fault)]:
             return f"a fault of the run {other_faults[0].run} is active"
         return ""
 
-    def settled(self, runs: set[str]) -> set[str]:
+    def without_foreign_faults(self, runs: set[str]) -> set[str]:
         """Return `runs` without those that still have an active fault for a profile that is not being uninstalled."""
         return runs - {fault.run for fault in self.faults if not self._is_own(fault)}
 
@@ -88,9 +90,9 @@ class Runs:
 
         That includes a fault of their runs that names no namespace, or a namespace that the tested system has created.
         """
-        fault_namespaces, run_namespaces = _namespaces_of(fault), {*self.places.get(fault.run, ())}
-        return bool(fault_namespaces & self.homes) or (
-            fault.run in self.own and (not fault_namespaces or run_namespaces <= self.homes)
+        fault_namespaces, run_namespaces = _namespaces_of(fault), {*self.namespaces_by_run.get(fault.run, ())}
+        return bool(fault_namespaces & self.own_namespaces) or (
+            fault.run in self.own_runs and (not fault_namespaces or run_namespaces <= self.own_namespaces)
         )
 
 

@@ -6,11 +6,11 @@ from holdfast.base.ownership import NO_PROOF, has_label
 from holdfast.base.waiting import SYSTEM_CLOCK, Deadline
 from holdfast.clusters import fault_log
 from holdfast.commands.rights import is_privileged_for_others
-from holdfast.commands.uninstall import lingering
-from holdfast.commands.uninstall.own import OF_ADMINISTRATORS, OLD_RIGHTS, RBAC_KINDS
-from holdfast.commands.uninstall.removal import Removal
+from holdfast.commands.uninstall import stuck_namespace
+from holdfast.commands.uninstall.removal import Uninstaller
+from holdfast.commands.uninstall.team_objects import ADMIN_VERB, LEGACY_ROLE_NAME, RBAC_KINDS
 from holdfast.commands.uninstall.teams import MANAGED_BY
-from holdfast.commands.uninstall.workloads import EARLIER
+from holdfast.commands.uninstall.workloads import LEGACY_OBJECTS
 from holdfast.faults import janitor
 from holdfast.kube import ApiError, Cluster, Json, NotFound
 from holdfast.kube.owned import delete_owned, is_foreign
@@ -20,7 +20,7 @@ from holdfast.runner.rbac_manifest import is_privileged
 
 _KINDS = ("daemonsets", "deployments", "jobs", "leases", "configmaps", "secrets", *RBAC_KINDS[:2], "serviceaccounts")
 _UNLABELLED = {  # what earlier releases created without a label
-    *(key for objects in EARLIER for key in objects),
+    *(key for objects in LEGACY_OBJECTS for key in objects),
     ("configmaps", fault_log.CONFIG_MAP),
     ("serviceaccounts", "janitor"),
 }
@@ -32,59 +32,61 @@ _IN_EVERY_NAMESPACE = {  # by Kubernetes, Istio and OpenShift
 }
 # Objects with such an owner, like a scanner's report, are deleted with it. A foreign owner keeps the namespace anyway.
 _OWNERS = {"Pod", "ReplicaSet", "Deployment", "DaemonSet", "Job", "ServiceAccount", "ConfigMap", "Role"}
-_ROLES = (OLD_RIGHTS, janitor.ROLE_NAME, "holdfast-uncordon")
-_GONE_S = 90.0
+_ROLES = (LEGACY_ROLE_NAME, janitor.ROLE_NAME, "holdfast-uncordon")
+_DELETION_TIMEOUT_S = 90.0
 _MAX_NAMES = 3
 
 
-def remove_shared(removal: Removal, *, namespace: bool) -> None:
+def remove_shared(removal: Uninstaller, *, namespace: bool) -> None:
     """Delete the objects that all teams share. If `namespace` is False, delete only those outside
     holdfast's namespace.
     """
     cluster = removal.cluster
     if not removal.dry_run:
-        for line in probe_pods.remove_left(cluster, 0):
-            removal.say(line)
+        for line in probe_pods.remove_abandoned_namespaces(cluster, 0):
+            removal.echo(line)
     for kind in _KINDS if namespace else ():
         for body in removal.find(kind, NAMESPACE):
             if _is_marked(removal, kind, body["metadata"]) and not _is_run_registry(kind, body):
                 removal.delete(kind, body["metadata"]["name"])
     for kind in RBAC_KINDS:
         roles = [body for body in removal.find(kind, None, MANAGED_BY) if _base_role_name(body) in _ROLES]
-        removal.delete_all(kind, roles, verb=OF_ADMINISTRATORS)
+        removal.delete_all(kind, roles, verb=ADMIN_VERB)
     if not namespace:
         return
     if is_foreign(cluster, "namespaces", NAMESPACE, None):
-        removal.stays(f"the namespace {NAMESPACE}", NO_PROOF)
-        name_privilege(removal)
+        removal.report_kept(f"the namespace {NAMESPACE}", NO_PROOF)
+        warn_if_privileged(removal)
         return
     try:
         foreign = _find_foreign_objects(removal)
     except ApiError as error:
-        lingering.name_unseen(removal, error)
+        stuck_namespace.report_unlistable(removal, error)
         return
     if foreign:
         more = f" and {len(foreign) - _MAX_NAMES} more" if foreign[_MAX_NAMES:] else ""
         names = ", ".join(foreign[:_MAX_NAMES])
-        removal.stays(f"the namespace {NAMESPACE}", f"it contains objects that holdfast did not create: {names}{more}")
-        name_privilege(removal)
+        removal.report_kept(
+            f"the namespace {NAMESPACE}", f"it contains objects that holdfast did not create: {names}{more}"
+        )
+        warn_if_privileged(removal)
     else:
         removal.delete("namespaces", NAMESPACE, None)
 
 
-def name_privilege(removal: Removal) -> None:
+def warn_if_privileged(removal: Uninstaller) -> None:
     """Warn if holdfast's namespace still admits privileged pods although no remaining Role runs the node agent."""
     cluster = removal.cluster
     if is_privileged(cluster.get("namespaces", NAMESPACE)) and not is_privileged_for_others(cluster, ()):
         command = f"kubectl label namespace {NAMESPACE} pod-security.kubernetes.io/enforce-"
-        removal.say(f"The namespace still admits privileged pods. If only the node agent needed that, run: {command}")
+        removal.echo(f"The namespace still admits privileged pods. If only the node agent needed that, run: {command}")
 
 
-def finish(removal: Removal) -> None:
+def finish(removal: Uninstaller) -> None:
     """Delete the ConfigMap that lists runs, and wait for all deletions to finish. Do neither if a new run
     has started.
     """
-    cluster, deadline = removal.cluster, Deadline(_GONE_S)
+    cluster, deadline = removal.cluster, Deadline(_DELETION_TIMEOUT_S)
     if has_namespace(cluster):
         if any(run.alive for run in presence.entries(cluster)):
             return
@@ -92,10 +94,10 @@ def finish(removal: Removal) -> None:
             delete_owned(cluster, "configmaps", presence.CONFIG_MAP, NAMESPACE)
     while _is_deletion_pending(cluster):
         if deadline.over:
-            if not lingering.name_stuck(removal):
-                removal.say(f"Kubernetes is still deleting; follow it with: kubectl -n {NAMESPACE} get pods")
+            if not stuck_namespace.report_if_stuck(removal):
+                removal.echo(f"Kubernetes is still deleting; follow it with: kubectl -n {NAMESPACE} get pods")
             return
-        lingering.release_stranded(removal)
+        stuck_namespace.force_delete_stranded_pods(removal)
         SYSTEM_CLOCK.sleep(0.5)
 
 
@@ -110,7 +112,7 @@ def _is_deletion_pending(cluster: Cluster) -> bool:
     return not restarted and bool(cluster.list("pods", NAMESPACE, MANAGED_BY))
 
 
-def _find_foreign_objects(removal: Removal) -> list[str]:
+def _find_foreign_objects(removal: Uninstaller) -> list[str]:
     """Return `kind/name` of each object in holdfast's namespace that neither holdfast nor the cluster has created."""
     cluster = removal.cluster
     foreign = []
@@ -124,14 +126,14 @@ def _find_foreign_objects(removal: Removal) -> list[str]:
     return foreign
 
 
-def _is_ours(removal: Removal, kind: str, body: Json) -> bool:
+def _is_ours(removal: Uninstaller, kind: str, body: Json) -> bool:
     """Return whether an object has holdfast's mark, or goes with a temporary namespace of probe pods anyway."""
     owners = body["metadata"].get("ownerReferences") or []
     is_probe = any(owner["name"].startswith("holdfast-strangers-") for owner in owners)
     return is_probe or _is_marked(removal, kind, body["metadata"])
 
 
-def _is_marked(removal: Removal, kind: str, metadata: Json) -> bool:
+def _is_marked(removal: Uninstaller, kind: str, metadata: Json) -> bool:
     """Return whether an object that a listing has found is holdfast's.
 
     The field manager counts only together with a known name, because a team's steps use holdfast's client too.

@@ -5,42 +5,42 @@ from __future__ import annotations
 from collections.abc import Collection
 from dataclasses import dataclass
 
-from holdfast.commands.uninstall.own import OLD_RIGHTS
+from holdfast.commands.uninstall.team_objects import LEGACY_ROLE_NAME
 from holdfast.faults import janitor
 from holdfast.kube import Cluster, Json
 from holdfast.kube.errors import Forbidden
 from holdfast.kube.lookups import find
 from holdfast.observer import agents
 from holdfast.observer.install import NAMESPACE, has_namespace
-from holdfast.observer.instances import installed, users_of
-from holdfast.runner.rbac_manifest import RIGHTS_FOR
+from holdfast.observer.instances import installed_versions, users_of
+from holdfast.runner.rbac_manifest import TESTED_NAMESPACE_LABEL
 
 MANAGED_BY = "app.kubernetes.io/managed-by=holdfast"
 _MAX_NAMES = 3
 
 
 @dataclass(frozen=True, slots=True)
-class Teams:
+class OtherTeams:
     """The other teams that use holdfast in this cluster, each identified by its namespace."""
 
     current: frozenset[str]  # registered with a versioned observer or janitor, or given their own RBAC objects
     earlier: frozenset[str]  # known only by a RoleBinding, so they may use an earlier release's observer and janitor
     vanished: frozenset[str]  # their namespaces are gone
-    all_seen: bool  # whether the account may list RoleBindings everywhere
+    is_complete: bool  # whether the account may list RoleBindings everywhere
 
     @classmethod
-    def beside(cls, cluster: Cluster, own_namespaces: Collection[str]) -> Teams:
+    def find_except(cls, cluster: Cluster, own_namespaces: Collection[str]) -> OtherTeams:
         """Find the teams that use holdfast, other than those of `own_namespaces`. Raises ApiError."""
         current: set[str] = set()
         for workload in (agents.WORKLOAD, janitor.WORKLOAD):
-            for body in installed(cluster, workload.kind, workload.role):
+            for body in installed_versions(cluster, workload.kind, workload.role):
                 current.update(users_of(body))
         try:
             bindings, all_seen = cluster.list("rolebindings", None, MANAGED_BY), True
             earlier = {binding["metadata"]["namespace"] for binding in bindings if _is_team_binding(cluster, binding)}
         except Forbidden:
             bindings, earlier, all_seen = [], set(), False
-        current |= {binding["metadata"]["labels"].get(RIGHTS_FOR, "") for binding in bindings} - {""}
+        current |= {binding["metadata"]["labels"].get(TESTED_NAMESPACE_LABEL, "") for binding in bindings} - {""}
         existing = {name for name in (current | earlier) - {*own_namespaces} if has_namespace(cluster, name)}
         return cls(
             frozenset(current & existing),
@@ -49,14 +49,14 @@ class Teams:
             all_seen,
         )
 
-    def use(self, *, only_earlier: bool = False) -> str:
+    def reason_to_keep(self, *, only_earlier: bool = False) -> str:
         """Return why shared objects must be kept for other teams, or "" if they can be deleted.
 
         `only_earlier` considers only the teams that may be on an earlier release.
         """
         if users := self.earlier if only_earlier else self.current | self.earlier:
             return used_by(users)
-        return "" if self.all_seen else "this account cannot see whether other teams use it"
+        return "" if self.is_complete else "this account cannot see whether other teams use it"
 
 
 def used_by(namespaces: Collection[str]) -> str:
@@ -72,7 +72,7 @@ def _is_team_binding(cluster: Cluster, binding: Json) -> bool:
     Earlier releases also put a Role of the same name into the ingress controller's namespace, but it only lists pods.
     """
     name, namespace = binding["metadata"]["name"], binding["metadata"]["namespace"]
-    if name != OLD_RIGHTS or namespace == NAMESPACE:
+    if name != LEGACY_ROLE_NAME or namespace == NAMESPACE:
         return bool(name == janitor.ROLE_NAME)
     rules = find(cluster, "roles", name, namespace).get("rules") or []
     return any(rule.get("resources") != ["pods"] for rule in rules)

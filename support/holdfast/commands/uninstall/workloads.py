@@ -5,26 +5,26 @@ from __future__ import annotations
 from collections.abc import Collection
 
 from holdfast.base.errors import ExitCode
-from holdfast.commands.uninstall.removal import Removal
-from holdfast.commands.uninstall.runs import Runs
-from holdfast.commands.uninstall.teams import Teams, used_by
+from holdfast.commands.uninstall.removal import Uninstaller
+from holdfast.commands.uninstall.runs import ClusterRuns
+from holdfast.commands.uninstall.teams import OtherTeams, used_by
 from holdfast.faults import janitor
 from holdfast.kube import Cluster
 from holdfast.kube.kinds import kind_of
 from holdfast.observer import agents, presence
 from holdfast.observer.install import INSTANCE, NAMESPACE, OLD_JANITOR, OLD_OBSERVER, ROLE
-from holdfast.observer.instances import DAEMONSETS, Instance, installed, users_of
+from holdfast.observer.instances import DAEMONSETS, SharedWorkload, installed_versions, users_of
 from holdfast.observer.observer import Observer, ObserverError
 
 # What earlier releases have installed, the workload first.
-EARLIER = (
+LEGACY_OBJECTS = (
     ((DAEMONSETS, OLD_OBSERVER), ("configmaps", "observer-agent")),
     (("deployments", OLD_JANITOR), ("configmaps", "janitor-agent"), ("rolebindings", "janitor"), ("roles", "janitor")),
 )
 _REQUEST_TIMEOUT_S = 3.0
 
 
-def in_use(cluster: Cluster, runs: Runs) -> set[str]:
+def agents_in_use(cluster: Cluster, runs: ClusterRuns) -> set[str]:
     """Return the names of the observers and janitors that active runs may need.
 
     While another team's run holds a Lease or has an active fault, that includes every janitor, because any of them may
@@ -34,54 +34,59 @@ def in_use(cluster: Cluster, runs: Runs) -> set[str]:
     for run in presence.entries(cluster):
         if run.alive:
             used.update(run.uses)
-    if runs.leased - runs.own or len(runs.faults) > len(runs.own_faults):
-        used |= {body["metadata"]["name"] for body in installed(cluster, janitor.WORKLOAD.kind, janitor.WORKLOAD.role)}
+    if runs.leased - runs.own_runs or len(runs.faults) > len(runs.own_faults):
+        used |= {
+            body["metadata"]["name"]
+            for body in installed_versions(cluster, janitor.WORKLOAD.kind, janitor.WORKLOAD.role)
+        }
     return used
 
 
-def remove_instances(
-    removal: Removal, namespaces: Collection[str], teams: Teams, busy_reason: str, used: Collection[str]
+def remove_unused_agents(
+    removal: Uninstaller, namespaces: Collection[str], teams: OtherTeams, busy_reason: str, used: Collection[str]
 ) -> None:
     """Unregister `namespaces` from every observer and janitor, and delete those that are then unused.
 
     Those named in `used` are kept while another team's run needs them, which `busy_reason` describes.
     """
     for workload in (agents.WORKLOAD, janitor.WORKLOAD):
-        for body in installed(removal.cluster, workload.kind, workload.role):
-            instance, users = Instance(removal.cluster, workload.kind, body["metadata"]["name"]), users_of(body)
+        for body in installed_versions(removal.cluster, workload.kind, workload.role):
+            instance, users = SharedWorkload(removal.cluster, workload.kind, body["metadata"]["name"]), users_of(body)
             needed = busy_reason if instance.name in used else ""
             others = users.keys() - namespaces - teams.vanished
             if not removal.cluster.allowed("patch", workload.kind, NAMESPACE):
                 if users.keys() & namespaces:
-                    removal.stays(_display_name(instance), "this account may not change it", ExitCode.MISSING_RIGHT)
+                    removal.report_kept(
+                        _display_name(instance), "this account may not change it", ExitCode.MISSING_RIGHT
+                    )
                 continue
             if users.keys() - others and not removal.dry_run:
-                instance.leave(users.keys() - others, shrink=not needed)
+                instance.remove_users(users.keys() - others, shrink=not needed)
             if not (needed or others):
                 _remove_agent(removal, instance, instance.objects())
             elif not others or users.keys() & namespaces:
-                removal.stays(_display_name(instance), needed or used_by(others))
+                removal.report_kept(_display_name(instance), needed or used_by(others))
 
 
-def remove_earlier(removal: Removal, teams: Teams, busy_reason: str) -> None:
+def remove_legacy_agents(removal: Uninstaller, teams: OtherTeams, busy_reason: str) -> None:
     """Delete the observer and janitor of earlier releases, unless another team may need them.
 
     A team on an earlier release would reinstall them with its next run.
     """
-    for objects in EARLIER:
-        instance = Instance(removal.cluster, *objects[0])
-        if not removal.find("pods", NAMESPACE, f"{ROLE}={instance.name},!{INSTANCE}") and not teams.all_seen:
+    for objects in LEGACY_OBJECTS:
+        instance = SharedWorkload(removal.cluster, *objects[0])
+        if not removal.find("pods", NAMESPACE, f"{ROLE}={instance.name},!{INSTANCE}") and not teams.is_complete:
             continue
         if not removal.may_exist(*objects[0]):
             continue
-        if reason := busy_reason or teams.use(only_earlier=True):
+        if reason := busy_reason or teams.reason_to_keep(only_earlier=True):
             warning = ", which is open to every pod" if instance.kind == DAEMONSETS else ""
-            removal.stays(f"{_display_name(instance)} of an earlier release{warning}", reason)
+            removal.report_kept(f"{_display_name(instance)} of an earlier release{warning}", reason)
         else:
             _remove_agent(removal, instance, objects)
 
 
-def earlier_run(cluster: Cluster) -> str:
+def detect_legacy_run(cluster: Cluster) -> str:
     """Return a message if a run of an earlier release is active, and otherwise "".
 
     Without faults, such a run can be detected only by the probes in its observer.
@@ -96,7 +101,7 @@ def earlier_run(cluster: Cluster) -> str:
     return ""
 
 
-def _remove_agent(removal: Removal, instance: Instance, objects: Collection[tuple[str, str]]) -> None:
+def _remove_agent(removal: Uninstaller, instance: SharedWorkload, objects: Collection[tuple[str, str]]) -> None:
     """Delete an observer's or janitor's `objects`, each a (kind, name), of which the first is its workload.
 
     If the account may not delete the workload, stop its pods instead.
@@ -106,13 +111,13 @@ def _remove_agent(removal: Removal, instance: Instance, objects: Collection[tupl
         if instance.name in (OLD_OBSERVER, OLD_JANITOR):  # its release would not start it again
             return
         if instance.pods():
-            removal.removed(f"the pods of {_display_name(instance)}")
+            removal.report_removed(f"the pods of {_display_name(instance)}")
         if not removal.dry_run:
             instance.stop()
     for kind, name in dependencies:
         removal.delete(kind, name)
 
 
-def _display_name(instance: Instance) -> str:
+def _display_name(instance: SharedWorkload) -> str:
     """Return `Kind namespace/name` of an observer or janitor."""
     return f"{kind_of(instance.kind).name} {NAMESPACE}/{instance.name}"

@@ -8,10 +8,10 @@ from functools import cache
 from pathlib import Path
 from typing import Any
 
-from holdfast.base.feature_files import Unreadable, read
+from holdfast.base.feature_files import UnreadableFeature, read
 from holdfast.base.feature_settings import configured_language
-from holdfast.base.releases import table
-from holdfast.runner.reading.spelling import respelt
+from holdfast.base.releases import upgrade_table
+from holdfast.runner.reading.spelling import spelling_variants
 
 _CELL_SEPARATOR = re.compile(r"(?<!\\)\|")
 
@@ -23,7 +23,7 @@ def rewrite(file: Path, lines: list[str]) -> Iterator[tuple[int, str, bool]]:
     """
     try:
         feature = read(file, configured_language())
-    except Unreadable as error:
+    except UnreadableFeature as error:
         yield error.line, f"not upgraded: {error.why}.", True
         return
     if feature is None:
@@ -39,10 +39,10 @@ def rewrite(file: Path, lines: list[str]) -> Iterator[tuple[int, str, bool]]:
             tags.extend(getattr(examples, "tags", ()))
             rows.extend(examples.table or ())
         for tag in tags:
-            for old in set(re.findall(r"@([^\s@]+)", lines[tag.line - 1])) & set(table("tags")):
+            for old in set(re.findall(r"@([^\s@]+)", lines[tag.line - 1])) & set(upgrade_table("tags")):
                 pattern = rf"@{re.escape(old)}(?![^\s@])"
-                lines[tag.line - 1] = re.sub(pattern, f"@{table('tags')[old]}", lines[tag.line - 1])
-            if reason := table("retired_tags").get(tag):
+                lines[tag.line - 1] = re.sub(pattern, f"@{upgrade_table('tags')[old]}", lines[tag.line - 1])
+            if reason := upgrade_table("retired_tags").get(tag):
                 yield tag.line, f"@{tag} has no effect any more: {reason}.", False
         for step in getattr(holder, "steps", ()):
             if not _rewrite_step(step, rows, lines, "And" if feature.language == "en" else step.keyword):
@@ -56,7 +56,7 @@ def _rewrite_step(step: Any, rows: list[Any], lines: list[str], conjunction: str
     """
     for values, successors in _matches("sentences", step.name):
         cells: list[tuple[Any, int, str | None]] = []
-        for placeholder in values.keys() & table("words").keys():
+        for placeholder in values.keys() & upgrade_table("words").keys():
             if column := re.fullmatch("<(.+)>", values[placeholder]):
                 positions = [(row, row.headings.index(column[1])) for row in rows if column[1] in row.headings]
                 cells += [(row, index, _current_value(placeholder, row.cells[index])) for row, index in positions]
@@ -91,14 +91,14 @@ def _suggest_steps(step: Any) -> Iterator[tuple[int, str, bool]]:
 
 def _current_value(placeholder: str, old: str) -> str | None:
     """Return the current spelling of a step parameter's old value, or None if it has no replacement."""
-    replacements = table("words")[placeholder]
+    replacements = upgrade_table("words")[placeholder]
     return str(replacements.get(old, old)) if old in replacements or "*" in replacements else None
 
 
 def _matches(table_name: str, step_text: str) -> Iterator[tuple[dict[str, Any], list[str]]]:
     """Yield the placeholder values and the replacement of each entry in an upgrade table that matches the step."""
-    spellings = (step_text, *respelt(step_text))
-    for old, new in table(table_name).items():
+    spellings = (step_text, *spelling_variants(step_text))
+    for old, new in upgrade_table(table_name).items():
         if match := next(filter(None, map(_compile_step_pattern(old).fullmatch, spellings)), None):
             yield match.groupdict(), new
 

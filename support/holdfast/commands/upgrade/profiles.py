@@ -8,7 +8,7 @@ from pathlib import Path
 
 import yaml
 
-from holdfast.base.yaml_files import Unreadable
+from holdfast.base.yaml_files import UnreadableYaml
 from holdfast.profiles import format1
 from holdfast.profiles.files import read
 
@@ -22,7 +22,7 @@ def rewrite(file: Path, lines: list[str]) -> Iterator[tuple[int, str, bool]]:
     text = "".join(lines)
     try:
         document = read(file)
-    except Unreadable as error:
+    except UnreadableYaml as error:
         if re.search(r"^kube\s*:", text, re.MULTILINE):  # most YAML files are not profiles
             yield 1, f"not upgraded: {error}.", True
         return
@@ -31,7 +31,7 @@ def rewrite(file: Path, lines: list[str]) -> Iterator[tuple[int, str, bool]]:
     if mistakes := list(document.mistakes("the profile")):
         yield 1, f"not upgraded: {' '.join(mistakes)}", True
         return
-    new, note = format1.converted(document.body)
+    new, note = format1.convert_profile(document.body)
     yield 1, note, False
     commented = (line.strip() for line in lines if re.search(r"(^|\s)#", line))
     comments = [line if line.startswith("#") else f"# Format 1: {line}" for line in commented]

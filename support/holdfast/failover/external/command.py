@@ -13,7 +13,7 @@ from pathlib import Path
 
 from holdfast.base.explanation import Explanation
 from holdfast.faults.proof import FaultFailed
-from holdfast.report.redaction import MASK, SHORTEST_SECRET, readable, redact, spellings
+from holdfast.report.redaction import MASK, SHORTEST_SECRET, encoded_forms, redact, replace_control_characters
 
 _OUTPUT_TAIL_BYTES = 32 * 1024
 _GRACE_S = 2.0  # between SIGTERM and SIGKILL
@@ -29,7 +29,7 @@ _PARTS = re.compile(r"""=([^\s&;'"]+)|:([^\s:/@]+)(?:@|$)|^-\w(\S+)|'([^']+)'|"(
 _QUERY = re.compile(r"""(\bhttps?://[^\s?"']+\?)[^\s"']+""")
 
 
-def program_of(argv: Sequence[str]) -> str:
+def program_name(argv: Sequence[str]) -> str:
     """Return the program's name. Nothing else of a command is ever shown, because any argument may be a secret."""
     if not argv[0].strip():
         return '""'
@@ -49,7 +49,7 @@ def without_secrets(text: str, argv: Sequence[str], environment: Mapping[str, st
         pattern = "|".join(re.escape(spelling) for spelling in longest_first)
         text = re.sub(pattern, lambda match: placeholders[match[0]], text)
     text = _QUERY.sub(rf"\g<1>{MASK}", text)
-    return readable(redact(text))
+    return replace_control_characters(redact(text))
 
 
 def _possible_secrets(argv: Sequence[str], environment: Mapping[str, str]) -> dict[str, str]:
@@ -73,10 +73,10 @@ def _spellings_of_parts(value: str) -> Iterator[str]:
         parts.extend(groups)
     for part in parts:
         if len(part) >= SHORTEST_SECRET:
-            yield from spellings(part)
+            yield from encoded_forms(part)
 
 
-class Command:
+class FailoverCommand:
     """A running command, in its own process group and without input. Raises FaultFailed if it cannot be started."""
 
     def __init__(self, argv: Sequence[str], folder: Path) -> None:
@@ -99,20 +99,20 @@ class Command:
         except (OSError, ValueError) as error:
             self._stop_watchdog()
             reason = error.strerror if isinstance(error, OSError) else error
-            headline = f"the command `fail_over` ({program_of(argv)}) could not be started: {reason}"
+            headline = f"the command `fail_over` ({program_name(argv)}) could not be started: {reason}"
             remedy = "Install it where holdfast runs, and give each argument as a list item, because no shell is used."
             raise FaultFailed(Explanation(headline, remedies=[remedy])) from None
         self._reader = threading.Thread(target=self._collect_output, name="fail-over", daemon=True)
         self._reader.start()
 
     @property
-    def code(self) -> int | None:
+    def exit_code(self) -> int | None:
         """The exit code, or None while the command runs."""
         return self._process.poll()
 
     def end(self) -> None:
         """Kill a running command and its children. Those of a finished command are left alone. Safe to repeat."""
-        if self.code is None:
+        if self.exit_code is None:
             os.killpg(self._watchdog.pid, signal.SIGTERM)
             with contextlib.suppress(subprocess.TimeoutExpired):
                 self._process.wait(_GRACE_S)

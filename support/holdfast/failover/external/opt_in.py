@@ -7,7 +7,7 @@ import shutil
 
 from holdfast.base.paths import workspace_dir
 from holdfast.base.settings import IN_CLUSTER_VARIABLE
-from holdfast.failover.external.command import program_of
+from holdfast.failover.external.command import program_name
 from holdfast.profiles import Profile
 from holdfast.profiles.stores import StoreSection
 
@@ -30,11 +30,11 @@ def why_store_cannot_fail_over(profile: Profile, entry: StoreSection) -> str:
     return profile.allow.why_no_fail_over(entry.name) or why_run_cannot_fail_over(profile)
 
 
-def warning(entry: StoreSection) -> str:
+def failover_warning(entry: StoreSection) -> str:
     """Return the warning that a run will trigger a real failover of this external store."""
     program = entry.fail_over[0]
     is_installed = shutil.which(workspace_dir() / program if os.sep in program else program)
-    command = f"`{program_of(entry.fail_over)}`"
+    command = f"`{program_name(entry.fail_over)}`"
     if not is_installed:
         command += " (which is missing on this machine)"
     return (

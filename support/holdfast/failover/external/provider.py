@@ -15,15 +15,15 @@ from pathlib import Path
 from holdfast.base.errors import Broken, ExitCode, Refusal, Skipped, Unknown, explanation_of, unsafe_target
 from holdfast.base.expect import expect
 from holdfast.base.explanation import Advice, Detail, Explanation, Suggestion
-from holdfast.base.locks import alone
+from holdfast.base.locks import exclusive_lock
 from holdfast.base.paths import cache_dir, workspace_dir
 from holdfast.base.waiting import SYSTEM_CLOCK, Clock, Deadline
 from holdfast.failover import ledger
-from holdfast.failover.external.command import Command, program_of
+from holdfast.failover.external.command import FailoverCommand, program_name
 from holdfast.failover.external.opt_in import UNSTOPPABLE, why_store_cannot_fail_over
 from holdfast.failover.external.store import Identity, NoAnswer, OutsideStore, outside_store_of
-from holdfast.failover.failover import demand_writes
-from holdfast.failover.health_checks import refuse_loss
+from holdfast.failover.failover import require_write_downtime_within
+from holdfast.failover.health_checks import reject_data_loss_risk
 from holdfast.faults import means
 from holdfast.faults.base import NothingToRevert
 from holdfast.faults.proof import FaultFailed
@@ -35,12 +35,12 @@ from holdfast.scenario.incident import Incident
 from holdfast.scenario.injection.hits import Hit, Whom
 from holdfast.scenario.injection.injector import warm_up
 from holdfast.scenario.inspections.comparison import has_no_differences
-from holdfast.scenario.judging.judgement import Figure
+from holdfast.scenario.judging.judgement import ReportRow
 from holdfast.scenario.platform.installation import Installation
 from holdfast.scenario.traffic import DIRECT
 from holdfast.scenario.world import World
 from holdfast.verdicts.downtime import Moment
-from holdfast.verdicts.ledger import LedgerVerdict, name_of
+from holdfast.verdicts.ledger import LedgerVerdict, format_write_id
 from holdfast.verdicts.verdict import Measurement
 
 _HIGH_RATE_S = 30.0  # then the writers slow down: a provider may take minutes to begin, and every write is read back
@@ -56,11 +56,11 @@ PollResult = Identity | str  # the result of one poll: the server that responded
 
 def fail_over(world: World, noun: str) -> ProviderFailover:
     """Run the profile's `fail_over` command under traffic. Raise FaultFailed unless a failover is observed."""
-    store = admit(world, noun)
+    store = require_failover_allowed(world, noun)
     traffic = world.traffic
     lock_host(world, store.address.host)
     store.identity()  # raises AccessDenied if access is blocked
-    refuse_loss(world, store)
+    reject_data_loss_risk(world, store)
     warm_up(world)
 
     def before_each_poll(elapsed: float) -> None:
@@ -71,22 +71,22 @@ def fail_over(world: World, noun: str) -> ProviderFailover:
     fault = ProviderFailoverFault(
         namespace=store.system.namespace,
         host=store.address.host,
-        words=store.entry.fail_over,
+        argv=store.entry.fail_over,
         folder=workspace_dir(),
-        look=lambda: poll_address(store),
+        poll=lambda: poll_address(store),
         back_within=store.entry.back_within_s,
         begins_within=world.suite.limits.fault_effect,
-        meanwhile=before_each_poll,
+        before_poll=before_each_poll,
     )
     return ProviderFailover(world, traffic, None, store, fault, missing=_MISSING).strike(fault)
 
 
-def hit_of(system: Installation, name: str) -> Hit:
+def declare_provider_failover(system: Installation, name: str) -> Hit:
     """Describe the failover of the named store, for the guards and for `holdfast profile check`."""
     return Hit(means.PROVIDER, Whom.OTHER, name, target=f"the primary at {system.profile.stores[name].name}")
 
 
-def admit(world: World, noun: str) -> OutsideStore:
+def require_failover_allowed(world: World, noun: str) -> OutsideStore:
     """Return the external store that `noun` refers to. Raise Skipped unless the profile allows its failover."""
     store = outside_store_of(world, noun)
     if reason := why_store_cannot_fail_over(world.installation.profile, store.entry):
@@ -99,7 +99,7 @@ def lock_host(world: World, host: str) -> None:
 
     A cluster admits one run at a time. This lock is for runs on one machine against several clusters.
     """
-    if world.find_incident(ProviderFailover) and ProviderFailover.of(world).asked.host == host:
+    if world.find_incident(ProviderFailover) and ProviderFailover.of(world).provider_fault.host == host:
         return  # this scenario has the lock already
 
     def refuse(holder: str) -> None:
@@ -107,7 +107,7 @@ def lock_host(world: World, host: str) -> None:
 
     digest = hashlib.sha256(host.rstrip(".").encode()).hexdigest()[:16]
     lock = contextlib.ExitStack()
-    lock.enter_context(alone(cache_dir() / f"fail-over-{digest}.lock", f"the run {world.suite.run}", refuse))
+    lock.enter_context(exclusive_lock(cache_dir() / f"fail-over-{digest}.lock", f"the run {world.suite.run}", refuse))
     world.clean_ups.add(f"release the failover lock for {host}", lock.close)
 
 
@@ -142,12 +142,12 @@ class ProviderFailoverFault(NothingToRevert):
 
     namespace: str
     host: str
-    words: Sequence[str] = field(repr=False)  # the command, which may contain secrets
+    argv: Sequence[str] = field(repr=False)  # the command, which may contain secrets
     folder: Path  # the command's working directory
-    look: Callable[[], PollResult]  # polls the address on a new connection
+    poll: Callable[[], PollResult]  # polls the address on a new connection
     back_within: float  # the promised downtime in seconds
     begins_within: float  # the seconds that the provider may take in addition
-    meanwhile: Callable[[float], None] = lambda _: None  # gets the elapsed seconds before each poll; may raise
+    before_poll: Callable[[float], None] = lambda _: None  # gets the elapsed seconds before each poll; may raise
     clock: Clock = SYSTEM_CLOCK
     kind: str = field(default=means.PROVIDER.kinds[0], init=False)
     why: str = field(default="either server may be the primary, so a failover is not reverted", init=False)
@@ -166,12 +166,12 @@ class ProviderFailoverFault(NothingToRevert):
         that server.
         """
         del cluster
-        first = self.look()
+        first = self.poll()
         if isinstance(first, str):
             raise self._unstable_primary_error(first)
         for _ in range(_POLLS_BEFORE - 1):
             self.clock.sleep(_POLL_INTERVAL_S)
-            latest = self.look()
+            latest = self.poll()
             if describe_poll(latest) != describe_poll(first):
                 raise self._unstable_primary_error(first, latest)
         if not first.primary:
@@ -189,10 +189,10 @@ class ProviderFailoverFault(NothingToRevert):
 
     def inject(self, cluster: Cluster) -> None:
         del cluster
-        command = Command(self.words, self.folder)
+        command = FailoverCommand(self.argv, self.folder)
         try:
             waited = self._poll_for_failover(command)
-            exit_code = command.code
+            exit_code = command.exit_code
         finally:
             command.end()
             output = command.output()
@@ -209,16 +209,16 @@ class ProviderFailoverFault(NothingToRevert):
         del cluster, within
         return f"{self.host} changed from {describe_poll(self.effect.before)} to {self.effect.proof}"
 
-    def _poll_for_failover(self, command: Command) -> float:
+    def _poll_for_failover(self, command: FailoverCommand) -> float:
         """Poll until the command fails, the failover is proved, or time runs out. Return the elapsed seconds."""
         start = self.clock.now()
         usual = Deadline(self.begins_within + self.back_within, self.clock)
         extended = Deadline(self.begins_within + 2 * self.back_within + _POLLS_AFTER * _POLL_INTERVAL_S, self.clock)
         while True:
-            self.meanwhile(self.clock.now() - start)
-            exit_code = command.code
+            self.before_poll(self.clock.now() - start)
+            exit_code = command.exit_code
             poll_began = self.clock.now()
-            self.effect.add(self.look(), poll_began, self.clock.now())
+            self.effect.add(self.poll(), poll_began, self.clock.now())
             succeeded = exit_code == 0 and self.effect.proof
             deadline = extended if self.effect.under_way else usual
             if exit_code or succeeded or deadline.over:
@@ -228,7 +228,7 @@ class ProviderFailoverFault(NothingToRevert):
     @property
     def _command_title(self) -> str:
         """The command's name for messages, without its arguments."""
-        return f"the command `fail_over` ({program_of(self.words)})"
+        return f"the command `fail_over` ({program_name(self.argv)})"
 
     def _explain_failure(self, exit_code: int | None, waited: float, output: str) -> Explanation:
         """Explain that the failover command hung, failed or had no effect, and what to do about it."""
@@ -313,58 +313,67 @@ class _FailoverEvidence:
 class ProviderFailover(Incident):
     """A provider's failover under traffic.
 
-    `fault` is the start of the command, and `in_effect` the time of the proof. The outage lies anywhere after `fault`.
+    `fault_started_at` is the start of the command, and `injected_at` the time of the proof. The outage lies anywhere after `fault_started_at`.
     """
 
     store: OutsideStore
-    asked: ProviderFailoverFault
-    counts_loss: bool = field(default=False, init=False)  # lost writes are only counted, and break no promise
+    provider_fault: ProviderFailoverFault
+    tolerates_loss: bool = field(default=False, init=False)  # lost writes are only counted, and break no promise
     lost: int = field(default=0, init=False)
     emptied: bool = field(default=False, init=False)  # every write confirmed before the command is gone
 
     @property
-    def patience(self) -> float:
+    def recovery_timeout_s(self) -> float:
         """How many seconds to wait for the store to recover once the failover has been observed."""
-        return self.asked.back_within + self.world.suite.limits.settle
+        return self.provider_fault.back_within + self.world.suite.limits.settle
 
     @property
-    def moved(self) -> Moment:
+    def failover_moment(self) -> Moment:
         """The time between the last poll that found the former primary and the first that found the new one."""
-        effect = self.asked.effect
+        effect = self.provider_fault.effect
         clock_offset = self.traffic.run.to_suite_time(0.0)
-        earliest = max(self.fault, effect.unchanged - clock_offset)
-        latest = effect.changed - clock_offset if effect.changed else self.in_effect
+        earliest = max(self.fault_started_at, effect.unchanged - clock_offset)
+        latest = effect.changed - clock_offset if effect.changed else self.injected_at
         return Moment(earliest, latest)
 
-    def misled(self) -> list[str]:
+    def address_problems(self) -> list[str]:
         """Describe the problem if the store's address is down or points to a replica. Otherwise return an
         empty list.
         """
-        host = self.asked.host
+        host = self.provider_fault.host
         poll = poll_address(self.store)
         if isinstance(poll, str):
             return [f"{host}: {describe_poll(poll)}"]
         if poll.primary:
             return []
-        server = "still the former primary" if poll.server == self.asked.effect.before.server else poll.server
+        server = "still the former primary" if poll.server == self.provider_fault.effect.before.server else poll.server
         return [f"the address points to a replica, which accepts no writes ({host}: {server})"]
 
     def explain(self, seen: Measurement, limit: float) -> Sequence[str]:
         if seen.bounds.upper <= limit:
             return []
-        return self.misled() or [f"the provider's failover takes longer than back_within_s ({limit:g} s) allows"]
+        return self.address_problems() or [
+            f"the provider's failover takes longer than back_within_s ({limit:g} s) allows"
+        ]
 
-    def figures(self, limit: float) -> Sequence[Figure]:
+    def figures(self, limit: float) -> Sequence[ReportRow]:
         del limit
-        return [("time from the command to the failover", f"at least {self.moved.after - self.fault:.1f} s")]
+        return [
+            (
+                "time from the command to the failover",
+                f"at least {self.failover_moment.earliest - self.fault_started_at:.1f} s",
+            )
+        ]
 
-    def tolerated(self, verdict: LedgerVerdict) -> LedgerVerdict:
-        """Count the lost writes. If the current step tolerates them (`counts_loss`), remove them from the result."""
+    def without_tolerated_losses(self, verdict: LedgerVerdict) -> LedgerVerdict:
+        """Count the lost writes. If the current step tolerates them (`tolerates_loss`), remove them from the result."""
         writes = self.traffic.attempts(DIRECT)
-        confirmed_before = {name_of(DIRECT, write.seq) for write in writes if write.ok and write.end < self.fault}
+        confirmed_before = {
+            format_write_id(DIRECT, write.seq) for write in writes if write.ok and write.end < self.fault_started_at
+        }
         self.lost = len(verdict.lost)
         self.emptied = bool(confirmed_before) and confirmed_before <= set(verdict.lost)
-        return replace(verdict, lost=()) if self.counts_loss else verdict
+        return replace(verdict, lost=()) if self.tolerates_loss else verdict
 
 
 def _failover_of(world: World, noun: str) -> ProviderFailover:
@@ -375,26 +384,26 @@ def _failover_of(world: World, noun: str) -> ProviderFailover:
     return incident
 
 
-def demand_writes_in_time(world: World, noun: str) -> None:
+def require_writes_resume_in_time(world: World, noun: str) -> None:
     """Raise Broken if writes stopped for longer than the profile's `back_within_s`."""
     incident = _failover_of(world, noun)
-    demand_writes(incident, noun, incident.asked.back_within)
-    effect = incident.asked.effect
+    require_write_downtime_within(incident, noun, incident.provider_fault.back_within)
+    effect = incident.provider_fault.effect
     if not effect.by_silence and poll_address(incident.store) == effect.before:
         raise Unknown(
-            f"{incident.asked.host} points to the same primary as before, so there is no evidence of a failover"
+            f"{incident.provider_fault.host} points to the same primary as before, so there is no evidence of a failover"
         )
 
 
-def demand_nothing_wrong(world: World, noun: str) -> None:
+def require_no_corruption(world: World, noun: str) -> None:
     """Raise Broken if a stored write is wrong or the store came back empty. Lost writes are only reported."""
     incident = _failover_of(world, noun)
-    host = incident.asked.host
-    incident.counts_loss = True
+    host = incident.provider_fault.host
+    incident.tolerates_loss = True
     try:
-        comparison = ledger.confirmed_data(world, noun)
+        comparison = ledger.check_confirmed_data(world, noun)
     finally:
-        incident.counts_loss = False
+        incident.tolerates_loss = False
     expect(comparison, has_no_differences(), f"The {noun} has data that differs from what it confirmed")
     if incident.emptied:
         loss = f"{incident.lost} confirmed writes are lost, including all from before the failover"

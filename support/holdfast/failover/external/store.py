@@ -13,7 +13,7 @@ from holdfast.base.expect import expect
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import Deadline
 from holdfast.failover.access import access_denied
-from holdfast.failover.base_store import any_store_of
+from holdfast.failover.base_store import find_any_store
 from holdfast.failover.led_store import Leadership, LedStore
 from holdfast.findings.finding import Finding, Rule, Stops
 from holdfast.observer.install import NAMESPACE
@@ -27,10 +27,10 @@ from holdfast.verdicts.checkers import EXACTLY_ONCE
 from holdfast.verdicts.history import Checker
 from holdfast.verdicts.ledger import StoredRow
 
-ASK_S = 5.0  # for one query on a new connection, including DNS and TLS
+QUERY_TIMEOUT_S = 5.0  # for one query on a new connection, including DNS and TLS
 _SAMPLED_CONNECTIONS = 12  # a server that gets a third of all connections is missed by under 1 % of such samples
 
-ADDRESS_ASTRAY = Rule(
+ADDRESS_NOT_PRIMARY = Rule(
     "address-not-primary",
     summary="the address of a store outside the cluster leads to a replica, or to several servers",
     fix="Point the name at the primary alone; or, if it is a reader endpoint, put the writer's into `external.host`.",
@@ -62,7 +62,7 @@ class OutsideStore(LedStore, ReadsPlaces, RemovesTestData):
     answers = ()
     # The steady and the highest writes per second. Each steady write opens a connection to a server that others use.
     rate: ClassVar[float] = 5.0
-    most: ClassVar[float] = 50.0
+    max_rate: ClassVar[float] = 50.0
     _settled = "a primary at the store's address"
     _proven = False  # the store has responded once, so any later failure is the platform's
 
@@ -95,7 +95,7 @@ class OutsideStore(LedStore, ReadsPlaces, RemovesTestData):
         """Resolve the store's name in the cluster. Return an empty list if that fails."""
         return self.system.observer.ask_dns(self.address.host)
 
-    def identity(self, within: float = ASK_S) -> Identity:
+    def identity(self, within: float = QUERY_TIMEOUT_S) -> Identity:
         """Identify the server at the address, or raise NoAnswer.
 
         Until the store has responded once, raise AccessDenied instead, because a firewall may block holdfast.
@@ -153,7 +153,7 @@ class OutsideStore(LedStore, ReadsPlaces, RemovesTestData):
 
     def unsettled(self, deadline: Deadline) -> list[str]:
         """Report an address that is down or read-only, but only once the scenario deals with this store."""
-        if not (self.is_watched or self._proven):
+        if not (self.roles_affect_health or self._proven):
             return []
         del deadline  # a server that was given only the last milliseconds would seem to be down
         try:
@@ -165,9 +165,9 @@ class OutsideStore(LedStore, ReadsPlaces, RemovesTestData):
         return self.unsettled(deadline)
 
     def try_out(self) -> list[str]:
-        return self.astray()
+        return self.check_routing()
 
-    def astray(self) -> list[str]:
+    def check_routing(self) -> list[str]:
         """Describe the problem if the address points to a replica or to several servers, or return an empty list.
 
         This samples several connections, because a reader endpoint may lead to the primary now and then.
@@ -176,11 +176,11 @@ class OutsideStore(LedStore, ReadsPlaces, RemovesTestData):
 
     def findings(self, deadline: Deadline, only: Stops | None = None) -> list[Finding]:
         """Return the findings. A misrouted address hides the others, as its settings are not the primary's."""
-        routing_problems = [] if only else self.astray()
+        routing_problems = [] if only else self.check_routing()
         if not routing_problems:
             return super().findings(deadline, only)
-        promises = self.at_risk.get(Stops.PRIMARY, ())
-        return [ADDRESS_ASTRAY.found(problem, promises) for problem in routing_problems]
+        promises = self.promises_at_risk.get(Stops.PRIMARY, ())
+        return [ADDRESS_NOT_PRIMARY.found(problem, promises) for problem in routing_problems]
 
     def _routing_problems(self, identities: Sequence[Identity]) -> list[str]:
         """Describe the problem if these responses came from a replica or from several primaries."""
@@ -196,7 +196,7 @@ class OutsideStore(LedStore, ReadsPlaces, RemovesTestData):
     def leading(self) -> str:
         return self.identity().server
 
-    def silence(self, ip: str, within: float, port: int = 0) -> str:
+    def health_check_error(self, ip: str, within: float, port: int = 0) -> str:
         """Return the error if the store's address does not respond, or an empty string if it does."""
         del ip, port
         try:
@@ -230,11 +230,11 @@ class OutsideStore(LedStore, ReadsPlaces, RemovesTestData):
         del deadline
         self._no_pods()
 
-    def second_leaders(self, world: World) -> Sequence[str]:
+    def split_brain_evidence(self, world: World) -> Sequence[str]:
         del world
         self._no_pods()
 
-    def not_persistent(self, among: Sequence[Pod] = ()) -> list[str]:
+    def ephemeral_data_risks(self, among: Sequence[Pod] = ()) -> list[str]:
         del among
         self._no_pods()
 
@@ -245,30 +245,30 @@ class OutsideStore(LedStore, ReadsPlaces, RemovesTestData):
     def outage_risks(self) -> Sequence[str]:
         return ()
 
-    def room(self) -> Sequence[str]:
+    def space_shortages(self) -> Sequence[str]:
         return ()
 
     @property
-    def declared(self) -> Sequence[Finding]:
+    def manifest_findings(self) -> Sequence[Finding]:
         return ()
 
-    def mended(self, findings: Sequence[Finding]) -> list[Finding]:
+    def with_fixes(self, findings: Sequence[Finding]) -> list[Finding]:
         return [*findings]
 
 
 def outside_store_of(world: World, noun: str) -> OutsideStore:
     """Return the external store that a word such as "database" refers to. Raise Skipped if it runs in the cluster."""
-    store = any_store_of(world.installation, noun)
+    store = find_any_store(world.installation, noun)
     if not isinstance(store, OutsideStore):
         raise Skipped(f"this applies only to external stores, and the {noun} runs in the cluster")
     return store
 
 
-def demand_primary_at_address(store: LedStore) -> None:
+def require_primary_at_address(store: LedStore) -> None:
     """Raise Broken unless every new connection to the store's address reaches the same primary."""
     if not isinstance(store, OutsideStore):
         raise Skipped(f"this applies only to external stores, and the {store.entry.noun} runs in the cluster")
     one_primary: ComplaintMatcher[list[str]] = without_complaints("one primary on every new connection", list)
     reason = f"The address of the {store.entry.noun} does not point to a single server that accepts writes"
     # No polling: a name that alternates between servers would sooner or later look steady.
-    expect(store.astray(), one_primary, reason)
+    expect(store.check_routing(), one_primary, reason)

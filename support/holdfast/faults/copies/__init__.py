@@ -4,8 +4,8 @@ The copy is handled like a fault: it is checked for safety, isolated by NetworkP
 deleted afterwards.
 """
 
-from holdfast.faults.copies.fault import Copy
+from holdfast.faults.copies.fault import RestoredCopyFault
 from holdfast.faults.copies.objects import COPY
-from holdfast.faults.copies.refusals import RESTORES, check_place
+from holdfast.faults.copies.refusals import RESTORES, check_restore_namespace
 
-__all__ = ["COPY", "RESTORES", "Copy", "check_place"]
+__all__ = ["COPY", "RESTORES", "RestoredCopyFault", "check_restore_namespace"]

@@ -9,13 +9,13 @@ from hamcrest import equal_to
 
 from holdfast.base.waiting import Deadline
 from holdfast.faults import janitor
-from holdfast.faults.copies import fence, refusals
-from holdfast.faults.copies.objects import marked, title, word_of
+from holdfast.faults.copies import isolation, refusals
+from holdfast.faults.copies.objects import kind_and_name, resource_type_of, with_copy_label
 from holdfast.faults.intents import ByRemoval
-from holdfast.faults.janitor_agent.removing import CLAIMS, POLICIES, is_marked
-from holdfast.faults.proof import FaultFailed, seen
+from holdfast.faults.janitor_agent.removing import CLAIMS, POLICIES, has_copy_label
+from holdfast.faults.proof import FaultFailed, wait_for_evidence
 from holdfast.kube import ApiError, Cluster, Json
-from holdfast.kube.admission import denial
+from holdfast.kube.admission import denial_message
 from holdfast.kube.errors import Forbidden
 from holdfast.kube.lookups import find
 from holdfast.kube.rbac import Permission
@@ -26,22 +26,24 @@ _CREATED_FIRST = ("NetworkPolicy", "ServiceAccount", "Secret", "ConfigMap", "Per
 
 
 @dataclass(slots=True)
-class Copy:
+class RestoredCopyFault:
     """Creates the objects of a restored backup, isolated by a NetworkPolicy, and deletes them on revert.
 
     It does not affect the live store.
     """
 
-    home: str  # the live namespace
+    live_namespace: str  # the live namespace
     place: str  # the namespace for the copy
     objects: Sequence[Json]
     corrected_within: float  # seconds after which the janitor deletes the copy, even if the run is alive
     ports: Sequence[int] = ()  # the store's ports: open from the observer to the copy, closed from it to the live pods
     egress: Sequence[Json] = ()  # NetworkPolicy rules in addition to DNS and the copy's own pods
     ingress: Sequence[Json] = ()
-    lent: Sequence[Json] = ()  # objects for the live namespace, which serve a backup that is on a PVC there
-    live: Mapping[str, str] = field(default_factory=dict)  # the labels of the live store's pods, if it has any
-    outside: Sequence[str] = ()  # the addresses of a live store outside the cluster
+    backup_server_objects: Sequence[
+        Json
+    ] = ()  # objects for the live namespace, which serve a backup that is on a PVC there
+    live_labels: Mapping[str, str] = field(default_factory=dict)  # the labels of the live store's pods, if it has any
+    external_addresses: Sequence[str] = ()  # the addresses of a live store outside the cluster
     kind: str = field(default="copy-restored", init=False)
     seconds: float = field(default=0.0, init=False)
     hits_nothing: bool = field(default=True, init=False)
@@ -54,33 +56,35 @@ class Copy:
 
     @property
     def namespace(self) -> str:
-        return self.home
+        return self.live_namespace
 
     def rights(self) -> Sequence[Permission]:
         self._check_manifests()
         permissions: list[Permission] = []
         for removal in self.remedies():
-            permissions.extend(janitor.rights_to_lend(removal))
+            permissions.extend(janitor.permissions_to_grant_removal(removal))
         for body in self._manifests():
-            permissions.append(Permission("create", word_of(body), body["metadata"]["namespace"]))
+            permissions.append(Permission("create", resource_type_of(body), body["metadata"]["namespace"]))
         return permissions
 
     def precheck(self, cluster: Cluster) -> str:
         """Raise Refusal if the copy could touch live data, bypass its NetworkPolicy, or outlive the run."""
         self._check_manifests()
-        refusals.check_place(cluster, self.home, self.place)
+        refusals.check_restore_namespace(cluster, self.live_namespace, self.place)
         for namespace in self._namespaces:
             bodies = self._manifests(namespace)
-            refusals.check_volumes(cluster, bodies, namespace, self.home)
-            refusals.check_names(cluster, bodies, namespace, self.home)
-        refusals.check_classes(cluster, self.objects)
+            refusals.check_volumes(cluster, bodies, namespace, self.live_namespace)
+            refusals.check_names(cluster, bodies, namespace, self.live_namespace)
+        refusals.check_storage_classes(cluster, self.objects)
         self._check_isolation(cluster)
         return f"no pod ran in {self.place}"
 
     def remedies(self) -> Sequence[ByRemoval]:
         removals: list[ByRemoval] = []
         for namespace in self._namespaces:
-            names = [(word_of(body), body["metadata"]["name"]) for body in reversed(self._manifests(namespace))]
+            names = [
+                (resource_type_of(body), body["metadata"]["name"]) for body in reversed(self._manifests(namespace))
+            ]
             removals.append(ByRemoval(namespace, names, derived=namespace == self.place))
         return removals
 
@@ -90,17 +94,19 @@ class Copy:
             try:
                 _create(dry, body)
             except ApiError as error:  # other errors may only mean that an earlier object does not exist yet
-                if denial(error):
+                if denial_message(error):
                     raise
                 if error.status in _INVALID_STATUSES:
-                    refusals.refuse(f"the {title(body)} is invalid ({error.message})", "Correct its manifest.")
+                    refusals.reject_restore(
+                        f"the {kind_and_name(body)} is invalid ({error.message})", "Correct its manifest."
+                    )
 
     def arm(self, cluster: Cluster, image: str) -> None:
         """Note the PVCs that already exist, and grant the janitor the permissions to delete the copy."""
         del image
         self._preexisting_claims = set(self._new_claims(cluster))
         for removal in self.remedies():
-            janitor.lend(cluster, removal)
+            janitor.grant_removal_role(cluster, removal)
 
     def inject(self, cluster: Cluster) -> None:
         for body in self._manifests():
@@ -110,14 +116,16 @@ class Copy:
         """Check that the copy's NetworkPolicies exist. The scenario itself checks that the server starts."""
         del within
         for namespace in self._namespaces:
-            if not find(cluster, POLICIES, fence.NAME, namespace):
-                raise FaultFailed(f"the NetworkPolicy {fence.NAME} in {namespace} is gone")
-        return f"created in {self.place}, behind a NetworkPolicy: {', '.join(map(title, self.objects))}"
+            if not find(cluster, POLICIES, isolation.NAME, namespace):
+                raise FaultFailed(f"the NetworkPolicy {isolation.NAME} in {namespace} is gone")
+        return f"created in {self.place}, behind a NetworkPolicy: {', '.join(map(kind_and_name, self.objects))}"
 
-    def pod_bodies(self, cluster: Cluster) -> list[Json]:
+    def list_pods(self, cluster: Cluster) -> list[Json]:
         """List the copy's pods, including those that an operator has created without the copy's label."""
         pods = cluster.list("pods", self.place)
-        return [pod for pod in pods if is_marked(pod) or pod.get("status", {}).get("phase") in ("Pending", "Running")]
+        return [
+            pod for pod in pods if has_copy_label(pod) or pod.get("status", {}).get("phase") in ("Pending", "Running")
+        ]
 
     def revert(self, cluster: Cluster) -> None:
         """Start deleting the copy's objects. `verify_reverted` completes the deletion."""
@@ -134,23 +142,23 @@ class Copy:
                 remaining.extend(removal.sweep(cluster))
             return remaining
 
-        seen(delete_remaining, equal_to([]), within, f"The restored copy in {self.place} must be gone")
+        wait_for_evidence(delete_remaining, equal_to([]), within, f"The restored copy in {self.place} must be gone")
         unlabelled_warning = (
             f"These PVCs in {self.place} lack the copy's label and may hold customers' data; delete them"
         )
-        seen(lambda _: sorted(self._new_claims(cluster)), equal_to([]), within, unlabelled_warning)
+        wait_for_evidence(lambda _: sorted(self._new_claims(cluster)), equal_to([]), within, unlabelled_warning)
         volumes_note = self._await_volume_deletion(cluster, within)
         return f"nothing of the copy is left in {self.place}{volumes_note}"
 
     def disarm(self, cluster: Cluster) -> None:
         """Revoke the janitor's temporary permissions to delete the copy."""
         for removal in self.remedies():
-            removal.release(cluster)
+            removal.revoke_janitor_role(cluster)
 
     @property
     def _namespaces(self) -> list[str]:
         """The namespaces in which this fault creates objects."""
-        return [self.place, self.home] if self.lent else [self.place]
+        return [self.place, self.live_namespace] if self.backup_server_objects else [self.place]
 
     def _new_claims(self, cluster: Cluster) -> dict[str, str]:
         """Return the volume name of each PVC that has appeared in the copy's namespace, by PVC name.
@@ -173,37 +181,46 @@ class Copy:
         except Forbidden:
             return "; this account may not read PersistentVolumes, so their deletion was not verified"
         reason = "The copy's volumes hold customers' data and must be gone; delete them and their disks"
-        seen(remaining_volumes, equal_to([]), within, reason)
+        wait_for_evidence(remaining_volumes, equal_to([]), within, reason)
         return ", and its volumes are deleted" if self._volumes else ""
 
     def _check_manifests(self) -> None:
         """Raise Refusal if a manifest is malformed or unsafe, without reading from the cluster."""
         for body in self.objects:
-            refusals.check_form(body, self.place, refusals.KINDS)
-        for body in self.lent:
-            refusals.check_form(body, self.home, refusals.LENT_KINDS)
+            refusals.check_manifest(body, self.place, refusals.KINDS)
+        for body in self.backup_server_objects:
+            refusals.check_manifest(body, self.live_namespace, refusals.BACKUP_SERVER_KINDS)
 
     def _check_isolation(self, cluster: Cluster) -> None:
         """Raise Refusal if any NetworkPolicy would expose the copy, or let it reach the live store."""
-        namespace_labels = cluster.get("namespaces", self.home)["metadata"].get("labels") or {}
-        pods = cluster.list("pods", self.home) if self.live else []
-        live_pods = [pod for pod in pods if selects({"matchLabels": self.live}, pod["metadata"].get("labels") or {})]
-        new_policies = [body for body in self._manifests(self.place) if word_of(body) == POLICIES]
+        namespace_labels = cluster.get("namespaces", self.live_namespace)["metadata"].get("labels") or {}
+        pods = cluster.list("pods", self.live_namespace) if self.live_labels else []
+        live_pods = [
+            pod for pod in pods if selects({"matchLabels": self.live_labels}, pod["metadata"].get("labels") or {})
+        ]
+        new_policies = [body for body in self._manifests(self.place) if resource_type_of(body) == POLICIES]
         for policy in [*new_policies, *cluster.list(POLICIES, self.place)]:
-            if hole := fence.hole_in(policy, namespace_labels, live_pods, self.outside, self.ports):
+            if hole := isolation.find_isolation_gap(
+                policy, namespace_labels, live_pods, self.external_addresses, self.ports
+            ):
                 reason = f"the NetworkPolicy {policy['metadata']['name']} in {self.place} {hole}"
-                refusals.refuse(reason, "Limit its rule to the peers and ports of the backup storage.")
+                refusals.reject_restore(reason, "Limit its rule to the peers and ports of the backup storage.")
 
     def _manifests(self, namespace: str = "") -> list[Json]:
         """Return the labelled manifests for one namespace, or for all, in the order of creation.
 
         NetworkPolicies come first, and whatever pods depend on comes before the pods.
         """
-        copy_policy = fence.around_copy(self.ports, self.ingress, self.egress, self.home if self.lent else "")
+        copy_policy = isolation.copy_network_policy(
+            self.ports, self.ingress, self.egress, self.live_namespace if self.backup_server_objects else ""
+        )
         bodies: list[Json] = []
-        if self.lent:
-            bodies += [marked(body, self.home) for body in (fence.around_lent(self.place), *self.lent)]
-        bodies += [marked(body, self.place) for body in (copy_policy, *self.objects)]
+        if self.backup_server_objects:
+            bodies += [
+                with_copy_label(body, self.live_namespace)
+                for body in (isolation.backup_server_policy(self.place), *self.backup_server_objects)
+            ]
+        bodies += [with_copy_label(body, self.place) for body in (copy_policy, *self.objects)]
         bodies.sort(key=_creation_rank)
         return [body for body in bodies if namespace in ("", body["metadata"]["namespace"])]
 
@@ -215,4 +232,4 @@ def _creation_rank(body: Json) -> int:
 
 
 def _create(cluster: Cluster, body: Json) -> None:
-    cluster.create(word_of(body), body, body["metadata"]["namespace"])
+    cluster.create(resource_type_of(body), body, body["metadata"]["namespace"])

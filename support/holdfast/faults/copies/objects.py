@@ -14,13 +14,13 @@ COPY = {removing.COPY: "true"}
 WORKLOADS = ("Deployment", "StatefulSet", "Job")
 
 
-def word_of(body: Json) -> str:
+def resource_type_of(body: Json) -> str:
     """Return the object's resource type as "<group>/<version>/<plural>"."""
     kind = kind_of_object(body)
     return f"{kind.api}/{kind.plural}"
 
 
-def title(body: Json) -> str:
+def kind_and_name(body: Json) -> str:
     """Return the object's kind and name for messages, such as "Pod db-0"."""
     return f"{body['kind']} {body['metadata']['name']}"
 
@@ -47,22 +47,25 @@ def claims_in(body: Json) -> list[Json]:
         return []
     if body["kind"] == "PersistentVolumeClaim":
         return [body]
-    return [*((body.get("spec") or {}).get("volumeClaimTemplates") or []), *values_of(body, "volumeClaimTemplate")]
+    return [
+        *((body.get("spec") or {}).get("volumeClaimTemplates") or []),
+        *find_nested_values(body, "volumeClaimTemplate"),
+    ]
 
 
-def values_of(tree: Any, *keys: str) -> Iterator[Any]:
+def find_nested_values(tree: Any, *keys: str) -> Iterator[Any]:
     """Yield the values of these keys at any depth of a JSON structure, such as a custom resource."""
     if isinstance(tree, dict):
         for key, value in tree.items():
             if key in keys:
                 yield value
-            yield from values_of(value, *keys)
+            yield from find_nested_values(value, *keys)
     elif isinstance(tree, list):
         for item in tree:
-            yield from values_of(item, *keys)
+            yield from find_nested_values(item, *keys)
 
 
-def marked(body: Json, namespace: str) -> Json:
+def with_copy_label(body: Json, namespace: str) -> Json:
     """Return the manifest moved to `namespace`, with the restored copy's label on it and its pod and PVC templates."""
     labelled = copy.deepcopy(body)
     for part in filter(None, (labelled, pod_in(labelled), *claims_in(labelled))):

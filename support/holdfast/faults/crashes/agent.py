@@ -55,15 +55,15 @@ def _is_alive(pid: int) -> bool:
     return _proc_status(pid).get("State", ["Z"])[0] not in "ZX"
 
 
-def members(container: str) -> list[int]:
+def live_pids(container: str) -> list[int]:
     """Return the container's live processes, the oldest first."""
     pids = sorted(int(entry.name) for entry in _PROC.iterdir() if entry.name.isdigit())
     return [pid for pid in pids if pid != os.getpid() and container in _read_proc(pid, "cgroup") and _is_alive(pid)]
 
 
-def look(container: str) -> int:
+def print_owner(container: str) -> int:
     """Print the target's uid and gid: ptrace and prlimit need the same ones."""
-    pids = members(container)
+    pids = live_pids(container)
     if not pids or (not container and "holdfast-crash" in _read_proc(1, "cmdline")):
         _print("the container's processes are not visible: its runtime ignores targetContainerName")
         return NO_PROCESS
@@ -83,7 +83,7 @@ def kill(ports: list[int], container: str) -> int:
         return SURVIVED
     signals = [number for number in _WAKE_SIGNALS if _pid_1_handles(number)]
     addresses = _listening(ports)
-    children = [pid for pid in members("") if pid != 1 and _read_proc(pid, "cgroup") == _read_proc(1, "cgroup")]
+    children = [pid for pid in live_pids("") if pid != 1 and _read_proc(pid, "cgroup") == _read_proc(1, "cgroup")]
     if not (signals or addresses or children or _pid_1_handles(signal.SIGTERM)):
         return DORMANT
     _print("RLIMIT_CPU")
@@ -98,7 +98,7 @@ def kill(ports: list[int], container: str) -> int:
 
 def _kill_all(container: str) -> int:
     deadline = time.monotonic() + _TIMEOUT_S
-    while pids := members(container):
+    while pids := live_pids(container):
         if time.monotonic() > deadline:
             return SURVIVED
         _signal(pids, signal.SIGKILL)
@@ -169,7 +169,7 @@ def _print(line: str) -> None:
 
 def main(command: str, *arguments: str) -> int:
     if command == "look":
-        return look("".join(arguments))
+        return print_owner("".join(arguments))
     ports = [int(port) for port in arguments[0].split(",")]
     return kill(ports, "".join(arguments[1:]))
 

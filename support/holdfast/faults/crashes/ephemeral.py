@@ -12,15 +12,15 @@ from hamcrest import equal_to
 
 from holdfast.base.errors import Skipped
 from holdfast.base.waiting import Deadline
-from holdfast.faults.processes import Place
-from holdfast.faults.proof import FaultFailed, seen
-from holdfast.kube.admission import admitting
+from holdfast.faults.processes import ContainerRef
+from holdfast.faults.proof import FaultFailed, wait_for_evidence
+from holdfast.kube.admission import skip_if_denied
 from holdfast.kube.client import Cluster
 from holdfast.kube.errors import ApiError
 from holdfast.kube.execution import ExecResult
 from holdfast.kube.kinds import Json
 from holdfast.kube.rbac import Permission
-from holdfast.profiles.observer import Source
+from holdfast.profiles.observer import ObserverSection
 
 _AGENT_SOURCE = Path(__file__).with_name("agent.py").read_text(encoding="utf-8")
 _NAME = "holdfast-crash"
@@ -35,16 +35,16 @@ _SHELL_FIX = "start the server with an init process, in an image that has a shel
 _COPIED_FROM_TARGET = ("capabilities", "seLinuxOptions", "appArmorProfile")
 
 
-def right_for(namespace: str) -> Permission:
+def ephemeral_container_permission(namespace: str) -> Permission:
     """Return the RBAC permission to add an ephemeral container."""
     return Permission("patch", "pods", namespace, "ephemeralcontainers")
 
 
 @dataclass(frozen=True, slots=True)
-class Agent:
+class CrashAgent:
     """A running ephemeral container."""
 
-    place: Place
+    place: ContainerRef
     name: str
     target_id: str  # the target container's runtime id if the PID namespace is shared, or else empty
 
@@ -54,12 +54,12 @@ class Agent:
         return cluster.exec(self.place.namespace, self.place.pod, command, container=self.name, within=_COMMAND_S)
 
 
-def attach(cluster: Cluster, place: Place, image: str, why_needed: str) -> Agent:
+def attach(cluster: Cluster, place: ContainerRef, image: str, why_needed: str) -> CrashAgent:
     """Start an ephemeral container that can kill the target container.
 
     Raise Skipped without the RBAC permission. Its message includes `why_needed`.
     """
-    permission = right_for(place.namespace)
+    permission = ephemeral_container_permission(place.namespace)
     if not cluster.allowed(permission.verb, permission.kind, permission.namespace, permission.subresource):
         raise Skipped(
             f"a real crash needs an ephemeral container, because {why_needed}, and this account may not {permission}: "
@@ -80,7 +80,7 @@ def attach(cluster: Cluster, place: Place, image: str, why_needed: str) -> Agent
     return _start(cluster, pod, place, image, actual_owner)
 
 
-def _start(cluster: Cluster, pod: Json, place: Place, image: str, owner: tuple[int, int]) -> Agent:
+def _start(cluster: Cluster, pod: Json, place: ContainerRef, image: str, owner: tuple[int, int]) -> CrashAgent:
     """Add an ephemeral container with this uid and gid, and wait until it runs."""
     try:
         name = add(cluster, pod, place, image, owner)
@@ -92,14 +92,14 @@ def _start(cluster: Cluster, pod: Json, place: Place, image: str, owner: tuple[i
         _raise_if_start_failed(state, place, image)
         return next(iter(state), "not started")
 
-    seen(read_state, equal_to("running"), _START_S, f"The ephemeral container {name} must run in {place}")
+    wait_for_evidence(read_state, equal_to("running"), _START_S, f"The ephemeral container {name} must run in {place}")
     target_id = ""
     if pod["spec"].get("shareProcessNamespace") or pod["spec"].get("hostPID"):
         target_id = status_of(pod, place.container)["containerID"].rpartition("/")[2]
-    return Agent(place, name, target_id)
+    return CrashAgent(place, name, target_id)
 
 
-def _raise_if_start_failed(state: Json, place: Place, image: str) -> None:
+def _raise_if_start_failed(state: Json, place: ContainerRef, image: str) -> None:
     details = state.get("terminated") or state.get("waiting") or {}
     reason = details.get("reason", "")
     if reason in _PULL_ERRORS:
@@ -114,23 +114,23 @@ def _raise_if_start_failed(state: Json, place: Place, image: str) -> None:
         )
 
 
-def add(cluster: Cluster, pod: Json, place: Place, image: str, owner: tuple[int, int] | None = None) -> str:
+def add(cluster: Cluster, pod: Json, place: ContainerRef, image: str, owner: tuple[int, int] | None = None) -> str:
     """Add the ephemeral container to the pod's spec, and return its name. Raise ApiError or NotAdmitted."""
     owner = owner or _declared_owner(pod, place.container)
     name = f"{_NAME}-{secrets.token_hex(3)}"
-    change = {"spec": {"ephemeralContainers": [body_of(pod, place.container, name, image, owner)]}}
-    with admitting("the ephemeral container for a crash", instead=_SHELL_FIX):
+    change = {"spec": {"ephemeralContainers": [ephemeral_container_spec(pod, place.container, name, image, owner)]}}
+    with skip_if_denied("the ephemeral container for a crash", instead=_SHELL_FIX):
         cluster.patch("pods", place.pod, change, place.namespace, how="strategic", subresource="ephemeralcontainers")
     return name
 
 
-def body_of(pod: Json, container: str, name: str, image: str, owner: tuple[int, int]) -> Json:
+def ephemeral_container_spec(pod: Json, container: str, name: str, image: str, owner: tuple[int, int]) -> Json:
     """Return the spec of the ephemeral container.
 
     It has no more privileges than its target, so Pod Security admits it wherever it has admitted the pod.
     """
     uid, gid = owner
-    target_context = described(pod, container).get("securityContext", {})
+    target_context = container_spec_of(pod, container).get("securityContext", {})
     context = {key: target_context[key] for key in _COPIED_FROM_TARGET if key in target_context}
     if "seccompProfile" in target_context:
         context["seccompProfile"] = {"type": "RuntimeDefault"}
@@ -151,7 +151,7 @@ def body_of(pod: Json, container: str, name: str, image: str, owner: tuple[int, 
     }
 
 
-def pull_warning(cluster: Cluster, pod: Json, source: Source) -> str:
+def pull_warning(cluster: Cluster, pod: Json, source: ObserverSection) -> str:
     """Return why this pod probably cannot use the image that the observer has pulled, or an empty string."""
     pull_secrets = {secret.get("name") for secret in pod["spec"].get("imagePullSecrets") or []}
     if not source.pull_secret or source.pull_secret in pull_secrets:
@@ -162,7 +162,7 @@ def pull_warning(cluster: Cluster, pod: Json, source: Source) -> str:
     return f"the kubelet gives {source.image} only to pods that can pull it themselves: {_PULL_FIX}"
 
 
-def described(pod: Json, container: str) -> Json:
+def container_spec_of(pod: Json, container: str) -> Json:
     """Return the spec of a pod's container or native sidecar."""
     specs = [*pod["spec"]["containers"], *pod["spec"].get("initContainers", [])]
     return next(spec for spec in specs if spec["name"] == container)
@@ -180,7 +180,7 @@ def status_of(pod: Json, container: str) -> Json:
 
 def _declared_owner(pod: Json, container: str) -> tuple[int, int]:
     """Return the container's uid and gid, as far as the pod's status and spec show them."""
-    context = pod["spec"].get("securityContext", {}) | described(pod, container).get("securityContext", {})
+    context = pod["spec"].get("securityContext", {}) | container_spec_of(pod, container).get("securityContext", {})
     reported = status_of(pod, container).get("user", {}).get("linux", {})  # from Kubernetes 1.33 and containerd 2
     uid = reported.get("uid", context.get("runAsUser", _FALLBACK_UID))
     gid = reported.get("gid", context.get("runAsGroup", uid))

@@ -20,9 +20,9 @@ from holdfast.faults import scripts
 from holdfast.faults.base import NothingToRevert
 from holdfast.faults.crashes import agent, ephemeral
 from holdfast.faults.intents import ByItself, Remedy
-from holdfast.faults.pods import BY_FORCE
-from holdfast.faults.processes import ExecFault, Place, container_state, execute, out_of_reach
-from holdfast.faults.proof import FaultFailed, seen
+from holdfast.faults.pods import FORCED_GRACE_PERIOD_S
+from holdfast.faults.processes import ContainerRef, ExecFault, container_state, execute, why_cannot_signal
+from holdfast.faults.proof import FaultFailed, wait_for_evidence
 from holdfast.faults.scripts import Processes
 from holdfast.kube.client import Cluster
 from holdfast.kube.errors import ApiError
@@ -70,12 +70,12 @@ class PodsKilled(NothingToRevert):
                 raise unsafe_target(message, "Wait until the system is healthy.")
             self._uids[name] = bodies[name]["metadata"]["uid"]
             for container in containers:
-                self._kills.append(Sigkill(Place(self.namespace, name, container), [Processes.CONTAINER]))
+                self._kills.append(Sigkill(ContainerRef(self.namespace, name, container), [Processes.CONTAINER]))
         return ", ".join(f"{name} uid {uid}" for name, uid in self._uids.items())
 
     def rehearse(self, dry: Cluster) -> None:
         for name in self.pods:
-            dry.delete("pods", name, self.namespace, grace=BY_FORCE)
+            dry.delete("pods", name, self.namespace, grace=FORCED_GRACE_PERIOD_S)
 
     def arm(self, cluster: Cluster, image: str) -> None:
         _in_parallel(lambda kill: kill.arm(cluster, image), self._kills)
@@ -98,14 +98,14 @@ class PodsKilled(NothingToRevert):
         for kill in kills:
             if not kill.ended:
                 kill.await_end(cluster)
-        cluster.delete("pods", pod, self.namespace, grace=BY_FORCE)
+        cluster.delete("pods", pod, self.namespace, grace=FORCED_GRACE_PERIOD_S)
 
     def verify_injected(self, cluster: Cluster, within: float) -> str:
         def remaining_uids(_: Deadline) -> set[str]:
             existing = {pod["metadata"]["uid"] for pod in cluster.list("pods", self.namespace)}
             return existing.intersection(self._uids.values())
 
-        seen(remaining_uids, equal_to(set()), within, f"The pods {self.target} must be gone")
+        wait_for_evidence(remaining_uids, equal_to(set()), within, f"The pods {self.target} must be gone")
         mechanisms = " and ".join(sorted({kill.mechanism for kill in self._kills}))
         return f"SIGKILL by {mechanisms} ended every container of {self.target}; each pod was then deleted"
 
@@ -114,22 +114,22 @@ class PodsKilled(NothingToRevert):
 class ProcessesKilled(ExecFault):
     """Kills processes in one container, or the whole container if no shell can reach them. The pod stays."""
 
-    place: Place
-    which: Sequence[Processes]
+    place: ContainerRef
+    processes: Sequence[Processes]
     kind: str = field(default="processes-killed", init=False)
     seconds: float = field(default=0.0, init=False)
     _kill: Sigkill = field(init=False)
 
     def __post_init__(self) -> None:
-        self._kill = Sigkill(self.place, self.which)
+        self._kill = Sigkill(self.place, self.processes)
 
     @property
     def target(self) -> str:
-        return f"{' and '.join(self.which)} in {self.place}"
+        return f"{' and '.join(self.processes)} in {self.place}"
 
     def precheck(self, cluster: Cluster) -> str:
         state = container_state(cluster, self.place, must_be_ready=True)
-        return f"container {state.started}, {state.restarts} restarts"
+        return f"container {state.container_id}, {state.restarts} restarts"
 
     def remedies(self) -> Sequence[Remedy]:
         return [ByItself("the kubelet restarts the container")]
@@ -147,7 +147,7 @@ class ProcessesKilled(ExecFault):
     def verify_injected(self, cluster: Cluster, within: float) -> str:
         """Prove that the processes are gone. Their container may live on, if a supervisor such as runit runs in it."""
         kill = self._kill
-        outcome = "the processes are gone" if kill.outlived else kill.await_end(cluster, within)
+        outcome = "the processes are gone" if kill.container_survived else kill.await_end(cluster, within)
         return f"SIGKILL by {kill.mechanism} to {self.target}: {outcome}"
 
     def revert(self, cluster: Cluster) -> None:
@@ -157,9 +157,9 @@ class ProcessesKilled(ExecFault):
         """Wait until the container runs again."""
 
         def is_running(_: Deadline) -> bool:
-            return bool(container_state(cluster, self.place).started)
+            return bool(container_state(cluster, self.place).container_id)
 
-        seen(is_running, equal_to(True), within, f"A container must run in {self.place}")
+        wait_for_evidence(is_running, equal_to(True), within, f"A container must run in {self.place}")
         return f"a container runs in {self.place} again"
 
 
@@ -170,19 +170,19 @@ class Sigkill:
     `arm` may take seconds. After it, `fire` needs a single exec.
     """
 
-    place: Place
-    which: Sequence[Processes]
+    place: ContainerRef
+    processes: Sequence[Processes]
     # `fire` sets these four.
     mechanism: str = ""
     ended: bool = False  # whether the exec has confirmed that the processes ended
-    outlived: bool = False  # whether their container kept running
-    of_process_1: bool = False  # whether PID 1 itself was killed, so that the container's exit code must show it
+    container_survived: bool = False  # whether their container kept running
+    killed_pid_1: bool = False  # whether PID 1 itself was killed, so that the container's exit code must show it
     _pod: Json | None = None
-    _agent: ephemeral.Agent | None = None
+    _agent: ephemeral.CrashAgent | None = None
 
     def arm(self, cluster: Cluster, image: str) -> None:
         """Prepare the kill. Raise Skipped without a permission, and FaultFailed if nothing can reach the processes."""
-        if reason := out_of_reach(cluster, self.place, self.which):
+        if reason := why_cannot_signal(cluster, self.place, self.processes):
             self._agent = ephemeral.attach(cluster, self.place, image, reason)
         self._pod = cluster.get("pods", self.place.pod, self.place.namespace)
 
@@ -203,17 +203,17 @@ class Sigkill:
                 result = self._agent.run(cluster, "kill", ",".join(str(port) for port in self._ports))
             else:
                 self.mechanism = "kill(1) in the container"
-                result = execute(cluster, self.place, scripts.kill(self.which, self.place.port))
+                result = execute(cluster, self.place, scripts.kill(self.processes, self.place.port))
         except ApiError:
             return  # the stream may have ended with the container, and `await_end` will check its status
 
         if self._agent:
-            self.of_process_1 = not self._agent.target_id and "kill(2)" not in result.stdout
+            self.killed_pid_1 = not self._agent.target_id and "kill(2)" not in result.stdout
             if methods_tried := result.stdout.splitlines():
                 self.mechanism += f", {methods_tried[-1]}"
         # When PID 1 ends, the kernel kills everything in its PID namespace, including this exec.
         self.ended = result.code in (0, KILLED)
-        self.outlived = result.code == 0
+        self.container_survived = result.code == 0
 
         if self._agent and result.code in (agent.DORMANT, agent.SURVIVED):
             self._fall_back_to_deletion(cluster, dormant=result.code == agent.DORMANT)
@@ -232,14 +232,14 @@ class Sigkill:
         has_pre_stop = "preStop" in self._container_spec.get("lifecycle", {})
         deletion_is_crash = dormant and not has_pre_stop
         if deletion_is_crash or not dormant:
-            cluster.delete("pods", self.place.pod, self.place.namespace, grace=BY_FORCE)
+            cluster.delete("pods", self.place.pod, self.place.namespace, grace=FORCED_GRACE_PERIOD_S)
         if not deletion_is_crash:
             raise FaultFailed(
                 f"PID 1 of {self.place} could not be crashed: ptrace is denied, and it is too idle to be killed by a "
                 "CPU time limit. Start it with an init process, or set shareProcessNamespace in its pod."
             )
         self.mechanism = "the kubelet (PID 1 ignores the SIGTERM before it)"
-        self.of_process_1 = False
+        self.killed_pid_1 = False
 
     def await_end(self, cluster: Cluster, within: float = _KUBELET_REPORT_S) -> str:
         """Wait for the kubelet to report the container's end, and describe it. Raise FaultFailed for another cause."""
@@ -259,12 +259,14 @@ class Sigkill:
                     terminations.append(terminated)
             return bool(terminations) or pod["metadata"]["uid"] != pod_uid or status.get("containerID") != container_id
 
-        seen(has_ended, equal_to(True), within, f"The container {container} of {self.place} must have ended")
+        wait_for_evidence(
+            has_ended, equal_to(True), within, f"The container {container} of {self.place} must have ended"
+        )
         if not terminations:
             return "its container is gone"
         exit_code = terminations[0].get("exitCode")
         reason = terminations[0].get("reason")
-        if reason == "OOMKilled" or (self.of_process_1 and exit_code != KILLED):
+        if reason == "OOMKilled" or (self.killed_pid_1 and exit_code != KILLED):
             raise FaultFailed(
                 f"{self.place} terminated, but not from holdfast's SIGKILL: {reason}, exit code {exit_code}"
             )
@@ -279,7 +281,7 @@ class Sigkill:
 
     @property
     def _container_spec(self) -> Json:
-        return ephemeral.described(self._armed_pod, self.place.container)
+        return ephemeral.container_spec_of(self._armed_pod, self.place.container)
 
     @property
     def _ports(self) -> list[int]:

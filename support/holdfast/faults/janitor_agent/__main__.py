@@ -12,7 +12,7 @@ from .api import HttpApi, api_server
 from .polling import Janitor
 from .readiness import READY_PORT, Readiness
 
-LOOK_EVERY_S = 2.0
+POLL_INTERVAL_S = 2.0
 CREDENTIALS = Path("/var/run/secrets/kubernetes.io/serviceaccount")
 
 
@@ -27,8 +27,8 @@ def main() -> None:
     listener = socket.create_server((address, READY_PORT), family=family)
     threading.Thread(target=readiness.serve, args=(listener,), daemon=True).start()
     while True:
-        readiness.look(janitor)
-        time.sleep(LOOK_EVERY_S)
+        readiness.poll(janitor)
+        time.sleep(POLL_INTERVAL_S)
 
 
 if __name__ == "__main__":

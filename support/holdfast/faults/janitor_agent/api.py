@@ -21,9 +21,9 @@ import websocket
 
 Json = dict[str, Any]
 
-CALL_S = 5.0  # longest wait for the API server
-COMMAND_S = 10.0  # longest wait for a command
-TROUBLE = (OSError, HTTPException, ValueError, KeyError)  # HTTPError and URLError are OSErrors
+REQUEST_TIMEOUT_S = 5.0  # longest wait for the API server
+COMMAND_TIMEOUT_S = 10.0  # longest wait for a command
+REQUEST_ERRORS = (OSError, HTTPException, ValueError, KeyError)  # HTTPError and URLError are OSErrors
 
 
 class Api(Protocol):
@@ -102,7 +102,7 @@ class HttpApi:
         try:
             stream = websocket.create_connection(
                 url,
-                timeout=COMMAND_S,
+                timeout=COMMAND_TIMEOUT_S,
                 header=[f"Authorization: Bearer {self._token()}"],
                 subprotocols=["v4.channel.k8s.io"],
                 socket=self._connect(),
@@ -115,7 +115,7 @@ class HttpApi:
     def _connect(self) -> socket.socket:
         """Open a direct connection to the API server, since the WebSocket library has no option to bypass a proxy."""
         server = urlsplit(self._server)
-        connection = socket.create_connection((server.hostname, server.port), COMMAND_S)
+        connection = socket.create_connection((server.hostname, server.port), COMMAND_TIMEOUT_S)
         return self._tls.wrap_socket(connection, server_hostname=server.hostname) if self._tls else connection
 
     def _send(
@@ -133,7 +133,7 @@ class HttpApi:
         if to_api_server:
             request.add_header("Authorization", f"Bearer {self._token()}")
         request.add_header("Content-Type", content_type)
-        return self._opener.open(request, timeout=CALL_S)
+        return self._opener.open(request, timeout=REQUEST_TIMEOUT_S)
 
     def _token(self) -> str:
         return (self._credentials / "token").read_text().strip()  # read again: it is renewed every hour
@@ -141,7 +141,7 @@ class HttpApi:
 
 def _read_exec_error(stream: Any, pod: str) -> str:
     """Read an exec stream until its status arrives. Return an error message, or "" on success."""
-    deadline = time.monotonic() + COMMAND_S
+    deadline = time.monotonic() + COMMAND_TIMEOUT_S
     try:
         while time.monotonic() < deadline:  # the stream's own timeout applies to each frame separately
             frame = stream.recv()
@@ -151,7 +151,7 @@ def _read_exec_error(stream: Any, pod: str) -> str:
             if raw[0] == 3:  # the status channel; 1 and 2 are stdout and stderr
                 result = json.loads(raw[1:])
                 return "" if result.get("status") == "Success" else f"{pod}: {result.get('message')}"
-        return f"{pod}: the command did not end within {COMMAND_S:g} s"
+        return f"{pod}: the command did not end within {COMMAND_TIMEOUT_S:g} s"
     except (OSError, websocket.WebSocketException, ValueError) as error:
         return f"{pod}: {error}"
 

@@ -10,11 +10,13 @@ from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field
 from datetime import UTC, datetime
 
-from .api import TROUBLE, Api, Json, is_ready
-from .reverting import PLATFORM_S, Reverter, last_first
+from .api import REQUEST_ERRORS, Api, Json, is_ready
+from .reverting import GIVE_UP_AFTER_S, Reverter, latest_first_key
 
-SILENT_S = 30.0  # a run is dead after this long without a Lease renewal; a live one on a busy host has taken 18 s
-NOTICED_S = 20.0  # until Kubernetes marks a lost node NotReady: its grace period of 16 s, plus a margin
+LEASE_TIMEOUT_S = (
+    30.0  # a run is dead after this long without a Lease renewal; a live one on a busy host has taken 18 s
+)
+NODE_STATUS_DELAY_S = 20.0  # until Kubernetes marks a lost node NotReady: its grace period of 16 s, plus a margin
 OBSERVER_PORT = 8088
 TOKEN_HEADER = "x-holdfast-token"  # noqa: S105 (as the observer reads it)
 _LEGACY_JANITOR = "janitor"  # the only janitor of earlier releases, whose Leases name none
@@ -32,7 +34,7 @@ class Janitor:
     api: Api
     namespace: str
     now: Callable[[], float] = time.monotonic
-    say: Callable[[str], None] = lambda line: print(line, flush=True)  # noqa: T201 (its log)
+    log: Callable[[str], None] = lambda line: print(line, flush=True)  # noqa: T201 (its log)
     name: str = _LEGACY_JANITOR
     _janitor_by_run: dict[str, str] = field(default_factory=dict)
     _lease_versions: dict[str, tuple[str, float]] = field(
@@ -40,24 +42,26 @@ class Janitor:
     )  # Lease -> resourceVersion, and when it appeared
     _notified: set[tuple[str, str]] = field(default_factory=set)  # a dead run, and the uid of a notified observer
 
-    def look(self) -> None:
+    def poll(self) -> None:
         """Revert the faults that are due, and clean up after dead runs. Raise OSError if the API server is down."""
         intents, server_time = self.api.list(self._collection_path("configmaps"), _INTENT)
         lease_ages = self._read_lease_ages()
-        for intent in sorted(intents, key=lambda record: last_first(record["metadata"]["name"])):
+        for intent in sorted(intents, key=lambda record: latest_first_key(record["metadata"]["name"])):
             run = _run_of(intent)
             seconds_left = _seconds_left(intent, server_time)
             lease_age = lease_ages.get(f"run-{run}", float("inf"))
             # Every janitor deletes restored copies, because the responsible one may be too old to know how.
             is_copy = '"removal"' in intent.get("data", {}).get("revert", "")
-            is_due = lease_age >= SILENT_S or seconds_left <= 0
+            is_due = lease_age >= LEASE_TIMEOUT_S or seconds_left <= 0
             if is_due and (is_copy or self._is_responsible_for(run, intents)):
                 reason = "its run has died" if self._is_dead(run, lease_ages) else "it has expired"
-                node_status_current = lease_age >= SILENT_S + NOTICED_S or seconds_left <= -NOTICED_S
+                node_status_current = (
+                    lease_age >= LEASE_TIMEOUT_S + NODE_STATUS_DELAY_S or seconds_left <= -NODE_STATUS_DELAY_S
+                )
                 try:
                     self._reverter.revert(intent, reason, seconds_left, node_status_current)
-                except TROUBLE as error:  # the other intents must not wait for this one
-                    self.say(f"{intent['metadata']['name']}: not reverted, will be tried again: {error!r}")
+                except REQUEST_ERRORS as error:  # the other intents must not wait for this one
+                    self.log(f"{intent['metadata']['name']}: not reverted, will be tried again: {error!r}")
 
         runs_with_faults = set(map(_run_of, intents))
         known_runs = {*runs_with_faults, *self._janitor_by_run}
@@ -69,15 +73,15 @@ class Janitor:
         for name, lease_age in lease_ages.items():
             run = name.removeprefix("run-")
             # The Lease is the last trace of the run, so keep it while an observer still has to be notified.
-            awaits_observer = run in unreached and lease_age < SILENT_S + PLATFORM_S
+            awaits_observer = run in unreached and lease_age < LEASE_TIMEOUT_S + GIVE_UP_AFTER_S
             if run in dead_runs - runs_with_faults and not awaits_observer:
                 self._log_leftovers(run)
                 self.api.delete(f"{self._leases_path()}/{name}")
-                self.say(f"{name}: not renewed for {lease_age:.0f} s and nothing left to revert, Lease deleted")
+                self.log(f"{name}: not renewed for {lease_age:.0f} s and nothing left to revert, Lease deleted")
 
     @property
     def _reverter(self) -> Reverter:
-        return Reverter(self.api, self.namespace, self.say)
+        return Reverter(self.api, self.namespace, self.log)
 
     def _is_responsible_for(self, run: str, intents: Sequence[Json]) -> bool:
         """Return whether this janitor, and not another version, must clean up after the run."""
@@ -96,13 +100,13 @@ class Janitor:
         """Log the test data that a dead run has left in an application, which only the team can remove."""
         for record in self.api.list(self._collection_path("configmaps"), "holdfast.dev/leftovers=true")[0]:
             for text in (record.get("data") or {}).values():
-                with contextlib.suppress(*TROUBLE, TypeError):
+                with contextlib.suppress(*REQUEST_ERRORS, TypeError):
                     if (leftover := json.loads(text))["run"] == run:
-                        self.say(f"run {run} has left {leftover['text']}")
+                        self.log(f"run {run} has left {leftover['text']}")
 
     @staticmethod
     def _is_dead(run: str, lease_ages: Mapping[str, float]) -> bool:
-        return lease_ages.get(f"run-{run}", float("inf")) >= SILENT_S
+        return lease_ages.get(f"run-{run}", float("inf")) >= LEASE_TIMEOUT_S
 
     def _stop_probes(self, dead_runs: set[str]) -> set[str]:
         """Stop the probes and Jobs of dead runs. Return the runs for which an observer could not be reached."""
@@ -123,10 +127,10 @@ class Janitor:
                     continue
                 if problem := self._request_probe_stop(pod, run):
                     unreached.add(run)
-                    self.say(f"run-{run} has died, but its probes in {name} could not be stopped: {problem}")
+                    self.log(f"run-{run} has died, but its probes in {name} could not be stopped: {problem}")
                 else:
                     self._notified.add(notification)
-                    self.say(f"run-{run} has died: stopped its probes in {name}")
+                    self.log(f"run-{run} has died: stopped its probes in {name}")
         return unreached
 
     def _read_lease_ages(self) -> dict[str, float]:
@@ -157,7 +161,7 @@ class Janitor:
         name, address = pod["metadata"]["name"], pod["status"].get("podIP", "")
         try:
             headers = self._auth_headers(pod)
-        except TROUBLE as error:
+        except REQUEST_ERRORS as error:
             return f"the observer's token cannot be read: {error!r}"
         problem = self.api.post(
             f"{self._collection_path('pods')}/{name}:{OBSERVER_PORT}/proxy/stop", {"of": run}, **headers

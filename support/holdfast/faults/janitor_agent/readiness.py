@@ -8,7 +8,7 @@ import sys
 import time
 from collections.abc import Callable
 
-from .api import TROUBLE
+from .api import REQUEST_ERRORS
 from .polling import Janitor
 
 READY_PORT = 8089  # must match the readiness probe in the manifest
@@ -22,11 +22,11 @@ class Readiness:
         self._now = now
         self._ready_until = float("-inf")
 
-    def look(self, janitor: Janitor) -> None:
+    def poll(self, janitor: Janitor) -> None:
         """Run one poll of the janitor. Become Ready if it succeeds; otherwise log the error and become unready."""
         try:
-            janitor.look()
-        except TROUBLE as error:
+            janitor.poll()
+        except REQUEST_ERRORS as error:
             self._ready_until = float("-inf")
             sys.stderr.write(f"could not poll the API server: {type(error).__name__}: {error}\n")
         else:

@@ -13,7 +13,7 @@ PODS, CLAIMS, POLICIES = "v1/pods", "v1/persistentvolumeclaims", "networking.k8s
 GRACE_S = 1  # a copy needs no clean shutdown, but with 0 the pod object would vanish before its processes
 
 
-class Objects(Protocol):
+class NamespacedApi(Protocol):
     """An API client for one namespace. A kind is written as "<group>/<version>/<plural>"."""
 
     def get(self, kind: str, name: str) -> Json | None:
@@ -26,12 +26,12 @@ class Objects(Protocol):
         """Delete the object and its dependents. A pod gets a grace period of `GRACE_S`."""
 
 
-def is_marked(body: Json | None) -> bool:
+def has_copy_label(body: Json | None) -> bool:
     """Return whether the object has the label of a restored copy."""
     return COPY in ((body or {}).get("metadata", {}).get("labels") or {})
 
 
-def sweep(record: Mapping[str, Any], objects: Objects) -> list[str]:
+def sweep(record: Mapping[str, Any], objects: NamespacedApi) -> list[str]:
     """Request the deletion of a restored copy's remaining objects, and return them as "<plural>/<name>".
 
     Call this until the result is empty. NetworkPolicies are deleted last, once the pods that they isolate are gone.
@@ -40,14 +40,14 @@ def sweep(record: Mapping[str, Any], objects: Objects) -> list[str]:
     recorded: list[tuple[str, Json]] = []
     for kind, name in record["objects"]:
         body = objects.get(kind, name)
-        if body and is_marked(body):
+        if body and has_copy_label(body):
             recorded.append((kind, body))
     derived: list[tuple[str, Json]] = []  # created by controllers and operators
     if record["derived"]:
         for kind in (PODS, CLAIMS):
             derived.extend((kind, body) for body in objects.list(kind))
 
-    to_delete = [(kind, body) for kind, body in [*recorded, *derived] if kind != POLICIES and is_marked(body)]
+    to_delete = [(kind, body) for kind, body in [*recorded, *derived] if kind != POLICIES and has_copy_label(body)]
     terminating = [body for kind, body in derived if kind == PODS and _will_terminate(body["metadata"], record)]
     if not to_delete and not terminating:
         to_delete = recorded  # only the NetworkPolicies are left

@@ -15,7 +15,7 @@ from typing import Any
 
 from .api import Json, is_ready
 
-Field = tuple[str, ...]  # as in managedFields: ("f:spec", "f:containers", 'k:{"name":"web"}', "f:image")
+ManagedFieldPath = tuple[str, ...]  # as in managedFields: ("f:spec", "f:containers", 'k:{"name":"web"}', "f:image")
 
 MANAGER = "holdfast"  # the field manager that every write of a fault and of its revert must name
 _UNTRACKED = "before-first-apply"  # gets all fields, the fault's too, when an object without managers is applied
@@ -35,7 +35,7 @@ def restore(
     `write` must send a JSON patch as `MANAGER` and return its error. If `values` is false, only the managers are
     restored. This is idempotent, and leaves an object alone that was deleted or replaced.
     """
-    patch_builders = (values_back, _ownership_patch) if values else (_ownership_patch,)
+    patch_builders = (value_restoring_patch, _ownership_patch) if values else (_ownership_patch,)
     for build_patch in patch_builders:
         problem = ""
         version = None
@@ -79,11 +79,11 @@ def value_at(body: Json, pointer: str) -> Any:
     return value
 
 
-def fields_of(entry: Mapping[str, Any]) -> set[Field]:
+def fields_of(entry: Mapping[str, Any]) -> set[ManagedFieldPath]:
     """Return the paths of the fields that an entry of managedFields owns."""
 
-    def walk(tree: Json, path: Field) -> set[Field]:
-        owned: set[Field] = set()
+    def walk(tree: Json, path: ManagedFieldPath) -> set[ManagedFieldPath]:
+        owned: set[ManagedFieldPath] = set()
         if path and (not tree or "." in tree):
             owned.add(path)
         for key, subtree in tree.items():
@@ -99,7 +99,7 @@ def is_ours(entry: Mapping[str, Any]) -> bool:
     return (entry.get("manager"), entry.get("operation")) == (MANAGER, "Update")
 
 
-def values_back(body: Json, remedy: Mapping[str, Any]) -> list[Json]:
+def value_restoring_patch(body: Json, remedy: Mapping[str, Any]) -> list[Json]:
     """Return the JSON patch that restores an object's original values, keeping other field managers' changes."""
     patch = []
     for operation in remedy["patch"]:
@@ -118,14 +118,14 @@ def values_back(body: Json, remedy: Mapping[str, Any]) -> list[Json]:
 class _RevertMerge:
     """A three-way merge of original, current and injected values, which uses field ownership to decide."""
 
-    our_fields: set[Field]
+    our_fields: set[ManagedFieldPath]
     # Owned only by others. A manager that applies the fault's value, as read from the live object, merely shares it.
-    foreign_fields: set[Field]
-    known_fields: set[Field]  # owned by anybody, now or before the fault
+    foreign_fields: set[ManagedFieldPath]
+    known_fields: set[ManagedFieldPath]  # owned by anybody, now or before the fault
     changed_by_others: bool
 
     @classmethod
-    def for_object(cls, body: Json, remedy: Mapping[str, Any], scope: Field) -> _RevertMerge:
+    def for_object(cls, body: Json, remedy: Mapping[str, Any], scope: ManagedFieldPath) -> _RevertMerge:
         """Build the merge for the fields under `scope`, from the object's current and recorded managedFields."""
         entries = body["metadata"].get("managedFields") or []
         recorded = remedy.get("owners") or []
@@ -147,7 +147,7 @@ class _RevertMerge:
             changed_by_others=remedy.get("owners") is not None and has_newer_write,
         )
 
-    def restored_value(self, path: Field, original: Any, current: Any, injected: Any) -> Any:
+    def restored_value(self, path: ManagedFieldPath, original: Any, current: Any, injected: Any) -> Any:
         """Return the value that a field should have after the revert, or `_MISSING` if it should be removed."""
         if original == current:
             return current
@@ -171,7 +171,7 @@ class _RevertMerge:
             return list(merged.values())
         return self._restore_atomic(path, original, current, injected)
 
-    def _restore_children(self, path: Field, original: Json, current: Json, injected: Json) -> Json:
+    def _restore_children(self, path: ManagedFieldPath, original: Json, current: Json, injected: Json) -> Json:
         """Return the reverted entries of a map or keyed list, in their original order unless others have added any."""
         merged: Json = {}
         for key in original | current:
@@ -184,7 +184,7 @@ class _RevertMerge:
             return merged
         return {key: merged[key] for key in current | merged if key in merged}
 
-    def _restore_atomic(self, path: Field, original: Any, current: Any, injected: Any) -> Any:
+    def _restore_atomic(self, path: ManagedFieldPath, original: Any, current: Any, injected: Any) -> Any:
         """Return the reverted value of a field that is owned as a whole, such as a scalar or an atomic list."""
         if current is not _MISSING and _fields_under(self.foreign_fields, path):
             all_lists = all(isinstance(value, list) for value in (original, current, injected))
@@ -213,12 +213,12 @@ def _ownership_patch(body: Json, remedy: Mapping[str, Any]) -> list[Json]:
     entries = body["metadata"].get("managedFields") or []
     recorded = remedy.get("owners") or []
     our_fields = _all_fields(filter(is_ours, entries))
-    taken: set[Field] = set()
+    taken: set[ManagedFieldPath] = set()
     for operation in remedy["patch"]:
         taken |= _fields_under(our_fields, _field_at(operation["path"]))
 
     current = {_manager_key(entry): fields_of(entry) for entry in entries}
-    desired: dict[tuple[Any, ...], set[Field]] = {}
+    desired: dict[tuple[Any, ...], set[ManagedFieldPath]] = {}
     for entry in entries:
         fields = fields_of(entry)
         desired[_manager_key(entry)] = fields - taken if is_ours(entry) else fields
@@ -240,19 +240,19 @@ def _manager_key(entry: Mapping[str, Any]) -> tuple[Any, ...]:
     return entry.get("manager"), entry.get("operation"), entry.get("subresource"), version
 
 
-def _all_fields(entries: Iterable[Mapping[str, Any]]) -> set[Field]:
+def _all_fields(entries: Iterable[Mapping[str, Any]]) -> set[ManagedFieldPath]:
     """Return the fields that any of these managedFields entries owns."""
-    fields: set[Field] = set()
+    fields: set[ManagedFieldPath] = set()
     for entry in entries:
         fields |= fields_of(entry)
     return fields
 
 
-def _fields_under(fields: set[Field], path: Field) -> set[Field]:
+def _fields_under(fields: set[ManagedFieldPath], path: ManagedFieldPath) -> set[ManagedFieldPath]:
     return {field for field in fields if field[: len(path)] == path}
 
 
-def _to_fields_v1(fields: set[Field]) -> Json:
+def _to_fields_v1(fields: set[ManagedFieldPath]) -> Json:
     """Encode field paths as the nested `fieldsV1` structure of managedFields."""
     tree: Json = {}
     for field in sorted(fields, key=len, reverse=True):
@@ -289,7 +289,7 @@ def _split_json_pointer(pointer: str) -> list[str]:
     return [key.replace("~1", "/").replace("~0", "~") for key in pointer.split("/")[1:]]
 
 
-def _field_at(pointer: str) -> Field:
+def _field_at(pointer: str) -> ManagedFieldPath:
     """Convert a JSON pointer to a managedFields path, which ends before the first list index."""
     keys = _split_json_pointer(pointer)
     end = next((index for index, key in enumerate(keys) if key.isdigit() or key == "-"), len(keys))

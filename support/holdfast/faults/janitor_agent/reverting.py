@@ -15,10 +15,10 @@ from .api import Api, Json, is_ready
 from .restoring import MANAGER, is_defective, restore
 
 # How long to keep the Lease of a run whose observer is unreachable, or the expired intent of an unreadable node.
-PLATFORM_S = 60.0
+GIVE_UP_AFTER_S = 60.0
 
 
-def last_first(name: str) -> int:
+def latest_first_key(name: str) -> int:
     """Return a sort key for the names of fault records that puts a run's latest fault first.
 
     Faults must be reverted in that order, because a later one records as original what an earlier one has set.
@@ -63,7 +63,7 @@ class Reverter:
 
     api: Api
     namespace: str
-    say: Callable[[str], None]
+    log: Callable[[str], None]
 
     def revert(self, intent: Json, reason: str, seconds_left: float, node_status_current: bool) -> None:
         """Carry out the revert steps in a fault's record, and delete the record if all succeed.
@@ -92,13 +92,13 @@ class Reverter:
         title = f"{name}: {data.get('kind')} at {data.get('target')}, {reason}"
         failed = [problem for problem in problems if problem]
         if failed:
-            self.say(f"{title}: not reverted, will be tried again: {'; '.join(failed)}")
+            self.log(f"{title}: not reverted, will be tried again: {'; '.join(failed)}")
             return
         self.api.delete(f"/api/v1/namespaces/{self.namespace}/configmaps/{name}")
         for removal in removals_of(intent):
             _NamespaceClient(self.api, removal["namespace"]).delete("rbac.authorization.k8s.io/v1/roles", removing.ROLE)
         outcome = "reverted" if problems else "nothing to revert, record deleted"
-        self.say(f"{title}: {outcome}")
+        self.log(f"{title}: {outcome}")
 
     def _remove_restored_copy(self, removal: Mapping[str, Any]) -> str:
         """Request the deletion of a restored copy. Return a message naming what remains, or "" once it is gone."""
@@ -122,7 +122,7 @@ class Reverter:
         """
         ready = self._is_node_ready(node_name)
         if ready is None:
-            return seconds_left <= -PLATFORM_S
+            return seconds_left <= -GIVE_UP_AFTER_S
         return ready and node_status_current
 
     def _is_node_ready(self, node_name: str) -> bool | None:

@@ -10,18 +10,18 @@ from holdfast.base.errors import Skipped
 from holdfast.faults.crashes.ephemeral import status_of
 from holdfast.faults.node_agent.fault import AgentFault
 from holdfast.faults.node_agent.program.network import API, DNS, KUBELET
-from holdfast.faults.processes import Place
-from holdfast.faults.volumes import described
+from holdfast.faults.processes import ContainerRef
+from holdfast.faults.volumes import describe_claim_mount
 from holdfast.kube import Cluster, Json
-from holdfast.kube.meshes import AMBIENT_KUBELET, USE_WAYPOINT, behind_waypoint, services_at
+from holdfast.kube.meshes import AMBIENT_KUBELET, USE_WAYPOINT, services_at, services_behind_waypoint
 
 Witness = str | tuple[str, int]  # an endpoint that the agent connects to from the pod, to prove the fault's effect
-ANYWHERE: Sequence[Witness] = (DNS, API)
+DEFAULT_WITNESSES: Sequence[Witness] = (DNS, API)
 _PROBES = ("readinessProbe", "livenessProbe", "startupProbe")
 _DIRECTIONS = ("in", "out")
 
 
-def both_ways(share: float, **matching: Sequence[Any]) -> list[Json]:
+def bidirectional_rules(share: float, **matching: Sequence[Any]) -> list[Json]:
     """Return an inbound and an outbound rule that drop this share (0 to 1) of the matching packets.
 
     `program/nftables.py` describes the format.
@@ -61,9 +61,9 @@ def _network_plan(pod: Json, witnesses: Sequence[Witness]) -> Json:
 class PodsCutOff(AgentFault):
     """Drops the packets of these pods that match `rules`, including those of established connections."""
 
-    what: str  # a description of the fault for messages
+    description: str  # a description of the fault for messages
     rules: Sequence[Json]
-    witnesses: Sequence[Witness] = ANYWHERE
+    witnesses: Sequence[Witness] = DEFAULT_WITNESSES
     probed: bool = True  # whether the kubelet's probes still arrive
     isolating: bool = False  # whether they lose all their peers, so that a store has to fail over
     kind: str = field(default="packets-dropped", init=False)
@@ -71,14 +71,14 @@ class PodsCutOff(AgentFault):
 
     @property
     def target(self) -> str:
-        return f"{self.named} ({self.what})"
+        return f"{self.pod_list_text} ({self.description})"
 
     def plan_of(self, cluster: Cluster, pod: Json) -> Json:
         blocked: set[str] = set()
         for rule in self.rules:
             if rule["share"]:
                 blocked.update(rule.get("addresses", ()))
-        if blocked and (services := behind_waypoint(cluster, self.namespace, pod, blocked)):
+        if blocked and (services := services_behind_waypoint(cluster, self.namespace, pod, blocked)):
             raise Skipped(
                 f"traffic to the Service {services[0]} passes an Istio waypoint, and would bypass the partition: "
                 f"label the Service {USE_WAYPOINT}=none, or cut {pod['metadata']['name']} off from the network"
@@ -86,26 +86,28 @@ class PodsCutOff(AgentFault):
         kubelet_addresses = [KUBELET, *AMBIENT_KUBELET]
         if host_ip := pod["status"].get("hostIP"):
             kubelet_addresses.append(host_ip)
-        allow_probes = both_ways(0, addresses=kubelet_addresses, own_ports=probed_ports(pod)) if self.probed else []
+        allow_probes = (
+            bidirectional_rules(0, addresses=kubelet_addresses, own_ports=probed_ports(pod)) if self.probed else []
+        )
         partition = {"rules": [*allow_probes, *self.rules], "services": services_at(cluster, self.namespace, blocked)}
         return _network_plan(pod, self.witnesses) | partition
 
 
 @dataclass
 class PacketsDelayed(AgentFault):
-    """Delays every outgoing packet of these pods by `late` seconds."""
+    """Delays every outgoing packet of these pods by `delay_s` seconds."""
 
-    late: float
+    delay_s: float
     kind: str = field(default="packets-delayed", init=False)
     effect: ClassVar[str] = "delay"
 
     @property
     def target(self) -> str:
-        return f"{self.named} ({self.late * 1000:g} ms late)"
+        return f"{self.pod_list_text} ({self.delay_s * 1000:g} ms late)"
 
     def plan_of(self, cluster: Cluster, pod: Json) -> Json:
         del cluster
-        return _network_plan(pod, ANYWHERE) | {"late": self.late}
+        return _network_plan(pod, DEFAULT_WITNESSES) | {"late": self.delay_s}
 
 
 @dataclass
@@ -118,7 +120,7 @@ class ContainersFrozen(AgentFault):
 
     @property
     def target(self) -> str:
-        return f"the container {self.container} of {self.named}"
+        return f"the container {self.container} of {self.pod_list_text}"
 
     def plan_of(self, cluster: Cluster, pod: Json) -> Json:
         del cluster
@@ -136,11 +138,11 @@ class VolumesFilled(AgentFault):
 
     @property
     def target(self) -> str:
-        return f"the volume at {self.folder} of {self.named}"
+        return f"the volume at {self.folder} of {self.pod_list_text}"
 
     def plan_of(self, cluster: Cluster, pod: Json) -> Json:
-        place = Place(self.namespace, pod["metadata"]["name"], self.container)
-        return _container_plan(pod, self.container) | described(cluster, pod, place, self.folder)
+        place = ContainerRef(self.namespace, pod["metadata"]["name"], self.container)
+        return _container_plan(pod, self.container) | describe_claim_mount(cluster, pod, place, self.folder)
 
 
 def _container_plan(pod: Json, name: str) -> Json:

@@ -16,15 +16,15 @@ from hamcrest import equal_to
 from holdfast.base.errors import Refusal, Skipped, unsafe_target
 from holdfast.base.waiting import Deadline
 from holdfast.faults.intents import Remedy
-from holdfast.faults.node_agent.job import ArmedJob, placed_on
-from holdfast.faults.proof import FaultFailed, seen
+from holdfast.faults.node_agent.job import ArmedJob, agent_pod_settings
+from holdfast.faults.proof import FaultFailed, wait_for_evidence
 from holdfast.kube import ApiError, Cluster, Json
-from holdfast.kube.rbac import Permission, lacking
+from holdfast.kube.rbac import Permission, find_missing_permissions
 from holdfast.observer.install import NAMESPACE
 from holdfast.profiles import Profile
-from holdfast.profiles.observer import Source
+from holdfast.profiles.observer import ObserverSection
 
-RIGHTS = (
+NODE_AGENT_PERMISSIONS = (
     *(Permission(verb, "jobs", NAMESPACE) for verb in ("create", "delete")),
     Permission("get", "pods", NAMESPACE, "log"),
     Permission("create", "pods", NAMESPACE, "exec"),
@@ -45,7 +45,7 @@ def why_no_agent(cluster: Cluster, profile: Profile) -> str:
         return (
             "it needs the node agent, a privileged pod, which the profile does not allow (`allow: {node_agent: ...}`)"
         )
-    if missing := lacking(cluster, RIGHTS):
+    if missing := find_missing_permissions(cluster, NODE_AGENT_PERMISSIONS):
         return f"it needs the node agent, and this account may not {missing[0]}: `holdfast rights` prints the roles"
     return ""
 
@@ -55,7 +55,7 @@ class JobSettings:
     """The run that owns the Jobs of a fault, and the source of their image."""
 
     run: str
-    source: Source
+    source: ObserverSection
 
 
 @dataclass
@@ -80,12 +80,12 @@ class AgentFault(ABC):
         """Return the node agent's parameters for this pod. Raise Skipped if the fault cannot work there."""
 
     @property
-    def named(self) -> str:
+    def pod_list_text(self) -> str:
         """The target pods for messages, as "<namespace>/<pod>, <pod>"."""
         return f"{self.namespace}/{', '.join(self.pods)}"
 
     def rights(self) -> Sequence[Permission]:
-        return RIGHTS
+        return NODE_AGENT_PERMISSIONS
 
     def precheck(self, cluster: Cluster) -> str:
         self._plans = {}
@@ -109,7 +109,7 @@ class AgentFault(ABC):
 
         def start_agent(node: str) -> None:
             plan = {"effect": self.effect, "seconds": self.seconds, "pods": self._plans[node]}
-            self._jobs[node].start(cluster, plan, *placed_on(node))
+            self._jobs[node].start(cluster, plan, *agent_pod_settings(node))
 
         try:
             _parallel_map(start_agent, self._jobs)
@@ -122,7 +122,7 @@ class AgentFault(ABC):
             raise
 
     def inject(self, cluster: Cluster) -> None:
-        _parallel_map(lambda job: job.ask(cluster, "begin"), self._jobs.values())
+        _parallel_map(lambda job: job.send_request(cluster, "begin"), self._jobs.values())
         self._expiry_timer = threading.Timer(self.seconds + _EXPIRY_MARGIN_S, self._revert_on_expiry, [cluster])
         self._expiry_timer.daemon = True
         self._expiry_timer.start()
@@ -140,16 +140,16 @@ class AgentFault(ABC):
         doubts: dict[str, str] = {}
 
         def list_unproved_pods(_: Deadline) -> list[str]:
-            for response in _parallel_map(lambda job: job.ask(cluster, "proof"), self._jobs.values()):
+            for response in _parallel_map(lambda job: job.send_request(cluster, "proof"), self._jobs.values()):
                 proofs.update({pod: proof for pod, proof in response["proofs"].items() if proof})
                 doubts.update({pod: f": {doubt}" for pod, doubt in response.get("doubts", {}).items() if doubt})
             return [pod + doubts.get(pod, "") for pod in self.pods if pod not in proofs]
 
-        seen(
+        wait_for_evidence(
             list_unproved_pods,
             equal_to([]),
             min(within, self.seconds),
-            f"The fault must show its effect in each of {self.named}",
+            f"The fault must show its effect in each of {self.pod_list_text}",
         )
         return "by the node agent; " + "; ".join(f"{pod}: {proof}" for pod, proof in proofs.items())
 
@@ -170,7 +170,7 @@ class AgentFault(ABC):
     def _end_on_node(self, cluster: Cluster, job: ArmedJob) -> str:
         """Tell one agent to end the fault. Return a description of what went wrong, or ""."""
         try:
-            affected_pods = job.ask(cluster, "end", _END_TIMEOUT_S)["left"]
+            affected_pods = job.send_request(cluster, "end", _END_TIMEOUT_S)["left"]
         except (FaultFailed, ApiError) as error:
             if job.has_kept_running(cluster):  # it is only slow, and ends the fault when its Job is deleted
                 return ""
@@ -186,7 +186,7 @@ class AgentFault(ABC):
         if self._revert_problems:
             problems, self._revert_problems = self._revert_problems, []
             raise FaultFailed("; ".join(problems))
-        return f"the node agent has ended the fault in {self.named}"
+        return f"the node agent has ended the fault in {self.pod_list_text}"
 
 
 def _parallel_map(function: Callable[[T], R], items: Iterable[T]) -> list[R]:

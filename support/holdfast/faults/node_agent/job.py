@@ -13,18 +13,18 @@ from typing import Any
 from hamcrest import equal_to
 
 from holdfast.base.errors import Skipped, explanation_of
-from holdfast.base.waiting import Deadline, briskly, eventually
+from holdfast.base.waiting import Deadline, adaptive_interval, eventually
 from holdfast.faults.intents import RUN, ByJob
 from holdfast.faults.node_agent import program
 from holdfast.faults.node_agent.program.agent import ARMED, IMPOSSIBLE, LINGER_S, PATIENCE_S
 from holdfast.faults.proof import FaultFailed
 from holdfast.kube import ApiError, Cluster, Json
-from holdfast.kube.admission import admitting, denial, is_unanswered
-from holdfast.kube.autoscalers import KEEP_POD
+from holdfast.kube.admission import denial_message, is_webhook_unreachable, skip_if_denied
+from holdfast.kube.autoscalers import DO_NOT_EVICT_ANNOTATIONS
 from holdfast.kube.workloads import is_ready
-from holdfast.observer.install import NAMESPACE, why_refused
+from holdfast.observer.install import NAMESPACE, pod_rejection_reason
 from holdfast.observer.own_pods import PROBES, container_status, outside_mesh
-from holdfast.profiles.observer import OWN_IMAGE, Source
+from holdfast.profiles.observer import OWN_IMAGE, ObserverSection
 
 _CODE_DIRECTORY = "/opt/agent"
 _JOB_LABEL = "holdfast.dev/job"
@@ -33,7 +33,7 @@ _COMMAND_TIMEOUT_S = 20.0
 _REVERT_ALLOWANCE_S = 3600  # how long a Job keeps trying to end its fault while the API server is down
 
 
-def placed_on(node: str) -> tuple[Json, Json]:
+def agent_pod_settings(node: str) -> tuple[Json, Json]:
     """Return the pod spec fields and the container security context for a privileged agent on this node."""
     pod = {"hostPID": True, "automountServiceAccountToken": False, "terminationGracePeriodSeconds": 10}
     return pod | {"nodeName": node}, {"privileged": True, "runAsUser": 0, "runAsNonRoot": False}
@@ -45,7 +45,7 @@ class ArmedJob:
 
     module: str
     run: str
-    source: Source
+    source: ObserverSection
     name: str = field(init=False)
     _pod: str = field(default="", init=False)
 
@@ -62,15 +62,15 @@ class ArmedJob:
 
         Raise Skipped if admission control denies it or the program cannot work there, and FaultFailed on a timeout.
         """
-        with admitting("its Job", NAMESPACE):
+        with skip_if_denied("its Job", NAMESPACE):
             job = cluster.create("jobs", self.body(plan, pod_overrides, security_context), NAMESPACE)
 
         def read_progress(_: Deadline) -> str:
             pods = cluster.list("pods", NAMESPACE, f"{_JOB_LABEL}={self.name}")
-            if not pods and (rejection := why_refused(cluster, job)):
-                if is_unanswered(rejection):  # its controller tries again
+            if not pods and (rejection := pod_rejection_reason(cluster, job)):
+                if is_webhook_unreachable(rejection):  # its controller tries again
                     return rejection
-                exempt = ", or have the namespace exempted from that policy" if denial(rejection) else ""
+                exempt = ", or have the namespace exempted from that policy" if denial_message(rejection) else ""
                 remedy = f"see `holdfast rights`{exempt}"
                 raise Skipped(f"its pod is not admitted in the namespace {NAMESPACE} ({rejection}): {remedy}")
             return self._startup_progress(cluster, pods[-1]) if pods else "no pod"
@@ -78,7 +78,12 @@ class ArmedJob:
         try:
             reason = f"The Job {NAMESPACE}/{self.name} must start and log that it is armed"
             eventually(
-                read_progress, equal_to(ARMED), _START_TIMEOUT_S, reason, retrying=(ApiError,), pause=briskly(0.2)
+                read_progress,
+                equal_to(ARMED),
+                _START_TIMEOUT_S,
+                reason,
+                retrying=(ApiError,),
+                pause=adaptive_interval(0.2),
             )
         except AssertionError as error:
             raise FaultFailed(explanation_of(error)) from error
@@ -128,7 +133,7 @@ class ArmedJob:
             "containers": [container],
             "volumes": [{"name": "code", "downwardAPI": {"items": items}}, {"name": "home", "emptyDir": {}}],
         }
-        annotations = {key: file.read_text(encoding="utf-8") for key, file in files.items()} | KEEP_POD
+        annotations = {key: file.read_text(encoding="utf-8") for key, file in files.items()} | DO_NOT_EVICT_ANNOTATIONS
         return {
             "apiVersion": "batch/v1",
             "kind": "Job",
@@ -138,7 +143,7 @@ class ArmedJob:
                 "activeDeadlineSeconds": int(PATIENCE_S + plan["seconds"] + LINGER_S) + _REVERT_ALLOWANCE_S,
                 "template": {
                     "metadata": outside_mesh({"labels": labels | {_JOB_LABEL: self.name}, "annotations": annotations}),
-                    "spec": spec | self.source.opening() | pod_overrides,
+                    "spec": spec | self.source.image_pull_secrets() | pod_overrides,
                 },
             },
         }
@@ -147,7 +152,7 @@ class ArmedJob:
     def _command(self) -> list[str]:
         return ["python3", "-S", "-B", "-m", f"{program.__name__}.{self.module}"]
 
-    def ask(self, cluster: Cluster, request: str, within: float = _COMMAND_TIMEOUT_S) -> Json:
+    def send_request(self, cluster: Cluster, request: str, within: float = _COMMAND_TIMEOUT_S) -> Json:
         """Send "begin", "proof" or "end" to the agent, and return its response. May raise FaultFailed or ApiError."""
         result = cluster.exec(
             NAMESPACE, self._pod, [*self._command, "ask", request], container=self.module, within=within

@@ -2,5 +2,5 @@
 
 Start with `openapi/`, which reads an OpenAPI document, or `recording/`, which reads a HAR file or curl commands.
 Both produce the `Draft` of `draft.py`, and name it with `wording.py`. `writer.py` writes the drafts as a new profile,
-and `joining.py` adds them to a discovered one.
+and `merging.py` adds them to a discovered one.
 """

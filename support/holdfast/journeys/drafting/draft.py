@@ -15,16 +15,16 @@ from holdfast.profiles.actions import PLACEHOLDER, Action
 Object = dict[str, Any]
 
 ID = "{id}"
-NAMES = ("name", "title", "reference", "username", "label", "subject")  # the best fields to put {id} into
-TEXTS = ("text", "description", "comment", "note")
-RISKY = re.compile("admin|hook|key|token|password|mail", re.IGNORECASE)  # risky to create ten times a second
+NAME_FIELDS = ("name", "title", "reference", "username", "label", "subject")  # the best fields to put {id} into
+TEXT_FIELDS = ("text", "description", "comment", "note")
+RISKY_RESOURCE = re.compile("admin|hook|key|token|password|mail", re.IGNORECASE)  # risky to create ten times a second
 CART = re.compile(r"\b(cart|basket|bag|checkout)\b")
 LOGIN = re.compile(r"(log|sign)[-_]?in|token|session|auth(enticate)?(/|$)|jwt", re.IGNORECASE)
 NO_LOGIN = re.compile(r"regist|sign[-_]?up|reset|change|forg|confirm|password", re.IGNORECASE)
-TOKENS = ("accesstoken", "access", "token", "authtoken", "jwt", "idtoken", "key")
+TOKEN_FIELDS = ("accesstoken", "access", "token", "authtoken", "jwt", "idtoken", "key")
 
 
-class Unusable(Exception):
+class UnsupportedRequest(Exception):
     """A request cannot be converted to an action. The message is the reason, to be printed after the
     request's name.
     """
@@ -37,50 +37,50 @@ class Draft:
     action: Object
     notes: list[str] = field(default_factory=list)
     name: str = ""
-    asked: list[str] = field(default_factory=list)  # the placeholders that the text of a step must supply
+    step_parameters: list[str] = field(default_factory=list)  # the placeholders that the text of a step must supply
 
 
-def refusal(source_name: str, reason: str, remedy: str) -> Refusal:
+def drafting_error(source_name: str, reason: str, remedy: str) -> Refusal:
     """Return the usage error for an input file from which no actions can be drafted."""
     return Refusal(f"No actions can be drafted from {source_name}: {reason}.", remedy, ExitCode.USAGE)
 
 
-def mapping(value: Any) -> Object:
+def dict_or_empty(value: Any) -> Object:
     """Return the value if it is a dict, or else {}. Real documents can have the wrong type in any place."""
     return value if isinstance(value, dict) else {}
 
 
-def listed(value: Any) -> list[Any]:
+def list_or_empty(value: Any) -> list[Any]:
     """Return the value if it is a list, or else []."""
     return value if isinstance(value, list) else []
 
 
-def text(value: Any) -> str:
+def str_or_empty(value: Any) -> str:
     """Return the value if it is a string, or else an empty string."""
     return value if isinstance(value, str) else ""
 
 
-def literal(value: Any) -> Any:
+def escape_placeholders(value: Any) -> Any:
     """Escape a value from an input file so that an action sends it literally, without expanding placeholders.
 
     This also stops the file from referring to the user's secrets or environment variables. Null fields are dropped, and
     NaN and infinity become 0.
     """
     if isinstance(value, dict):
-        return {literal(key): literal(item) for key, item in value.items() if item is not None}
+        return {escape_placeholders(key): escape_placeholders(item) for key, item in value.items() if item is not None}
     if isinstance(value, list):
-        return [literal(item) for item in value]
+        return [escape_placeholders(item) for item in value]
     if isinstance(value, str):
         harmless = re.sub(r"\{(?=secret:|env:)", "{ ", value)
         return PLACEHOLDER.sub(lambda match: f"{{{match[0]}}}", harmless)
     return 0 if isinstance(value, float) and not math.isfinite(value) else value
 
 
-def demand_valid(action: Object) -> None:
+def require_valid_action(action: Object) -> None:
     """Raise Unusable if the drafted action does not match the profile's schema."""
     try:
         Action.model_validate(action)
     except ValidationError as error:
         location = error.errors()[0]["loc"]
         invalid_part = location[0] if location else "request"
-        raise Unusable(f"its {invalid_part} cannot be expressed in an action") from error
+        raise UnsupportedRequest(f"its {invalid_part} cannot be expressed in an action") from error

@@ -43,18 +43,18 @@ class Nameable(Protocol):
     def id(self) -> str: ...
 
 
-def words(name: str) -> list[str]:
+def split_words(name: str) -> list[str]:
     """Split an identifier in any style, such as camelCase or snake_case, into lowercase words."""
     return re.findall(r"[^\W_]+", re.sub(r"(?<=[a-z0-9])(?=[A-Z])|(?<=[A-Z])(?=[A-Z][a-z]{2})", " ", name).lower())
 
 
 def identifier(name: str) -> str:
     """Convert a name to a short ASCII snake_case identifier that starts with a letter."""
-    plain = re.sub(r"\W", "", "_".join(words(name)), flags=re.ASCII)[:40]
+    plain = re.sub(r"\W", "", "_".join(split_words(name)), flags=re.ASCII)[:40]
     return plain if re.match("[a-z]", plain) else f"item{plain}"
 
 
-def unused(candidates: Iterable[str], taken: Sequence[str]) -> str:
+def first_unused_name(candidates: Iterable[str], taken: Sequence[str]) -> str:
     """Return the first candidate name that is not taken. If all are, append a number to the first, as in order_2."""
     first, *others = candidates
     numbered = (f"{first}_{number}" for number in range(2, len(taken) + 3))
@@ -72,22 +72,22 @@ def singular(noun: str) -> str:
     return re.sub(r"(?<=\w[^sui])s$", "", noun)
 
 
-def nouns(operation: Nameable) -> list[str]:
+def resource_names(operation: Nameable) -> list[str]:
     """Return the resource names in an operation's path, omitting parameters, versions and the "api" prefix."""
     resources = (
         segment for segment in operation.segments if "{" not in segment and not re.fullmatch(r"api|v\d[\w.]*", segment)
     )
-    return [" ".join(words(segment))[:_MAX_LENGTH].strip() for segment in resources if words(segment)]
+    return [" ".join(split_words(segment))[:_MAX_LENGTH].strip() for segment in resources if split_words(segment)]
 
 
-def names(operation: Nameable) -> Iterator[str]:
+def candidate_names(operation: Nameable) -> Iterator[str]:
     """Yield candidate names for an operation's action, best first: from its summary, id and path, then numbered."""
     for phrase in _documented_phrases(operation):
         if 1 < len(phrase) <= _MAX_WORDS and _base_verb(phrase[0]):
             name = _to_action_name(phrase)
             if len(name) <= _MAX_LENGTH:
                 yield name
-    *parents, noun = nouns(operation) or ["start page"]
+    *parents, noun = resource_names(operation) or ["start page"]
     is_single = operation.method == "post" or bool(re.search(r"(^|/)\{[^{}/]+\}$", "/".join(operation.segments)))
     noun_phrase = singular(noun) if is_single else f"the {noun}"
     name_from_path = _to_action_name([_VERB_BY_METHOD[operation.method], *noun_phrase.split()])
@@ -100,13 +100,13 @@ def names(operation: Nameable) -> Iterator[str]:
 
 def _documented_phrases(operation: Nameable) -> tuple[list[str], list[str]]:
     """Return the words of an operation's summary and of its id, each reordered to start with the verb if possible."""
-    resources = {singular(word) for word in " ".join(nouns(operation)).split()}
+    resources = {singular(word) for word in " ".join(resource_names(operation)).split()}
     first_sentence = re.split(r"[.;:!?,](?:\s|$)|\n|\s-\s", operation.summary.strip())[0]
     summary = re.findall(r"[^\W_]+(?:['-][^\W_]+)*", re.sub(r"\([^()]*\)", "", first_sentence).lower())
     if len(summary) == 2 and singular(summary[0]) in resources and _base_verb(summary[1]):
         summary.reverse()
 
-    id_words = words(operation.id)
+    id_words = split_words(operation.id)
     if id_words[-1:] == [operation.method] and id_words[:1] == id_words[1:2]:  # FastAPI joins function, path and method
         id_words = id_words[1:]
     verb_indexes = [index for index, word in enumerate(id_words) if _base_verb(word)]

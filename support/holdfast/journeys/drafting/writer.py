@@ -13,7 +13,7 @@ from typing import Any
 
 import yaml
 
-from holdfast.journeys.drafting.draft import Draft, Object, refusal
+from holdfast.journeys.drafting.draft import Draft, Object, drafting_error
 from holdfast.profiles import InvalidProfile, load_profile
 from holdfast.profiles.actions import placeholders
 
@@ -25,17 +25,17 @@ _WIDTH = 120
 
 
 @dataclass(frozen=True, slots=True)
-class Drafted:
+class DraftedProfile:
     """The YAML text of a drafted profile, and the messages to print with it."""
 
     profile: str
-    lines: list[str]
-    site: Website
-    unjoined: Sequence[str] = ()  # further messages, unless the actions are merged into a discovered profile
+    messages: list[str]
+    site: DraftedWebsite
+    standalone_messages: Sequence[str] = ()  # further messages, unless the actions are merged into a discovered profile
 
 
 @dataclass(frozen=True, slots=True)
-class Source:
+class DraftSource:
     """The input file of a draft, and how messages describe it."""
 
     file: str
@@ -44,12 +44,12 @@ class Source:
 
 
 @dataclass(frozen=True, slots=True)
-class Website:
+class DraftedWebsite:
     """Everything that was drafted for one website."""
 
     name: str
     url: str
-    about_url: str
+    url_comment: str
     page: str  # a path that needs no sign-in, or "" if none is known
     actions: Mapping[str, Draft]
     journey: Object
@@ -62,7 +62,7 @@ def is_reachable(origin: str) -> bool:
     return not _LOOPBACK_URL.search(origin)
 
 
-def written(site: Website, source: Source, messages: Sequence[str]) -> Drafted:
+def render_draft(site: DraftedWebsite, source: DraftSource, messages: Sequence[str]) -> DraftedProfile:
     """Render a drafted website as a profile, and add a summary to the messages. Raises Refusal if it is invalid."""
     profile = "\n".join([*_render_profile(site, source), ""])
     _require_valid_profile(profile, source)
@@ -74,24 +74,24 @@ def written(site: Website, source: Source, messages: Sequence[str]) -> Drafted:
     ]
     if variables := sorted({name.removeprefix("env:") for name in placeholders(actions) if name.startswith("env:")}):
         summary.append(f"Set {', '.join(variables)}, or replace each {{env:...}} with {{secret:<secret>/<key>}}.")
-    return Drafted(profile, summary, site)
+    return DraftedProfile(profile, summary, site)
 
 
-def _render_profile(site: Website, source: Source) -> Iterator[str]:
+def _render_profile(site: DraftedWebsite, source: DraftSource) -> Iterator[str]:
     """Yield the YAML lines of a complete profile for the drafted website."""
     yield f"# Drafted from {source.kind}, and not yet tested. `holdfast steps action` lists the available steps."
     yield "promises: []   # [web] runs the shipped promises; `holdfast discover` finds the workloads that they need"
     yield "cluster: {namespace: my-namespace}   # replace with yours"
     yield f"web:\n  {_render_flow_value(site.name)}:"
-    yield f"    url: {_render_flow_value(site.url)}   # {site.about_url}"
+    yield f"    url: {_render_flow_value(site.url)}   # {site.url_comment}"
     page_comment = "" if site.page else "   # replace with a page that needs no sign-in"
     yield f"    page: {_render_block_value(site.page or '/')}{page_comment}"
-    yield from actions_of(site)
+    yield from render_actions(site)
     yield from _render_comment("For a file in features/", site.scenario)
-    yield from left_out_of(site)
+    yield from render_left_out(site)
 
 
-def actions_of(site: Website) -> Iterator[str]:
+def render_actions(site: DraftedWebsite) -> Iterator[str]:
     """Yield the YAML lines of `journey` and `actions`, indented to go under a website in a profile."""
     if site.journey:
         comment_prefix = "" if site.scenario else "# "
@@ -104,7 +104,7 @@ def actions_of(site: Website) -> Iterator[str]:
             yield from _render_entry(key, value, " " * 8)
 
 
-def left_out_of(site: Website) -> list[str]:
+def render_left_out(site: DraftedWebsite) -> list[str]:
     """Return YAML comment lines that list the requests for which no action was drafted."""
     return _render_comment("Left out", site.left_out)
 
@@ -156,7 +156,7 @@ def one_line(text: str) -> str:
     return "".join(character if character.isprintable() else " " for character in text[:300])
 
 
-def _require_valid_profile(profile: str, source: Source) -> None:
+def _require_valid_profile(profile: str, source: DraftSource) -> None:
     """Raise Refusal if the drafted YAML does not load as a profile."""
     with TemporaryDirectory() as folder:
         file = Path(folder) / "draft.yaml"
@@ -165,4 +165,4 @@ def _require_valid_profile(profile: str, source: Source) -> None:
             load_profile(str(file))
         except InvalidProfile as error:
             mistakes = " ".join(error.mistakes.split()).rstrip(".")
-            raise refusal(source.file, f"the draft has {mistakes}", source.remedy) from error
+            raise drafting_error(source.file, f"the draft has {mistakes}", source.remedy) from error

@@ -16,9 +16,9 @@ from math import inf
 from statistics import median
 from typing import Literal
 
-from .pace import SLOWEST
+from .pace import MIN_THROTTLED_RATE
 
-_SLOW_FACTOR = 0.3  # share of the planned rate in a slow phase, unless `SLOWEST` is lower
+_SLOW_FACTOR = 0.3  # share of the planned rate in a slow phase, unless `MIN_THROTTLED_RATE` is lower
 _MIN_RATE = 1.0  # attempts per second while the target hangs
 _MIN_RATE_AFTER_S = 5.0  # time without a timely response after which the target counts as hanging
 # A response is late after this multiple of the baseline latency, plus the slack: well before a kubelet probe fails.
@@ -31,22 +31,22 @@ _FAILED_SHARE, _FAILED_WINDOWS = 0.1, 3
 _GOOD_STREAK, _GOOD_STREAK_AFTER_RELAPSE = 8, 40  # consecutive good attempts that end a slow phase
 _RELAPSE_S = 6.0  # a problem this soon after raising the rate is a relapse
 _MUST_HELP_WITHIN_S = 4.0  # time that a slow phase gets to show an effect
-DRAINS_S = 20.0  # that time after late responses: a queue must drain, and an unready pod become ready again
+QUEUE_DRAIN_S = 20.0  # that time after late responses: a queue must drain, and an unready pod become ready again
 _BACKLOG_S = 1.5  # attempts this early in a slow phase still wait behind the backlog
 _SUSPENSION_S = 15.0  # how long backoff is suspended after slowing down did not help
 _FLAT_RATIO, _FLAT_SAMPLES = 1.5, 12  # latencies within this ratio, and without a trend, indicate no queue
 _RAISE_S = 10.0  # healthy time until a lowered rate is doubled; this time doubles after each relapse
 
-Kind = Literal["good", "failed", "late"]
+AttemptRating = Literal["good", "failed", "late"]
 
 
 @dataclass(frozen=True, slots=True)
 class _RatedAttempt:
     begun: float
-    kind: Kind
+    kind: AttemptRating
 
 
-def late_after(baseline_latency: float) -> float:
+def late_threshold_s(baseline_latency: float) -> float:
     """Return the latency in seconds above which a response counts as late, given the target's normal latency."""
     return _LATE_MULTIPLE * baseline_latency + _SLACK_S
 
@@ -60,7 +60,7 @@ class Backoff:
         self.slowed_at: float | None = None  # when the present slow phase began
         self.raised_at: float | None = None  # if this slow phase is a relapse: when the rate had been raised
         self._planned_rate, self._polling_s = planned_rate, polling_s
-        self._slow_factor = min(_SLOW_FACTOR, SLOWEST / planned_rate)
+        self._slow_factor = min(_SLOW_FACTOR, MIN_THROTTLED_RATE / planned_rate)
         self._cap_before = self._cap_after = inf  # the caps before and after the slow phase
         self._first_bad_factor = inf
         self._last_raise, self._raise_s = -inf, _RAISE_S
@@ -77,16 +77,16 @@ class Backoff:
         self._slow_phase_latencies: dict[str, list[float]] = defaultdict(list)
         self._start_times: dict[tuple[str, int], float] = {}
 
-    def begun(self, probe: str, seq: int, now: float) -> None:
+    def record_start(self, probe: str, seq: int, now: float) -> None:
         """Record that attempt number `seq` of this probe has started."""
         self._unrated[probe, seq] = self._start_times[probe, seq] = now
 
-    def dropped(self, probe: str, seq: int) -> None:
+    def discard_attempt(self, probe: str, seq: int) -> None:
         """Forget an attempt that counts as neither success nor failure, such as one throttled with HTTP 429."""
         self._unrated.pop((probe, seq), None)
         self._start_times.pop((probe, seq), None)
 
-    def ended(self, probe: str, seq: int, now: float, *, served: bool) -> None:
+    def record_end(self, probe: str, seq: int, now: float, *, served: bool) -> None:
         """Rate a finished attempt as good, late or failed, and update the baseline latency if it succeeded."""
         if (begun := self._start_times.pop((probe, seq), None)) is None:
             return
@@ -108,15 +108,15 @@ class Backoff:
                 self._suspended_until = now
                 self._set_cap(self.cap, now)
 
-    def usual_factor(self, uncapped_factor: float) -> float:
+    def factor_outside_slow_phase(self, uncapped_factor: float) -> float:
         """Return the share of the planned rate that the run sends when it is not in a temporary slow phase."""
         return min(uncapped_factor, self.cap if self.slowed_at is None else self._cap_before)
 
-    def faulted(self) -> None:
+    def record_fault(self) -> None:
         """Record that a fault is being injected, so that new failures are not blamed on a recent rate increase."""
         self._last_raise = -inf
 
-    def release(self) -> None:
+    def remove_cap(self) -> None:
         """Remove the rate cap for good. Do not call `tick` afterwards."""
         self.cap, self.slowed_at, self.raised_at = inf, None, None
 
@@ -181,7 +181,7 @@ class Backoff:
             for attempt in after_backlog
             if timely_starts and attempt.begun > timely_starts[0] and attempt.kind != "good"
         ]
-        trial_s = DRAINS_S if phase_start - self._last_queued <= _RELAPSE_S else _MUST_HELP_WITHIN_S
+        trial_s = QUEUE_DRAIN_S if phase_start - self._last_queued <= _RELAPSE_S else _MUST_HELP_WITHIN_S
         still_failing = now - phase_start >= trial_s and len(still_bad) > 1 and attempts[-1].kind != "good"
         if len(attempts) >= needed_streak and all(attempt.kind == "good" for attempt in attempts[-needed_streak:]):
             self._last_raise = now
@@ -215,7 +215,7 @@ class Backoff:
         self.cap, self._changed_at, self._rated = cap, now, []
         self._windows.clear()
 
-    def _record_rating(self, begun: float, kind: Kind) -> None:
+    def _record_rating(self, begun: float, kind: AttemptRating) -> None:
         """Record an attempt as good, late or failed, unless it started before the last change of rate."""
         if begun >= self._changed_at:
             self._rated.append(_RatedAttempt(begun, kind))
@@ -224,7 +224,8 @@ class Backoff:
         """Return the seconds after which an attempt of this probe counts as late."""
         tolerated = self._tolerated_latency.get(probe, 0.0) if now < self._suspended_until else 0.0
         return max(
-            late_after(self._baseline.get(probe, inf)) + self._polling_s[probe], _FLAT_RATIO * tolerated + _SLACK_S
+            late_threshold_s(self._baseline.get(probe, inf)) + self._polling_s[probe],
+            _FLAT_RATIO * tolerated + _SLACK_S,
         )
 
 
@@ -234,6 +235,6 @@ def _is_flat(latencies: Sequence[float]) -> bool:
     return max(latencies) <= _FLAT_RATIO * min(latencies) and not falls
 
 
-def _share_rated(attempts: Sequence[_RatedAttempt], kind: Kind) -> float:
+def _share_rated(attempts: Sequence[_RatedAttempt], kind: AttemptRating) -> float:
     """Return the fraction of the attempts that have this rating (good, late or failed)."""
     return sum(attempt.kind == kind for attempt in attempts) / max(1, len(attempts))

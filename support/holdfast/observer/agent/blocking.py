@@ -13,7 +13,7 @@ from collections.abc import Callable, Mapping
 from dataclasses import replace
 from typing import Any, ClassVar, Generic, TypeVar
 
-from .failure import words_of
+from .failure import describe_network_error
 from .probes import LedgerProbe
 from .result import Result
 
@@ -26,7 +26,7 @@ _OPEN_EVERY_S = 0.05  # minimum interval between new connections for extra attem
 _DISCONNECT_TIMEOUT_S = 1.0
 
 
-class Threads:
+class DaemonThreads:
     """Runs each call in a new daemon thread. Unlike an executor, it never queues calls or delays process exit."""
 
     def __init__(self) -> None:
@@ -76,7 +76,7 @@ class BlockingProbe(LedgerProbe, Generic[C]):
         super().__init__(spec, within)
         self._max_in_flight = at_once or math.ceil(self.rate * self.within) + _SPARE
         self._reuses_connections = bool(spec.get("keeps", True))
-        self._threads, self._disconnect_threads, self._in_flight = Threads(), Threads(), 0
+        self._threads, self._disconnect_threads, self._in_flight = DaemonThreads(), DaemonThreads(), 0
         self._idle: list[tuple[float, C]] = []
         self._last_connect = -math.inf
         self._errors: tuple[type[Exception], ...] = (OSError, *self.errors)
@@ -193,4 +193,4 @@ class BlockingProbe(LedgerProbe, Generic[C]):
 
 def _describe_error(error: Exception) -> str:
     """Return the error's message, or its `repr` if the client gave it none."""
-    return words_of(error) if isinstance(error, OSError) else str(error) or repr(error)
+    return describe_network_error(error) if isinstance(error, OSError) else str(error) or repr(error)

@@ -12,7 +12,9 @@ from .incoming import BadHttp
 from .reading import ASK_FOR_LESS, MIB
 
 LONGEST_BODY = 32 * MIB  # bytes, also when decompressed
-CROWDED = f"too many large responses at once for the observer's memory; {ASK_FOR_LESS}, or lower `most_per_second`"
+TOO_MANY_LARGE_RESPONSES = (
+    f"too many large responses at once for the observer's memory; {ASK_FOR_LESS}, or lower `most_per_second`"
+)
 _SMALL_BODY_BYTES = 128 * 1024  # a body up to this size never waits for memory
 _SHARED_BUDGET_BYTES = 16 * MIB  # for all larger bodies except the oldest, which may grow to the size limit
 _MAX_UPLOAD_BYTES = 12 * MIB  # for all requests in flight; each is in memory three times
@@ -23,15 +25,15 @@ _GZIP_MAGIC = b"\x1f\x8b"
 _SUPPORTED = ("gzip", "x-gzip", "deflate")
 _UNSUPPORTED = ("br", "zstd", "compress", "x-compress", "dcb", "dcz")  # browsers ignore any other word, such as UTF-8
 
-_large_bodies: dict[Body, int] = {}  # bytes received so far, oldest body first
-_requests: dict[Body, int] = {}  # the size of each large request in flight
+_large_bodies: dict[BodyBuffer, int] = {}  # bytes received so far, oldest body first
+_requests: dict[BodyBuffer, int] = {}  # the size of each large request in flight
 
 
-class NoRoom(Exception):
+class BodyTooLarge(Exception):
     """A body does not fit into the observer's memory. This is not the server's fault; the message has the fix."""
 
 
-class Body:
+class BodyBuffer:
     """A buffer for one response body, used as a context manager. Large bodies share a memory budget."""
 
     def __init__(self, request_bytes: int) -> None:
@@ -39,11 +41,11 @@ class Body:
         self.waited = self._waiting = False
         self.content = io.BytesIO()  # hands out its bytes without a copy
 
-    def __enter__(self) -> Body:
-        """Reserve memory for the request before it is sent. Raises `NoRoom` if too many uploads are in flight."""
+    def __enter__(self) -> BodyBuffer:
+        """Reserve memory for the request before it is sent. Raises `BodyTooLarge` if too many uploads are in flight."""
         if self._request_bytes > _CHUNK_BYTES // 2:
             if _requests and sum(_requests.values()) + self._request_bytes > _MAX_UPLOAD_BYTES:
-                raise NoRoom("too many uploads are in flight; upload a smaller file, or lower `most_per_second`")
+                raise BodyTooLarge("too many uploads are in flight; upload a smaller file, or lower `most_per_second`")
             _requests[self] = self._request_bytes
         return self
 
@@ -51,15 +53,15 @@ class Body:
         _large_bodies.pop(self, None)
         _requests.pop(self, None)
 
-    def expect(self, length: int) -> None:
-        """Raise `NoRoom` if a body of `length` bytes would exceed the size limit."""
+    def check_size(self, length: int) -> None:
+        """Raise `BodyTooLarge` if a body of `length` bytes would exceed the size limit."""
         if length > LONGEST_BODY:
-            raise NoRoom(f"it has more than {LONGEST_BODY / MIB:g} MiB; {ASK_FOR_LESS}")
+            raise BodyTooLarge(f"it has more than {LONGEST_BODY / MIB:g} MiB; {ASK_FOR_LESS}")
 
     async def add(self, chunk: bytes) -> None:
-        """Append a chunk, waiting while other bodies use up the memory budget. Raises `NoRoom` if it cannot fit."""
+        """Append a chunk, waiting while other bodies use up the memory budget. Raises `BodyTooLarge` if it cannot fit."""
         length = self.content.tell() + len(chunk)
-        self.expect(length)
+        self.check_size(length)
         if length > _SMALL_BODY_BYTES:
             _large_bodies[self] = _large_bodies.get(self, 0) + len(chunk)
             while True:
@@ -68,7 +70,7 @@ class Body:
                 if is_oldest or sum(size for _, size in bodies[1:]) <= _SHARED_BUDGET_BYTES:
                     break
                 if not self._waiting and sum(body._waiting for body, _ in bodies) >= _MOST_WAITING:
-                    raise NoRoom(CROWDED)
+                    raise BodyTooLarge(TOO_MANY_LARGE_RESPONSES)
                 self.waited = self._waiting = True
                 await asyncio.sleep(_POLL_S)
             self._waiting = False
@@ -77,7 +79,7 @@ class Body:
     async def decompress(self, encodings: str) -> str:
         """Decode gzip and deflate in place, with a size limit that httpx's decoders lack.
 
-        Return the unsupported encoding that remains, such as "br", or an empty string. Raises `BadHttp` and `NoRoom`.
+        Return the unsupported encoding that remains, such as "br", or an empty string. Raises `BadHttp` and `BodyTooLarge`.
         """
         previous = ""
         for name in reversed([encoding.strip() for encoding in encodings.lower().split(",")]):

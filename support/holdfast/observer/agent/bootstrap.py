@@ -19,10 +19,10 @@ from importlib import import_module
 from pathlib import Path
 from typing import TYPE_CHECKING
 
-from .endpoint import Endpoint, Served, as_json, json_object
+from .endpoint import ApiResponse, AuthenticatedServer, json_response, parse_json_object
 
 if TYPE_CHECKING:
-    from .runs import Runs
+    from .runs import AgentRuns
 
 FILES = ("__init__.py", "__main__.py", "bootstrap.py", "endpoint.py", "incoming.py")  # all that it imports
 DIGEST_VARIABLE = "OBSERVER_BUNDLE"
@@ -40,7 +40,7 @@ def digest_of(files: Iterable[tuple[str, bytes]]) -> str:
     return digest.hexdigest()
 
 
-class Bootstrap(Endpoint):
+class Bootstrap(AuthenticatedServer):
     """Receives the code bundle in chunks at POST /bundle, and then forwards every request to the agent in it."""
 
     def __init__(self, folder: Path, digest: str, node: str, token: str) -> None:
@@ -49,8 +49,8 @@ class Bootstrap(Endpoint):
         self._unpacked = folder / "bundle"
         self._uploads: dict[str, dict[int, bytes]] = {}  # archive hash -> chunks by number; several runs may upload
         self._loading = asyncio.Lock()
-        self._agent: Endpoint | None = None
-        self._runs: Runs | None = None
+        self._agent: AuthenticatedServer | None = None
+        self._runs: AgentRuns | None = None
         self._import_error = ""
 
     def resume(self) -> None:
@@ -63,29 +63,29 @@ class Bootstrap(Endpoint):
         if self._runs:
             self._runs.close()
 
-    async def answer(self, request: str, body: bytes) -> Served:
+    async def handle_request(self, request: str, body: bytes) -> ApiResponse:
         """Handle a bundle upload, or forward the request to the agent. Respond with 428 while there is no bundle."""
         if request == "POST /bundle":
             try:
                 async with self._loading:
                     await self._receive_chunk(body)
             except (KeyError, TypeError, ValueError, OSError, zipfile.BadZipFile) as error:
-                return as_json(400, {"error": f"the code bundle was rejected ({type(error).__name__}: {error})"})
-            return as_json(200, {"complete": bool(self._agent or self._import_error)})
+                return json_response(400, {"error": f"the code bundle was rejected ({type(error).__name__}: {error})"})
+            return json_response(200, {"complete": bool(self._agent or self._import_error)})
         if self._agent:
-            return await self._agent.answer(request, body)
+            return await self._agent.handle_request(request, body)
         if request == "POST /stop":  # from the janitor, which has no bundle to upload; no probe has run here
-            return as_json(200, {"stopped": 0, "left": []})
+            return json_response(200, {"stopped": 0, "left": []})
         if self._import_error:
-            return as_json(CANNOT_LOAD, {"error": self._import_error})
+            return json_response(CANNOT_LOAD, {"error": self._import_error})
         needs = {"digest": self._digest, "python": platform.python_version(), "machine": platform.machine()}
-        return as_json(NEEDS_BUNDLE, {"error": "the observer has not received its code bundle yet", **needs})
+        return json_response(NEEDS_BUNDLE, {"error": "the observer has not received its code bundle yet", **needs})
 
     async def _receive_chunk(self, body: bytes) -> None:
         """Store one chunk of the uploaded bundle. After the last one, unpack the bundle and load the agent."""
         if self._agent or self._import_error:
             return
-        chunk = json_object(body)
+        chunk = parse_json_object(body)
         chunks = self._uploads.setdefault(chunk["archive"], {})
         chunks[int(chunk["number"])] = base64.b64decode(chunk["data"])
         if len(chunks) == chunk["of"]:
@@ -117,5 +117,5 @@ class Bootstrap(Endpoint):
         )
         gc.collect()
         gc.freeze()  # or every full collection would walk all those modules, between two attempts
-        self._runs = runs.Runs(self._folder)
+        self._runs = runs.AgentRuns(self._folder)
         self._agent = server.AgentServer(self._runs, self._node, self._token.decode(), unusable)

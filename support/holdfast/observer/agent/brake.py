@@ -49,15 +49,15 @@ class Brake:
         self._unguarded = unguarded
         self._probes = {name: _ProbeStats(seconds) for name, seconds in polling_s.items()}
 
-    def begun(self, probe: str, seq: int, now: float) -> None:
+    def record_start(self, probe: str, seq: int, now: float) -> None:
         """Record that attempt number `seq` of this probe has started."""
         self._probes[probe].in_flight[seq] = now
 
-    def dropped(self, probe: str, seq: int) -> None:
+    def discard_attempt(self, probe: str, seq: int) -> None:
         """Forget an attempt that counts as neither success nor failure, such as one throttled with HTTP 429."""
         self._probes[probe].in_flight.pop(seq, None)
 
-    def ended(self, probe: str, seq: int, error: str, now: float) -> None:
+    def record_end(self, probe: str, seq: int, error: str, now: float) -> None:
         """Count a finished attempt, unless it was already counted as overdue. `error` is empty for a success."""
         stats = self._probes[probe]
         if (start := stats.in_flight.pop(seq, None)) is not None:

@@ -8,13 +8,13 @@ from collections.abc import Mapping
 from functools import lru_cache
 from typing import Any
 
-from .failure import NetworkFailure, failure_of
-from .tls import calling
+from .failure import NetworkFailure, classify_network_error
+from .tls import client_tls_context
 
-Answer = dict[str, Any]
+HandshakeResult = dict[str, Any]
 
 
-async def shown(query: Mapping[str, Any], within: float) -> Answer:
+async def fetch_certificates(query: Mapping[str, Any], within: float) -> HandshakeResult:
     """Fetch and verify the TLS certificates at the query's `host` and `port`, for the server name `name`.
 
     The handshake is repeated `times` times, because each pod behind the address may have its own certificate. The
@@ -41,18 +41,20 @@ def _verifying_context(authorities: str) -> ssl.SSLContext:
     return context
 
 
-async def _fetch_and_verify_chain(server: tuple[str, int, str], context: ssl.SSLContext, within: float) -> Answer:
+async def _fetch_and_verify_chain(
+    server: tuple[str, int, str], context: ssl.SSLContext, within: float
+) -> HandshakeResult:
     """Return the certificate chain of `server` (host, port, SNI name), with the reason if it is not trusted."""
     deadline = asyncio.get_running_loop().time() + within
     try:
         return await _handshake(server, context, deadline)
     except ssl.SSLCertVerificationError as error:  # the handshake was aborted, so fetch the chain unverified
         return {"distrust": error.verify_message, "code": error.verify_code} | await _handshake(
-            server, calling({}), deadline
+            server, client_tls_context({}), deadline
         )
 
 
-async def _handshake(server: tuple[str, int, str], context: ssl.SSLContext, deadline: float) -> Answer:
+async def _handshake(server: tuple[str, int, str], context: ssl.SSLContext, deadline: float) -> HandshakeResult:
     """Do one TLS handshake, and return the chain or the network error. Verification errors are raised."""
     host, port, name = server
     writer = None
@@ -69,7 +71,7 @@ async def _handshake(server: tuple[str, int, str], context: ssl.SSLContext, dead
         return {"error": "timed out", "failure": NetworkFailure.DROPPED, "connected": False}
     except OSError as error:
         text, connected = str(error) or "the connection was closed", writer is not None
-        return {"error": text, "failure": failure_of(error, connected=connected), "connected": connected}
+        return {"error": text, "failure": classify_network_error(error, connected=connected), "connected": connected}
     finally:
         if writer:
             writer.transport.abort()

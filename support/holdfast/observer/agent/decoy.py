@@ -47,13 +47,13 @@ class _Decoy:
         writer.close()
 
 
-async def listen(query: Mapping[str, Any], _within: float) -> dict[str, Any]:
+async def start_decoy(query: Mapping[str, Any], _within: float) -> dict[str, Any]:
     """Start a decoy server for the query's `seconds`, and return its address and port.
 
     It listens on the local address that has a route to the host `towards`.
     """
     decoy = _Decoy(json.dumps(query.get("json")).encode())
-    context = tls.serving(query["tls"]) if query.get("tls") else None
+    context = tls.server_tls_context(query["tls"]) if query.get("tls") else None
     if context:
         context.sni_callback = decoy.count_client_hello
     with socket.socket(type=socket.SOCK_DGRAM) as route_socket:
@@ -71,7 +71,7 @@ async def listen(query: Mapping[str, Any], _within: float) -> dict[str, Any]:
     return {"address": address, "port": port}
 
 
-async def heard(query: Mapping[str, Any], _within: float) -> dict[str, Any]:
+async def received_requests(query: Mapping[str, Any], _within: float) -> dict[str, Any]:
     """Return what the decoy server at the query's `port` has received. Raises KeyError after it has expired."""
     decoy = _decoys[int(query["port"])]
     return {"greetings": decoy.greetings, "requests": decoy.requests}

@@ -16,17 +16,17 @@ from .incoming import BadHttp, read_body, read_head
 
 _READ_WITHIN_S = 30.0  # generous, because a chunk of the bundle may arrive over a slow link
 _CHUNK_BYTES = 64 * 1024
-Served = tuple[int, str, bytes]  # status, content type, body
+ApiResponse = tuple[int, str, bytes]  # status, content type, body
 
 
-class Endpoint(ABC):
+class AuthenticatedServer(ABC):
     """An HTTP server that responds with 401 without the token, except to the kubelet's GET /ready, which is empty."""
 
     def __init__(self, token: str) -> None:
         self._token = token.encode()
 
     @abstractmethod
-    async def answer(self, request: str, body: bytes) -> Served:
+    async def handle_request(self, request: str, body: bytes) -> ApiResponse:
         """Handle an authenticated request. `request` is its method and target, such as "GET /clock"."""
 
     async def serve(self, host: str, port: int) -> asyncio.Server:
@@ -38,7 +38,7 @@ class Endpoint(ABC):
         with contextlib.suppress(OSError, EOFError, TimeoutError):  # the client has disconnected
             async with timeout(_READ_WITHIN_S):
                 request = await self._read_request(reader)
-            status, content_type, body = request if len(request) == 3 else await self.answer(*request)
+            status, content_type, body = request if len(request) == 3 else await self.handle_request(*request)
             head = (
                 f"HTTP/1.1 {status} -\r\ncontent-type: {content_type}\r\n"
                 f"content-length: {len(body)}\r\nconnection: close"
@@ -54,19 +54,19 @@ class Endpoint(ABC):
             writer.close()
             await writer.wait_closed()
 
-    async def _read_request(self, reader: asyncio.StreamReader) -> tuple[str, bytes] | Served:
+    async def _read_request(self, reader: asyncio.StreamReader) -> tuple[str, bytes] | ApiResponse:
         """Return ("METHOD target", body), or a complete response for a readiness check or a rejected request."""
         try:
             request_line, headers = await read_head(reader)
             method, target, _ = request_line.split(" ", 2)
             if (method, target) == ("GET", "/ready"):
-                return as_json(200, {})
+                return json_response(200, {})
             if not hmac.compare_digest(headers.get(TOKEN_HEADER, "").encode(), self._token):
                 await _discard_body(reader, int(headers.get("content-length", 0)))
-                return as_json(401, {"error": "the token is missing or wrong"})
+                return json_response(401, {"error": "the token is missing or wrong"})
             return f"{method} {target}", await read_body(reader, headers)
         except (BadHttp, ValueError) as error:
-            return as_json(400, {"error": str(error)})
+            return json_response(400, {"error": str(error)})
 
 
 async def _discard_body(reader: asyncio.StreamReader, length: int) -> None:
@@ -75,7 +75,7 @@ async def _discard_body(reader: asyncio.StreamReader, length: int) -> None:
         length -= len(chunk)
 
 
-def json_object(body: bytes) -> Mapping[str, Any]:
+def parse_json_object(body: bytes) -> Mapping[str, Any]:
     """Parse a request body as a JSON object. Raises ValueError."""
     parsed = json.loads(body or b"{}")
     if not isinstance(parsed, dict):
@@ -83,7 +83,7 @@ def json_object(body: bytes) -> Mapping[str, Any]:
     return parsed
 
 
-def as_json(status: int, body: Mapping[str, Any]) -> Served:
+def json_response(status: int, body: Mapping[str, Any]) -> ApiResponse:
     """Return a JSON response as (status, content type, body)."""
     # Decimals, timestamps and UUIDs from a database are sent as text.
     return status, "application/json", json.dumps(body, default=str).encode()

@@ -26,7 +26,7 @@ class NetworkFailure(StrEnum):
     UNREADABLE = "unreadable"  # the observer cannot hold or decode the response; the server is not to blame
 
 
-def failure_of(error: BaseException, *, connected: bool) -> NetworkFailure:
+def classify_network_error(error: BaseException, *, connected: bool) -> NetworkFailure:
     """Classify the exception that ended a request."""
     if isinstance(error, ConnectionResetError | EOFError):
         return NetworkFailure.CUT
@@ -46,7 +46,7 @@ def is_own_timeout(error: BaseException) -> bool:
     return isinstance(error, TimeoutError) and not error.args
 
 
-def words_of(error: BaseException) -> str:
+def describe_network_error(error: BaseException) -> str:
     """Return a non-empty message for a network error, with the errno of a failed connect spelled out."""
     text = _CONNECT_CALL.sub(
         lambda match: f"[Errno {match[1]}] {os.strerror(int(match[1]))} at {match[2]}:{match[3]}", str(error)

@@ -12,7 +12,7 @@ from h2.connection import H2Connection
 from h2.events import ConnectionTerminated, DataReceived, ResponseReceived, StreamEnded, StreamReset, TrailersReceived
 from h2.exceptions import ProtocolError
 
-from .failure import failure_of, words_of
+from .failure import classify_network_error, describe_network_error
 from .web import Reply
 
 _PREFIX = 5  # bytes before each message: whether it is compressed, and its length
@@ -59,8 +59,8 @@ async def call(url: str, metadata: Mapping[str, str], message: bytes, within: fl
             finally:
                 writer.transport.abort()
     except (OSError, EOFError, ProtocolError, TimeoutError) as error:
-        text = f"{'no answer' if sent else 'not connected'}: {words_of(error)}"
-        return Reply(0, sent=sent, error=text, failure=failure_of(error, connected=sent))
+        text = f"{'no answer' if sent else 'not connected'}: {describe_network_error(error)}"
+        return Reply(0, sent=sent, error=text, failure=classify_network_error(error, connected=sent))
 
 
 def _queue_request(

@@ -32,7 +32,7 @@ class JournalFile:
         """Make the writer thread close the file after the queued lines, without waiting for it."""
         self._lines.put(None)
 
-    def settle(self, within: float) -> None:
+    def wait_flushed(self, within: float) -> None:
         """Wait up to `within` seconds for the queued lines to be written. Call `close` first."""
         self._writer.join(within)
 

@@ -5,15 +5,15 @@ from __future__ import annotations
 import hashlib
 from dataclasses import dataclass
 
-NO_ROOM = 507  # the status of the last write before a writer stops because its store is nearly full
-KEY_LIFE_S = 3600  # a key that a writer has stored expires after this
+STORE_FULL_STATUS = 507  # the status of the last write before a writer stops because its store is nearly full
+KEY_TTL_S = 3600  # a key that a writer has stored expires after this
 _PREFIX = "lg"
 _SEQ_DIGITS = 6  # of the sequence number; a run of hours at 50 per second stays below a million
 _CHECKSUM_DIGITS = 8  # hexadecimal digits: one altered row in four thousand million would go unnoticed
 
 
 @dataclass(frozen=True, slots=True)
-class Note:
+class LedgerId:
     """The ID of one write: ledger, client, sequence number, and a checksum over these and the content."""
 
     ledger: str
@@ -31,14 +31,14 @@ def checksum(ledger: str, client: str, seq: int, *content: str) -> str:
     return hashlib.sha256(text.encode()).hexdigest()[:_CHECKSUM_DIGITS]
 
 
-def note(ledger: str, client: str, seq: int, *content: str) -> Note:
+def make_ledger_id(ledger: str, client: str, seq: int, *content: str) -> LedgerId:
     """Return the ledger ID for a client's write number `seq`, with a checksum that covers `content`."""
-    return Note(ledger, client, seq, checksum(ledger, client, seq, *content))
+    return LedgerId(ledger, client, seq, checksum(ledger, client, seq, *content))
 
 
-def read_note(text: str) -> Note | None:
+def read_note(text: str) -> LedgerId | None:
     """Parse the ledger ID that was stored with a test write. Return None if the text is not such an ID."""
     parts = text.split(":")
     if len(parts) != 5 or parts[0] != _PREFIX or not parts[3].isdigit():  # prefix, ledger, client, number, checksum
         return None
-    return Note(parts[1], parts[2], int(parts[3]), parts[4])
+    return LedgerId(parts[1], parts[2], int(parts[3]), parts[4])

@@ -11,7 +11,7 @@ from functools import lru_cache
 
 MASK = "[redacted]"
 SHORTEST_BASE64 = 8  # characters that carry nothing but the secret; fewer would match ordinary words
-Span = tuple[int, int]
+TextSpan = tuple[int, int]
 
 _MAX_LAYERS = 4  # of escapes, as in JSON within a URL within HTML
 _MIN_PREFIX, _MIN_FRAGMENT = 8, 12  # lengths from which a prefix of a secret, or any other part, is redacted
@@ -50,12 +50,12 @@ def _decode_layers(text: str) -> list[str]:
     return layers
 
 
-def plain(secret: str) -> str:
+def unescape_fully(secret: str) -> str:
     """Decode backslash, percent and HTML escapes, and turn each run of white space or plus signs into one space."""
     return _decode_layers(secret)[-1].strip()
 
 
-def _map_to_source(text: str, spans: Iterable[Span]) -> list[Span]:
+def _map_to_source(text: str, spans: Iterable[TextSpan]) -> list[TextSpan]:
     """Convert spans in the text after one round of unescaping to the matching spans in the original `text`."""
     decoded, source = [0], [0]  # the end of each escape
     for escape in _ESCAPE.finditer(text):
@@ -69,7 +69,7 @@ def _map_to_source(text: str, spans: Iterable[Span]) -> list[Span]:
     return [(source_offset(start), source_offset(end)) for start, end in spans]
 
 
-def masked(text: str, find: Callable[[str], Iterable[Span]]) -> str:
+def mask_spans(text: str, find: Callable[[str], Iterable[TextSpan]]) -> str:
     """Return the text with secrets redacted. `find` receives the unescaped text, and returns the spans to hide."""
     *outer, innermost = _decode_layers(text)
     if not (spans := list(find(innermost))):
@@ -84,7 +84,7 @@ def masked(text: str, find: Callable[[str], Iterable[Span]]) -> str:
     return "".join([*parts, text[position:]])
 
 
-def places(part: str, text: str) -> Iterator[Span]:
+def find_occurrences(part: str, text: str) -> Iterator[TextSpan]:
     """Yield the (start, end) of each non-overlapping occurrence of `part` in `text`."""
     start = text.find(part) if part else -1
     while start >= 0:
@@ -111,7 +111,7 @@ def base64_forms(secret: bytes) -> set[str]:
 def _secret_forms(secret: str) -> tuple[str, set[str]]:
     """Return the unescaped secret, and the encodings in which a server may echo it: Base64, and Latin-1 mojibake."""
     coded = secret.encode(errors="replace")
-    return plain(secret), set(map(plain, {*base64_forms(coded), coded.decode("latin-1")}))
+    return unescape_fully(secret), set(map(unescape_fully, {*base64_forms(coded), coded.decode("latin-1")}))
 
 
 def _common_prefix_length(first: str, second: str) -> int:
@@ -119,14 +119,14 @@ def _common_prefix_length(first: str, second: str) -> int:
     return next((index for index, (left, right) in pairs if left != right), min(len(first), len(second)))
 
 
-def _find_fragments(secret: str, text: str, starts: Iterable[int]) -> Iterator[Span]:
+def _find_fragments(secret: str, text: str, starts: Iterable[int]) -> Iterator[TextSpan]:
     """Yield the spans of `text` that match a long enough part of the secret.
 
     The search looks for short blocks at the secret's offsets `starts`, and extends each hit in both directions.
     """
     match_ends = dict[int, int]()  # where a piece ends, by its offset from the secret
     for start in starts:
-        for hit, _ in places(secret[start : start + _BLOCK], text):
+        for hit, _ in find_occurrences(secret[start : start + _BLOCK], text):
             if match_ends.get(hit - start, 0) > hit:
                 continue
             before = _common_prefix_length(secret[:start][::-1], text[:hit][::-1])
@@ -136,11 +136,11 @@ def _find_fragments(secret: str, text: str, starts: Iterable[int]) -> Iterator[S
                 yield hit - before, hit - before + length
 
 
-def excerpt(text: str, secrets: Iterable[str]) -> str:
+def redacted_excerpt(text: str, secrets: Iterable[str]) -> str:
     """Return the first 300 characters of a response with these secrets redacted, even if they are truncated."""
     hidden = set(secrets)
 
-    def find_secret_spans(text: str) -> Iterator[Span]:
+    def find_secret_spans(text: str) -> Iterator[TextSpan]:
         for unescaped, encodings in map(_secret_forms, hidden):
             yield from _find_fragments(unescaped, text, range(0, max(1, len(unescaped) - _BLOCK + 1), _BLOCK))
             for encoded in encodings:
@@ -148,6 +148,8 @@ def excerpt(text: str, secrets: Iterable[str]) -> str:
 
     text = text[:_SEARCHED_CHARS]
     for secret in sorted((candidate for candidate in hidden if candidate and candidate in text), key=len, reverse=True):
-        if _secret_forms(secret)[0] not in plain(text):  # its neighbours make an escape of its first or last character
+        if _secret_forms(secret)[0] not in unescape_fully(
+            text
+        ):  # its neighbours make an escape of its first or last character
             text = text.replace(secret, MASK)
-    return masked(text, find_secret_spans)[:_EXCERPT_CHARS]
+    return mask_spans(text, find_secret_spans)[:_EXCERPT_CHARS]

@@ -9,7 +9,7 @@ import time
 _TTL_S = 1.0  # less than the TTL of a cluster's DNS; steady attempts look every name up anew
 
 
-class RecentNames:
+class DnsCache:
     """A DNS cache whose entries are refreshed in the background after one second."""
 
     def __init__(self) -> None:

@@ -14,8 +14,8 @@ from statistics import median
 
 from .ramp import PEAK_SHARE, STEADY_SHARE, Ramp
 
-SLOWEST = 5.0  # attempts per second to which HTTP 429 lowers the rate; slower traffic gets more time
-UNEVEN = 0.75  # maximum jitter, as a share of the mean interval
+MIN_THROTTLED_RATE = 5.0  # attempts per second to which HTTP 429 lowers the rate; slower traffic gets more time
+MAX_JITTER = 0.75  # maximum jitter, as a share of the mean interval
 FEWEST_CONNECTIONS_FOR_EXTRAS = 10  # extra writes keep several connections open
 _STAGE_S, _STAGE_RESPONSES = 0.25, 5  # both are needed before the factor changes again
 _MIN_SAMPLES = 3  # for a median latency
@@ -30,12 +30,12 @@ _HANGING_S = 0.012  # interval of dense attempts while others hang, to catch the
 Series = tuple[str, bool]  # (probe, is extra): extra attempts may be cheaper, so their latency is tracked separately
 
 
-def pause_at(rate: float, spread: float) -> float:
+def jittered_interval(rate: float, spread: float) -> float:
     """Return the seconds until the next attempt at this rate, varied at random by up to the share `spread`."""
     return (1 + random.uniform(-spread, spread)) / rate  # noqa: S311
 
 
-class Pace:
+class RateController:
     """Controls the rate of one run, as a multiple of `planned_rate`: the attempts per second of all its probes."""
 
     def __init__(self, planned_rate: float) -> None:
@@ -43,7 +43,7 @@ class Pace:
         self.dense = False  # whether the factor is held, however many attempts a fault makes fail
         self.cap = inf  # set by `Backoff`
         self.concurrency = inf  # requests that the target serves in parallel, if the ramp has met its limit
-        self._requested = 0.0  # attempts per second, by the last call of `allow`
+        self._requested = 0.0  # attempts per second, by the last call of `set_max_rate`
         self._factor = self._proven = self._max_factor = 1.0
         self._ceiling = inf  # set by the ramp or by an error under extra attempts, for the rest of the run
         self._throttle_limit = inf  # set by a 429
@@ -53,23 +53,23 @@ class Pace:
         self._latencies: dict[Series, list[float]] = defaultdict(list)
 
     @property
-    def steady(self) -> float:
+    def steady_factor(self) -> float:
         """The share of the planned rate at which steady attempts are sent. It is below 1 after backoff or HTTP 429."""
-        return min(self.unslowed, self.cap)
+        return min(self.factor_without_backoff, self.cap)
 
     @property
-    def unslowed(self) -> float:
+    def factor_without_backoff(self) -> float:
         """The share of the planned rate that HTTP 429 throttling allows, ignoring the backoff cap."""
         return min(1.0, self._throttle_limit)
 
     @property
-    def extra(self) -> float:
+    def extra_factor(self) -> float:
         """The rate of attempts on top of the steady ones, as a multiple of the planned rate; 0 if there are none."""
         if self.dense and self.concurrency < inf:  # a slow target has nothing to spare during a fault
             return 0.0
         return max(0.0, min(self._factor, self._ceiling, self._throttle_limit, self.cap) - 1)
 
-    def allow(self, max_rate: float, now: float, *, dense: bool) -> None:
+    def set_max_rate(self, max_rate: float, now: float, *, dense: bool) -> None:
         """Let the total rate rise to `max_rate` per second, starting from the highest rate that has worked so far.
 
         With `dense`, hold that proven rate even if attempts fail, and do not exceed it.
@@ -85,19 +85,21 @@ class Pace:
             self._planned_rate *= ramp.factor
             self._throttle_limit /= ramp.factor
             self._ceiling, self.concurrency = PEAK_SHARE / STEADY_SHARE, ramp.concurrency
-        self.allow(self._requested, now, dense=self.dense)
+        self.set_max_rate(self._requested, now, dense=self.dense)
 
-    def has_room(self, probe: str, rate: float, in_flight: int, seconds_since_last: float) -> bool:
+    def may_start_extra(self, probe: str, rate: float, in_flight: int, seconds_since_last: float) -> bool:
         """Return whether the concurrency limit lets this probe, whose planned rate is `rate`, start an
         extra attempt.
         """
-        expected_in_flight = ceil(_HEADROOM * rate * self.extra * self._best_latency.get((probe, True), 0.0))
+        expected_in_flight = ceil(_HEADROOM * rate * self.extra_factor * self._best_latency.get((probe, True), 0.0))
         return in_flight < max(_IN_FLIGHT, expected_in_flight) or (self.dense and seconds_since_last >= _HANGING_S)
 
-    def throttled(self, planned: float, now: float) -> None:
+    def record_throttling(self, planned: float, now: float) -> None:
         """Lower the rate after HTTP 429 for the attempt that was scheduled at the time `planned`."""
         if planned >= self._changed_at:
-            self._throttle_limit = max(min(1.0, SLOWEST / self._planned_rate), _DOWN * (self.steady + self.extra))
+            self._throttle_limit = max(
+                min(1.0, MIN_THROTTLED_RATE / self._planned_rate), _DOWN * (self.steady_factor + self.extra_factor)
+            )
             if self._raised:
                 self._raise_s *= _UP
             self._raised = False
@@ -112,16 +114,16 @@ class Pace:
         self._raise_at = now + _UNTHROTTLED_S if self._throttle_limit < max(self._max_factor, self._proven) else inf
         return True
 
-    def failed(self, series: Series, planned: float, now: float) -> None:
+    def record_failure(self, series: Series, planned: float, now: float) -> None:
         """Record a failed attempt. Outside a fault, reduce the extra attempts, since some rate limiters return 503."""
         if self.dense:
             if now - planned < _TIMED_OUT_S:
-                self.served(series, planned, now)
-        elif planned >= self._changed_at and self.extra:
-            self._ceiling = max(1.0, (1 + self.extra) / _UP)
+                self.record_response(series, planned, now)
+        elif planned >= self._changed_at and self.extra_factor:
+            self._ceiling = max(1.0, (1 + self.extra_factor) / _UP)
             self._set_factor(self._factor, now)
 
-    def served(self, series: Series, planned: float, now: float) -> None:
+    def record_response(self, series: Series, planned: float, now: float) -> None:
         """Record a response's latency, and raise or lower the rate once there are enough samples.
 
         Latency counts from the scheduled time `planned`, so an observer that falls behind also lowers the rate.
@@ -144,7 +146,7 @@ class Pace:
         if any(latency > _OVERLOAD_RATIO * self._best_latency[key] + _NOISE_S for key, latency in medians.items()):
             self._set_factor(_DOWN * self._factor, now)
         else:
-            self._proven = max(self._proven, 1 + self.extra)
+            self._proven = max(self._proven, 1 + self.extra_factor)
             self._set_factor(_UP * self._factor, now)
 
     def _set_factor(self, factor: float, now: float) -> None:

@@ -12,7 +12,7 @@ from collections import deque
 from collections.abc import Mapping
 from typing import Any
 
-FULL = "the observer has no memory left for customer sessions: lower `most_per_second` in the profile"
+BUFFER_FULL_MESSAGE = "the observer has no memory left for customer sessions: lower `most_per_second` in the profile"
 _ROOM = 32 * 2**20  # bytes of unfetched entries; the pod has 256 MiB
 _PIECE = 2**20  # bytes per response
 

@@ -12,10 +12,10 @@ from typing import Any, Protocol
 
 from . import reading, store_modules
 from .failure import NetworkFailure
-from .ledger_ids import Note, note
-from .names import RecentNames
-from .result import Outcome, Result
-from .web import CONNECT_S, TOO_MANY, Line, Reply, exchange, unread
+from .ledger_ids import LedgerId, make_ledger_id
+from .names import DnsCache
+from .result import AttemptOutcome, Result
+from .web import CONNECT_S, TOO_MANY_REQUESTS, Reply, StreamPair, exchange, unreadable_reply
 
 _HIGHEST_RATE = 200.0  # attempts per second of one probe; above, the observer would be the load
 _MOST_IN_FLIGHT = 1200  # rate x deadline of one probe: so many attempts may hang at once, each a few kilobytes
@@ -51,7 +51,7 @@ class _Base(ABC):
         self.name = str(spec["name"])
         self.rate = float(spec["rate"])
         self.within = float(spec.get("within") or within)
-        self.names = RecentNames()
+        self.names = DnsCache()
         if not 0 < self.rate <= _HIGHEST_RATE or self.rate * self.within > _MOST_IN_FLIGHT:
             raise ValueError(
                 f"{self.name}: {self.rate:g} requests per second with a timeout of {self.within:g} s is out of range; "
@@ -95,7 +95,7 @@ class HttpProbe(_Base):
         self._sending_s = float(spec.get("sending_s", 0.0))
         self._connect_s = float(spec.get("connect_s") or CONNECT_S)
         self._tls = spec.get("tls")
-        self._pool = deque[Line]() if spec.get("kept") else None
+        self._pool = deque[StreamPair]() if spec.get("kept") else None
         if self._body is not None:
             self._headers |= {"content-type": "application/json"}
 
@@ -126,13 +126,13 @@ class HttpProbe(_Base):
         )
         instance = reply.headers.get("x-served-by", "")
         checks_body = reply.status in self._expected_statuses and (self._expected_text or self._expected_fields)
-        if checks_body and (reason := reading.obstacle(reply, as_json=bool(self._expected_fields))):
-            reply = unread(reason)
+        if checks_body and (reason := reading.unreadable_reason(reply, as_json=bool(self._expected_fields))):
+            reply = unreadable_reply(reason)
         if reply.failure == NetworkFailure.UNREADABLE:
             return Result("info", reply.error, unreadable=True)
         if reply.status not in self._expected_statuses:
             return Result("fail", reply.error or _error_excerpt(reply, request_id), reply.status, instance=instance)
-        if not reading.has(reply, self._expected_text):
+        if not reading.body_contains(reply, self._expected_text):
             return Result("fail", f'a page without "{self._expected_text}"', reply.status, instance=instance)
         document = reply.json() if self._expected_fields else {}
         wrong = [name for name, value in self._expected_headers.items() if reply.headers.get(name) != value]
@@ -176,9 +176,9 @@ class WriteProbe(_Base):
             for name, text in self._written_templates.items()
         }
 
-    def _ledger_id(self, seq: int) -> Note:
+    def _ledger_id(self, seq: int) -> LedgerId:
         """Return the unique ID of write number `seq`, with a checksum of its values."""
-        return note(self._ledger, self.name, seq, *self._written_facts(seq).values())
+        return make_ledger_id(self._ledger, self.name, seq, *self._written_facts(seq).values())
 
     def intent(self, seq: int) -> Mapping[str, Any]:
         """Return the write's checksum, which the journal records before it is sent; nothing if there is no ledger."""
@@ -238,7 +238,7 @@ class JourneyProbe(_Base):
         result = await self._performer.perform(self._steps, self.within, seq=f"{seq:06d}", patient=False)
         facts = {number: write["outcome"] for number, write in result.writes.items()}
         private = dict(result.writes)
-        is_journalled = result.status != TOO_MANY  # a throttled attempt leaves no facts
+        is_journalled = result.status != TOO_MANY_REQUESTS  # a throttled attempt leaves no facts
         if is_journalled and (grant := self._performer.sign_in.session["grant"]) is not self._grant:
             self._grant = private["grant"] = grant
             facts["signed_in"] = "refused" if grant["refused"] else "announced"
@@ -251,8 +251,10 @@ class JourneyProbe(_Base):
         error = f"{self._steps[result.step]['sentence']}: {actual}"
         if "id" in result.values:  # remove it, so that equal errors can be grouped
             error = error.replace(result.values["id"], "...")
-        status = 0 if wrote and result.status == TOO_MANY else result.status  # its write must stay in the journal
-        outcome: Outcome = "info" if wrote else "fail"
+        status = (
+            0 if wrote and result.status == TOO_MANY_REQUESTS else result.status
+        )  # its write must stay in the journal
+        outcome: AttemptOutcome = "info" if wrote else "fail"
         unreadable = result.failure == NetworkFailure.UNREADABLE
         return Result(
             outcome, error, status, instance=result.instance, facts=facts, unreadable=unreadable, private=private
@@ -272,9 +274,9 @@ class LedgerProbe(_Base):
         """
         return f"row {seq:06d}"
 
-    def note(self, seq: int) -> Note:
+    def note(self, seq: int) -> LedgerId:
         """Return the unique ledger ID of write number `seq`. Store it as `str(note)`."""
-        return note(self.ledger, self.name, seq, self.payload(seq))
+        return make_ledger_id(self.ledger, self.name, seq, self.payload(seq))
 
     def intent(self, seq: int) -> Mapping[str, Any]:
         """Return the checksum that the journal records before the write. A consumer overrides this to return `{}`."""
@@ -291,7 +293,9 @@ _KINDS: dict[str, Callable[[Mapping[str, Any]], Probe]] = {
 def probe_from(spec: Mapping[str, Any]) -> Probe:
     """Create the probe that a spec describes. Raises ValueError or KeyError for an invalid spec."""
     name = str(spec.get("kind"))
-    kind: Callable[[Mapping[str, Any]], Probe] | None = _KINDS.get(name) or store_modules.exported(name, "PROBE")
+    kind: Callable[[Mapping[str, Any]], Probe] | None = _KINDS.get(name) or store_modules.module_attribute(
+        name, "PROBE"
+    )
     if kind is None:
         raise ValueError(f"there is no probe of the kind {spec.get('kind')!r}; built-in kinds: {', '.join(_KINDS)}")
     return kind(spec)

@@ -13,17 +13,17 @@ from functools import partial
 from typing import Any
 
 from . import certificates, decoy, grpc, reading, store_modules
-from .blocking import Threads
-from .failure import words_of
+from .blocking import DaemonThreads
+from .failure import describe_network_error
 from .journeys import performer
 from .runs import now
-from .web import Reply, exchange, unread
+from .web import Reply, exchange, unreadable_reply
 
-Answer = dict[str, Any]
-Query = Callable[[Mapping[str, Any], float], Awaitable[Answer]]
+QueryResult = dict[str, Any]
+Query = Callable[[Mapping[str, Any], float], Awaitable[QueryResult]]
 # Short names of stores' queries, which the agents of earlier releases understand too.
 _SHORT_NAMES = {"sql": "holdfast.stores.postgres.queries:sql", "redis": "holdfast.stores.redis.queries:redis"}
-_THREADS, _MOST_THREADS = Threads(), 256  # separate from the DNS threads, which the probes need
+_THREADS, _MOST_THREADS = DaemonThreads(), 256  # separate from the DNS threads, which the probes need
 _MAX_DELAY_S = 20.0  # for a query that is scheduled with `at`
 _LONGEST_DATAGRAM = 65535  # bytes
 _LONGEST_TOLD = 16 * reading.MIB  # of JSON-encoded bodies in one result, which is copied while it is sent
@@ -31,7 +31,7 @@ _ESCAPE_OVERHEAD = 5  # additional bytes when JSON writes one byte as \uXXXX
 _UNESCAPED = bytes(range(32, 127)) + b"\n\r\t"  # or nearly so
 
 
-async def ask(arguments: Mapping[str, Any]) -> Answer:
+async def run_query(arguments: Mapping[str, Any]) -> QueryResult:
     """Run the query that `kind` names, and add `seconds` and `error` to its result. KeyError means a missing field."""
     name = str(arguments.get("kind"))
     handler = _KINDS.get(name) or _find_store_query(_SHORT_NAMES.get(name, name))
@@ -46,7 +46,7 @@ async def ask(arguments: Mapping[str, Any]) -> Answer:
 def _find_store_query(name: str) -> Query:
     """Return the function that `<module>:<key>` names in the QUERIES of a store's `queries.py`. Raises ValueError."""
     module, _, key = name.partition(":")
-    queries = store_modules.exported(module, "QUERIES") or {}
+    queries = store_modules.module_attribute(module, "QUERIES") or {}
     if key not in queries:
         available = ", ".join(queries or [*_KINDS, *_SHORT_NAMES])
         raise ValueError(f"unknown query {name!r}; available queries: {available}")
@@ -54,7 +54,7 @@ def _find_store_query(name: str) -> Query:
     return query if inspect.iscoroutinefunction(query) else partial(_in_thread, queries[key])
 
 
-async def _in_thread(query: Callable[..., Answer], arguments: Mapping[str, Any], within: float) -> Answer:
+async def _in_thread(query: Callable[..., QueryResult], arguments: Mapping[str, Any], within: float) -> QueryResult:
     """Run a blocking query in a thread, with a timeout, so that it cannot delay the probes on the event loop."""
     if _THREADS.busy >= _MOST_THREADS:  # raised, because a returned `error` would be blamed on the server
         raise RuntimeError(f"{_THREADS.busy} earlier queries still hang: a store's client has no timeout")
@@ -64,7 +64,7 @@ async def _in_thread(query: Callable[..., Answer], arguments: Mapping[str, Any],
         return {"error": "timed out"}
 
 
-async def _query_http(arguments: Mapping[str, Any], within: float) -> Answer:
+async def _query_http(arguments: Mapping[str, Any], within: float) -> QueryResult:
     """Send one HTTP request, and return its status, headers and text, or the network error."""
     headers: dict[str, str] = dict(arguments.get("headers", {}))
     body, has_content_type = None, "content-type" in map(str.lower, headers)
@@ -80,30 +80,30 @@ async def _query_http(arguments: Mapping[str, Any], within: float) -> Answer:
         str(arguments["url"]), method, headers, body, within, connect_within=within, tls=arguments.get("tls")
     )
     json_bytes = len(reply.body) + _ESCAPE_OVERHEAD * len(reply.body.translate(None, _UNESCAPED))
-    reason = reading.obstacle(reply, as_text=True)
+    reason = reading.unreadable_reason(reply, as_text=True)
     if not reason and json_bytes > _LONGEST_TOLD:
-        reason = reading.too_large(len(reply.body))
+        reason = reading.too_large_message(len(reply.body))
     return (
         _without_body(_reply_to_result(reply, ""), reason)
         if reason
-        else _reply_to_result(reply, reading.text_of(reply))
+        else _reply_to_result(reply, reading.decode_body(reply))
     )
 
 
-def _without_body(result: Answer, reason: str) -> Answer:
+def _without_body(result: QueryResult, reason: str) -> QueryResult:
     """Return the result with its body marked unreadable. Status and headers stay, since some callers need no more."""
-    unreadable = unread(reason)
+    unreadable = unreadable_reply(reason)
     return {**result, "text": "", "error": unreadable.error, "failure": unreadable.failure}
 
 
-async def _query_grpc(arguments: Mapping[str, Any], within: float) -> Answer:
+async def _query_grpc(arguments: Mapping[str, Any], within: float) -> QueryResult:
     """Make one gRPC call. Messages are in base64, since only the caller can decode them; an error is JSON."""
     message = base64.b64decode(arguments["message"])
     reply = await grpc.call(str(arguments["url"]), arguments.get("headers", {}), message, within)
     return _reply_to_result(reply, (base64.b64encode(reply.body) if reply.status == 200 else reply.body).decode())
 
 
-def _reply_to_result(reply: Reply, text: str) -> Answer:
+def _reply_to_result(reply: Reply, text: str) -> QueryResult:
     """Convert an HTTP reply to a JSON-serialisable query result, with `text` as its body."""
     return {
         "status": reply.status,
@@ -116,33 +116,37 @@ def _reply_to_result(reply: Reply, text: str) -> Answer:
     }
 
 
-async def _query_batch(arguments: Mapping[str, Any], within: float) -> Answer:
-    """Run a list of queries, `at_once` concurrently and each with the full timeout. Return the results in order."""
+async def _query_batch(arguments: Mapping[str, Any], within: float) -> QueryResult:
+    """Run a list of queries, `call_concurrently` concurrently and each with the full timeout. Return the results in order."""
     slots, total_bytes = asyncio.Semaphore(int(arguments["at_once"])), 0
 
-    async def run_batched_query(query: Mapping[str, Any]) -> Answer:
+    async def run_batched_query(query: Mapping[str, Any]) -> QueryResult:
         nonlocal total_bytes
         async with slots:
-            result = await ask({**query, "within": within})
+            result = await run_query({**query, "within": within})
         if text := result.get("text"):
             total_bytes += len(json.dumps(text))
-        return _without_body(result, reading.too_large(total_bytes)) if text and total_bytes > _LONGEST_TOLD else result
+        return (
+            _without_body(result, reading.too_large_message(total_bytes))
+            if text and total_bytes > _LONGEST_TOLD
+            else result
+        )
 
     return {"answers": await asyncio.gather(*map(run_batched_query, arguments["questions"]))}
 
 
-async def _query_tcp(arguments: Mapping[str, Any], within: float) -> Answer:
+async def _query_tcp(arguments: Mapping[str, Any], within: float) -> QueryResult:
     """Try a TCP connection to `host` and `port`, and return whether it was refused, with any error."""
     try:
         async with asyncio.timeout(within):
             _, writer = await asyncio.open_connection(str(arguments["host"]), int(arguments["port"]))
     except (OSError, TimeoutError) as error:
-        return {"refused": isinstance(error, ConnectionRefusedError), "error": words_of(error)}
+        return {"refused": isinstance(error, ConnectionRefusedError), "error": describe_network_error(error)}
     writer.transport.abort()
     return {"refused": False}
 
 
-async def _query_udp(arguments: Mapping[str, Any], within: float) -> Answer:
+async def _query_udp(arguments: Mapping[str, Any], within: float) -> QueryResult:
     """Send one UDP datagram, and return the response. Both are in base64."""
     loop = asyncio.get_running_loop()
     try:
@@ -158,7 +162,7 @@ async def _query_udp(arguments: Mapping[str, Any], within: float) -> Answer:
         return {"message": "", "error": str(error) or "timed out"}
 
 
-async def _query_dns(arguments: Mapping[str, Any], within: float) -> Answer:
+async def _query_dns(arguments: Mapping[str, Any], within: float) -> QueryResult:
     """Resolve `host`, and return its sorted IP addresses or the error."""
     loop = asyncio.get_running_loop()
     try:
@@ -171,14 +175,14 @@ async def _query_dns(arguments: Mapping[str, Any], within: float) -> Answer:
 
 _KINDS: dict[str, Query] = {
     "http": _query_http,
-    "actions": performer.once,
-    "actions_for_each": performer.for_each,
+    "actions": performer.perform_once,
+    "actions_for_each": performer.perform_for_each,
     "grpc": _query_grpc,
-    "certificates": certificates.shown,
+    "certificates": certificates.fetch_certificates,
     "several": _query_batch,
     "tcp": _query_tcp,
     "udp": _query_udp,
     "dns": _query_dns,
-    "listen": decoy.listen,
-    "heard": decoy.heard,
+    "listen": decoy.start_decoy,
+    "heard": decoy.received_requests,
 }

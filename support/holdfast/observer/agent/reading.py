@@ -1,6 +1,6 @@
 """Decodes and searches response bodies, within the memory limit of the observer's pod.
 
-Nothing here makes more than one copy of a large body. A body that would not fit is not read, and `obstacle` says why.
+Nothing here makes more than one copy of a large body. A body that would not fit is not read, and `unreadable_reason` says why.
 """
 
 from __future__ import annotations
@@ -37,7 +37,7 @@ _SPACES = re.compile(r"\s{2,}|[^\S ]")
 _INVISIBLE = re.compile("[\u00ad\u200b\u2060]")  # they only say where a line may break
 
 
-class Response(Protocol):
+class EncodedResponse(Protocol):
     """The parts of an HTTP response that are needed to decode its body."""
 
     @property
@@ -51,16 +51,16 @@ class Response(Protocol):
         """The Content-Encoding that could not be decoded, such as "br", or an empty string."""
 
 
-def charset_of(reply: Response) -> str:
+def charset_of(reply: EncodedResponse) -> str:
     """Return the body's charset, from a byte order mark, the Content-Type or the document. The default is UTF-8."""
     if from_bom := [name for mark, name in _BOMS.items() if reply.body.startswith(mark)]:
         return from_bom[0]
     content_type, start = reply.headers.get("content-type", ""), reply.body[:_DECLARED_WITHIN].decode("latin-1")
     if from_header := _CHARSET.search(content_type):
-        name = codec(from_header[1])  # servlets label JSON as Latin-1 by default
+        name = codec_for_charset(from_header[1])  # servlets label JSON as Latin-1 by default
         return "utf-8" if name == "cp1252" and "json" in content_type and _is_utf8(reply.body) else name
     declared = start.lstrip().startswith("<") and _DECLARED.search(start)
-    name = codec(declared[1] if declared else "")
+    name = codec_for_charset(declared[1] if declared else "")
     return "utf-8" if name.startswith("utf") else name  # what can be read as ASCII is not UTF-16
 
 
@@ -75,7 +75,7 @@ def _is_utf8(body: bytes) -> bool:
     return True
 
 
-def codec(label: str) -> str:
+def codec_for_charset(label: str) -> str:
     """Return the Python codec that decodes this charset as browsers do, or UTF-8 if the charset is unknown."""
     with contextlib.suppress(LookupError, ValueError):
         b"\xff".decode(label, "replace")  # raises for a codec that is no charset, such as zlib
@@ -84,17 +84,17 @@ def codec(label: str) -> str:
     return "utf-8"
 
 
-def beginning(reply: Response, length: int) -> str:
+def decode_prefix(reply: EncodedResponse, length: int) -> str:
     """Decode the first `length` bytes of the body. Return an empty string if the body is still compressed."""
     return "" if reply.coding else reply.body[:length].decode(charset_of(reply), "replace")
 
 
-def text_of(reply: Response) -> str:
+def decode_body(reply: EncodedResponse) -> str:
     """Decode the whole body. A very large one is read as Latin-1 to save memory, so only its ASCII is reliable."""
-    return beginning(reply, len(reply.body)) if _text_fits(reply.body) else reply.body.decode("latin-1")
+    return decode_prefix(reply, len(reply.body)) if _text_fits(reply.body) else reply.body.decode("latin-1")
 
 
-def json_text(reply: Response) -> str:
+def json_text(reply: EncodedResponse) -> str:
     """Decode the body for a JSON parser, trying Unicode before the declared charset.
 
     Return an empty string if the body is still compressed, or too large to parse.
@@ -106,10 +106,12 @@ def json_text(reply: Response) -> str:
     try:
         return reply.body.decode(json.detect_encoding(reply.body))
     except UnicodeError:
-        return text_of(reply)
+        return decode_body(reply)
 
 
-def obstacle(reply: Response, *, as_text: bool = False, as_json: bool = False, as_page: bool = False) -> str:
+def unreadable_reason(
+    reply: EncodedResponse, *, as_text: bool = False, as_json: bool = False, as_page: bool = False
+) -> str:
     """Return why the body cannot be read (compressed or too large) and the fix, or an empty string if it can.
 
     The flags say whether the caller must also load all of it as text, as JSON or as HTML.
@@ -118,10 +120,10 @@ def obstacle(reply: Response, *, as_text: bool = False, as_json: bool = False, a
         return f"it is compressed with {reply.coding}; send `Accept-Encoding: gzip`, or `identity`"
     body = reply.body
     fits = (not as_text or _text_fits(body)) and (not as_json or _json_fits(body))
-    return "" if fits and not (as_page and len(body) > LONGEST_PAGE) else too_large(len(body))
+    return "" if fits and not (as_page and len(body) > LONGEST_PAGE) else too_large_message(len(body))
 
 
-def too_large(length: int) -> str:
+def too_large_message(length: int) -> str:
     """Return the error message for a response of `length` bytes that is too large to process."""
     return f"{length / MIB:.1f} MiB of content would not fit into the observer's memory once decoded; {ASK_FOR_LESS}"
 
@@ -142,14 +144,14 @@ def _json_fits(body: bytes) -> bool:
     return needed + _FRACTION * body.count(b".") <= _PARSED_JSON and _text_fits(body)
 
 
-def has(reply: Response, phrase: str) -> bool:
+def body_contains(reply: EncodedResponse, phrase: str) -> bool:
     """Return whether the body contains the phrase, ignoring HTML tags, escapes and differences in white space."""
     body, decoder = reply.body, codecs.getincrementaldecoder(charset_of(reply))("replace")
     chunks = (decoder.decode(body[start : start + _CHUNK_SIZE]) for start in range(0, len(body), _CHUNK_SIZE))
     return not phrase or (not reply.coding and _search_chunks(chunks, phrase))
 
 
-def shows(text: str, phrase: str) -> bool:
+def text_contains(text: str, phrase: str) -> bool:
     """Return whether the text contains the phrase, ignoring HTML tags, escapes and differences in white space."""
     return not phrase or _search_chunks(
         (text[start : start + _CHUNK_SIZE] for start in range(0, len(text), _CHUNK_SIZE)), phrase

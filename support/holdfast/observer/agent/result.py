@@ -8,7 +8,7 @@ from typing import Any, Literal, NamedTuple
 
 # ok: acknowledged. fail: certainly not applied. info: indeterminate. uncopied: applied but not replicated.
 # unsent: skipped to protect the target or the observer, and not counted.
-Outcome = Literal["ok", "fail", "info", "uncopied", "unsent"]
+AttemptOutcome = Literal["ok", "fail", "info", "uncopied", "unsent"]
 _MOST_CONSUMED = 1000  # per result, because a line of the journal must fit into one chunk
 _MAX_NOTE_CHARS = 200  # keeps the journal small
 _LONGEST_ERROR = 2000  # characters; clients list the addresses that they tried before the server's message
@@ -28,7 +28,7 @@ class Consumed(NamedTuple):
 class Result:
     """The outcome of one attempt, and which server answered."""
 
-    outcome: Outcome
+    outcome: AttemptOutcome
     error: str = ""
     status: int = 0  # the HTTP status, or 0
     answered_by: str = ""  # the member of the store that confirmed the write

@@ -15,8 +15,8 @@ from .backoff import Backoff
 from .brake import TICK_S, Brake
 from .connection_errors import exhausted_setting
 from .journal import JournalFile, has_ended, read_lines
-from .pace import FEWEST_CONNECTIONS_FOR_EXTRAS, SLOWEST, UNEVEN, Pace, pause_at
-from .private import FULL, PrivateFacts
+from .pace import FEWEST_CONNECTIONS_FOR_EXTRAS, MAX_JITTER, MIN_THROTTLED_RATE, RateController, jittered_interval
+from .private import BUFFER_FULL_MESSAGE, PrivateFacts
 from .probe_process import probe_or_subprocess
 from .probes import Probe
 from .ramp import Ramp
@@ -29,7 +29,9 @@ _KEPT_BYTES = 200 * 2**20  # of old runs; the volume must also hold the new ones
 _GRACE_S = 2.0  # seconds after the deadline of the last attempt until a run counts as ended
 _IDLE_S = 0.05  # how often to check whether extra attempts are due
 _TOO_MANY = 429
-SPENT = "the journey has reached the limit `most_journeys` in the profile: raise it for a scenario of this length"
+JOURNEY_LIMIT_MESSAGE = (
+    "the journey has reached the limit `most_journeys` in the profile: raise it for a scenario of this length"
+)
 # After the brake, the target has recovered if this many single attempts in a row succeed, starting within this time.
 _RECOVERY_STREAK, _TRIED_S = 5, 8.0
 _AFTER_GOOD_S, _AFTER_BAD_S = 0.2, 1.0  # pauses between those attempts
@@ -41,7 +43,7 @@ def now() -> float:
     return time.monotonic()
 
 
-class Run:
+class AgentRun:
     """One plan in execution. Ends at its deadline or on `stop`, not when its client disconnects."""
 
     def __init__(self, name: str, plan: Mapping[str, Any], journal: JournalFile) -> None:
@@ -49,15 +51,15 @@ class Run:
         self.running = True
         self._journal = journal
         self.private = PrivateFacts(str(plan.get("key", "")))
-        self.left: Sequence[Mapping[str, Any]] = plan.get("left", ())  # queries that remove its test data
+        self.clean_up_queries: Sequence[Mapping[str, Any]] = plan.get("left", ())  # queries that remove its test data
         self._probes: Sequence[Probe] = [probe_or_subprocess(spec) for spec in plan["probes"]]
         self._seconds = float(plan["deadline_s"])
-        self._jitter = UNEVEN if plan.get("uneven") else 0.0
+        self._jitter = MAX_JITTER if plan.get("uneven") else 0.0
         self._obeys_rate_limits = bool(plan.get("yields"))
         self._attempts_left: float = plan.get("most") or inf  # negative once the limit has prevented an attempt
         _validate_plan(self._probes, self._seconds)
         self._planned_rates = {probe.name: probe.rate for probe in self._probes}
-        self._pace = Pace(sum(self._planned_rates.values()))
+        self._pace = RateController(sum(self._planned_rates.values()))
         self._slow_start = bool(plan.get("slow_start"))
         self._ramp = _ramp_for(plan, self._planned_rates)
         self._connections: float = plan.get("connections") or inf
@@ -81,22 +83,22 @@ class Run:
         """
         at = now()
         self.brake(armed=False)
-        self._backoff.faulted()
+        self._backoff.record_fault()
         if self._backoff_mode == "until_fault":
             self.keep_rate()
         if self.running:
             self._journal.write("mark", name=name, at=at)
         return at
 
-    def allow(self, max_rate: float, *, dense: bool) -> None:
+    def set_max_rate(self, max_rate: float, *, dense: bool) -> None:
         """Allow extra attempts, up to `max_rate` per second in total. With `dense`, they continue despite failures."""
-        self._pace.allow(max_rate, now(), dense=dense)
+        self._pace.set_max_rate(max_rate, now(), dense=dense)
 
     def keep_rate(self) -> None:
         """Return to the planned rate and turn backoff off. From now on, only HTTP 429 lowers the rate."""
         self._backs_off = False
         self._ramp.finish()
-        self._backoff.release()
+        self._backoff.remove_cap()
         self._adapt()
 
     def brake(self, *, armed: bool) -> None:
@@ -105,9 +107,9 @@ class Run:
         if not armed:
             self._ramp.finish()
 
-    def renew(self) -> None:
+    def extend_deadline(self) -> None:
         """Postpone the deadline of slow traffic, because its client is still reading the journal."""
-        if now() < self._ends_at and (self._ramp.factor < 1 or min(self._planned_rates.values()) < SLOWEST):
+        if now() < self._ends_at and (self._ramp.factor < 1 or min(self._planned_rates.values()) < MIN_THROTTLED_RATE):
             self._ends_at = max(self._ends_at, min(now() + self._seconds, self._latest_end))
 
     def stop(self) -> None:
@@ -121,11 +123,11 @@ class Run:
             for probe in self._probes:
                 probe.close()
             self._journal.close()
-            self._journal.settle(within)
+            self._journal.wait_flushed(within)
 
-    def settle(self) -> None:
+    def wait_flushed(self) -> None:
         """Wait briefly until the journal of a finished run is flushed to its file."""
-        self._journal.settle(_FLUSH_TIMEOUT_S)
+        self._journal.wait_flushed(_FLUSH_TIMEOUT_S)
 
     async def execute(self) -> None:
         """Send the plan's traffic until it is stopped or reaches its deadline, and journal why it ended."""
@@ -148,7 +150,7 @@ class Run:
             if self._braked:
                 reason = "its requests failed before any fault was injected"
             elif self._attempts_left < 0:
-                reason = SPENT
+                reason = JOURNEY_LIMIT_MESSAGE
             else:
                 reason = "over"  # readers of the journal take this for a normal end
             self._end(self._observer_error or reason)
@@ -172,7 +174,7 @@ class Run:
     async def _ramp_up(self) -> float:
         """Run the ramp, adopt the rate that it finds, and return the time at which the next attempt is due."""
         ramp = self._ramp
-        due = await ramp.climb(self._send_batch, self._goes_on_at, now, lambda: sum(self._rates().values()))
+        due = await ramp.climb(self._send_batch, self._sleep_unless_stopped, now, lambda: sum(self._rates().values()))
         self._planned_rates = {name: rate * ramp.factor for name, rate in self._planned_rates.items()}
         self._pace.start_after(ramp, now())
         if ramp.factor < 1:
@@ -187,11 +189,11 @@ class Run:
     async def _send_batch(self, name: str, size: int, planned: float) -> bool:
         """Send `size` concurrent attempts of the named probe, and return whether all succeeded."""
         probe = next(probe for probe in self._probes if probe.name == name)
-        return all(await asyncio.gather(*(self._begin(probe, planned, extra=False) for _ in range(size))))
+        return all(await asyncio.gather(*(self._start_attempt(probe, planned, extra=False) for _ in range(size))))
 
     async def _monitor_target(self) -> Probe | None:
         """Adapt the rate until the run stops. Return the probe that triggered the emergency brake, or None."""
-        while await self._goes_on_at(now() + TICK_S):
+        while await self._sleep_unless_stopped(now() + TICK_S):
             self._adapt()
             if (failures := self._brake.tick(now())) and self._armed and self.running:
                 self._braked = True
@@ -204,7 +206,7 @@ class Run:
         pace, backoff = self._pace, self._backoff
         changed = pace.tick(now())
         if self._backs_off and self._ramp.is_finished:
-            changed |= backoff.tick(now(), pace.steady + pace.extra, testing=not self._armed)
+            changed |= backoff.tick(now(), pace.steady_factor + pace.extra_factor, testing=not self._armed)
         changed = changed or pace.cap != backoff.cap
         pace.cap = backoff.cap
         if changed and self.running:
@@ -229,18 +231,18 @@ class Run:
 
     def _rates(self) -> dict[str, float]:
         """Return each probe's current steady rate, in attempts per second."""
-        return {name: rate * self._pace.steady for name, rate in self._planned_rates.items()}
+        return {name: rate * self._pace.steady_factor for name, rate in self._planned_rates.items()}
 
     async def _send_steady(self, probe: Probe, planned: float) -> None:
         """Start attempts at the probe's rate from the time `planned` on, skipping those beyond the
         connection limit.
         """
         in_flight = set[asyncio.Task[bool]]()
-        while await self._goes_on_at(planned):
+        while await self._sleep_unless_stopped(planned):
             if len(in_flight) + 1 <= max(1, self._connections / len(self._probes)):
-                in_flight.add(task := self._begin(probe, planned, extra=False))
+                in_flight.add(task := self._start_attempt(probe, planned, extra=False))
                 task.add_done_callback(in_flight.discard)
-            planned += pause_at(self._planned_rates[probe.name] * self._pace.steady, self._jitter)
+            planned += jittered_interval(self._planned_rates[probe.name] * self._pace.steady_factor, self._jitter)
 
     async def _send_extra(self, probe: Probe) -> None:
         """Start extra attempts between the steady ones, skipping any that are overdue or beyond the concurrency limit.
@@ -249,21 +251,21 @@ class Run:
         send every steady one to the same pod, and their error rate would be twice the true one, or zero.
         """
         planned, last, in_flight = now(), now(), set[asyncio.Task[bool]]()
-        while await self._goes_on_at(planned):
+        while await self._sleep_unless_stopped(planned):
             await asyncio.sleep(0)  # yield to the attempts, even if this loop is always behind schedule
             rate = (
-                self._planned_rates[probe.name] * self._pace.extra
+                self._planned_rates[probe.name] * self._pace.extra_factor
                 if len(self._attempts) <= self._pace.concurrency
                 else 0
             )
             quiet = 0.0 if self._armed else planned - last  # only an outage is worth more attempts that hang
-            if rate and self._pace.has_room(probe.name, self._planned_rates[probe.name], len(in_flight), quiet):
+            if rate and self._pace.may_start_extra(probe.name, self._planned_rates[probe.name], len(in_flight), quiet):
                 last = planned
-                in_flight.add(task := self._begin(probe, planned, extra=True))
+                in_flight.add(task := self._start_attempt(probe, planned, extra=True))
                 task.add_done_callback(in_flight.discard)
-            planned = max(now(), planned + (pause_at(rate, UNEVEN) if rate else _IDLE_S))
+            planned = max(now(), planned + (jittered_interval(rate, MAX_JITTER) if rate else _IDLE_S))
 
-    async def _goes_on_at(self, moment: float) -> bool:
+    async def _sleep_unless_stopped(self, moment: float) -> bool:
         """Sleep until this monotonic time and return True, or return False as soon as the run stops."""
         while (pause := min(moment, self._ends_at) - now()) > 0 and not (self._stop.is_set() or self._braked):
             await asyncio.sleep(min(pause, _IDLE_S))
@@ -271,7 +273,7 @@ class Run:
             self.stop()
         return not (self._stop.is_set() or self._braked)
 
-    def _begin(self, probe: Probe, planned: float, *, extra: bool) -> asyncio.Task[bool]:
+    def _start_attempt(self, probe: Probe, planned: float, *, extra: bool) -> asyncio.Task[bool]:
         """Start the probe's next attempt in the background. The task's result says whether it succeeded."""
         task = asyncio.create_task(self._attempt(probe, next(self._sequences[probe.name]), planned, extra=extra))
         self._attempts.add(task)
@@ -291,9 +293,9 @@ class Run:
             pacing = self._slowdown_fields(probe)
         self._journal.write("intent", **identity, planned=planned, start=now(), **pacing, **probe.intent(seq))
         if not extra:
-            self._brake.begun(probe.name, seq, now())
+            self._brake.record_start(probe.name, seq, now())
         if not extra and self._backs_off and probe.name not in self._unguarded:
-            self._backoff.begun(probe.name, seq, now())
+            self._backoff.record_start(probe.name, seq, now())
         try:
             result = await (probe.extra if extra else probe.attempt)(seq)
         except Exception as error:  # a defect of ours must show in the verdict, not vanish in a task
@@ -302,27 +304,27 @@ class Run:
             return False
         self.private.add(probe.name, seq, result.private)
         if result.unreadable or self.private.is_full:
-            self._observer_error = result.error if result.unreadable else FULL
+            self._observer_error = result.error if result.unreadable else BUFFER_FULL_MESSAGE
             self.stop()
         if result.outcome == "unsent":
             self._journal.write("unsent", **identity)
-            self._brake.dropped(probe.name, seq)
-            self._backoff.dropped(probe.name, seq)
+            self._brake.discard_attempt(probe.name, seq)
+            self._backoff.discard_attempt(probe.name, seq)
             return False
         if self._obeys_rate_limits and result.status == _TOO_MANY:
-            self._pace.throttled(planned, now())
+            self._pace.record_throttling(planned, now())
             self._journal.write("throttled", **identity, rates=self._rates())
-            self._brake.dropped(probe.name, seq)
-            self._backoff.dropped(probe.name, seq)
+            self._brake.discard_attempt(probe.name, seq)
+            self._backoff.discard_attempt(probe.name, seq)
             return False
         line, served = {"end": now(), **result.line()}, result.outcome in ("ok", "uncopied")
         self._journal.write("outcome", **identity, **line)
-        self._brake.ended(probe.name, seq, "" if served else str(line.get("error", "no answer")), now())
-        self._backoff.ended(probe.name, seq, now(), served=served)
+        self._brake.record_end(probe.name, seq, "" if served else str(line.get("error", "no answer")), now())
+        self._backoff.record_end(probe.name, seq, now(), served=served)
         if served:
-            self._pace.served((probe.name, extra), planned, now())
+            self._pace.record_response((probe.name, extra), planned, now())
         else:
-            self._pace.failed((probe.name, extra), planned, now())
+            self._pace.record_failure((probe.name, extra), planned, now())
             if self._slow_start and not (self._faulted or self._braked) and exhausted_setting(result.error):
                 self._braked = True  # at the first such error, because the application needs the connections
                 counts = {"failed": 1, "of": 1, "well_at_first": False, "ever_served": False}
@@ -334,28 +336,31 @@ class Run:
 
         `slot` is the interval between attempts in seconds. `weight` is how many normal attempts this one stands for.
         """
-        if (steady := self._pace.steady) == 1:
+        if (steady := self._pace.steady_factor) == 1:
             return {}
         slot = 1 / (self._planned_rates[probe.name] * steady)
-        return {"slot": slot, "weight": self._backoff.usual_factor(self._pace.unslowed) / steady}
+        return {
+            "slot": slot,
+            "weight": self._backoff.factor_outside_slow_phase(self._pace.factor_without_backoff) / steady,
+        }
 
 
-class Runs:
+class AgentRuns:
     """All runs of this agent, including those from before a restart."""
 
     def __init__(self, folder: Path) -> None:
         """Use this folder for journals, and mark those that a restart has interrupted as ended."""
         self._folder = folder
-        self._live: dict[str, Run] = {}
+        self._live: dict[str, AgentRun] = {}
         self._tasks: set[asyncio.Task[None]] = set()
         for path in folder.glob("*.ndjson"):
             if not has_ended(path):
                 journal = JournalFile(path)
                 journal.write("end", at=now(), reason="the observer was restarted")
                 journal.close()
-                journal.settle(_FLUSH_TIMEOUT_S)
+                journal.wait_flushed(_FLUSH_TIMEOUT_S)
 
-    def start(self, plan: Mapping[str, Any]) -> Run:
+    def start(self, plan: Mapping[str, Any]) -> AgentRun:
         """Start executing a plan in the background. Raises ValueError or KeyError for an invalid plan."""
         name = str(plan["id"])
         path = self._journal_path(name)
@@ -369,46 +374,50 @@ class Runs:
         task.add_done_callback(self._tasks.discard)
         return run
 
-    def _create_run(self, name: str, plan: Mapping[str, Any], path: Path) -> Run:
+    def _create_run(self, name: str, plan: Mapping[str, Any], path: Path) -> AgentRun:
         """Create a run with a new journal file at `path`, and delete that file if the plan is invalid."""
         journal = JournalFile(path)
         try:
-            return Run(name, plan, journal)
+            return AgentRun(name, plan, journal)
         except Exception:
             journal.close()
             path.unlink()
             raise
 
-    def get(self, name: str) -> Run:
+    def get(self, name: str) -> AgentRun:
         """Return the named run. Raises KeyError unless it was started since the agent's last restart."""
         return self._live[name]
 
-    def private(self, query: Mapping[str, Any]) -> dict[str, Any]:
+    def fetch_private_facts(self, query: Mapping[str, Any]) -> dict[str, Any]:
         """Return the next batch of a run's sensitive results, such as sessions. They do not survive a restart."""
         run = self._live.get(str(query["run"]))
         return run.private.fetch(str(query["key"]), int(query["from"])) if run else {"facts": [], "more": False}
 
-    def stop_of(self, test_run: str) -> int:
+    def stop_runs_of(self, test_run: str) -> int:
         """Stop all probe runs that this holdfast run has started, and return how many were active."""
         active = [run for name, run in self._live.items() if run.running and name.startswith(f"{test_run}-")]
         for run in active:
             run.stop()
         return len(active)
 
-    def left_by(self, test_run: str) -> list[Mapping[str, Any]]:
+    def clean_up_queries_of(self, test_run: str) -> list[Mapping[str, Any]]:
         """Return the clean-up queries of a holdfast run's last probe run. It has cleaned up the earlier
         ones itself.
         """
-        clean_ups = [run.left for name, run in self._live.items() if name.startswith(f"{test_run}-") and run.left]
+        clean_ups = [
+            run.clean_up_queries
+            for name, run in self._live.items()
+            if name.startswith(f"{test_run}-") and run.clean_up_queries
+        ]
         return list(clean_ups[-1]) if clean_ups else []
 
-    def lines(self, name: str, start: int) -> bytes:
+    def read_journal(self, name: str, start: int) -> bytes:
         """Return a chunk of the named run's journal, from byte offset `start`. Raises FileNotFoundError."""
         run = self._live.get(name)
         if run and run.running:
-            run.renew()
+            run.extend_deadline()
         elif run:
-            run.settle()
+            run.wait_flushed()
         return read_lines(self._journal_path(name), start)
 
     def close(self) -> None:

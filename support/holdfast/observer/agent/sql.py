@@ -13,7 +13,7 @@ from typing import Any
 
 import psycopg
 
-from .tls import Tls, authority_file, file_of
+from .tls import Tls, authority_file, client_certificate_file
 
 _ABORT_GRACE_S = 1.0  # for a task to notice that its socket was shut down, which is normally immediate
 # Servers that refuse options in the startup packet, as PgBouncer does. They get no statement_timeout: a SET would
@@ -31,7 +31,7 @@ _ENDS_HOST_LIST = re.compile(
 
 
 @dataclass(frozen=True, slots=True)
-class Account:
+class PostgresLogin:
     """Connection parameters."""
 
     host: str  # or several with commas between them, of which the first that accepts writes is used
@@ -42,7 +42,7 @@ class Account:
     tls: Tls | None = None  # None: TLS where the server offers it
 
     @classmethod
-    def of(cls, settings: Mapping[str, Any]) -> Account:
+    def from_settings(cls, settings: Mapping[str, Any]) -> PostgresLogin:
         """Read the connection parameters from a query or a probe's spec. Raises KeyError if one is missing."""
         user, password, database = (str(settings[name]) for name in ("user", "password", "database"))
         return cls(str(settings["host"]), int(settings["port"]), user, password, database, settings.get("tls"))
@@ -52,18 +52,18 @@ class Account:
         return "," in self.host
 
 
-class Late(Exception):
+class StatementTimedOut(Exception):
     """The statement timed out, and may or may not have been applied."""
 
 
-class Connection:
+class PostgresConnection:
     """One autocommit connection, with client-side timeouts."""
 
     def __init__(self, raw: psycopg.AsyncConnection[tuple[Any, ...]]) -> None:
         self._raw = raw
 
     @classmethod
-    async def open(cls, account: Account, within: float, statement_s: float) -> Connection:
+    async def open(cls, account: PostgresLogin, within: float, statement_s: float) -> PostgresConnection:
         """Connect within `within` seconds, with a statement timeout of `statement_s`.
 
         Raises `psycopg.Error`, OSError or TimeoutError, in which case no statement was sent.
@@ -73,7 +73,9 @@ class Connection:
         return await cls._open_host(account, within, statement_s)
 
     @classmethod
-    async def _open_first_writable(cls, account: Account, within: float, statement_s: float) -> Connection:
+    async def _open_first_writable(
+        cls, account: PostgresLogin, within: float, statement_s: float
+    ) -> PostgresConnection:
         """Try the hosts in order, each for an equal share of the time, as libpq does for a read-write session.
 
         psycopg's own loop differs: it resolves every name first, and goes on after a server has rejected the login.
@@ -94,8 +96,8 @@ class Connection:
 
     @classmethod
     async def _open_host(
-        cls, account: Account, within: float, statement_s: float, session_attrs: str | None = None
-    ) -> Connection:
+        cls, account: PostgresLogin, within: float, statement_s: float, session_attrs: str | None = None
+    ) -> PostgresConnection:
         """Connect to a single host. If it is a pooler that rejects the statement timeout option, connect
         without it.
         """
@@ -116,13 +118,13 @@ class Connection:
     ) -> tuple[list[str], list[tuple[Any, ...]]]:
         """Execute a statement, and return its column names and rows.
 
-        Raises `psycopg.Error`. After `within` seconds, closes the connection and raises `Late`.
+        Raises `psycopg.Error`. After `within` seconds, closes the connection and raises `StatementTimedOut`.
         """
         task = asyncio.ensure_future(self._execute(statement, params))
         done, _ = await asyncio.wait({task}, timeout=within)
         if not done:
             await self._abort_statement(task)
-            raise Late(f"no answer within {within:g} s")
+            raise StatementTimedOut(f"no answer within {within:g} s")
         return task.result()
 
     async def _execute(self, statement: str, params: Sequence[Any]) -> tuple[list[str], list[tuple[Any, ...]]]:
@@ -151,10 +153,10 @@ class Connection:
 
 
 async def _connect(
-    account: Account, options: str | None, session_attrs: str | None
+    account: PostgresLogin, options: str | None, session_attrs: str | None
 ) -> psycopg.AsyncConnection[tuple[Any, ...]]:
     """Open an autocommit connection with psycopg. The server is verified only if the account has a CA."""
-    client_certificate = file_of(account.tls or {}) or None
+    client_certificate = client_certificate_file(account.tls or {}) or None
     ca_file = authority_file(account.tls or {}) or None
     if account.tls is None:
         ssl_mode = "prefer"

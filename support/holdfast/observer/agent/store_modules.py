@@ -18,7 +18,7 @@ _REMEDY = (
 )
 
 
-def exported(module: str, name: str) -> Any:
+def module_attribute(module: str, name: str) -> Any:
     """Return an attribute of a store's module, or None if either is missing. Raises ValueError if the import fails."""
     loaded = _load(module) if _NAME.fullmatch(module) else None
     if isinstance(loaded, str):

@@ -14,7 +14,7 @@ _CACHE_SIZE = 32  # contexts: making one takes longer than a request, and a run 
 _TMPFS = Path("/dev/shm")  # noqa: S108 (a key must be a file to be loaded, and this one is on no disk)
 
 
-def calling(told: Tls) -> ssl.SSLContext:
+def client_tls_context(told: Tls) -> ssl.SSLContext:
     """Return a TLS client context for the settings in `told`.
 
     It presents `certificate` and `key`, if given. It verifies the server against `authority`, and against the system's
@@ -25,12 +25,12 @@ def calling(told: Tls) -> ssl.SSLContext:
     )
 
 
-def serving(settings: Tls) -> ssl.SSLContext:
+def server_tls_context(settings: Tls) -> ssl.SSLContext:
     """Return a TLS server context that requests no client certificate."""
     return _load_certificate(ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER), settings["certificate"], settings["key"])
 
 
-def file_of(told: Tls) -> str:
+def client_certificate_file(told: Tls) -> str:
     """Return the path of a PEM file with the certificate and key of the TLS settings `told`, or "" if they
     have none.
     """
@@ -76,4 +76,4 @@ def _load_certificate(context: ssl.SSLContext, certificate: str, key: str) -> ss
 
 
 # Their names in `holdfast.plugin.probe`.
-tls_context, certificate_file = calling, file_of
+tls_context, certificate_file = client_tls_context, client_certificate_file

@@ -20,12 +20,12 @@ from urllib.parse import quote, urlsplit
 import h11
 
 from . import reading
-from .bodies import CROWDED, Body, NoRoom
-from .failure import NetworkFailure, failure_of, is_own_timeout, words_of
+from .bodies import TOO_MANY_LARGE_RESPONSES, BodyBuffer, BodyTooLarge
+from .failure import NetworkFailure, classify_network_error, describe_network_error, is_own_timeout
 from .incoming import BadHttp
-from .tls import Tls, calling
+from .tls import Tls, client_tls_context
 
-TOO_MANY = 429
+TOO_MANY_REQUESTS = 429
 CONNECT_S = 2.0  # the default connect timeout
 LONGEST_HEAD = 64 * 1024  # bytes
 _CHUNK_BYTES = 64 * 1024  # bytes that are read at once
@@ -33,7 +33,7 @@ _SPACED_NAME = re.compile(rb"\n([\w-]+)[ \t]+:")
 _INVALID_HEADER = re.compile(rb"\n(?![ \t]|[\w!#$%&'*+.^`|~-]+:)[^:\n]*:.*")
 _TRANSFER_ENCODING = re.compile(rb"\ntransfer-encoding:(.*)", re.IGNORECASE)
 
-Line = tuple[asyncio.StreamReader, asyncio.StreamWriter]
+StreamPair = tuple[asyncio.StreamReader, asyncio.StreamWriter]
 
 
 @dataclass(frozen=True, slots=True)
@@ -59,7 +59,7 @@ class Reply:
             return None
 
 
-def unread(reason: str) -> Reply:
+def unreadable_reply(reason: str) -> Reply:
     """Return a reply with status 0 that stands in for a response which the observer cannot read."""
     return Reply(0, error=f"holdfast cannot read the response: {reason}", failure=NetworkFailure.UNREADABLE)
 
@@ -74,7 +74,7 @@ async def exchange(
     *,
     sending_s: float = 0.0,
     tls: Tls | None = None,
-    kept: deque[Line] | None = None,
+    kept: deque[StreamPair] | None = None,
     address: Callable[[str], str] = str,
 ) -> Reply:
     """Send one HTTP request, with a total timeout of `within` seconds. Network errors are returned, not raised.
@@ -90,7 +90,7 @@ async def exchange(
     if parts.scheme == "https":  # an Ingress controller chooses the certificate, and often the site, by SNI
         host_header = next((value for name, value in headers.items() if name.lower() == "host"), parts.netloc)
         name = (tls or {}).get("name") or urlsplit(f"//{host_header}").hostname
-        tls_options = {"ssl": calling(tls or {}), "server_hostname": name}
+        tls_options = {"ssl": client_tls_context(tls or {}), "server_hostname": name}
     protocol = h11.Connection(h11.CLIENT, LONGEST_HEAD)
     if kept is not None:
         headers = {**headers, "connection": "keep-alive"}
@@ -108,11 +108,11 @@ async def exchange(
         return Reply(
             0,
             sent=False,
-            error=f"not connected: {words_of(error)}",
-            failure=failure_of(error, connected=False),
+            error=f"not connected: {describe_network_error(error)}",
+            failure=classify_network_error(error, connected=False),
             timed_out=is_own_timeout(error),
         )
-    received, sent = Body(len(request)), False
+    received, sent = BodyBuffer(len(request)), False
     try:
         async with asyncio.timeout_at(deadline):
             with received:
@@ -126,15 +126,15 @@ async def exchange(
                 reply = await _read_reply(protocol, reader, received)
             is_reusable = protocol.their_state is h11.DONE
             return reply
-    except NoRoom as error:
-        return replace(unread(str(error)), sent=sent)
+    except BodyTooLarge as error:
+        return replace(unreadable_reply(str(error)), sent=sent)
     except (OSError, TimeoutError, EOFError, BadHttp) as error:
         if received.waited:  # the server may have given up meanwhile, too
-            return unread(CROWDED)
+            return unreadable_reply(TOO_MANY_LARGE_RESPONSES)
         return Reply(
             0,
-            error=f"no answer: {words_of(error)}",
-            failure=failure_of(error, connected=True),
+            error=f"no answer: {describe_network_error(error)}",
+            failure=classify_network_error(error, connected=True),
             timed_out=is_own_timeout(error),
         )
     finally:
@@ -144,7 +144,7 @@ async def exchange(
             writer.transport.abort()  # no lingering: the next attempt has a connection of its own
 
 
-def _take_idle_connection(pool: deque[Line] | None) -> Line | None:
+def _take_idle_connection(pool: deque[StreamPair] | None) -> StreamPair | None:
     """Remove and return the oldest pooled connection that is still open, or None."""
     while pool:
         reader, writer = pool.popleft()
@@ -169,14 +169,14 @@ def _encode_request(
     return head + (body or b"")
 
 
-async def _read_reply(protocol: h11.Connection, reader: asyncio.StreamReader, body: Body) -> Reply:
+async def _read_reply(protocol: h11.Connection, reader: asyncio.StreamReader, body: BodyBuffer) -> Reply:
     """Read a complete HTTP response into the buffer `body`, and decompress it."""
     status, headers = 0, dict[str, str]()
     while not isinstance(event := await _next_event(protocol, reader), h11.EndOfMessage):
         if isinstance(event, h11.Response):  # a 1xx before it is only an announcement
             status, headers = event.status_code, _merge_headers(event.headers)
         elif isinstance(event, h11.Data):
-            body.expect(int(headers.get("content-length", 0)))
+            body.check_size(int(headers.get("content-length", 0)))
             await body.add(event.data)
     coding = await body.decompress(headers.get("content-encoding", ""))
     return Reply(status, headers, body.content.getvalue(), coding=coding)

@@ -7,23 +7,28 @@ import re
 from collections.abc import Sequence
 
 from holdfast.base.explanation import CHANGE, Detail
-from holdfast.report.issues import Issue, issues, shortened
+from holdfast.report.issues import Issue, issues_with_status, shortened
 from holdfast.report.model import headline
-from holdfast.report.outages import Failure, length_of, promise_of
-from holdfast.report.summary import inert
+from holdfast.report.outages import FaultOutage, format_outage_duration, format_outage_limit
+from holdfast.report.summary import disable_mentions
 from holdfast.report.verdict import RunVerdict
 
 _MAX_ITEMS = 10  # per list, because Slack truncates long messages
 _LOOKALIKES = str.maketrans("*~`", "\u2217\u223c'")
 
 
-def outcome(verdict: RunVerdict, failures: Sequence[Failure]) -> str:
+def run_result_message(verdict: RunVerdict, failures: Sequence[FaultOutage]) -> str:
     """Return the chat message for a finished run: its verdict, each issue with its cause, and the downtimes."""
-    issue_items = [_format_issue(issue) for issue in (*issues(verdict, "failed"), *issues(verdict, "broken"))]
+    issue_items = [
+        _format_issue(issue)
+        for issue in (*issues_with_status(verdict, "failed"), *issues_with_status(verdict, "broken"))
+    ]
     outage_items = []
     for failure in sorted(failures, key=lambda failure: -failure.outage.least):
-        outage_items.append(f"• {text(failure.named)}: {length_of(failure.outage)} ({promise_of(failure.outage)})")
-    blocks = [[f"*{headline(verdict)}*", *(f"{text(line)}." for line in verdict.lines())]]
+        outage_items.append(
+            f"• {escape_slack(failure.description_with_endpoint)}: {format_outage_duration(failure.outage)} ({format_outage_limit(failure.outage)})"
+        )
+    blocks = [[f"*{headline(verdict)}*", *(f"{escape_slack(line)}." for line in verdict.lines())]]
     if issue_items:
         blocks.append(_truncate_list(issue_items))
     if outage_items:
@@ -34,12 +39,12 @@ def outcome(verdict: RunVerdict, failures: Sequence[Failure]) -> str:
 def _format_issue(issue: Issue) -> str:
     """Format an issue as a bullet point, with its causes and suggested fixes indented below it."""
     lines = [*issue.causes, *(shortened(Detail(CHANGE, change.text).inline()) for change in issue.advice.changes)]
-    return "\n".join([f"• {text(issue.words)}", *(f"    {text(line)}" for line in lines)])
+    return "\n".join([f"• {escape_slack(issue.headline)}", *(f"    {escape_slack(line)}" for line in lines)])
 
 
-def text(raw: str) -> str:
+def escape_slack(raw: str) -> str:
     """Escape text for Slack, so that it causes no formatting, links or mentions."""
-    plain = inert(raw).translate(_LOOKALIKES)
+    plain = disable_mentions(raw).translate(_LOOKALIKES)
     plain = re.sub(r"(?<![^\W_])_", "\uff3f", plain)  # an underscore before a word would start italics
     return html.escape(plain, quote=False)
 

@@ -7,26 +7,26 @@ from datetime import UTC, datetime
 from typing import Any
 
 from holdfast.base.explanation import Suggestion
-from holdfast.report.changes import Changes, Point
-from holdfast.report.issues import Issue, issues
-from holdfast.report.model import OF_STATUS, Check, Promised, Run, headline
-from holdfast.report.outages import Failure, PublishedOutage
-from holdfast.report.restores import RestoreFigure
+from holdfast.report.changes import RunComparison, TrendPoint
+from holdfast.report.issues import Issue, issues_with_status
+from holdfast.report.model import VERDICT_BY_STATUS, PromiseReport, RunReport, ScenarioReport, headline
+from holdfast.report.outages import FaultOutage, PublishedOutage
+from holdfast.report.restores import RestoreMeasurement
 from holdfast.report.verdict import RunVerdict
 
 Json = dict[str, Any]
 FORMAT = 1
 
 
-def document_of(run: Run, changes: Changes, *, finished: bool) -> Json:
+def document_of(run: RunReport, changes: RunComparison, *, finished: bool) -> Json:
     """Return the content of `results.json`, which has the same facts as the report's first page."""
-    all_issues = [*issues(run.verdict, "failed"), *issues(run.verdict, "broken")]
+    all_issues = [*issues_with_status(run.verdict, "failed"), *issues_with_status(run.verdict, "broken")]
     return {
         "format": FORMAT,
         "finished": finished,
         "green": run.verdict.green,
         "headline": headline(run.verdict),
-        "notes": [*run.verdict.stops, *run.caveats],
+        "notes": [*run.verdict.stop_messages, *run.caveats],
         "run": run.id or None,
         "context": run.context or None,
         "versions": dict(run.versions),
@@ -40,33 +40,34 @@ def document_of(run: Run, changes: Changes, *, finished: bool) -> Json:
         "checks": [_check_to_json(check, changes) for check in run.checks],
         "issues": [_issue_to_json(issue) for issue in all_issues],
         "changes": [
-            {"subject": change.result.subject, "text": change.words, "worse": change.worse} for change in changes.found
+            {"subject": change.result.subject, "text": change.message, "worse": change.worse}
+            for change in changes.differences
         ],
     }
 
 
 def document_without_results(reason: str, *, finished: bool) -> Json:
     """Return the content of `results.json` for a run that was rejected or has not finished."""
-    return document_of(Run(RunVerdict([]), {}, [], []), Changes(), finished=finished) | {"notes": [reason]}
+    return document_of(RunReport(RunVerdict([]), {}, [], []), RunComparison(), finished=finished) | {"notes": [reason]}
 
 
-def _promise_to_json(promised: Promised) -> Json:
+def _promise_to_json(promised: PromiseReport) -> Json:
     return {
         "id": promised.promise.id,
         "subject": promised.subject.id,
         "title": promised.promise.title,
         "limit": None if promised.promise.limit in ("", "none") else promised.promise.limit,
-        "agreed": promised.agreed or None,
+        "agreed": promised.overridden_limits or None,
         "verdict": promised.verdict,
         "why": promised.why or None,
     }
 
 
-def _check_to_json(check: Check, changes: Changes) -> Json:
+def _check_to_json(check: ScenarioReport, changes: RunComparison) -> Json:
     """Return the entry of `results.json` for one scenario, with its outages and their trends."""
     result = check.result
     return {
-        "id": result.history,
+        "id": result.history_id,
         "subject": result.subject,
         "feature": result.feature,
         "scenario": result.name,
@@ -82,7 +83,7 @@ def _check_to_json(check: Check, changes: Changes) -> Json:
     }
 
 
-def _restore_to_json(restore: RestoreFigure) -> Json:
+def _restore_to_json(restore: RestoreMeasurement) -> Json:
     return {
         **_bounds_to_json(restore),
         "limit_s": restore.promised,
@@ -91,9 +92,9 @@ def _restore_to_json(restore: RestoreFigure) -> Json:
     }
 
 
-def _outage_to_json(failure: Failure, trend: Sequence[Point]) -> Json:
+def _outage_to_json(failure: FaultOutage, trend: Sequence[TrendPoint]) -> Json:
     return {
-        "fault": failure.what,
+        "fault": failure.description,
         "way_in": failure.outage.who,
         **_bounds_to_json(failure.outage),
         "limit_s": failure.outage.promised,
@@ -101,7 +102,7 @@ def _outage_to_json(failure: Failure, trend: Sequence[Point]) -> Json:
         "risk": failure.outage.risk or None,
         "trend": [
             {
-                "started": _format_timestamp(datetime.fromtimestamp(point.run / 1000, UTC)),
+                "started": _format_timestamp(datetime.fromtimestamp(point.run_start_ms / 1000, UTC)),
                 **_bounds_to_json(point.outage),
             }
             for point in trend
@@ -109,7 +110,7 @@ def _outage_to_json(failure: Failure, trend: Sequence[Point]) -> Json:
     }
 
 
-def _bounds_to_json(measurement: PublishedOutage | RestoreFigure) -> Json:
+def _bounds_to_json(measurement: PublishedOutage | RestoreMeasurement) -> Json:
     return {"lower_s": measurement.least, "upper_s": measurement.most}
 
 
@@ -124,13 +125,13 @@ def _issue_to_json(issue: Issue) -> Json:
         codes.update(change.codes)
     promise_ids: set[str] = set()
     for result in issue.results:
-        promise_ids.update(result.promises or [result.own])
+        promise_ids.update(result.promises or [result.user_location])
     promise_ids.discard("")
     return {
         "subject": issue.results[0].subject,
         "promises": sorted(promise_ids),
-        "verdict": OF_STATUS[issue.results[0].status],
-        "text": issue.words,
+        "verdict": VERDICT_BY_STATUS[issue.results[0].status],
+        "text": issue.headline,
         "causes": list(issue.causes),
         "observations": list(explanation.observations),
         "findings": sorted(codes),

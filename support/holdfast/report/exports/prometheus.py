@@ -11,7 +11,7 @@ from datetime import datetime
 
 from holdfast.report.exports.document import Json
 from holdfast.report.model import VERDICTS
-from holdfast.report.redaction import readable
+from holdfast.report.redaction import replace_control_characters
 
 _Sample = tuple[str, Mapping[str, str], float | str | None]  # the metric's name, its labels and its value
 _HELP = {
@@ -31,7 +31,7 @@ _HELP = {
 }
 
 
-def exposition(document: Json) -> str:
+def to_prometheus_text(document: Json) -> str:
     """Convert the content of `results.json` to Prometheus's text format."""
     lines_by_metric: dict[str, list[str]] = {}
     for name, labels, value in _all_samples(document):
@@ -97,7 +97,7 @@ def _clean_label(value: str) -> str:
     """Put a label value on one line and replace `#`, which GitLab's metrics report reads as a comment even
     in quotes.
     """
-    return readable(" ".join(value.split())).replace("#", "\N{FULLWIDTH NUMBER SIGN}")
+    return replace_control_characters(" ".join(value.split())).replace("#", "\N{FULLWIDTH NUMBER SIGN}")
 
 
 def _format_labels(labels: Mapping[str, str]) -> str:

@@ -1,4 +1,4 @@
-"""HTML building blocks for the first page. Every text from a result must go through `text` or `code`."""
+"""HTML building blocks for the first page. Every text from a result must go through `escape_text` or `code_block`."""
 
 from __future__ import annotations
 
@@ -6,39 +6,39 @@ import html
 import re
 from collections.abc import Iterable, Sequence
 
-from holdfast.report.model import SIGNS, Verdict
-from holdfast.report.redaction import readable, redact
-from holdfast.report.verdict import Result, verdict_label
+from holdfast.report.model import VERDICT_SYMBOLS, PromiseVerdict
+from holdfast.report.redaction import redact, replace_control_characters
+from holdfast.report.verdict import ScenarioResult, verdict_label
 
 
-def text(raw: str) -> str:
+def escape_text(raw: str) -> str:
     """Mask secrets, collapse whitespace, and escape the text for HTML."""
-    return html.escape(readable(" ".join(redact(raw).split())))
+    return html.escape(replace_control_characters(" ".join(redact(raw).split())))
 
 
-def prose(raw: str) -> str:
+def render_message(raw: str) -> str:
     """Escape a message for HTML, and render what it has in backticks as `<code>`."""
-    return re.sub("`([^`]+)`", r"<code>\1</code>", text(raw))
+    return re.sub("`([^`]+)`", r"<code>\1</code>", escape_text(raw))
 
 
-def ids(promises: Iterable[str]) -> str:
+def render_promise_ids(promises: Iterable[str]) -> str:
     """Render promise ids as small labels to follow a title."""
-    return "".join(f' <span class="id">{text(promise_id)}</span>' for promise_id in promises)
+    return "".join(f' <span class="id">{escape_text(promise_id)}</span>' for promise_id in promises)
 
 
-def capital(raw: str) -> str:
+def escape_capitalised(raw: str) -> str:
     """Capitalise the first letter, and escape the text for HTML."""
-    return text(raw[:1].upper() + raw[1:])
+    return escape_text(raw[:1].upper() + raw[1:])
 
 
-def name(target_name: str) -> str:
+def escape_target_name(target_name: str) -> str:
     """Escape a target's name for the start of a line. A leading "the" is capitalised, but a proper name is not."""
-    return capital(target_name) if target_name.startswith("the ") else text(target_name)
+    return escape_capitalised(target_name) if target_name.startswith("the ") else escape_text(target_name)
 
 
-def code(lines: str) -> str:
+def code_block(lines: str) -> str:
     """Render text to copy, such as a command, as a `<pre>` block with secrets masked. Return "" if it is empty."""
-    return f"<pre>{html.escape(readable(redact(lines)))}</pre>" if lines else ""
+    return f"<pre>{html.escape(replace_control_characters(redact(lines)))}</pre>" if lines else ""
 
 
 def small(content: str) -> str:
@@ -46,22 +46,22 @@ def small(content: str) -> str:
     return f"<small>{content}</small>" if content else ""
 
 
-def link(result: Result, content: str) -> str:
+def link(result: ScenarioResult, content: str) -> str:
     """Wrap HTML in a link to the result's page in the Allure report."""
-    return f'<a href="#{result.page}">{content}</a>'
+    return f'<a href="#{result.page_id}">{content}</a>'
 
 
-def style_of(verdict: Verdict) -> str:
+def css_class_of(verdict: PromiseVerdict) -> str:
     """Return the CSS class for a verdict."""
     return verdict.replace(" ", "-")
 
 
-def mark(verdict: Verdict, count: int | None = None) -> str:
+def verdict_badge(verdict: PromiseVerdict, count: int | None = None) -> str:
     """Render a verdict as a coloured badge with its symbol, and optionally with a count."""
     label = verdict_label(verdict)
     if count is not None:
         label = f"{count} {label}"
-    return f'<span class="mark {style_of(verdict)}"><i aria-hidden="true">{SIGNS[verdict]}</i> {label}</span>'
+    return f'<span class="mark {css_class_of(verdict)}"><i aria-hidden="true">{VERDICT_SYMBOLS[verdict]}</i> {label}</span>'
 
 
 def section(title: str, parts: Iterable[str]) -> str:

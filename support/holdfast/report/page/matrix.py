@@ -5,16 +5,24 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping, Sequence
 from math import ceil
 
-from holdfast.report.model import OF_STATUS, VERDICTS, Promised, Run
-from holdfast.report.page.markup import capital, ids, link, mark, small, table, text
-from holdfast.report.verdict import Result
+from holdfast.report.model import VERDICT_BY_STATUS, VERDICTS, PromiseReport, RunReport
+from holdfast.report.page.markup import (
+    escape_capitalised,
+    escape_text,
+    link,
+    render_promise_ids,
+    small,
+    table,
+    verdict_badge,
+)
+from holdfast.report.verdict import ScenarioResult
 
 _MAX_COLUMNS = 6  # so that the names of the faults fit on A4
 
-Column = dict[str, list[Result]]  # the results of one fault, by promise id
+Column = dict[str, list[ScenarioResult]]  # the results of one fault, by promise id
 
 
-def matrices(run: Run, subject: str) -> Iterator[str]:
+def render_matrices(run: RunReport, subject: str) -> Iterator[str]:
     """Yield a target's matrix of promises and faults, split into HTML tables of about equal width.
 
     Yield nothing if no fault was injected.
@@ -36,11 +44,11 @@ def matrices(run: Run, subject: str) -> Iterator[str]:
         yield _render_matrix(promises, {name: columns[name] for name in names[start:end]})
 
 
-def _render_matrix(promises: Sequence[Promised], columns: Mapping[str, Column]) -> str:
+def _render_matrix(promises: Sequence[PromiseReport], columns: Mapping[str, Column]) -> str:
     """Render a table with a column for each fault, and a row for each promise that any of them tests."""
     rows = []
     for promised in promises:
-        row_results: list[Result] = []
+        row_results: list[ScenarioResult] = []
         cells = []
         for column in columns.values():
             results = column.get(promised.promise.id, [])
@@ -48,20 +56,20 @@ def _render_matrix(promises: Sequence[Promised], columns: Mapping[str, Column]) 
             cells.append(_render_worst_verdict(results))
         if row_results:
             rows.append([_render_row_title(promised, row_results), *cells])
-    return table("matrix", ["Promise", *map(capital, columns)], rows)
+    return table("matrix", ["Promise", *map(escape_capitalised, columns)], rows)
 
 
-def _render_row_title(promised: Promised, row_results: Sequence[Result]) -> str:
+def _render_row_title(promised: PromiseReport, row_results: Sequence[ScenarioResult]) -> str:
     """Render a promise's title, and its overall verdict if no result in the row has that verdict.
 
     A row of passes must not hide that another scenario has broken the promise.
     """
-    is_verdict_shown = promised.verdict in {OF_STATUS[result.status] for result in row_results}
-    note = "" if is_verdict_shown else f"With its other checks: {mark(promised.verdict)}"
-    return text(promised.promise.title) + ids([promised.promise.id]) + small(note)
+    is_verdict_shown = promised.verdict in {VERDICT_BY_STATUS[result.status] for result in row_results}
+    note = "" if is_verdict_shown else f"With its other checks: {verdict_badge(promised.verdict)}"
+    return escape_text(promised.promise.title) + render_promise_ids([promised.promise.id]) + small(note)
 
 
-def _render_worst_verdict(results: Sequence[Result]) -> str:
+def _render_worst_verdict(results: Sequence[ScenarioResult]) -> str:
     """Render the worst verdict among these results as a link to that result, or return "" if there are none."""
-    worst = min(results, key=lambda result: VERDICTS.index(OF_STATUS[result.status]), default=None)
-    return link(worst, mark(OF_STATUS[worst.status])) if worst else ""
+    worst = min(results, key=lambda result: VERDICTS.index(VERDICT_BY_STATUS[result.status]), default=None)
+    return link(worst, verdict_badge(VERDICT_BY_STATUS[worst.status])) if worst else ""

@@ -9,7 +9,7 @@ from typing import Literal, NamedTuple
 
 from holdfast.base.explanation import CHANGE, Advice, Explanation, RunStop, Suggestion
 from holdfast.base.plain_text import as_explanation
-from holdfast.base.terminal import words
+from holdfast.base.terminal import format_elapsed
 from holdfast.report.advice import refer_back
 from holdfast.runner.console.events import Event
 
@@ -25,7 +25,7 @@ _INDENT = "    "
 _BAR_WIDTH = 20  # characters
 
 
-class Line(NamedTuple):
+class ConsoleLine(NamedTuple):
     text: str
     colour: Colour = ""
 
@@ -43,15 +43,15 @@ class _RunningScenario:
     availability: Event | None = None
     failure_headline: str = ""  # of the first failed step
     title_printed: bool = False
-    steps: list[Line] = field(default_factory=list)
+    steps: list[ConsoleLine] = field(default_factory=list)
     printed_entries: set[str] = field(default_factory=set)
     deferred_failure: Explanation | None = None  # of the first failed step, if that is printed only at the end
 
 
-class Board:
+class ProgressBoard:
     """Tracks the progress of a run, and renders it as lines.
 
-    If `live` is true, as on a terminal, a scenario is printed when it ends, and `now` shows those that are running.
+    If `live` is true, as on a terminal, a scenario is printed when it ends, and `status_lines` shows those that are running.
     Otherwise each step is printed as it ends.
     """
 
@@ -66,7 +66,7 @@ class Board:
         self._stop_endings: set[bool] = set()  # `faults_ended` of the stops whose headline was printed
         self._stop_entries: set[str] = set()  # what was printed below those headlines
 
-    def take(self, worker: int, event: Event) -> list[Line]:
+    def handle_event(self, worker: int, event: Event) -> list[ConsoleLine]:
         """Process an event from a worker, and return the lines to add to the permanent log."""
         if event.kind == "activity":
             self._activities[worker] = event.text
@@ -77,7 +77,7 @@ class Board:
             return []
         if event.kind == "stop":
             stop = as_explanation(event.message).stop or RunStop(event.text)
-            return [Line(stop.summary, "yellow")] if self._record_stop(stop) else []
+            return [ConsoleLine(stop.summary, "yellow")] if self._record_stop(stop) else []
         if event.kind == "begin" or (event.kind == "end" and worker not in self._running):
             self._begin_scenario(worker, event)
         if event.kind == "begin" or worker not in self._running:
@@ -92,7 +92,7 @@ class Board:
             number = self._started_count
         self._running[worker] = _RunningScenario(number, event.text, event.place, self._clock(), self._clock())
 
-    def _update_scenario(self, worker: int, event: Event) -> list[Line]:
+    def _update_scenario(self, worker: int, event: Event) -> list[ConsoleLine]:
         """Apply an event to a worker's running scenario, and return the lines to print."""
         scenario = self._running[worker]
         if event.kind == "end":
@@ -102,7 +102,7 @@ class Board:
             previous_status = scenario.availability.status if scenario.availability else ""
             scenario.availability = event if event.status else None
             if event.status and event.status != previous_status and not self._live:
-                return [Line(f"{self._prefix(scenario)}  now: {event.text}")]
+                return [ConsoleLine(f"{self._prefix(scenario)}  now: {event.text}")]
             return []
         scenario.step_changed_at = self._clock()
         if event.kind == "step":
@@ -111,40 +111,47 @@ class Board:
         scenario.step = "cleaning up"
         return self._end_step(scenario, event)
 
-    def now(self, *, ascii_only: bool = False) -> list[Line]:
+    def status_lines(self, *, ascii_only: bool = False) -> list[ConsoleLine]:
         """Return the status area for a terminal: a progress bar, and each running scenario with its current step."""
         bar = ""
         if self.total:
             filled = _BAR_WIDTH * min(self._finished_count, self.total) // self.total
             full, empty = "#-" if ascii_only else "█░"
             bar = (full * filled).ljust(_BAR_WIDTH, empty)
-        lines = [Line(f"{self._describe_progress()} {bar}".rstrip(), "bold")]
+        lines = [ConsoleLine(f"{self._describe_progress()} {bar}".rstrip(), "bold")]
         for worker, scenario in self._running.items():
-            elapsed = words(self._clock() - scenario.step_changed_at)
-            lines += [Line(scenario.title), Line(f"  {elapsed:>10}  {self._describe_step(worker)}", "dim")]
+            elapsed = format_elapsed(self._clock() - scenario.step_changed_at)
+            lines += [
+                ConsoleLine(scenario.title),
+                ConsoleLine(f"  {elapsed:>10}  {self._describe_step(worker)}", "dim"),
+            ]
             if availability := scenario.availability:
                 lines.append(
-                    Line(f"{'':14}{availability.text}", _AVAILABILITY_COLOURS.get(availability.status, "yellow"))
+                    ConsoleLine(f"{'':14}{availability.text}", _AVAILABILITY_COLOURS.get(availability.status, "yellow"))
                 )
             if scenario.failure_headline:
-                lines.append(Line(f"{'':14}{scenario.failure_headline}", "red"))
-        return lines + [Line(activity, "dim") for activity in self._activities_outside_scenarios()]
+                lines.append(ConsoleLine(f"{'':14}{scenario.failure_headline}", "red"))
+        return lines + [ConsoleLine(activity, "dim") for activity in self._activities_outside_scenarios()]
 
-    def still(self) -> list[Line]:
+    def heartbeat_lines(self) -> list[ConsoleLine]:
         """Return heartbeat lines for a log that has been quiet: the current step of each running scenario."""
         lines = []
         for worker, scenario in self._running.items():
-            status = f"... {words(self._clock() - scenario.step_changed_at)} so far: {self._describe_step(worker)}"
+            status = (
+                f"... {format_elapsed(self._clock() - scenario.step_changed_at)} so far: {self._describe_step(worker)}"
+            )
             if scenario.availability:
                 status += f"; {scenario.availability.text}"
-            lines += [*self._title_once(scenario), Line(f"{self._prefix(scenario)}  {status}")]
-        return lines or [Line("; ".join([f"... {self._describe_progress()}", *self._activities_outside_scenarios()]))]
+            lines += [*self._title_once(scenario), ConsoleLine(f"{self._prefix(scenario)}  {status}")]
+        return lines or [
+            ConsoleLine("; ".join([f"... {self._describe_progress()}", *self._activities_outside_scenarios()]))
+        ]
 
     def _describe_progress(self) -> str:
         """Return how many scenarios are done, how many of them failed or were inconclusive, and the elapsed time."""
         total = f" of {self.total}" if self.total else ""
         not_passed = f", {self._not_passed_count} did not pass" if self._not_passed_count else ""
-        return f"{self._finished_count}{total} done{not_passed}, {words(self._clock() - self._started_at)}"
+        return f"{self._finished_count}{total} done{not_passed}, {format_elapsed(self._clock() - self._started_at)}"
 
     def _describe_step(self, worker: int) -> str:
         """Return a worker's current step, with any activity such as "installing the observer" in brackets."""
@@ -159,29 +166,29 @@ class Board:
         """Return the prefix of a scenario's log lines, such as "[3/12] "."""
         return f"[{scenario.number}/{self.total}] " if self.total else f"[{scenario.number}] "
 
-    def _title_once(self, scenario: _RunningScenario) -> list[Line]:
+    def _title_once(self, scenario: _RunningScenario) -> list[ConsoleLine]:
         """Return a scenario's title line on the first call. Return nothing on later calls, or on a terminal."""
         if scenario.title_printed or self._live:
             return []
         scenario.title_printed = True
-        return [Line(f"{self._prefix(scenario)}Scenario: {scenario.title}")]
+        return [ConsoleLine(f"{self._prefix(scenario)}Scenario: {scenario.title}")]
 
-    def _end_step(self, scenario: _RunningScenario, event: Event) -> list[Line]:
+    def _end_step(self, scenario: _RunningScenario, event: Event) -> list[ConsoleLine]:
         """Return the lines for a finished step. On a terminal, save them for the end of the scenario instead."""
         line = f"{event.text} ... {event.status} in {event.seconds:.1f}s"
         # The advice is known only after the diagnosis.
         explanation = replace(as_explanation(event.message), advice=Advice())
         if not self._live:
-            step = Line(f"{self._prefix(scenario)}  {line}")
+            step = ConsoleLine(f"{self._prefix(scenario)}  {line}")
             return [*self._title_once(scenario), step, *self._unprinted_lines(scenario, explanation)]
         failed = bool(str(explanation))
-        scenario.steps.append(Line(_INDENT + line, "red" if failed else "dim"))
+        scenario.steps.append(ConsoleLine(_INDENT + line, "red" if failed else "dim"))
         if failed and scenario.deferred_failure is None:
             scenario.deferred_failure = explanation
             scenario.failure_headline = "" if explanation.stop else explanation.headline
         return []
 
-    def _end_scenario(self, scenario: _RunningScenario, event: Event) -> list[Line]:
+    def _end_scenario(self, scenario: _RunningScenario, event: Event) -> list[ConsoleLine]:
         """Count a finished scenario, and return the lines with its result and explanation."""
         failed = event.status in ("failed", "broken")
         if scenario.number:
@@ -191,23 +198,26 @@ class Board:
         if event.status == "skipped" and not scenario.title_printed:
             return []  # it is listed with its reason at the end of the run
         label, colour = _RESULT_LABELS[event.status]
-        duration = words(event.seconds or self._clock() - scenario.started_at)
+        duration = format_elapsed(event.seconds or self._clock() - scenario.started_at)
         if not scenario.number:
-            lines = [Line(f"{label}  {scenario.title}", colour)]
+            lines = [ConsoleLine(f"{label}  {scenario.title}", colour)]
         elif self._live:
-            lines = [Line(f"{label}  {scenario.title}, {duration}", colour)]
+            lines = [ConsoleLine(f"{label}  {scenario.title}, {duration}", colour)]
             if failed:
                 lines += [*_indented(scenario.location), *scenario.steps]
         else:
             location = f": {scenario.location}" if failed else ""
-            lines = [*self._title_once(scenario), Line(f"{self._prefix(scenario)}{label} after {duration}{location}")]
+            lines = [
+                *self._title_once(scenario),
+                ConsoleLine(f"{self._prefix(scenario)}{label} after {duration}{location}"),
+            ]
         if scenario.deferred_failure and event.seconds == 0:  # the worker died before it could send its message
             lines += self._unprinted_lines(scenario, scenario.deferred_failure)
         if event.status != "skipped":
             lines += self._unprinted_lines(scenario, as_explanation(event.message))
         return [*lines, *_indented(event.below)]
 
-    def _unprinted_lines(self, scenario: _RunningScenario, explanation: Explanation) -> list[Line]:
+    def _unprinted_lines(self, scenario: _RunningScenario, explanation: Explanation) -> list[ConsoleLine]:
         """Return the lines of an explanation that are not printed yet. Refer back to those of an earlier scenario."""
         entries = [entry for entry in _rendered_entries(explanation) if entry not in scenario.printed_entries]
         scenario.printed_entries.update(entries)
@@ -263,6 +273,6 @@ def _rendered_entries(explanation: Explanation) -> list[str]:
     return [text for text in rendered if text]
 
 
-def _indented(text: str) -> list[Line]:
+def _indented(text: str) -> list[ConsoleLine]:
     """Split a text into indented lines. An empty text has none."""
-    return [Line(_INDENT + line) for line in text.split("\n") if text]
+    return [ConsoleLine(_INDENT + line) for line in text.split("\n") if text]

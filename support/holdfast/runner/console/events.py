@@ -12,16 +12,16 @@ from typing import Literal
 from holdfast.base.explanation import Explanation
 from holdfast.report.stored_explanation import from_json, to_json
 
-Kind = Literal["retry", "begin", "step", "step_end", "end", "activity", "served", "stop"]
+EventKind = Literal["retry", "begin", "step", "step_end", "end", "activity", "served", "stop"]
 
 
 @dataclass(frozen=True)
 class Event:
     """An update for the console. The sending process redacts the texts, because only it knows the secrets."""
 
-    kind: Kind
+    kind: EventKind
     text: str = ""  # the title of a scenario, step or activity, or a message about availability
-    status: str = ""  # behave's status of a step, Allure's status of a scenario, or a `served.State`
+    status: str = ""  # behave's status of a step, Allure's status of a scenario, or a `availability.AvailabilityState`
     seconds: float = 0.0
     message: Explanation | str = ""  # why it failed or was skipped, or why the run was stopped
     place: str = ""  # a scenario's file and line
@@ -46,7 +46,7 @@ class EventFile:
         with contextlib.suppress(OSError):  # a full disk must not fail a scenario here
             self._file.write(json.dumps(document).encode() + b"\n")
 
-    def take(self) -> list[Event]:
+    def read_new_events(self) -> list[Event]:
         """Return the events that were appended since the last call. The parent process calls this."""
         descriptor = self._file.fileno()
         data = os.pread(descriptor, os.fstat(descriptor).st_size - self._offset, self._offset)

@@ -23,20 +23,20 @@ from behave.formatter.base import Formatter
 
 from holdfast.base.explanation import Explanation, RunStop, labelled
 from holdfast.base.plain_text import as_explanation
-from holdfast.base.terminal import HEARTBEAT, current_activity, inert, write
+from holdfast.base.terminal import HEARTBEAT, current_activity, escape_for_terminal, write
 from holdfast.report import formatter as report
 from holdfast.report import scenario_runs
-from holdfast.report.labels import AROUND, WHOLE, name_of
-from holdfast.report.outcome import BROKEN, Outcome, explain_error, scenario_outcome, step_outcome
+from holdfast.report.labels import RUN_ERROR_NAME, RUN_ERRORS_GROUP, name_of
+from holdfast.report.outcome import BROKEN, AllureOutcome, explain_error, scenario_outcome, step_outcome
 from holdfast.report.redaction import redact
 from holdfast.report.stored_explanation import explanation_in_details, redact_explanation
 from holdfast.runner import workspace
-from holdfast.runner.console.events import Event, EventFile, Kind
+from holdfast.runner.console.availability import POLL_INTERVAL_S, AvailabilityMonitor
+from holdfast.runner.console.events import Event, EventFile, EventKind
 from holdfast.runner.console.screen import Screen
-from holdfast.runner.console.served import EVERY_S, Served
 from holdfast.runner.context_state import world_of
-from holdfast.runner.order import is_chosen
-from holdfast.runner.subjects import subject_of
+from holdfast.runner.feature_targets import target_of_feature
+from holdfast.runner.order import is_scenario_selected
 from holdfast.runner.tags import promise_ids
 
 _BEHAVE_HOOK_ERROR = re.compile(r"^(?:HOOK-ERROR in (?!\w+_all)|CLEANUP-ERROR in ).*", re.MULTILINE | re.DOTALL)
@@ -44,18 +44,18 @@ _FRAME = re.compile(r'^  File "(.*)", line (\d+)', re.MULTILINE)
 _OUTPUT_LINES = 20  # the tail of a failed scenario's output; the report has more
 
 
-def tell_stop(reason: RunStop | str) -> None:
+def print_run_stop(reason: RunStop | str) -> None:
     """Print at once that a stop condition has tripped. Any thread may call this."""
     stop = reason if isinstance(reason, RunStop) else RunStop(reason)
     if ConsoleFormatter.active:
         ConsoleFormatter.active.send("stop", message=Explanation(stop.summary, stop=stop))
 
 
-def title_of(scenario: Any) -> str:
+def scenario_title(scenario: Any) -> str:
     """Return a scenario's name with its promise ids, and with its target if it can run against several."""
-    subject = subject_of(scenario.feature)
+    subject = target_of_feature(scenario.feature)
     details = promise_ids(set(map(str, scenario.effective_tags)))
-    if subject.named:
+    if subject.shown_in_name:
         details.append(subject.title)
     name = name_of(scenario)
     return f"{name} ({', '.join(details)})" if details else name
@@ -93,7 +93,7 @@ class ConsoleFormatter(Formatter):  # type: ignore[misc]
             self.screen.open()
             self._exit_stack.callback(self.screen.close)
         if self.stdout_mode:
-            self._exit_stack.enter_context(report.told_by_console())
+            self._exit_stack.enter_context(report.suppress_console_details())
             self._exit_stack.enter_context(
                 redirect_stdout(cast(TextIO, _WithoutHookErrors(sys.stdout, self._is_in_results)))
             )
@@ -106,7 +106,7 @@ class ConsoleFormatter(Formatter):  # type: ignore[misc]
         ConsoleFormatter.active = self
 
     def send(
-        self, kind: Kind, text: str = "", seconds: float = 0.0, message: Explanation | str = "", **texts: str
+        self, kind: EventKind, text: str = "", seconds: float = 0.0, message: Explanation | str = "", **texts: str
     ) -> None:
         """Mask the secrets in these texts, and send them to the console as an event."""
         redacted = {name: redact(value) for name, value in texts.items()}
@@ -121,7 +121,7 @@ class ConsoleFormatter(Formatter):  # type: ignore[misc]
     def scenario(self, scenario: Any) -> None:
         """Forget the previous scenario's steps. In a dry run, list the new scenario."""
         self._steps.clear()
-        self._print_in_dry_run(f"  Scenario: {title_of(scenario)}")
+        self._print_in_dry_run(f"  Scenario: {scenario_title(scenario)}")
 
     def step(self, step: Any) -> None:
         """Queue a step that behave will run later. In a dry run, list it."""
@@ -146,14 +146,14 @@ class ConsoleFormatter(Formatter):  # type: ignore[misc]
     def report_result(self, result: Any) -> None:
         """Keep the result that Allure has just recorded. Display it now if it is an error outside any scenario."""
         self._result = result
-        if not self._runner and result.titlePath[:1] == [AROUND] and result.name != WHOLE:
+        if not self._runner and result.titlePath[:1] == [RUN_ERRORS_GROUP] and result.name != RUN_ERROR_NAME:
             self.send("end", result.name, status=result.status, message=explanation_in_details(result.statusDetails))
 
     def _is_in_results(self, error: str) -> bool:
         """Return whether the results already include this hook or clean-up error, so that behave need not print it."""
         if self._runner:
             return True
-        return report.is_written() if error.startswith("HOOK") else report.hears_of_clean_ups()
+        return report.is_writing_results() if error.startswith("HOOK") else report.records_clean_up_errors()
 
     def close(self) -> None:
         """Stop the console and restore standard output. It is safe to call this twice."""
@@ -164,17 +164,17 @@ class ConsoleFormatter(Formatter):  # type: ignore[misc]
     def _print_in_dry_run(self, line: str) -> None:
         """Print a line of the list that a dry run shows. Do nothing in a real run."""
         if self.config.dry_run:
-            write(self.open(), f"{inert(redact(line))}\n")
+            write(self.open(), f"{escape_for_terminal(redact(line))}\n")
 
     def _run_scenario(self, scenario: Any, run: Callable[[Any], bool], runner: Any) -> bool:
         """Run a scenario between a "begin" and an "end" event, and return whether it failed."""
-        if not is_chosen(scenario, self.config) or subject_of(scenario.feature).missing:
+        if not is_scenario_selected(scenario, self.config) or target_of_feature(scenario.feature).skip_reason:
             return run(runner)
         if scenario is self._last_scenario:
             self.send("retry")
         self._last_scenario = scenario
         self._runner, self._result, started_at = runner, None, monotonic()
-        self.send("begin", title_of(scenario), place=workspace.shown(scenario.location))
+        self.send("begin", scenario_title(scenario), place=workspace.display_location(scenario.location))
         try:
             failed = run(runner)
         finally:
@@ -186,23 +186,23 @@ class ConsoleFormatter(Formatter):  # type: ignore[misc]
                 footer += [*_raised_at(outcome), *_captured_output_lines(scenario, outcome.message)]
             seconds = monotonic() - started_at
             self.send("end", "", seconds, outcome.explanation, status=outcome.status, below="\n".join(footer))
-        if self.screen and self.screen.unread:  # as after `| head`: this scenario is the last
+        if self.screen and self.screen.pipe_closed:  # as after `| head`: this scenario is the last
             runner.aborted = failed = True
         return failed
 
-    def _outcome(self, scenario: Any) -> Outcome:
+    def _outcome(self, scenario: Any) -> AllureOutcome:
         """Return a scenario's outcome from its Allure result, or from behave if no report is written."""
         if self._result is None:  # no report is written
             return scenario_outcome(scenario, ())
         details = self._result.statusDetails
         trace = details.trace if details else None
-        return Outcome(self._result.status, explanation_in_details(details), trace or "")
+        return AllureOutcome(self._result.status, explanation_in_details(details), trace or "")
 
     def _poll_status(self, closed: threading.Event) -> None:
         """Keep sending the current activity and, once a fault has begun, whether requests succeed, until `closed`."""
         last_activity = ""
-        monitor: Served | None = None
-        while not closed.wait(EVERY_S):
+        monitor: AvailabilityMonitor | None = None
+        while not closed.wait(POLL_INTERVAL_S):
             activity = current_activity()
             if activity != last_activity:
                 last_activity = activity
@@ -214,8 +214,8 @@ class ConsoleFormatter(Formatter):  # type: ignore[misc]
                 monitor = None
             else:
                 if monitor is None or monitor.traffic is not traffic:
-                    monitor = Served(traffic)
-                update = monitor.look()
+                    monitor = AvailabilityMonitor(traffic)
+                update = monitor.poll()
             with self._lock:
                 if update and world is self._world:
                     state, message = update
@@ -238,7 +238,7 @@ class _WithoutHookErrors:
         return getattr(self._stream, name)
 
 
-def _raised_at(outcome: Outcome) -> list[str]:
+def _raised_at(outcome: AllureOutcome) -> list[str]:
     """Return a "Raised at" line with the user's innermost frame of an unexpected error, or no line."""
     frames = _FRAME.findall(outcome.trace) if outcome.status == BROKEN else []
     locations = [f"{os.path.relpath(file)}:{line}" for file, line in frames if not _is_library_file(Path(file))]

@@ -5,10 +5,10 @@ from __future__ import annotations
 from math import inf
 from typing import Any, TextIO
 
-from holdfast.base.terminal import is_live, write
-from holdfast.report.model import VERDICTS, Promised, Run
-from holdfast.report.outages import figure_of
-from holdfast.runner.console.screen import fitted, is_coloured, painted, size_of
+from holdfast.base.terminal import is_interactive_terminal, write
+from holdfast.report.model import VERDICTS, PromiseReport, RunReport
+from holdfast.report.outages import describe_outage
+from holdfast.runner.console.screen import colourize, fit_to_width, is_coloured, terminal_size_of
 
 _COLOURS = {"broken": "red", "not known": "yellow", "kept": "green", "kept in part": "green"}
 _MAX_ROWS = 20  # beyond these, kept promises are only counted
@@ -16,7 +16,7 @@ _LOG_WIDTH = 140  # columns, if the output is not a terminal
 _MIN_TITLE_WIDTH = 30  # columns; with fewer, the measurements are left out
 
 
-def print_table(run: Run, stream: TextIO, config: Any) -> None:
+def print_table(run: RunReport, stream: TextIO, config: Any) -> None:
     """Print the checked promises, grouped by target, with the broken and inconclusive ones first."""
     rows = [
         (promised, _describe_restores(run, promised) or _describe_outage(run, promised))
@@ -28,7 +28,7 @@ def print_table(run: Run, stream: TextIO, config: Any) -> None:
     shown = rows[: max(_MAX_ROWS, not_kept_count)]
     if not shown:
         return
-    width = size_of(stream).columns - 1 if is_live(stream) else _LOG_WIDTH
+    width = terminal_size_of(stream).columns - 1 if is_interactive_terminal(stream) else _LOG_WIDTH
     coloured = is_coloured(stream, config)
     cells = [(_verdict_label(promised), _displayed_id(promised), measurement) for promised, measurement in shown]
     widths = [max(map(len, column)) for column in zip(*cells, strict=True)]
@@ -43,13 +43,13 @@ def print_table(run: Run, stream: TextIO, config: Any) -> None:
         ]
         omitted = sum(promised.subject.id == subject.id for promised, _ in rows) - len(listed)
         if listed or omitted:
-            lines.append(fitted(f"Promises of {subject.name}:", width, stream))
+            lines.append(fit_to_width(f"Promises of {subject.name}:", width, stream))
         for promised, row in listed:
             padded = [cell.ljust(cell_width) for cell, cell_width in zip(row, widths, strict=False) if cell_width]
-            line = fitted("  ".join(["", *padded, promised.promise.title]), width, stream)
+            line = fit_to_width("  ".join(["", *padded, promised.promise.title]), width, stream)
             if coloured:
                 label = _verdict_label(promised)
-                line = line.replace(label, painted(label, _COLOURS[promised.verdict]), 1)
+                line = line.replace(label, colourize(label, _COLOURS[promised.verdict]), 1)
             lines.append(line)
         if omitted:
             count = f"{omitted} more" if listed else str(omitted)
@@ -57,17 +57,21 @@ def print_table(run: Run, stream: TextIO, config: Any) -> None:
     write(stream, "\n".join([*lines, "", ""]))
 
 
-def _verdict_label(promised: Promised) -> str:
+def _verdict_label(promised: PromiseReport) -> str:
     """Return a promise's verdict as the console spells it."""
     return "inconclusive" if promised.verdict == "not known" else promised.verdict
 
 
-def _displayed_id(promised: Promised) -> str:
+def _displayed_id(promised: PromiseReport) -> str:
     """Return a promise's id, or "" for a user's own scenario, which has only a file and line as its id."""
-    return "" if any(result.own == promised.promise.id for result in promised.judged.results) else promised.promise.id
+    return (
+        ""
+        if any(result.user_location == promised.promise.id for result in promised.judged.results)
+        else promised.promise.id
+    )
 
 
-def _describe_restores(run: Run, promised: Promised) -> str:
+def _describe_restores(run: RunReport, promised: PromiseReport) -> str:
     """Return the measurements of a promise's backup restore tests, or "" if it has none.
 
     Downtime says nothing about such a test, because it never disturbs the live database.
@@ -80,7 +84,7 @@ def _describe_restores(run: Run, promised: Promised) -> str:
     return ", ".join(dict.fromkeys(measurements))
 
 
-def _describe_outage(run: Run, promised: Promised) -> str:
+def _describe_outage(run: RunReport, promised: PromiseReport) -> str:
     """Describe the longest outage in a promise's scenarios, with its limit. Return "" if there is none to show.
 
     An outage with a different verdict is ignored, because it belongs to another promise of the same scenario.
@@ -102,4 +106,4 @@ def _describe_outage(run: Run, promised: Promised) -> str:
     outages = [outage for outage in outages if not outage.is_pause] or outages
     worst = max(outages, key=lambda outage: (outage.promised is not None, inf if outage.most is None else outage.most))
     limit = "" if worst.promised is None else f", limit {worst.promised:g} s"
-    return figure_of(worst, "down for ") + limit
+    return describe_outage(worst, "down for ") + limit

@@ -14,9 +14,9 @@ from contextlib import ExitStack, contextmanager, redirect_stderr, redirect_stdo
 from time import monotonic
 from typing import Any, TextIO, cast
 
-from holdfast.base.terminal import HEARTBEAT, QUIET_S, inert, is_live, write
+from holdfast.base.terminal import HEARTBEAT, QUIET_S, escape_for_terminal, is_interactive_terminal, write
 from holdfast.report.redaction import redact
-from holdfast.runner.console.board import Board, Line
+from holdfast.runner.console.board import ConsoleLine, ProgressBoard
 from holdfast.runner.console.events import Event
 
 TICK_S = 0.25
@@ -28,15 +28,15 @@ _ABORTED = "\nABORTED: By user.\n"  # behave prints this in every worker
 
 def is_coloured(stream: TextIO, config: Any) -> bool:
     """Return whether to use colours: the stream is a terminal, and neither NO_COLOR nor --no-color is set."""
-    return is_live(stream) and not os.environ.get("NO_COLOR") and bool(config.has_colored_mode(stream))
+    return is_interactive_terminal(stream) and not os.environ.get("NO_COLOR") and bool(config.has_colored_mode(stream))
 
 
-def painted(text: str, colour: str) -> str:
+def colourize(text: str, colour: str) -> str:
     """Wrap a text in the ANSI codes for a colour. An empty colour leaves it unchanged."""
     return f"\x1b[{_COLOURS[colour]}m{text}\x1b[0m" if colour else text
 
 
-def size_of(stream: TextIO) -> os.terminal_size:
+def terminal_size_of(stream: TextIO) -> os.terminal_size:
     """Return the size of the stream's terminal, or 80 by 24 if it has none."""
     try:
         columns, lines = os.get_terminal_size(stream.fileno())
@@ -45,12 +45,14 @@ def size_of(stream: TextIO) -> os.terminal_size:
     return os.terminal_size((columns or 80, lines or 24))
 
 
-def fitted(text: str, width: int, stream: TextIO) -> str:
+def fit_to_width(text: str, width: int, stream: TextIO) -> str:
     """Return the text as one line of at most `width` columns, without control or unencodable characters."""
     from rich.cells import cell_len, set_cell_size
 
     encoding = stream.encoding or "ascii"
-    text = inert(text).replace("\n", " ").expandtabs(1).encode(encoding, "backslashreplace").decode(encoding)
+    text = (
+        escape_for_terminal(text).replace("\n", " ").expandtabs(1).encode(encoding, "backslashreplace").decode(encoding)
+    )
     return text if cell_len(text) <= width else set_cell_size(text, max(0, width - 3)) + "..."[:width]
 
 
@@ -61,10 +63,10 @@ class Screen:
     """
 
     def __init__(self, stream: TextIO, config: Any, *, shared: bool = True) -> None:
-        self.unread = False  # whether the reader has closed the pipe
+        self.pipe_closed = False  # whether the reader has closed the pipe
         self._stream, self._shared = stream, shared
-        self._live, self._coloured = is_live(stream), is_coloured(stream, config)
-        self.board = Board(live=self._live)
+        self._live, self._coloured = is_interactive_terminal(stream), is_coloured(stream, config)
+        self.board = ProgressBoard(live=self._live)
         self._lock = threading.RLock()
         self._exit_stack = ExitStack()
         self._drawn_area = ""
@@ -89,7 +91,7 @@ class Screen:
         self._exit_stack.close()
 
     @contextmanager
-    def closed(self) -> Iterator[None]:
+    def suspended(self) -> Iterator[None]:
         """Close the screen during the block, so that the process can fork while no thread is running."""
         self.close()
         try:
@@ -100,7 +102,7 @@ class Screen:
     def show(self, event: Event, worker: int = 0) -> None:
         """Update the run's progress with an event, and print any log lines that result."""
         with self._lock:
-            if lines := self.board.take(worker, event):
+            if lines := self.board.handle_event(worker, event):
                 self._print(lines)
 
     def write_beside(self, stream: TextIO, text: str) -> None:
@@ -112,14 +114,14 @@ class Screen:
                 self._abort_printed = True
             if text:
                 self._erase_status_area()
-                self._write(stream, inert(redact(text)))
+                self._write(stream, escape_for_terminal(redact(text)))
 
     def tick(self) -> None:
         """Redraw the status area on a terminal, or print a heartbeat to a log that has been quiet for too long."""
         with self._lock:
             quiet_s = monotonic() - self._last_write_at
             if not self._live and quiet_s >= _QUIET_S:
-                self._print(self.board.still())
+                self._print(self.board.heartbeat_lines())
             elif (
                 self._live and not self._line_unfinished and quiet_s > TICK_S / 2
             ):  # a refusal ends the process at once
@@ -130,10 +132,10 @@ class Screen:
         while not closing.wait(TICK_S):
             self.tick()
 
-    def _print(self, lines: Sequence[Line]) -> None:
+    def _print(self, lines: Sequence[ConsoleLine]) -> None:
         """Erase the status area, and add these lines to the permanent log."""
         self._erase_status_area()
-        text = "".join(f"{self._paint(inert(line.text), line.colour)}\n" for line in lines)
+        text = "".join(f"{self._paint(escape_for_terminal(line.text), line.colour)}\n" for line in lines)
         if self._line_unfinished:
             text = "\n" + text
         self._write(self._stream, text)
@@ -141,21 +143,23 @@ class Screen:
     def _write(self, stream: TextIO, text: str) -> None:
         """Write to a stream. Remember when, whether the line is unfinished, and whether the pipe is closed."""
         self._last_write_at, self._line_unfinished = monotonic(), not text.endswith("\n")
-        self.unread |= not write(stream, text)
+        self.pipe_closed |= not write(stream, text)
 
     def _paint(self, text: str, colour: str) -> str:
         """Colour a text if this screen uses colours."""
-        return painted(text, colour) if self._coloured else text
+        return colourize(text, colour) if self._coloured else text
 
     def _draw_status_area(self) -> None:
         """Redraw the status area if it has changed, and move the cursor back to its top."""
-        columns, height = size_of(self._stream)
-        lines = self.board.now(ascii_only=not (self._stream.encoding or "").lower().startswith("utf"))
-        rows = [self._paint(fitted(line.text, columns - 1, self._stream), line.colour) for line in lines[: height - 2]]
+        columns, height = terminal_size_of(self._stream)
+        lines = self.board.status_lines(ascii_only=not (self._stream.encoding or "").lower().startswith("utf"))
+        rows = [
+            self._paint(fit_to_width(line.text, columns - 1, self._stream), line.colour) for line in lines[: height - 2]
+        ]
         area = "".join(f"\n{row}" for row in rows)
         if rows and area != self._drawn_area:
             self._drawn_area = area
-            self.unread |= not write(self._stream, f"{_ERASE}{_NO_WRAP}{area}{_WRAP}\r\x1b[{len(rows)}A")
+            self.pipe_closed |= not write(self._stream, f"{_ERASE}{_NO_WRAP}{area}{_WRAP}\r\x1b[{len(rows)}A")
 
     def _erase_status_area(self) -> None:
         with self._lock:

@@ -112,7 +112,7 @@ def _supervise() -> int:
     return int(_TERMINATING.exists())
 
 
-def _past_proxy() -> dict[str, str]:
+def _no_proxy_variables() -> dict[str, str]:
     """Return NO_PROXY variables that include the API server. A proxy that the cluster injects is meant for egress."""
     hosts = (os.environ.get(name) for name in ("no_proxy", "NO_PROXY", "KUBERNETES_SERVICE_HOST"))
     return dict.fromkeys(("no_proxy", "NO_PROXY"), ",".join(filter(None, dict.fromkeys(hosts))))
@@ -120,7 +120,7 @@ def _past_proxy() -> dict[str, str]:
 
 def _start_python(arguments: list[str], variables: dict[str, str]) -> subprocess.Popen[bytes]:
     """Start Python in the project's folder with its output going to a file, and record its pid."""
-    environment = os.environ | variables | _past_proxy()
+    environment = os.environ | variables | _no_proxy_variables()
     with _OUTPUT.open("wb") as output:
         command = [sys.executable, "-u", *arguments]
         child = subprocess.Popen(command, cwd=PROJECT, env=environment, stdout=output, stderr=output)

@@ -22,18 +22,18 @@ _REMEDY = f'Write it as {{"version": "1.0", "tests": [{{"id": "7"}}, {{"selector
 
 
 @dataclass(frozen=True, slots=True)
-class Entry:
+class AllurePlanEntry:
     """One test in a plan. It has an id, a selector or both."""
 
     id: str | None
     selector: str | None
 
 
-def _entries_for(scenario: Any, plan: list[Entry]) -> set[Entry]:
+def _entries_for(scenario: Any, plan: list[AllurePlanEntry]) -> set[AllurePlanEntry]:
     """Return the plan's entries that match a scenario by `@allure.id`, "Feature: Scenario" or `file:line`."""
     ids = {label.value for label in labels_of(scenario) if label.name == LabelType.ID}
     location = f"{path_in_workspace(scenario.filename)}:{scenario.line}"
-    names = {get_fullname(scenario), location, str(scenario.location), workspace.shown(scenario.location)}
+    names = {get_fullname(scenario), location, str(scenario.location), workspace.display_location(scenario.location)}
     return {entry for entry in plan if entry.id in ids or entry.selector in names}
 
 
@@ -43,7 +43,7 @@ def plan_file() -> Path | None:
     return Path(path).absolute() if path else None
 
 
-def read_plan(file: Path) -> list[Entry]:
+def read_plan(file: Path) -> list[AllurePlanEntry]:
     """Read a test plan. A missing file or an empty list means no plan, as it does in allure-behave."""
     try:
         document = json.loads(file.read_bytes())
@@ -54,7 +54,7 @@ def read_plan(file: Path) -> list[Entry]:
     tests = document.get("tests") if isinstance(document, dict) else None
     if not isinstance(tests, list) or not all(isinstance(test, dict) for test in tests):
         raise Refusal(f'The test plan {file} has no list of objects under "tests".', _REMEDY, ExitCode.USAGE)
-    return [Entry(_str_or_none(test.get("id")), _str_or_none(test.get("selector"))) for test in tests]
+    return [AllurePlanEntry(_str_or_none(test.get("id")), _str_or_none(test.get("selector"))) for test in tests]
 
 
 def _str_or_none(value: object) -> str | None:
@@ -71,7 +71,7 @@ def deselect_unplanned(features: Iterable[Any], write: Callable[[str], object]) 
         write(f"The test plan {file} is missing or lists no tests, so it does not limit this run.\n")
         return
     write(f"Running only the scenarios in the test plan {file}.\n")
-    matched: set[Entry] = set()
+    matched: set[AllurePlanEntry] = set()
     for feature in features:
         for scenario in feature.walk_scenarios():
             entries = _entries_for(scenario, plan)

@@ -12,7 +12,7 @@ from behave.model import Step
 from behave.step_registry import StepRegistry
 
 from holdfast.base.errors import ExitCode, Refusal
-from holdfast.runner.reading.spelling import amounts, respelt
+from holdfast.runner.reading.spelling import normalize_units, spelling_variants
 
 _MAX_LISTED = 10  # mistakes in one refusal
 _MIN_SIMILARITY = 0.75  # one wrong letter in four: "Than"
@@ -22,7 +22,7 @@ _HEADINGS = ("scenario", "scenario_outline", "background")
 _ORDINARY = re.compile(r"the|the[ym]|the[rs]e|thin|ten|hen|even|given?s?|driven|whenever|women|woken|token|taken")
 
 
-def refuse(mistakes: Iterable[str]) -> None:
+def raise_if_any(mistakes: Iterable[str]) -> None:
     """Raise Refusal with the first ten of these error messages, if there are any."""
     if distinct := list(dict.fromkeys(mistakes)):
         lines = distinct[:_MAX_LISTED]
@@ -31,7 +31,7 @@ def refuse(mistakes: Iterable[str]) -> None:
         raise Refusal("\n".join(lines), "No scenario was run.", ExitCode.USAGE)
 
 
-def of_form(features: Sequence[Any]) -> Iterator[str]:
+def find_structure_errors(features: Sequence[Any]) -> Iterator[str]:
     """Yield an error for each misspelt keyword and each empty scenario. This needs no step definitions."""
     for feature in features:
         yield from _misspelt_keywords(feature)
@@ -45,11 +45,13 @@ def steps_in_descriptions(features: Iterable[Any], step_registry: StepRegistry) 
         keywords = {word.strip().lower() for word in _keywords(feature, (*_STEP_TYPES, "and", "but"))}
         for element, line, text in _description_lines(feature):
             first, _, rest = text.partition(" ")
-            candidates = [amounts(candidate) for candidate in (text, rest, *_texts_after_keyword(text, keywords))]
+            candidates = [
+                normalize_units(candidate) for candidate in (text, rest, *_texts_after_keyword(text, keywords))
+            ]
             if _can_have_steps(element):  # above a scenario the same words may well be prose
                 bare = _strip_markup(text)
-                candidates += respelt(bare) + respelt(bare.partition(" ")[2])
-            if first.lower() in keywords and _is_step(respelt(rest)[-1], step_registry):
+                candidates += spelling_variants(bare) + spelling_variants(bare.partition(" ")[2])
+            if first.lower() in keywords and _is_step(spelling_variants(rest)[-1], step_registry):
                 yield f'{_not_run_message(element, line, text)} Write a line "Scenario: ..." above it.'
             elif any(_is_step(candidate, step_registry) for candidate in candidates):
                 remedy = "Begin a step with Given, When or Then, or reword the line."

@@ -14,27 +14,27 @@ from behave.runner_util import collect_feature_locations
 from behave.tag_expression.parser import TagExpressionError
 
 from holdfast.base.errors import ExitCode, Refusal
-from holdfast.base.feature_files import Unreadable, features_of, shared, teams_topics, text_of
+from holdfast.base.feature_files import UnreadableFeature, features_of, read_cached, read_unicode_text, team_topic_tags
 from holdfast.base.feature_settings import use_language
-from holdfast.base.paths import is_own, workspace_dir
-from holdfast.base.releases import moved_feature
-from holdfast.base.topics import ALL
+from holdfast.base.paths import is_user_feature, workspace_dir
+from holdfast.base.releases import moved_feature_hint
+from holdfast.base.topics import SHIPPED_TOPIC_PREFIX
 from holdfast.report.labels import name_of
 from holdfast.runner import workspace
-from holdfast.runner.earlier_selections import fits
-from holdfast.runner.order import harm_of
+from holdfast.runner.earlier_selections import name_matches
+from holdfast.runner.order import disruption_level_of
 from holdfast.runner.reading import mistakes, tag_syntax
-from holdfast.runner.shared_faults import renamed
-from holdfast.runner.tags import refuse_unknown_tags, spelt_out, tags_in, words_of_selection
+from holdfast.runner.shared_faults import patterns_for_former_names
+from holdfast.runner.tags import expand_tag_aliases, tag_names_in_expressions, tags_in, validate_tags
 
 
-def checked(arguments: Sequence[str]) -> list[str]:
+def prepare_behave_arguments(arguments: Sequence[str]) -> list[str]:
     """Return the arguments to pass to behave, with default options added and each --name as a regular expression.
 
     Raises Refusal for a selection that behave cannot parse.
     """
-    prepared = list(_names_as_patterns([*workspace.from_here(arguments)]))
-    config = settings_of(prepared)
+    prepared = list(_names_as_patterns([*workspace.with_absolute_paths(arguments)]))
+    config = parse_behave_config(prepared)
     prepared = [*workspace.missing_options(config), *prepared]
     extra_patterns = (
         _patterns_for_displayed_names(config.name, (feature for _, feature in features_of())) if config.name else []
@@ -42,19 +42,19 @@ def checked(arguments: Sequence[str]) -> list[str]:
     return [*prepared, *(f"--name={pattern}" for pattern in extra_patterns if pattern not in config.name)]
 
 
-def settings_of(arguments: Sequence[str]) -> Any:
+def parse_behave_config(arguments: Sequence[str]) -> Any:
     """Return the configuration that behave will have in the workspace with these arguments.
 
     Raise Refusal if invalid.
     """
     try:
         with contextlib.chdir(workspace_dir()):
-            config = spelt_out(Configuration([*arguments]))
+            config = expand_tag_aliases(Configuration([*arguments]))
             use_language(config.lang)
-            choose_as_reported(config, ())
+            extend_name_filter(config, ())
             return config
     except TagExpressionError as error:
-        raise tag_syntax.unreadable(error) from error
+        raise tag_syntax.invalid_expression_error(error) from error
     except re.error as error:
         problem = f'"{error.pattern!s}" is not a valid regular expression: {error.msg}.'
         raise Refusal(problem, "Escape a literal bracket with a backslash.", ExitCode.USAGE) from error
@@ -62,26 +62,26 @@ def settings_of(arguments: Sequence[str]) -> Any:
         raise Refusal(f"behave cannot use its settings: {error}", "", ExitCode.USAGE) from error
 
 
-def refuse_mistakes(arguments: Sequence[str]) -> None:
+def validate_arguments(arguments: Sequence[str]) -> None:
     """Raise Refusal if these arguments have invalid tags or feature files, so that no cluster is created in vain."""
-    config = settings_of(arguments)
+    config = parse_behave_config(arguments)
     with contextlib.chdir(workspace_dir()):
-        config.paths = workspace.places(config.paths)
-        refuse_mistakes_of(config)
+        config.paths = workspace.resolve_feature_paths(config.paths)
+        validate_config(config)
 
 
-def refuse_mistakes_of(config: Any, *, shipped: bool = True) -> None:
+def validate_config(config: Any, *, shipped: bool = True) -> None:
     """Raise Refusal if a behave configuration, whose paths are resolved, has invalid tags or feature files.
 
     With `shipped=False`, the tags in the shipped features are not checked, which is faster.
     """
-    expressions = tag_syntax.as_written(config)
-    words_of_selection(expressions)  # rejects a mix of syntaxes, which would be misread below
+    expressions = tag_syntax.raw_expressions(config)
+    tag_names_in_expressions(expressions)  # rejects a mix of syntaxes, which would be misread below
     try:
-        features = _features_at(spelt_out(config))
+        features = _features_at(expand_tag_aliases(config))
     except TagExpressionError as error:
-        raise tag_syntax.unreadable(error) from error
-    refuse_unknown_tags(expressions, named=features, shipped=shipped, harmless=_is_harmless(features, config))
+        raise tag_syntax.invalid_expression_error(error) from error
+    validate_tags(expressions, named=features, shipped=shipped, harmless=_is_harmless(features, config))
 
 
 def _is_harmless(features: Iterable[tuple[Path, Any]], config: Any) -> bool:
@@ -99,23 +99,27 @@ def named_features(arguments: Sequence[str]) -> list[tuple[Path, Any]]:
 
     The features are cached, so do not modify them.
     """
-    config = settings_of(arguments)
+    config = parse_behave_config(arguments)
     with contextlib.chdir(workspace_dir()):
-        config.paths = workspace.places(config.paths)
+        config.paths = workspace.resolve_feature_paths(config.paths)
         return _features_at(config)
 
 
 def _features_at(config: Any) -> list[tuple[Path, Any]]:
     """Return (file, parsed feature) for each feature file under the configuration's paths."""
     files = dict.fromkeys(Path(location.filename).absolute() for location in locations(config, lambda _: None))
-    return [(file, feature) for file in files if (feature := shared(file, config.lang))]
+    return [(file, feature) for file in files if (feature := read_cached(file, config.lang))]
 
 
-def choose_as_reported(config: Any, features: Iterable[Any]) -> None:
+def extend_name_filter(config: Any, features: Iterable[Any]) -> None:
     """Make --name also match the names shown in the report, such as "Rows (2)", and names from earlier releases."""
     if config.name:
         config.name_re = config.build_name_re(
-            [*config.name, *_patterns_for_displayed_names(config.name, features), *renamed(config.name)]
+            [
+                *config.name,
+                *_patterns_for_displayed_names(config.name, features),
+                *patterns_for_former_names(config.name),
+            ]
         )
 
 
@@ -135,24 +139,28 @@ def locations(config: Any, write: Callable[[str], object]) -> list[Any]:
     for file_locations in by_file.values():
         file = Path(file_locations[0].filename).absolute()
         try:
-            feature = shared(file, config.lang)
-        except Unreadable as error:
-            if may_be_meant(file, config):
+            feature = read_cached(file, config.lang)
+        except UnreadableFeature as error:
+            if may_be_selected(file, config):
                 remedy = "Fix the file, or select files or tags that exclude it."
                 raise Refusal(str(error), remedy, ExitCode.USAGE) from error
             write(f"{error} The file is left out, because it has none of the selected tags.\n")
             continue
         selected += file_locations
-        if feature and may_be_meant(file, config):
+        if feature and may_be_selected(file, config):
             features.append(feature)
-    mistakes.refuse(mistakes.of_form(features))
-    tag_names = [] if all(map(is_own, by_file)) else re.findall(r"[\w.-]+", str(config.tags))
-    for topic in sorted(name for name in teams_topics() if name in tag_names and ALL + name not in tag_names):
-        write(f"Your own features use @{topic}, so it selects only those. @{ALL}{topic} adds the shipped ones.\n")
+    mistakes.raise_if_any(mistakes.find_structure_errors(features))
+    tag_names = [] if all(map(is_user_feature, by_file)) else re.findall(r"[\w.-]+", str(config.tags))
+    for topic in sorted(
+        name for name in team_topic_tags() if name in tag_names and SHIPPED_TOPIC_PREFIX + name not in tag_names
+    ):
+        write(
+            f"Your own features use @{topic}, so it selects only those. @{SHIPPED_TOPIC_PREFIX}{topic} adds the shipped ones.\n"
+        )
     return selected
 
 
-def may_be_meant(file: Path, config: Any) -> bool:
+def may_be_selected(file: Path, config: Any) -> bool:
     """Return whether --tags might select a scenario in this file, which need not be valid Gherkin.
 
     It is False only if the expression has no "not" and the file's tags do not satisfy it.
@@ -160,12 +168,12 @@ def may_be_meant(file: Path, config: Any) -> bool:
     if re.search(r"\bnot\b", " ".join(tag_syntax.expressions_of(config))):
         return True
     try:
-        text = text_of(file, errors="replace")
+        text = read_unicode_text(file, errors="replace")
     except OSError:
         return True
     tags = set(re.findall(r"@([^\s@]+)", text))
-    with contextlib.suppress(Unreadable):  # parsing adds implied tags, which are not in the text
-        if feature := shared(file, config.lang):
+    with contextlib.suppress(UnreadableFeature):  # parsing adds implied tags, which are not in the text
+        if feature := read_cached(file, config.lang):
             tags.update(tags_in(feature))
     has_placeholder = any("<" in tag for tag in tags)  # filled by the rows of an outline
     return has_placeholder or any(map(config.tag_expression.check, (tags, tags - {"nightly"})))
@@ -176,7 +184,7 @@ def _collect_locations(paths: Sequence[str]) -> list[Any]:
     try:
         return list(collect_feature_locations(paths))
     except (FileNotFoundError, InvalidFilenameError, InvalidFileLocationError) as error:
-        remedy = f"{moved_feature(str(error))}Name a .feature file or a folder, relative to {Path.cwd()}."
+        remedy = f"{moved_feature_hint(str(error))}Name a .feature file or a folder, relative to {Path.cwd()}."
         raise Refusal(f"There is no feature at {error}.", remedy, ExitCode.USAGE) from error
 
 
@@ -210,12 +218,14 @@ def _patterns_for_displayed_names(names: Sequence[str], features: Iterable[Any])
     for feature in features:
         scenarios += feature.walk_scenarios()
     matching = [
-        scenario for scenario in scenarios if any(fits(name, [name_of(scenario), scenario.name]) for name in names)
+        scenario
+        for scenario in scenarios
+        if any(name_matches(name, [name_of(scenario), scenario.name]) for name in names)
     ]
     matching += [scenario for scenario in scenarios if any(_is_listed_as(name, scenario) for name in names)]
-    if not (matching or renamed(names)):
+    if not (matching or patterns_for_former_names(names)):
         matching = [
-            scenario for scenario in scenarios if any(fits(name, _fault_step_names(scenario)) for name in names)
+            scenario for scenario in scenarios if any(name_matches(name, _fault_step_names(scenario)) for name in names)
         ]
     behave_names = dict.fromkeys(
         scenario.name for scenario in matching if not any(re.search(name, scenario.name) for name in names)
@@ -225,7 +235,7 @@ def _patterns_for_displayed_names(names: Sequence[str], features: Iterable[Any])
 
 def _fault_step_names(scenario: Any) -> list[str]:
     """Return the texts of a disruptive scenario's When steps, or none for a harmless scenario."""
-    disruption_level = harm_of(set(map(str, scenario.effective_tags)))
+    disruption_level = disruption_level_of(set(map(str, scenario.effective_tags)))
     return [step.name for step in scenario.steps if step.step_type == "when"] if disruption_level else []
 
 

@@ -15,7 +15,7 @@ _QUOTED = re.compile(r'("[^"]*")')
 _TYPOGRAPHY = str.maketrans("\u201c\u201d\u201e\u2018\u2019", '"""\'\'', "\u200b\u2060\ufeff\u00ad")
 
 
-def amounts(text: str) -> str:
+def normalize_units(text: str) -> str:
     """Normalise the durations and percentages in a text: "30s" becomes "30 seconds", and "1%" becomes "1 %"."""
     text = re.sub(rf"{_NUMBER} ?(?:%|per ?cent\b)", r"\1 %", text)
     for unit, short in _UNITS.items():
@@ -24,20 +24,20 @@ def amounts(text: str) -> str:
     return text
 
 
-def respelt(step_name: str) -> list[str]:
+def spelling_variants(step_name: str) -> list[str]:
     """Return normalised spellings of a step's text, the least changed first. Quoted text keeps its spelling."""
     pieces = _QUOTED.split(step_name.translate(_TYPOGRAPHY).strip().removesuffix(".").rstrip())
-    pieces[::2] = [amounts(re.sub(r"\s+", " ", piece)) for piece in pieces[::2]]
+    pieces[::2] = [normalize_units(re.sub(r"\s+", " ", piece)) for piece in pieces[::2]]
     plain = "".join(pieces)
-    pieces[::2] = [amounts(piece.lower()) for piece in pieces[::2]]
+    pieces[::2] = [normalize_units(piece.lower()) for piece in pieces[::2]]
     return [plain, plain[:1].lower() + plain[1:], "".join(pieces)]
 
 
-def respell(scenarios: Iterable[Any], step_registry: StepRegistry) -> None:
+def normalize_undefined_steps(scenarios: Iterable[Any], step_registry: StepRegistry) -> None:
     """Change the text of each undefined step to a normalised spelling that has a definition, if there is one."""
     for step in chain.from_iterable(scenario.all_steps for scenario in scenarios):
         if step_registry.find_step_definition(step) is None:
-            for spelling in (*respelt(step.name), step.name):
+            for spelling in (*spelling_variants(step.name), step.name):
                 step.name = spelling
                 if step_registry.find_step_definition(step):
                     break

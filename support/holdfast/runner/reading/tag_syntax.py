@@ -12,7 +12,7 @@ from holdfast.base.errors import ExitCode, Refusal
 _OPERATORS = frozenset({"and", "or", "not", "(", ")"})
 
 
-def as_written(config: Any) -> list[str]:
+def raw_expressions(config: Any) -> list[str]:
     """Return the tag expressions from the command line or the configuration file. All of them must match."""
     expressions = [config.tags] if isinstance(config.tags, str) else config.tags or []
     return [expression for expression in expressions if expression]
@@ -20,7 +20,7 @@ def as_written(config: Any) -> list[str]:
 
 def expressions_of(config: Any) -> list[str]:
     """Return the run's tag expressions in the current syntax."""
-    return [translated(expression) for expression in as_written(config)]
+    return [to_current_syntax(expression) for expression in raw_expressions(config)]
 
 
 def is_old_syntax(word: str) -> bool:
@@ -28,7 +28,7 @@ def is_old_syntax(word: str) -> bool:
     return word.startswith(("~", "-")) or "," in word
 
 
-def translated(expression: str) -> str:
+def to_current_syntax(expression: str) -> str:
     """Return an old-style expression in the current syntax, and any other expression unchanged."""
     words = re.findall(r"[()]|[^\s()]+", re.sub(r"\s*,\s*", ",", expression))
     is_list_of_tags = len(words) > 1 and all(word.startswith("@") for word in words)  # the old way to write "and"
@@ -44,7 +44,7 @@ def translated(expression: str) -> str:
     return " and ".join(groups)
 
 
-def unreadable(error: Exception) -> Refusal:
+def invalid_expression_error(error: Exception) -> Refusal:
     """Return the Refusal for a tag expression that behave's parser has rejected."""
     problem = f"--tags cannot be read: {str(error).splitlines()[0]}."
     return Refusal(problem, 'Write "@a and @b", "@a or not @b".', ExitCode.USAGE)

@@ -14,10 +14,10 @@ from holdfast.scenario.platform.installation import Installation
 _KINDS = ("deployments", "statefulsets", "services", "horizontalpodautoscalers", "networkpolicies", "configmaps")
 _CONTENTS = ("spec", "data")  # what people set; Kubernetes writes to `status` and to annotations
 
-Arrangement = Mapping[str, Mapping[str, Any]]  # "deployments orders" -> dotted name of a setting -> value
+ConfigSnapshot = Mapping[str, Mapping[str, Any]]  # "deployments orders" -> dotted name of a setting -> value
 
 
-def arrangement(system: Installation) -> Arrangement:
+def snapshot_config(system: Installation) -> ConfigSnapshot:
     """Read the labels and settings of the system's objects, without the replica counts that an autoscaler sets."""
     objects_by_kind = {kind: system.cluster.list(kind, system.namespace) for kind in _KINDS}
     autoscalers = objects_by_kind["horizontalpodautoscalers"]
@@ -40,7 +40,7 @@ def arrangement(system: Installation) -> Arrangement:
     return settings_by_object
 
 
-def surroundings(system: Installation) -> list[object]:
+def snapshot_related_objects(system: Installation) -> list[object]:
     """Snapshot the PodDisruptionBudgets, claims, Secrets and similar objects, to detect that someone has fixed them.
 
     The result has no Secret's contents, and covers only the kinds that the profile's RBAC permissions allow.
@@ -62,10 +62,10 @@ def surroundings(system: Installation) -> list[object]:
     return [(body["metadata"]["name"], body.get("spec") or body["metadata"].get("resourceVersion")) for body in bodies]
 
 
-def is_as_before(before: Arrangement) -> ComplaintMatcher[Arrangement]:
+def has_no_drift_from(before: ConfigSnapshot) -> ComplaintMatcher[ConfigSnapshot]:
     """Match if nothing was added, removed or changed. A complaint names the setting, but never its value."""
 
-    def complaints(now: Arrangement) -> list[str]:
+    def complaints(now: ConfigSnapshot) -> list[str]:
         differences = [f"{name} was deleted" for name in before.keys() - now.keys()]
         differences.extend(f"{name} was added" for name in now.keys() - before.keys())
         for name in before.keys() & now.keys():

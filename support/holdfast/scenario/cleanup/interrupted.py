@@ -26,7 +26,7 @@ def end_traffic(world: World) -> None:
 
 
 @dataclass(slots=True)
-class Impatience:
+class InterruptedWait:
     """After Ctrl-C, cuts short the wait for a website's recovery.
 
     It still waits for the stores, because removing test data needs them.

@@ -11,7 +11,7 @@ from dataclasses import dataclass, field, replace
 
 from holdfast.kube import ApiError, NotFound
 from holdfast.observer import leftovers
-from holdfast.observer.leftovers import Leftover, Note, Record, Share
+from holdfast.observer.leftovers import Leftover, LeftoverCounter, LeftoverRecord, LeftoverTracker
 from holdfast.report.caveats import attach_caveat
 from holdfast.report.left_records import attach_left_record
 from holdfast.report.redaction import redact
@@ -19,18 +19,18 @@ from holdfast.scenario.suite import ScenarioScope
 
 
 @dataclass(slots=True)
-class LeftData:
+class ScenarioLeftovers:
     """The records of one scenario's test data."""
 
     world: ScenarioScope
-    _notes: dict[Leftover, Note] = field(default_factory=dict)
+    _notes: dict[Leftover, LeftoverTracker] = field(default_factory=dict)
     ended_runs: Collection[str] = ()  # the runs of this profile that `holdfast uninstall` has found in the cluster
-    spared: dict[str, str] = field(default_factory=dict)  # test data that was deliberately not removed -> why
+    kept_reasons: dict[str, str] = field(default_factory=dict)  # test data that was deliberately not removed -> why
 
     @property
     def has_janitor(self) -> bool:
         """Whether the janitor would end this run's traffic if the run were killed now."""
-        return self.world.suite.faults.made is not None
+        return self.world.suite.faults.cached_value is not None
 
     @property
     def _store_places(self) -> list[str]:
@@ -41,7 +41,7 @@ class LeftData:
             return []
         return [f'the store "{name}"', f'the store "{store.noun}"']
 
-    def expect(self, leftover: Leftover, *, counted: bool = True) -> Share:
+    def track(self, leftover: Leftover, *, counted: bool = True) -> LeftoverCounter:
         """Record one more item of test data. Call it before the write, and before registering the item's removal."""
         suite = self.world.suite
         store_places = self._store_places
@@ -49,15 +49,15 @@ class LeftData:
             leftover = replace(leftover, place=store_places[0])
         if leftover not in self._notes:
             redacted = leftover.reworded(redact)
-            note = Note(suite.cluster, suite.profile.cluster.namespace, suite.run, redacted, counted=counted)
+            note = LeftoverTracker(suite.cluster, suite.profile.cluster.namespace, suite.run, redacted, counted=counted)
             self._notes[leftover] = note
             self.world.clean_ups.add(f"record which {redacted.what} remain", lambda: self._close(note, leftover))
-        share = Share(lambda: (1, 1))
+        share = LeftoverCounter(lambda: (1, 1))
         self._notes[leftover].shares.append(share)
         self.record()
         return share
 
-    def _close(self, note: Note, leftover: Leftover) -> None:
+    def _close(self, note: LeftoverTracker, leftover: Leftover) -> None:
         """Record how much test data remains, and list it in this run's results unless it expires by itself."""
         _write_or_warn(note.close, leftover)
         if note.record and not leftover.expires_s:
@@ -68,28 +68,28 @@ class LeftData:
         suite = self.world.suite
         return {*self.ended_runs, *leftovers.recorded_runs(suite.cluster.unrecorded(), suite.profile.cluster.namespace)}
 
-    def spare(self, what: str, why: str) -> None:
+    def record_kept(self, what: str, why: str) -> None:
         """Record test data that was deliberately left in place, for `holdfast uninstall` to list with the reason."""
-        self.spared[what] = why
+        self.kept_reasons[what] = why
 
     def record(self) -> None:
         """Save the current counts of test data to the cluster now, without waiting for the next periodic update."""
         for leftover, note in self._notes.items():
             _write_or_warn(note.write, leftover)
 
-    def removed_by(self, name: str, remove: Callable[[], None], leftover: Leftover) -> None:
+    def register_removal(self, name: str, remove: Callable[[], None], leftover: Leftover) -> None:
         """Register `remove` as the clean-up of some test data, and track that data in the cluster until it
         succeeds.
         """
-        share = self.expect(leftover, counted=False)
+        share = self.track(leftover, counted=False)
 
         def clean_up() -> None:
             remove()
-            share.stays(0)
+            share.set_remaining(0)
 
         self.world.register(name, clean_up, keepable=True)
 
-    def swept(self, what: str, older_s: float, runs: Collection[str] = (), *, prefix: str = "") -> None:
+    def forget_removed(self, what: str, older_s: float, runs: Collection[str] = (), *, prefix: str = "") -> None:
         """Stop tracking leftover test data that has just been removed: older than `older_s` seconds, or of these runs.
 
         Only data whose names start with `prefix` is affected. If a store is under test, other stores' records stay.
@@ -99,7 +99,7 @@ class LeftData:
         cluster = suite.cluster.unrecorded()
         cutoff = cluster.now().timestamp() - older_s
 
-        def was_removed(record: Record) -> bool:
+        def was_removed(record: LeftoverRecord) -> bool:
             if record.what != what or not record.prefix.startswith(prefix):
                 return False
             if store_places and record.place not in store_places:

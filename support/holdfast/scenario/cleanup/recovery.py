@@ -37,14 +37,14 @@ def read_system_health(
     for component in system.components:
         problems.extend(component.problems(deadline))
     if before:
-        for name, replicas in sizes(system).items():
+        for name, replicas in read_autoscaled_replicas(system).items():
             if replicas > before[name]:
                 workload = system.profile.entry(name).name
                 problems.append(f"{workload} is set to {replicas} replicas, but had {before[name]} before the fault")
     return SystemHealth(problems)
 
 
-def sizes(system: Installation) -> dict[str, int]:
+def read_autoscaled_replicas(system: Installation) -> dict[str, int]:
     """Read the desired replicas of each autoscaled workload. `drift.py` checks the other replica counts."""
     autoscaled = [name for name, entry in system.profile.entries.items() if entry.autoscaler]
     return {name: system.parts.state(name).desired for name in autoscaled}
@@ -60,7 +60,7 @@ class Restarts:
     """How often each pod had restarted before the first fault, and which pods a fault may have restarted since."""
 
     before: Mapping[str, tuple[str, str, int]]  # pod UID -> workload, pod name and restart count
-    explained: set[str] = field(default_factory=set)  # names of the pods that a fault has hit
+    hit_pods: set[str] = field(default_factory=set)  # names of the pods that a fault has hit
     since: str = ""  # when the restarts were counted, as a Kubernetes timestamp
 
     def unexpected(self, system: Installation) -> list[str]:
@@ -69,7 +69,7 @@ class Restarts:
         for pod in all_pods(system):
             _, name, count_before = self.before.get(pod.uid, ("", pod.name, 0))
             restarts = pod.restarts - count_before
-            if restarts <= 0 or name in self.explained:
+            if restarts <= 0 or name in self.hit_pods:
                 continue
             times = "once" if restarts == 1 else f"{restarts} times"
             description = f"{name} has restarted {times}"
@@ -83,7 +83,7 @@ class Restarts:
         """Describe the failed liveness probe that restarted the pod after the fault. Empty if there was none."""
         events = failed_probes(system.cluster, system.namespace, pod.uid, "liveness")
         messages = [str(event["message"]) for event in events if last_timestamp(event) >= self.since]
-        hit_workloads = dict.fromkeys(workload for workload, name, _ in self.before.values() if name in self.explained)
+        hit_workloads = dict.fromkeys(workload for workload, name, _ in self.before.values() if name in self.hit_pods)
         if not hit_workloads or not any(_RESTART_NOTICE in message for message in messages):
             return ""
         probe_results = [message for message in messages if _RESTART_NOTICE not in message]
@@ -104,6 +104,6 @@ def count_restarts(system: Installation) -> Restarts:
     return Restarts(counts, since=system.cluster.now().strftime("%Y-%m-%dT%H:%M:%S"))
 
 
-def none_unexpected() -> ComplaintMatcher[Sequence[str]]:
+def has_no_unexpected_restarts() -> ComplaintMatcher[Sequence[str]]:
     """Match an empty list of unexpected pod restarts."""
     return without_complaints("no restarts except in pods that a fault hit", lambda restarts: restarts)

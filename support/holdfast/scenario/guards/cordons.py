@@ -3,10 +3,10 @@
 from __future__ import annotations
 
 from holdfast.base.errors import ExitCode, Refusal
-from holdfast.scenario.platform.workloads import Target, all_pods
+from holdfast.scenario.platform.workloads import InstallationView, all_pods
 
 
-def reject_if_all_cordoned(system: Target) -> None:
+def reject_if_all_cordoned(system: InstallationView) -> None:
     """Raise Refusal if every pod of the system is on a cordoned node, because the guards would reject any fault."""
     nodes = system.cluster.list("nodes")
     cordoned = {node["metadata"]["name"] for node in nodes if node.get("spec", {}).get("unschedulable")}

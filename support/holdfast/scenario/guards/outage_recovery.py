@@ -31,7 +31,7 @@ def require_recovery(store: StoreWorkload, fault_kind: str, pods: Sequence[Pod])
     if not pods or not (stops_servers or fault_kind in _SUSPENDING):
         return
     ready = len(store.ready_pods())
-    members = max(ready, store.entry.least)
+    members = max(ready, store.entry.min_pods)
     survivors = max(ready - len(pods), 0)
     if 2 * survivors > members or (survivors and fault_kind in _GRACEFUL):
         return
@@ -69,7 +69,7 @@ def _finalizers(store: StoreWorkload, pods: Sequence[Pod]) -> list[str]:
     """Return the names of the finalizers on these pods."""
     names = {pod.name for pod in pods}
     finalizers: set[str] = set()
-    for body in store.system.parts.bodies(store.name):
+    for body in store.system.parts.pod_objects(store.name):
         if body["metadata"]["name"] in names:
             finalizers.update(body["metadata"].get("finalizers") or ())
     return sorted(finalizers)

@@ -14,9 +14,9 @@ from holdfast.faults.base import FaultRunner
 from holdfast.findings.finding import Finding
 from holdfast.kube.workloads import is_ready
 from holdfast.scenario.guards.cordons import reject_if_all_cordoned
-from holdfast.scenario.judging.blame import changes_of
+from holdfast.scenario.judging.blame import suggested_fixes
 from holdfast.scenario.platform.workloads import Workload, all_pods
-from holdfast.scenario.traffic.watch import FULL_STRENGTH_S
+from holdfast.scenario.traffic.watch import FULL_RECOVERY_S
 from holdfast.scenario.world import World
 
 _KILL_DELAY_S = 10.0  # a pod that does not exit is gone this long after its grace period
@@ -37,15 +37,15 @@ def require_healthy_system(world: World, runner: FaultRunner) -> None:
     """Wait until the system has settled. Raise Refusal if it does not, or Broken if its settings never let it."""
     system = world.installation
     reject_if_all_cordoned(system)
-    await_arrivals(world)
-    await_departures(world)
+    await_starting_pods(world)
+    await_terminating_pods(world)
     runner.check(system.namespace)
     require_running_pods(world)
     require_all_replicas(world)
     require_settled_components(world)
 
 
-def await_arrivals(world: World) -> None:
+def await_starting_pods(world: World) -> None:
     """Wait for pods that an autoscaler has just added. If one stays unready, the later checks reject the fault."""
     system = world.installation
     autoscaled = [name for name, entry in system.profile.entries.items() if entry.autoscaler]
@@ -55,22 +55,22 @@ def await_arrivals(world: World) -> None:
     def starting_pods(_: Deadline) -> list[str]:
         names = []
         for workload in autoscaled:
-            for pod in system.parts.bodies(workload):
+            for pod in system.parts.pod_objects(workload):
                 metadata = pod["metadata"]
                 if is_ready(pod) or "deletionTimestamp" in metadata:
                     continue
                 age = system.cluster.now() - datetime.fromisoformat(metadata["creationTimestamp"])
-                if age.total_seconds() < FULL_STRENGTH_S:
+                if age.total_seconds() < FULL_RECOVERY_S:
                     names.append(metadata["name"])
         return names
 
     none_starting: ComplaintMatcher[list[str]] = without_complaints("no starting pod", list)
     reason = "New pods did not become ready before the fault"
     with suppress(Broken):
-        world.eventually(starting_pods, none_starting, FULL_STRENGTH_S, reason)
+        world.eventually(starting_pods, none_starting, FULL_RECOVERY_S, reason)
 
 
-def await_departures(world: World) -> None:
+def await_terminating_pods(world: World) -> None:
     """Wait for terminating pods, such as those that a rollout has just replaced.
 
     A pod that outlives its grace period is not waited for. The later checks then reject the fault.
@@ -81,7 +81,7 @@ def await_departures(world: World) -> None:
         overdue_before = system.cluster.now() - timedelta(seconds=_KILL_DELAY_S)
         names = []
         for workload in system.profile.entries:
-            for pod in system.parts.bodies(workload):
+            for pod in system.parts.pod_objects(workload):
                 grace_ends = pod["metadata"].get("deletionTimestamp")
                 if grace_ends and datetime.fromisoformat(grace_ends) > overdue_before:
                     names.append(pod["metadata"]["name"])
@@ -105,7 +105,7 @@ def require_running_pods(world: World) -> None:
     all_running: ComplaintMatcher[list[str]] = without_complaints("every pod running before the first fault", list)
     reason = "A pod does not start or keeps crashing, even before any fault"
     try:
-        world.eventually(failing_pods, all_running, FULL_STRENGTH_S, reason)
+        world.eventually(failing_pods, all_running, FULL_RECOVERY_S, reason)
     except Broken as error:
         raise _unhealthy_system_error(reason, failing_pods(Deadline(world.suite.limits.at_rest))) from error
 
@@ -122,7 +122,7 @@ def require_all_replicas(world: World) -> None:
 
     timeout = world.suite.limits.at_rest
     if any(entry.autoscaler for entry in system.profile.entries.values()):
-        timeout = FULL_STRENGTH_S  # the autoscaler may just have added pods
+        timeout = FULL_RECOVERY_S  # the autoscaler may just have added pods
     no_findings: ComplaintMatcher[list[Finding]] = without_complaints("all replicas of every workload ready", list)
     reason = "A workload does not have the expected ready pods, even before any fault"
     try:
@@ -153,6 +153,6 @@ def _unhealthy_system_error(reason: str, problems: Sequence[str], to_fix: Sequen
     """Build the error that rejects a fault because the system is already unhealthy."""
     summary = "; ".join(complaint_text(problem) for problem in problems) or "the problem is intermittent"
     explanation = Explanation(
-        f"{reason}: {summary}.", findings=findings_among(problems), advice=Advice(changes_of(to_fix))
+        f"{reason}: {summary}.", findings=findings_among(problems), advice=Advice(suggested_fixes(to_fix))
     )
     return unsafe_target(explanation, "Fix that, then run the test again.")

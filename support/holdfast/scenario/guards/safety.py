@@ -10,7 +10,7 @@ from holdfast.base.english import the
 from holdfast.base.errors import Broken, Refusal, Unknown, unsafe_target
 from holdfast.base.explanation import Advice, Explanation
 from holdfast.base.waiting import SYSTEM_CLOCK, Deadline
-from holdfast.faults.base import Fault, reach_of
+from holdfast.faults.base import Fault, blast_radius_of
 from holdfast.faults.node_agent.effects import PodsCutOff
 from holdfast.findings.finding import Finding, Stops
 from holdfast.kube import ApiError
@@ -19,14 +19,14 @@ from holdfast.profiles.stores import StoreSection
 from holdfast.scenario.guards.outage_recovery import require_recovery
 from holdfast.scenario.guards.pod_data.effects import EVICTING, FREEZING, GENTLE, REPLACING, SILENCING, may_restart
 from holdfast.scenario.guards.pod_data.guard import erased_from_application, restart_erases_store
-from holdfast.scenario.judging.blame import changes_of
+from holdfast.scenario.judging.blame import suggested_fixes
 from holdfast.scenario.platform.installation import Installation
 from holdfast.scenario.platform.store_abilities import GuardsEviction
 from holdfast.scenario.platform.store_workload import StoreWorkload
-from holdfast.scenario.platform.workloads import Parts, Pod, Workload
+from holdfast.scenario.platform.workloads import Pod, Workload, WorkloadReader
 from holdfast.scenario.world import World
 
-LOOK_S = 10.0  # seconds to query all members
+MEMBER_QUERY_TIMEOUT_S = 10.0  # seconds to query all members
 _POLL_INTERVAL_S = 0.5
 _OPT_IN = 'Make the change below. Or, if this is only test data, opt in through the profile: allow: {data_loss: "..."}'
 _PREDICTIONS = {
@@ -38,20 +38,20 @@ _PREDICTIONS = {
 
 
 @dataclass(slots=True)
-class Cleared:
+class PassedSafetyChecks:
     """The checks that stores have passed in this scenario. After a fault, a store may be unable to respond again."""
 
     stops: set[tuple[str, Stops]] = field(default_factory=set)  # with the name of the store's workload
 
 
-def _passed_checks(world: World) -> Cleared:
+def _passed_checks(world: World) -> PassedSafetyChecks:
     """Return the record of the safety checks that stores have passed in this scenario, creating it on first use."""
-    if world.things.find(Cleared) is None:
-        world.things.put(Cleared())
-    return world.things.get(Cleared)
+    if world.things.find(PassedSafetyChecks) is None:
+        world.things.put(PassedSafetyChecks())
+    return world.things.get(PassedSafetyChecks)
 
 
-def stopping(world: World, store: Workload, stop: Stops) -> list[Finding]:
+def blocking_findings(world: World, store: Workload, stop: Stops) -> list[Finding]:
     """Return the store's findings that block the kind of action `stop`, unless the profile has opted in.
 
     Wait briefly for findings that may be transient.
@@ -59,7 +59,7 @@ def stopping(world: World, store: Workload, stop: Stops) -> list[Finding]:
     if stop is not Stops.FAULTS and world.installation.profile.allow.data_loss:
         return []
     deadline = Deadline(world.suite.limits.at_rest)
-    while findings := store.findings(Deadline(LOOK_S), stop):
+    while findings := store.findings(Deadline(MEMBER_QUERY_TIMEOUT_S), stop):
         if deadline.over or any(finding.is_lasting for finding in findings):
             return findings
         SYSTEM_CLOCK.sleep(deadline.left(at_most=_POLL_INTERVAL_S))  # a manager may be naming a synchronous replica
@@ -67,7 +67,7 @@ def stopping(world: World, store: Workload, stop: Stops) -> list[Finding]:
     return []
 
 
-def refusal(world: World, store: Workload, findings: Sequence[Finding], consequence: str) -> Exception:
+def blocked_fault_error(world: World, store: Workload, findings: Sequence[Finding], consequence: str) -> Exception:
     """Build the error for a fault that unsafe settings block. `consequence` is such as "no fault was injected".
 
     It is a Refusal, unless the findings predict that this very fault breaks the scenario's promise. Then it is Broken.
@@ -78,7 +78,7 @@ def refusal(world: World, store: Workload, findings: Sequence[Finding], conseque
     tags = set(world.tags or ())
     breaks_own_promise = any(tags.intersection(finding.promises) for finding in findings)
     if breaks_own_promise and stop in (Stops.PARTITION, Stops.OUTAGE):
-        advice = Advice(changes_of(findings))
+        advice = Advice(suggested_fixes(findings))
         return Broken(
             Explanation(f"{prediction}, so {consequence}.", observations=findings, remedies=[_OPT_IN], advice=advice)
         )
@@ -91,37 +91,37 @@ def refusal(world: World, store: Workload, findings: Sequence[Finding], conseque
 def _unsafe_action_error(reason: str, findings: Sequence[Finding], remedy: str) -> Refusal:
     """Build the error that rejects an unsafe action, with the findings behind it and their fixes."""
     evidence = "; ".join(finding.text for finding in findings)
-    explanation = Explanation(f"{reason}: {evidence}.", findings=findings, advice=Advice(changes_of(findings)))
+    explanation = Explanation(f"{reason}: {evidence}.", findings=findings, advice=Advice(suggested_fixes(findings)))
     return unsafe_target(explanation, remedy)
 
 
-def demand_room(store: Workload) -> None:
+def require_free_space(store: Workload) -> None:
     """Raise Refusal if holdfast's writes would fill a disk or evict keys, unless the profile allows data loss."""
     if store.system.profile.allow.data_loss:
         return
-    if findings := store.findings(Deadline(LOOK_S), Stops.WRITES):
+    if findings := store.findings(Deadline(MEMBER_QUERY_TIMEOUT_S), Stops.WRITES):
         reason = f"{the(store.name, 'The')} has too little free space for holdfast's test data"
         raise _unsafe_action_error(reason, findings, f"Nothing was written. {_OPT_IN}")
 
 
-def demand_room_behind(site: Installation) -> None:
+def require_free_space_in_stores(site: Installation) -> None:
     """Raise Refusal if a store behind the website lacks space for test data. Ignore stores that cannot be queried."""
     for name in site.profile.site.uses:
         with contextlib.suppress(ApiError, ObserverError, RespError, Unknown):
-            demand_room(site.the(Workload, name))
+            require_free_space(site.the(Workload, name))
 
 
-def demand_harmless(world: World, fault: Fault, hit: Sequence[Pod], consequence: str) -> None:
+def require_safe_fault(world: World, fault: Fault, hit: Sequence[Pod], consequence: str) -> None:
     """Raise Refusal or Broken if this fault could lose the data of any store or application, or keep a store down.
 
     The fault need not be aimed at that store: a website's node may also run the store's primary.
     """
-    reach = reach_of(fault)
+    reach = blast_radius_of(fault)
     pod_names = {pod.name for pod in hit}
-    if reach.pods or reach.machines:
+    if reach.pods or reach.nodes:
         pod_names = {name for _, name in reach.pods}
     hits_whole_nodes = getattr(fault, "everybody", False) or not reach.pods
-    nodes = reach.machines if hits_whole_nodes else ()
+    nodes = reach.nodes if hits_whole_nodes else ()
     for name in world.suite.profile.workloads:
         if findings := erased_from_application(world, fault, name, pod_names, nodes):
             raise _unsafe_action_error(
@@ -136,7 +136,7 @@ def _protect_stores(
 ) -> None:
     """Raise an error if a store's settings make a fault on these pods and nodes unsafe."""
     profile = world.suite.profile
-    parts = Parts(world.installation.cluster, profile)
+    parts = WorkloadReader(world.installation.cluster, profile)
 
     def hit_among(pods: Iterable[Pod]) -> list[Pod]:
         return [pod for pod in pods if pod.name in pod_names or pod.node in nodes]
@@ -154,23 +154,23 @@ def _protect_stores(
         for stop in _relevant_stops(fault, parts, name, entry, store, hits_all=hits_all):
             if (entry.name, stop) in _passed_checks(world).stops:
                 continue
-            findings = stopping(world, store, stop)
+            findings = blocking_findings(world, store, stop)
             applies_to_any_member = stop is Stops.FAULTS or hits_all or hit_companions
             if findings and (applies_to_any_member or store.has_primary_among(hit_members)):
-                raise refusal(world, store, findings, consequence)
+                raise blocked_fault_error(world, store, findings, consequence)
         evicts_gracefully = fault.kind in EVICTING and not getattr(fault, "by_force", False)
         if evicts_gracefully and isinstance(store, GuardsEviction):
             store.demand_evictable(hit_members)
 
 
-def _companions_with_data(parts: Parts, name: str, entry: StoreSection) -> Iterator[Pod]:
+def _companions_with_data(parts: WorkloadReader, name: str, entry: StoreSection) -> Iterator[Pod]:
     """Yield the ready pods beside a store's members that hold data too, such as Kafka's controllers."""
     for companion_name, companion in entry.companions(name).items():
         if getattr(companion, "keeps_data", False):
             yield from parts.ready_pods(companion_name)
 
 
-def _companion_addresses(parts: Parts, name: str, entry: StoreSection) -> Iterator[str]:
+def _companion_addresses(parts: WorkloadReader, name: str, entry: StoreSection) -> Iterator[str]:
     """Yield the IP addresses of a store's supporting pods, such as Sentinels."""
     for companion_name in entry.companions(name):
         for pod in parts.ready_pods(companion_name):
@@ -185,7 +185,7 @@ def _hits_sidecar(fault: Fault, server_container: str) -> bool:
 
 
 def _relevant_stops(
-    fault: Fault, parts: Parts, name: str, entry: StoreSection, store: Workload, *, hits_all: bool
+    fault: Fault, parts: WorkloadReader, name: str, entry: StoreSection, store: Workload, *, hits_all: bool
 ) -> Iterator[Stops]:
     """Yield the categories of unsafe setting to check before this fault may hit the store's primary."""
     if entry.failover:
@@ -195,9 +195,11 @@ def _relevant_stops(
             if _is_partition(fault, _companion_addresses(parts, name, entry)):
                 yield Stops.PARTITION
             return  # the other members have a copy of the data
-    elif fault.kind not in SILENCING or any(may_restart(fault, pod, entry.container) for pod in parts.bodies(name)):
+    elif fault.kind not in SILENCING or any(
+        may_restart(fault, pod, entry.container) for pod in parts.pod_objects(name)
+    ):
         yield Stops.PRIMARY
-    if fault.kind in REPLACING or any(restart_erases_store(fault, store, pod) for pod in parts.bodies(name)):
+    if fault.kind in REPLACING or any(restart_erases_store(fault, store, pod) for pod in parts.pod_objects(name)):
         yield Stops.OUTAGE
 
 

@@ -1,6 +1,6 @@
 """Reads a profile's stop conditions, which are pages or Prometheus queries, through the observer.
 
-A condition "trips" if it is violated or cannot be read. `StopWatch` in `faults/stop.py` then ends the faults.
+A condition "trips" if it is violated or cannot be read. `StopMonitor` in `faults/stop.py` then ends the faults.
 """
 
 from __future__ import annotations
@@ -18,20 +18,20 @@ from typing import Any
 from urllib.parse import urlencode, urlsplit
 
 from holdfast.base.errors import Unknown
-from holdfast.base.stops import Trip
+from holdfast.base.stops import TrippedCondition
 from holdfast.base.waiting import SYSTEM_CLOCK, Deadline
 from holdfast.kube import Cluster
 from holdfast.kube.lookups import stored_certificates, stored_text
 from holdfast.observer.agent.failure import NetworkFailure
-from holdfast.observer.agent.reading import shows
-from holdfast.observer.observer import Agent, HttpAnswer, Observer
+from holdfast.observer.agent.reading import text_contains
+from holdfast.observer.observer import AgentClient, HttpAnswer, Observer
 from holdfast.profiles import Profile
 from holdfast.profiles.stop import StopCondition
-from holdfast.report.redaction import REDACTOR, readable, redact
+from holdfast.report.redaction import REDACTOR, redact, replace_control_characters
 
 # The timeout for a page or for Prometheus. Faults must end within 5 s of a violation. With one reading each second,
 # this leaves 1.5 s for the revert.
-ANSWER_S = 2.0
+CONDITION_TIMEOUT_S = 2.0
 _HEDGE_S = 0.5  # after this long without a response, observers on other nodes send the request too
 _BACKUP_OBSERVERS = 2
 _MAX_QUOTED_CHARACTERS = 200  # of a warning, or of the labels of a series
@@ -45,29 +45,33 @@ class ConditionReading:
     """The result of reading one condition."""
 
     name: str
-    words: str  # what follows the name in a message, such as "was 0.31, above its limit of 0.05"
+    summary: str  # what follows the name in a message, such as "was 0.31, above its limit of 0.05"
     detail: str
-    trips: bool = True
+    stops_run: bool = True
 
     def __str__(self) -> str:
-        return f'"{self.name}" {self.words}'
+        return f'"{self.name}" {self.summary}'
 
 
 class StopConditions:
     """Reads the stop conditions of one profile. It fails closed: any error becomes a reading that trips."""
 
     def __init__(
-        self, profile: Profile, cluster: Cluster, observer: Callable[[], Observer], answer_s: float = ANSWER_S
+        self,
+        profile: Profile,
+        cluster: Cluster,
+        observer: Callable[[], Observer],
+        answer_s: float = CONDITION_TIMEOUT_S,
     ) -> None:
         self._conditions = profile.stop_when
         self._namespace = profile.cluster.namespace
         self._cluster = cluster
         self._observer = observer
         self._timeout_s = answer_s
-        self._agents: Sequence[Agent] = ()  # the one that responded most recently comes first
+        self._agents: Sequence[AgentClient] = ()  # the one that responded most recently comes first
         self._requests: dict[str, dict[str, Any]] = {}
 
-    def prepare(self) -> Trip | None:
+    def prepare(self) -> TrippedCondition | None:
         """Find the observers and read the Secrets in advance, so that each later check needs only one API call.
 
         Return the reason to stop the run if that fails, or else None.
@@ -75,7 +79,7 @@ class StopConditions:
         failures = self._prepare_requests()
         return _to_trip(failures[0], SYSTEM_CLOCK.now()) if failures else None
 
-    def read(self) -> Trip | None:
+    def read(self) -> TrippedCondition | None:
         """Check all stop conditions in parallel. Return the first that is violated or unreadable at once,
         or else None.
         """
@@ -85,11 +89,11 @@ class StopConditions:
         pool.shutdown(wait=False)
         for future in as_completed(futures):
             reading = future.result()
-            if reading.trips:
+            if reading.stops_run:
                 return _to_trip(reading, started)
         return None
 
-    def tried(self) -> list[ConditionReading]:
+    def check_all_once(self) -> list[ConditionReading]:
         """Prepare and read every condition once, for `holdfast profile check`."""
         failures = {reading.name: reading for reading in self._prepare_requests()}
         with ThreadPoolExecutor(len(self._conditions)) as pool:
@@ -98,7 +102,7 @@ class StopConditions:
     def _prepare_requests(self) -> list[ConditionReading]:
         """Build each condition's request, and return a reading for each one that could not be built."""
         failures = []
-        agents: Sequence[Agent] = ()
+        agents: Sequence[AgentClient] = ()
         for name, condition in self._conditions.items():
             try:
                 agents = agents or self._observer().agents()
@@ -133,11 +137,11 @@ class StopConditions:
         The observer enforces the page's timeout. A failed call to the observer itself says nothing about the page, so
         it is retried while there is time.
         """
-        results: queue.SimpleQueue[tuple[Agent, HttpAnswer | Exception]] = queue.SimpleQueue()
+        results: queue.SimpleQueue[tuple[AgentClient, HttpAnswer | Exception]] = queue.SimpleQueue()
         responded = threading.Event()
         deadline = Deadline(self._timeout_s + _HEDGE_S + self._cluster.travel_s)
 
-        def send_from(agent: Agent) -> None:
+        def send_from(agent: AgentClient) -> None:
             while True:
                 try:
                     results.put((agent, agent.http(request, self._timeout_s)))
@@ -223,7 +227,7 @@ class StopConditions:
         return "\n".join(certificates)
 
 
-def _spread_sample(agents: list[Agent], count: int) -> list[Agent]:
+def _spread_sample(agents: list[AgentClient], count: int) -> list[AgentClient]:
     """Return up to `count` agents from evenly spaced positions of the list."""
     stride = max(1, math.ceil(len(agents) / count))
     return agents[::stride]
@@ -234,9 +238,9 @@ def _evaluate_page(name: str, condition: StopCondition, response: HttpAnswer) ->
     detail = f"GET {condition.url}: status {response.status} after {response.duration:.2f} s"
     if response.status != condition.status:
         return ConditionReading(name, f"responded with status {response.status} instead of {condition.status}", detail)
-    if not shows(response.text, condition.contains.strip()):
+    if not text_contains(response.text, condition.contains.strip()):
         return ConditionReading(name, f'responded without the text "{condition.contains}"', detail)
-    return ConditionReading(name, f"responded with status {response.status}", detail, trips=False)
+    return ConditionReading(name, f"responded with status {response.status}", detail, stops_run=False)
 
 
 @dataclass(frozen=True, slots=True)
@@ -278,7 +282,7 @@ def _evaluate_query(name: str, condition: StopCondition, response: HttpAnswer) -
         summary += f" to {highest.value:g}"
     if len(samples) > 1:
         summary += f" in {len(samples)} series"
-    return ConditionReading(name, summary, query, trips=False)
+    return ConditionReading(name, summary, query, stops_run=False)
 
 
 def _parse_samples(response: HttpAnswer) -> list[_Sample]:
@@ -326,11 +330,11 @@ def _unreadable(name: str, reason: str) -> ConditionReading:
     return ConditionReading(name, "could not be read", reason)
 
 
-def _to_trip(reading: ConditionReading, read_at: float) -> Trip:
+def _to_trip(reading: ConditionReading, read_at: float) -> TrippedCondition:
     """Convert a violated or unreadable stop condition into a printable reason to stop the run."""
-    return Trip(_printable_line(str(reading)), _printable_line(reading.detail), read_at)
+    return TrippedCondition(_printable_line(str(reading)), _printable_line(reading.detail), read_at)
 
 
 def _printable_line(text: str) -> str:
     """Return the text as one line without secrets or control characters."""
-    return readable(redact(" ".join(text.split())))
+    return replace_control_characters(redact(" ".join(text.split())))

@@ -1,6 +1,6 @@
 """Builds network faults and full disks for any pods of the profile.
 
-`cut_off`, `losing`, `delayed` and `full` each return a `Maker`, because a step knows the fault before its victim has
+`cut_off`, `packet_loss`, `packet_delay` and `full_volume` each return a `FaultFactory`, because a step knows the fault before its victim has
 chosen the pods. The node agent carries the faults out. A "witness" is an address that it tries, to prove a cut.
 """
 
@@ -13,15 +13,15 @@ from holdfast.base.english import the
 from holdfast.base.errors import Skipped, Unknown
 from holdfast.faults.base import Fault
 from holdfast.faults.choice import FaultChoice
-from holdfast.faults.guards import LONGEST_S
+from holdfast.faults.guards import MAX_FAULT_DURATION_S
 from holdfast.faults.node_agent.effects import (
-    ANYWHERE,
+    DEFAULT_WITNESSES,
     PacketsDelayed,
     PodsCutOff,
     VolumesFilled,
     Witness,
     addresses_of,
-    both_ways,
+    bidirectional_rules,
 )
 from holdfast.faults.node_agent.fault import JobSettings, why_no_agent
 from holdfast.faults.node_agent.program.network import API, DNS
@@ -32,11 +32,13 @@ from holdfast.observer.install import NAMESPACE
 from holdfast.profiles.external import External
 from holdfast.report.caveats import attach_caveat
 from holdfast.scenario.platform.installation import Installation
-from holdfast.scenario.platform.workloads import Parts, Pod, Target, Workload, read_pod
+from holdfast.scenario.platform.workloads import InstallationView, Pod, Workload, WorkloadReader, read_pod
 from holdfast.scenario.world import World
 
-Maker = Callable[[Workload, Sequence[Pod]], Fault]  # builds the fault for these pods of this workload
-Aim = Callable[[World, Maker], None]  # chooses the pods, and injects the fault under the scenario's traffic
+FaultFactory = Callable[[Workload, Sequence[Pod]], Fault]  # builds the fault for these pods of this workload
+NetworkFaultInjector = Callable[
+    [World, FaultFactory], None
+]  # chooses the pods, and injects the fault under the scenario's traffic
 _Endpoint = tuple[str, int]  # an IP address and a port
 
 CUT_OFF = "is cut off from the "  # followed by a `CutFrom`, or by the name of a workload or store
@@ -55,12 +57,12 @@ class CutFrom(FaultChoice):
     DNS = "name service"
 
 
-def troubles(parts: Collection[str]) -> list[str]:
+def cut_off_phrases(parts: Collection[str]) -> list[str]:
     """Return every "is cut off from the ..." that a feature can say, given the names of workloads and stores."""
     return [f"{CUT_OFF}{peer}" for peer in dict.fromkeys((*CutFrom, *parts))]
 
 
-def cut_off(whom: CutFrom | str, seconds: float) -> Maker:
+def cut_off(whom: CutFrom | str, seconds: float) -> FaultFactory:
     """Return a factory for the fault that cuts pods off from their peers, the network, DNS, or a named workload.
 
     The factory raises Unknown if the profile has no workload or store with that name.
@@ -70,7 +72,7 @@ def cut_off(whom: CutFrom | str, seconds: float) -> Maker:
     def make(workload: Workload, pods: Sequence[Pod]) -> Fault:
         system = workload.system
         if peer is CutFrom.NETWORK:
-            return isolated(system, pods, seconds)
+            return isolation_fault(system, pods, seconds)
         rules, witnesses = _plan_cut(workload, pods, peer)
         return PodsCutOff(
             job_settings(system),
@@ -86,9 +88,11 @@ def cut_off(whom: CutFrom | str, seconds: float) -> Maker:
     return make
 
 
-def isolated(system: Target, pods: Sequence[Pod], seconds: float, spared: Collection[str] = ()) -> PodsCutOff:
+def isolation_fault(
+    system: InstallationView, pods: Sequence[Pod], seconds: float, spared: Collection[str] = ()
+) -> PodsCutOff:
     """Build the fault that cuts pods off from all but the `spared` addresses, even from the kubelet's probes."""
-    rules = [*both_ways(0, addresses=sorted(spared)), *both_ways(1)]
+    rules = [*bidirectional_rules(0, addresses=sorted(spared)), *bidirectional_rules(1)]
     return PodsCutOff(
         job_settings(system),
         system.namespace,
@@ -96,15 +100,15 @@ def isolated(system: Target, pods: Sequence[Pod], seconds: float, spared: Collec
         seconds,
         f"cut off from the {CutFrom.NETWORK}",
         rules,
-        ANYWHERE,
+        DEFAULT_WITNESSES,
         probed=False,
         isolating=True,
     )
 
 
-def losing(percent: float, seconds: float) -> Maker:
+def packet_loss(percent: float, seconds: float) -> FaultFactory:
     """Return a factory for the fault that drops a percentage of the pods' incoming packets."""
-    if reason := out_of_range(percent=percent):
+    if reason := why_out_of_range(percent=percent):
         raise Unknown(reason)
 
     def make(workload: Workload, pods: Sequence[Pod]) -> Fault:
@@ -118,9 +122,9 @@ def losing(percent: float, seconds: float) -> Maker:
     return make
 
 
-def delayed(late: float, seconds: float) -> Maker:
+def packet_delay(late: float, seconds: float) -> FaultFactory:
     """Return a factory for the fault that delays the pods' outgoing packets by `late` seconds each."""
-    if reason := out_of_range(late=late):
+    if reason := why_out_of_range(late=late):
         raise Unknown(reason)
 
     def make(workload: Workload, pods: Sequence[Pod]) -> Fault:
@@ -130,7 +134,7 @@ def delayed(late: float, seconds: float) -> Maker:
     return make
 
 
-def full(seconds: float) -> Maker:
+def full_volume(seconds: float) -> FaultFactory:
     """Return a factory for the fault that fills the first pod's volume.
 
     It uses the node agent if that is allowed, or else a shell in the container.
@@ -147,7 +151,7 @@ def full(seconds: float) -> Maker:
     return make
 
 
-def out_of_range(percent: float = 100.0, late: float = 0.0, seconds: float = 0.0) -> str:
+def why_out_of_range(percent: float = 100.0, late: float = 0.0, seconds: float = 0.0) -> str:
     """Return why no fault can have this packet loss, delay or duration, or an empty string if one can."""
     if not percent:
         return "a packet loss of 0 % has no effect: use a higher percentage"
@@ -155,12 +159,12 @@ def out_of_range(percent: float = 100.0, late: float = 0.0, seconds: float = 0.0
         return (
             f'packets can be delayed by at most {_MAX_DELAY_S:g} seconds: for more, use "is cut off from the network"'
         )
-    if seconds > LONGEST_S:
-        return f"a fault can last at most {LONGEST_S / 60:g} minutes"
+    if seconds > MAX_FAULT_DURATION_S:
+        return f"a fault can last at most {MAX_FAULT_DURATION_S / 60:g} minutes"
     return ""
 
 
-def job_settings(system: Target) -> JobSettings:
+def job_settings(system: InstallationView) -> JobSettings:
     """Return the settings for the node agent's Jobs. Raise Skipped if the agent may not run."""
     if reason := why_no_agent(system.cluster, system.profile):
         raise Skipped(reason)
@@ -184,11 +188,11 @@ def _volume_path(workload: Workload, pod: Pod) -> str:
 # The pods on a node
 
 
-def pods_on(parts: Parts, names: Collection[str], nodes: Collection[str]) -> list[Pod]:
+def pods_on(parts: WorkloadReader, names: Collection[str], nodes: Collection[str]) -> list[Pod]:
     """Return the running pods of these workloads on these nodes, sorted by name."""
     pods_by_name = {}  # two workloads can share a pod, as a Sentinel and its server may
     for name in names:
-        for body in parts.bodies(name):
+        for body in parts.pod_objects(name):
             if body["status"].get("phase") != "Running":
                 continue
             pod = read_pod(body)
@@ -200,7 +204,7 @@ def pods_on(parts: Parts, names: Collection[str], nodes: Collection[str]) -> lis
 def system_pods_on(world: World, nodes: Collection[str]) -> list[Pod]:
     """Return the running pods of the whole profile on these nodes, whichever entry the scenario is about."""
     profile = world.suite.profile
-    return pods_on(Parts(world.installation.cluster, profile), profile.entries, nodes)
+    return pods_on(WorkloadReader(world.installation.cluster, profile), profile.entries, nodes)
 
 
 def report_spared_pods(system: Installation, nodes: Collection[str], hit: Sequence[Pod]) -> None:
@@ -218,7 +222,7 @@ def report_spared_pods(system: Installation, nodes: Collection[str], hit: Sequen
     attach_caveat(f"The fault spared pods on {', '.join(sorted(nodes))} that the profile does not name: {listed}.")
 
 
-def observers_on(system: Target, nodes: Collection[str]) -> list[str]:
+def observers_on(system: InstallationView, nodes: Collection[str]) -> list[str]:
     """Return the addresses of the observers on these nodes."""
     addresses: list[str] = []
     for pod in system.cluster.list("pods", NAMESPACE, "holdfast.dev/role=observer"):
@@ -227,7 +231,7 @@ def observers_on(system: Target, nodes: Collection[str]) -> list[str]:
     return addresses
 
 
-# The addresses behind "is cut off from the ...". `both_ways(1)` drops the packets that match, `both_ways(0)` none.
+# The addresses behind "is cut off from the ...". `bidirectional_rules(1)` drops the packets that match, `bidirectional_rules(0)` none.
 
 
 def _plan_cut(workload: Workload, pods: Sequence[Pod], peer: CutFrom | str) -> tuple[list[Json], list[Witness]]:
@@ -237,12 +241,12 @@ def _plan_cut(workload: Workload, pods: Sequence[Pod], peer: CutFrom | str) -> t
         # Only responses, because a query that is dropped on its way out fails at once.
         return [{"way": "in", "share": 1, "other_ports": [_DNS_PORT]}], [DNS]
 
-    if external_store := system.profile.outside.get(peer):
+    if external_store := system.profile.external_stores.get(peer):
         assert external_store.external
         endpoints = _external_endpoints(system, external_store.external)
         rules: list[Json] = []
         for address, port in endpoints:
-            rules.extend(both_ways(1, addresses=[address], other_ports=[port]))
+            rules.extend(bidirectional_rules(1, addresses=[address], other_ports=[port]))
         return rules, [*endpoints[:_MAX_WITNESSES]]
 
     if peer is CutFrom.OTHERS and workload.name in system.profile.stores:
@@ -250,7 +254,7 @@ def _plan_cut(workload: Workload, pods: Sequence[Pod], peer: CutFrom | str) -> t
 
     peer_workload = workload if peer is CutFrom.OTHERS else cast(Installation, system).the(Workload, peer)
     addresses = _workload_addresses(peer_workload, excluded=pods)
-    return both_ways(1, addresses=addresses), _verification_addresses(peer_workload, excluded=pods)
+    return bidirectional_rules(1, addresses=addresses), _verification_addresses(peer_workload, excluded=pods)
 
 
 def _drop_all_but_clients(store: Workload, pods: Sequence[Pod]) -> list[Json]:
@@ -264,7 +268,11 @@ def _drop_all_but_clients(store: Workload, pods: Sequence[Pod]) -> list[Json]:
     store_addresses = _pod_addresses(_pod_bodies(system, store_entries))
     spared = _pod_addresses(_pod_bodies(system, client_entries)) - store_addresses
     spared.update(observers_on(system, {pod.node for pod in pods}))
-    return [*both_ways(0, addresses=sorted(spared)), *both_ways(0, other_ports=[_DNS_PORT]), *both_ways(1)]
+    return [
+        *bidirectional_rules(0, addresses=sorted(spared)),
+        *bidirectional_rules(0, other_ports=[_DNS_PORT]),
+        *bidirectional_rules(1),
+    ]
 
 
 def _workload_addresses(workload: Workload, excluded: Sequence[Pod]) -> list[str]:
@@ -302,7 +310,7 @@ def _services_in_profile(workload: Workload) -> set[str]:
     return names - {""}
 
 
-def _external_endpoints(system: Target, store: External) -> list[_Endpoint]:
+def _external_endpoints(system: InstallationView, store: External) -> list[_Endpoint]:
     """Return the current endpoints of a store outside the cluster. Raise Unknown if its name does not resolve.
 
     Each has its port, because other services may share the address. A Service without a selector counts together with
@@ -346,11 +354,11 @@ def _with_companions(workload: Workload) -> list[str]:
     return [workload.name, *companions]
 
 
-def _pod_bodies(system: Target, entries: Iterable[str]) -> list[Json]:
+def _pod_bodies(system: InstallationView, entries: Iterable[str]) -> list[Json]:
     """Return the API objects of the pods of these workloads."""
     bodies: list[Json] = []
     for name in entries:
-        bodies.extend(system.parts.bodies(name))
+        bodies.extend(system.parts.pod_objects(name))
     return bodies
 
 

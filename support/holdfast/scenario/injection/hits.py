@@ -1,6 +1,6 @@
 """`Hit`: a step's declaration of a fault that it may inject.
 
-`holdfast profile check` lists the hits, so that a team knows what a run will do. During a run, `Announced.demand`
+`holdfast profile check` lists the hits, so that a team knows what a run will do. During a run, `DeclaredHits.require_covers`
 rejects any fault that reaches further than the hits of its step.
 """
 
@@ -14,12 +14,12 @@ from typing import Any, TypeVar
 
 from holdfast.base.errors import Unknown, unsafe_target
 from holdfast.faults import means
-from holdfast.faults.base import Fault, reach_of
+from holdfast.faults.base import Fault, blast_radius_of
 from holdfast.faults.drain import NodeDrained
-from holdfast.faults.guards import Reach
+from holdfast.faults.guards import BlastRadius
 from holdfast.faults.means import Means
 from holdfast.faults.nodes import ClusterPowerOff
-from holdfast.faults.releases import Released
+from holdfast.faults.releases import RolloutFault
 from holdfast.faults.sizes import ReplicasSet
 from holdfast.kube.lookups import find
 from holdfast.kube.workloads import ZONE
@@ -27,7 +27,9 @@ from holdfast.scenario.platform.installation import Installation
 from holdfast.scenario.platform.workloads import Workload
 from holdfast.scenario.world import World
 
-Select = Callable[[Installation], Sequence[str]]  # chooses workloads, and returns the profile's names for them
+WorkloadSelector = Callable[
+    [Installation], Sequence[str]
+]  # chooses workloads, and returns the profile's names for them
 Function = TypeVar("Function", bound=Callable[..., object])
 
 
@@ -54,7 +56,7 @@ class Whom(Enum):
 
 
 # The members that mean nodes or zones, not pods.
-PLACES = (
+NODE_TARGETS = (
     Whom.NODE,
     Whom.NODE_OF_PRIMARY,
     Whom.NODE_OF_MEMBER,
@@ -73,12 +75,12 @@ class Hit:
     means: Means
     whom: Whom
     # The workloads that are hit. For a node or zone, the workloads whose pods decide which one is chosen.
-    of: str | Select = field(default="", compare=False)
+    of: str | WorkloadSelector = field(default="", compare=False)
     seconds: float = 0.0  # the longest that one fault lasts; 0 if it has no duration
     only: str = ""  # the condition, if the step does not always inject it
     defect: str = ""  # what is wrong with a release, in the features' words
     target: str = ""  # a description, for `Whom.OTHER`
-    entries: tuple[str, ...] = ()  # the profile's names for `of`, filled in by `located`
+    entries: tuple[str, ...] = ()  # the profile's names for `of`, filled in by `resolve`
 
     def workloads(self, system: Installation) -> Sequence[str]:
         """Return the names of the workloads that the fault may hit. Raise Unknown if the profile lacks them."""
@@ -89,7 +91,7 @@ class Hit:
         except ValueError as error:  # a profile raises this if it has no website or autoscaler
             raise Unknown(str(error)) from error
 
-    def located(self, world: World) -> Hit:
+    def resolve(self, world: World) -> Hit:
         """Return a copy with the workloads and the mechanism that apply on this platform."""
         actual_means = self.means
         hits_one_node = self.means in means.BY_PLATFORM and self.whom is not Whom.ALL_NODES
@@ -99,10 +101,10 @@ class Hit:
 
 
 Hits = Sequence[Hit] | None  # None if a step does not declare its faults
-Description = Sequence[Hit] | Callable[..., Hits]  # a function gets the world, and the step's arguments by name
+HitDeclaration = Sequence[Hit] | Callable[..., Hits]  # a function gets the world, and the step's arguments by name
 
 
-def describes(description: Description) -> Callable[[Function], Function]:
+def declares_hits(description: HitDeclaration) -> Callable[[Function], Function]:
     """Return a decorator that declares which faults a function may inject."""
 
     def describe(function: Function) -> Function:
@@ -112,14 +114,14 @@ def describes(description: Description) -> Callable[[Function], Function]:
     return describe
 
 
-def is_described(function: object) -> bool:
+def has_declared_hits(function: object) -> bool:
     """Return whether a step or an action declares which faults it may inject."""
     return getattr(function, "hits", None) is not None
 
 
 def hits_of(function: object, world: World, /, **arguments: Any) -> Hits:
     """Return the faults that a step or an action declares for these arguments."""
-    description: Description | None = getattr(function, "hits", None)
+    description: HitDeclaration | None = getattr(function, "hits", None)
     if callable(description):
         return description(world, **arguments)
     return description
@@ -133,12 +135,12 @@ def calls_to(service: str, seconds: float = 0.0, by: Means = means.PROXY) -> Hit
 # Selectors for `Hit.of`
 
 
-def store(noun: str) -> Select:
+def store(noun: str) -> WorkloadSelector:
     """Select the store that steps call by this noun, such as "database"."""
     return lambda system: [system.store(noun).name]
 
 
-def store_with_companions(noun: str) -> Select:
+def store_with_companions(noun: str) -> WorkloadSelector:
     """Select a store and the workloads that belong to it, such as its Sentinels."""
 
     def select(system: Installation) -> Sequence[str]:
@@ -150,7 +152,7 @@ def store_with_companions(noun: str) -> Select:
 
 def website(system: Installation) -> Sequence[str]:
     """Select the workloads that serve the website, from the Ingress inwards."""
-    return system.serving
+    return system.website_workloads
 
 
 def application(system: Installation) -> Sequence[str]:
@@ -158,7 +160,7 @@ def application(system: Installation) -> Sequence[str]:
     return [system.application]
 
 
-def everything(system: Installation) -> Sequence[str]:
+def all_workloads(system: Installation) -> Sequence[str]:
     """Select all workloads and stores of the profile."""
     return list(system.profile.entries)
 
@@ -167,16 +169,16 @@ def everything(system: Installation) -> Sequence[str]:
 
 
 @dataclass(frozen=True, slots=True)
-class Announced:
+class DeclaredHits:
     """The running step and the faults that it declares.
 
     If it has no declaration, `hits` is None, and only the safety checks limit its faults.
     """
 
-    sentence: str = ""
+    step_text: str = ""
     hits: Hits = None
 
-    def demand(self, fault: Fault, system: Installation) -> None:
+    def require_covers(self, fault: Fault, system: Installation) -> None:
         """Raise Refusal if the fault goes beyond what its step has declared. This changes nothing in the cluster."""
         if self.hits is None:
             return
@@ -189,20 +191,20 @@ class Announced:
                 reasons.append(reason)
         summary = "; ".join(reasons) or "the step declares no fault"
         raise unsafe_target(
-            f'"{self.sentence}" would hit more than `holdfast profile check` lists for it: {fault.kind} at '
+            f'"{self.step_text}" would hit more than `holdfast profile check` lists for it: {fault.kind} at '
             f"{fault.target} ({summary}). It was not injected.",
             "If pods were replaced meanwhile, run it again. Otherwise report it as a bug in holdfast or a plugin.",
         )
 
 
-def announce_hits(world: World, announced: Announced) -> None:
+def set_declared_hits(world: World, announced: DeclaredHits) -> None:
     """Limit the scenario's faults to those that the running step declares, until the next call."""
     world.things.put(announced)
 
 
-def announced_hits(world: World) -> Announced:
+def get_declared_hits(world: World) -> DeclaredHits:
     """Return the faults that the running step has declared."""
-    return world.things.find(Announced) or Announced()
+    return world.things.find(DeclaredHits) or DeclaredHits()
 
 
 def _why_not_covered(hit: Hit, fault: Fault, system: Installation) -> str:
@@ -210,7 +212,7 @@ def _why_not_covered(hit: Hit, fault: Fault, system: Installation) -> str:
 
     The pods' roles are not checked, because they may change at any moment.
     """
-    reach = reach_of(fault)
+    reach = blast_radius_of(fault)
     if fault.kind in means.KNOWN_KINDS and fault.kind not in hit.means.kinds:
         return "the step declares a different kind of fault"
     if reach.seconds > math.ceil(hit.seconds):
@@ -219,16 +221,16 @@ def _why_not_covered(hit: Hit, fault: Fault, system: Installation) -> str:
         return "" if hit.whom is Whom.ALL_NODES else "the fault hits every node"
     if isinstance(fault, NodeDrained) and fault.everybody and not system.profile.allow.drain:
         return "the fault evicts the pods of other teams"
-    if hit.whom in PLACES:
+    if hit.whom in NODE_TARGETS:
         return _why_nodes_not_covered(hit, reach, system)
-    if reach.machines:
+    if reach.nodes:
         return "the fault hits a whole node"
     if reach.pods:
         return _why_pods_not_covered(hit, reach, system)
     return _why_workloads_not_covered(hit, fault, system)
 
 
-def _why_pods_not_covered(hit: Hit, reach: Reach, system: Installation) -> str:
+def _why_pods_not_covered(hit: Hit, reach: BlastRadius, system: Installation) -> str:
     """Return a reason if the fault hits more or other pods than its step declares, or else an empty string."""
     max_pods = _MAX_PODS.get(hit.whom, 1)
     if len(reach.pods) > max_pods:
@@ -245,7 +247,7 @@ def _why_pods_not_covered(hit: Hit, reach: Reach, system: Installation) -> str:
     return ""
 
 
-def _why_nodes_not_covered(hit: Hit, reach: Reach, system: Installation) -> str:
+def _why_nodes_not_covered(hit: Hit, reach: BlastRadius, system: Installation) -> str:
     """Return a reason if the fault goes beyond the one node or zone that its step declares, or else an empty string.
 
     A separate safety check ensures that its pods belong to the profile.
@@ -269,9 +271,9 @@ def _why_nodes_not_covered(hit: Hit, reach: Reach, system: Installation) -> str:
     return f"no pod of {' or '.join(hit.entries)} is on {' or '.join(sorted(nodes))}"
 
 
-def _nodes_reached(reach: Reach, system: Installation) -> set[str]:
+def _nodes_reached(reach: BlastRadius, system: Installation) -> set[str]:
     """Return the nodes that a fault names, and the nodes of the pods that it names."""
-    nodes = set(reach.machines)
+    nodes = set(reach.nodes)
     if reach.pods:
         for pod in system.cluster.list("pods", system.namespace):
             if (system.namespace, pod["metadata"]["name"]) in reach.pods:
@@ -283,8 +285,8 @@ def _why_workloads_not_covered(hit: Hit, fault: Fault, system: Installation) -> 
     """Return a reason if a rollout or a similar fault changes an undeclared workload, or else an empty string."""
     if fault.kind not in hit.means.kinds and hit.means is not means.SWITCHOVER:
         return "the fault does not specify which pods it hits"
-    if isinstance(fault, Released):
-        changed = [fault.deployment, *fault.others]
+    if isinstance(fault, RolloutFault):
+        changed = [fault.deployment, *fault.other_workloads]
     elif isinstance(fault, ReplicasSet):
         changed = [fault.name]
     else:

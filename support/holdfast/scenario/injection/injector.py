@@ -25,24 +25,24 @@ from holdfast.faults.stop import Stopped
 from holdfast.profiles.stores import CACHE
 from holdfast.report.attach import attach_text
 from holdfast.report.caveats import attach_caveat
-from holdfast.scenario.cleanup.comeback import Comeback
-from holdfast.scenario.cleanup.drift import Arrangement, arrangement, is_as_before
-from holdfast.scenario.cleanup.interrupted import Impatience
+from holdfast.scenario.cleanup.drift import ConfigSnapshot, has_no_drift_from, snapshot_config
+from holdfast.scenario.cleanup.interrupted import InterruptedWait
 from holdfast.scenario.cleanup.recovery import (
     Restarts,
     SystemHealth,
     count_restarts,
+    has_no_unexpected_restarts,
     is_fully_recovered,
-    none_unexpected,
+    read_autoscaled_replicas,
     read_system_health,
-    sizes,
 )
+from holdfast.scenario.cleanup.recovery_tracker import RecoveryTracker
 from holdfast.scenario.guards import preconditions, safety
-from holdfast.scenario.injection.hits import announced_hits
+from holdfast.scenario.injection.hits import get_declared_hits
 from holdfast.scenario.platform.installation import Installation
 from holdfast.scenario.platform.workloads import Pod
 from holdfast.scenario.traffic.traffic_guard import guard_of
-from holdfast.scenario.traffic.watch import FULL_STRENGTH_S
+from holdfast.scenario.traffic.watch import FULL_RECOVERY_S
 from holdfast.scenario.world import World
 
 # How long the system must stay healthy after a fault. A fault in calls touches no pod and changes no endpoint, so a few
@@ -64,7 +64,7 @@ def injector(world: World) -> Injector:
     system = world.installation
     runner = world.suite.faults().runner
     preconditions.require_healthy_system(world, runner)
-    created = Injector(world, runner, count_restarts(system), sizes(system), arrangement(system))
+    created = Injector(world, runner, count_restarts(system), read_autoscaled_replicas(system), snapshot_config(system))
     world.things.put(created)
     return created
 
@@ -75,12 +75,12 @@ def find_injector(world: World) -> Injector | None:
 
 
 @dataclass(slots=True)
-class Injected:
+class InjectedFault:
     """A fault that may have taken effect."""
 
     fault: Fault
     hit: Sequence[Pod]
-    over: float = inf  # when it ended, on the runner's clock
+    ended_at: float = inf  # when it ended, on the runner's clock
 
 
 @dataclass(slots=True)
@@ -91,19 +91,21 @@ class Injector:
     runner: FaultRunner
     # The state before the first fault: restart counts, replicas of autoscaled workloads, and labels and settings.
     restarts: Restarts
-    sizes: Mapping[str, int]
-    arranged: Arrangement
+    replicas_before: Mapping[str, int]
+    config_before: ConfigSnapshot
 
-    open: list[Injection] = field(default_factory=list)  # the faults that have not been ended
-    stated: list[Injection] = field(default_factory=list)  # the faults that must last as long as their steps say
-    calm: float = 0.0  # the seconds for which the system must stay healthy to count as recovered
-    struck: bool = False  # whether any fault may have taken effect
+    active_injections: list[Injection] = field(default_factory=list)  # the faults that have not been ended
+    full_duration_injections: list[Injection] = field(
+        default_factory=list
+    )  # the faults that must last as long as their steps say
+    stable_period_s: float = 0.0  # the seconds for which the system must stay healthy to count as recovered
+    has_injected: bool = False  # whether any fault may have taken effect
     last_problems: Sequence[str] = field(default=(), init=False)  # from the latest check for recovery
-    injected: list[Injected] = field(default_factory=list)
-    comeback: Comeback = field(init=False)
+    injected: list[InjectedFault] = field(default_factory=list)
+    comeback: RecoveryTracker = field(init=False)
 
     def __post_init__(self) -> None:
-        self.comeback = Comeback(self.world)
+        self.comeback = RecoveryTracker(self.world)
 
     @property
     def system(self) -> Installation:
@@ -118,35 +120,40 @@ class Injector:
         `runs` are the probe runs that record when it began. `hit` are the pods that may restart because of it.
         `alongside` allows it during another fault. `calm` overrides how long the system must stay healthy afterwards.
         """
-        announced_hits(self.world).demand(fault, self.system)
-        safety.demand_harmless(self.world, fault, hit, nothing_stopped(self.world))
-        runs = guard_of(self.world).admit(runs)
+        get_declared_hits(self.world).require_covers(fault, self.system)
+        safety.require_safe_fault(self.world, fault, hit, not_injected_clause(self.world))
+        runs = guard_of(self.world).admit_fault(runs)
 
         self._prepare_recovery(fault, hit, calm)
-        history.remember(self.system.cluster, fault.target, fault.seconds, self.world.suite.run)
-        struck_before = self.struck
-        self.struck = True
-        record = Injected(fault, hit)
+        history.log_fault(self.system.cluster, fault.target, fault.seconds, self.world.suite.run)
+        struck_before = self.has_injected
+        self.has_injected = True
+        record = InjectedFault(fault, hit)
         self.injected.append(record)
         try:
             injection = self.runner.inject(
-                fault, runs, within=self.world.suite.limits.fault_effect, alongside=alongside or bool(self.open)
+                fault,
+                runs,
+                within=self.world.suite.limits.fault_effect,
+                alongside=alongside or bool(self.active_injections),
             )
         except (Refusal, Skipped) as error:
             if not self._was_stopped_midway(error):
-                self.struck = struck_before
+                self.has_injected = struck_before
                 self.injected.pop()
                 _mention_traces(error, fault)
             raise
 
         if not fault.seconds:
-            record.over = SYSTEM_CLOCK.now()
-        self.open.append(injection)
+            record.ended_at = SYSTEM_CLOCK.now()
+        self.active_injections.append(injection)
         self._start_recovery_if_all_ended()
         attach_text("Proof of the fault", injection.proof)
         return injection
 
-    def once(self, fault: Fault, hit: Sequence[Pod], runs: Sequence[Marker] = (), *, alongside: bool = False) -> None:
+    def inject_once(
+        self, fault: Fault, hit: Sequence[Pod], runs: Sequence[Marker] = (), *, alongside: bool = False
+    ) -> None:
         """Inject a fault that has no duration, and end it."""
         injection = self.inject(fault, runs, hit, alongside=alongside)
         self.end(injection)
@@ -154,41 +161,45 @@ class Injector:
     def end(self, injection: Injection, runs: Sequence[Marker] = ()) -> None:
         """End a fault, or confirm that it has ended by itself. The probe `runs` record that moment."""
         self.runner.end(injection, runs, within=self.world.suite.limits.fault_effect)
-        self.open.remove(injection)
+        self.active_injections.remove(injection)
         for record in self.injected:
             if record.fault is injection.fault:
-                record.over = min(record.over, SYSTEM_CLOCK.now())
+                record.ended_at = min(record.ended_at, SYSTEM_CLOCK.now())
         if _needs_ending(injection):
             self._start_recovery_if_all_ended()
 
     def end_all(self) -> None:
         """End every open fault, the latest first."""
-        for injection in reversed(list(self.open)):
+        for injection in reversed(list(self.active_injections)):
             self.end(injection)
 
     def _was_stopped_midway(self, error: Refusal | Skipped) -> bool:
         """Return whether a rejected fault may have taken effect. Most are rejected before anything is touched."""
         if isinstance(error, Stopped):
-            return self.world.suite.stop.struck
+            return self.world.suite.stop.injection_started
         return isinstance(error, DeniedMidway)
 
     # Recovery
 
     def _prepare_recovery(self, fault: Fault, hit: Sequence[Pod], stable_s: float) -> None:
         """Register the clean-ups that end this fault and check the recovery, and note which pods may restart."""
-        self.calm = max(self.calm, stable_s or _stable_seconds_after(fault, self.system.calm_s))
-        self.restarts.explained |= {pod.name for pod in hit}
+        self.stable_period_s = max(
+            self.stable_period_s, stable_s or _stable_seconds_after(fault, self.system.stable_period_s)
+        )
+        self.restarts.hit_pods |= {pod.name for pod in hit}
         # Clean-ups run in reverse order. So faults end first, then recovery is checked, and then test data is removed.
-        self.world.clean_ups.renew("verify that the system has fully recovered", self._require_recovery_at_clean_up)
-        self.world.clean_ups.renew("end every fault", self.end_all)
-        self.comeback.strike()
+        self.world.clean_ups.add_or_replace(
+            "verify that the system has fully recovered", self._require_recovery_at_clean_up
+        )
+        self.world.clean_ups.add_or_replace("end every fault", self.end_all)
+        self.comeback.record_fault_start()
 
     def _start_recovery_if_all_ended(self) -> None:
         """Start the recovery clock if no fault is in effect any more."""
-        if not any(_needs_ending(injection) for injection in self.open):
-            self.comeback.leave_alone()
+        if not any(_needs_ending(injection) for injection in self.active_injections):
+            self.comeback.record_faults_ended()
 
-    def glance(self) -> None:
+    def poll_health(self) -> None:
         """Poll for recovery once, during another wait. A store's members are not queried while pods are missing."""
 
         def read_health(deadline: Deadline) -> SystemHealth:
@@ -197,16 +208,16 @@ class Injector:
                 pod_problems.extend(state.complaints())
             if pod_problems:
                 return SystemHealth(pod_problems)
-            return read_system_health(self.system, deadline, self.sizes)
+            return read_system_health(self.system, deadline, self.replicas_before)
 
-        self.comeback.glance(read_health)
+        self.comeback.poll_health(read_health)
 
     def _require_recovery_at_clean_up(self) -> None:
         """Raise Broken, and add a warning to the report, if the system has not recovered at the end of the
         scenario.
         """
         try:
-            self.demand_full_strength(max(FULL_STRENGTH_S, self.comeback.overdue))
+            self.require_full_recovery(max(FULL_RECOVERY_S, self.comeback.missed_limit_s))
         except Broken:
             if self.last_problems:
                 problems = "; ".join(complaint_text(problem) for problem in self.last_problems)
@@ -216,15 +227,15 @@ class Injector:
                 )
             raise
 
-    def demand_full_strength(self, within: float = FULL_STRENGTH_S) -> None:
+    def require_full_recovery(self, within: float = FULL_RECOVERY_S) -> None:
         """Raise Broken unless the system recovers in time, with no unexplained restart and no changed setting."""
-        if not self.struck:
+        if not self.has_injected:
             return
         self._record_recovery_promise(kept=False)  # stays so if a check below raises
-        impatience = Impatience(self.system)
+        impatience = InterruptedWait(self.system)
 
         def read_health(deadline: Deadline) -> SystemHealth:
-            health = read_system_health(self.system, deadline, self.sizes)
+            health = read_system_health(self.system, deadline, self.replicas_before)
             self.last_problems = health.problems
             return impatience.check(health, deadline)
 
@@ -233,28 +244,32 @@ class Injector:
         def await_health(timeout: float) -> SystemHealth:
             return self.world.eventually(read_health, is_fully_recovered(), timeout, reason)
 
-        if not self.comeback.stays_calm(read_health, self.calm):
-            self.comeback.demand_in_time(await_health, within)
-            self.world.eventually(read_health, is_fully_recovered(), within, reason, lasting=self.calm)
+        if not self.comeback.stays_healthy(read_health, self.stable_period_s):
+            self.comeback.wait_if_overdue(await_health, within)
+            self.world.eventually(read_health, is_fully_recovered(), within, reason, lasting=self.stable_period_s)
 
         restarts = self.restarts.unexpected(self.system)
-        expect(restarts, none_unexpected(), self._with_promise_id("A pod has restarted although no fault hit it"))
-        self.demand_arrangement()
+        expect(
+            restarts,
+            has_no_unexpected_restarts(),
+            self._with_promise_id("A pod has restarted although no fault hit it"),
+        )
+        self.require_no_drift()
         self._record_recovery_promise(kept=True)
 
-    def demand_arrangement(self) -> None:
+    def require_no_drift(self) -> None:
         """Raise Broken unless labels, settings and replica counts are as they were before the first fault."""
         reason = self._with_promise_id("The system's configuration has changed since before the fault")
-        expect(arrangement(self.system), is_as_before(self.arranged), reason)
+        expect(snapshot_config(self.system), has_no_drift_from(self.config_before), reason)
 
     def _record_recovery_promise(self, *, kept: bool) -> None:
         """Record the result of the promise to recover after every fault, if the system makes that promise."""
-        if promise_id := self.system.always:
+        if promise_id := self.system.recovery_promise_id:
             self.world.invariants[promise_id] = kept
 
     def _with_promise_id(self, reason: str) -> str:
         """Append the id of the system's recovery promise to a message, if it has one."""
-        promise_id = self.system.always
+        promise_id = self.system.recovery_promise_id
         return f"{reason} ({promise_id})" if promise_id else reason
 
 
@@ -292,19 +307,19 @@ def warm_up(world: World) -> None:
     """
     fault_injector = injector(world)
     guard_of(world).warm_up()
-    if fault_injector.sizes and not fault_injector.struck:
+    if fault_injector.replicas_before and not fault_injector.has_injected:
         # An autoscaler may have reacted to the warm-up, or to the previous scenario.
-        preconditions.await_arrivals(world)
-        preconditions.await_departures(world)
-        before = fault_injector.sizes
-        current = sizes(fault_injector.system)
-        fault_injector.sizes = {name: max(size, before[name]) for name, size in current.items()}
+        preconditions.await_starting_pods(world)
+        preconditions.await_terminating_pods(world)
+        before = fault_injector.replicas_before
+        current = read_autoscaled_replicas(fault_injector.system)
+        fault_injector.replicas_before = {name: max(size, before[name]) for name, size in current.items()}
 
 
-def nothing_stopped(world: World) -> str:
+def not_injected_clause(world: World) -> str:
     """Return "no fault was injected" for an error message, or "no further fault ..." after an earlier one."""
     fault_injector = find_injector(world)
-    if fault_injector and fault_injector.struck:
+    if fault_injector and fault_injector.has_injected:
         return "no further fault was injected"
     return "no fault was injected"
 
@@ -317,22 +332,22 @@ def unexplained_restarts(world: World) -> list[str]:
     return fault_injector.restarts.unexpected(fault_injector.system)
 
 
-def comeback_of(world: World) -> Comeback:
+def recovery_tracker_of(world: World) -> RecoveryTracker:
     """Return the record of the system's recovery, which is empty before the first fault."""
     fault_injector = find_injector(world)
-    return fault_injector.comeback if fault_injector else Comeback(world)
+    return fault_injector.comeback if fault_injector else RecoveryTracker(world)
 
 
-def fault_lasts(world: World) -> bool:
+def is_fault_ongoing(world: World) -> bool:
     """Return whether a fault with a duration is still open."""
     fault_injector = find_injector(world)
-    return fault_injector is not None and any(injection.fault.seconds for injection in fault_injector.open)
+    return fault_injector is not None and any(injection.fault.seconds for injection in fault_injector.active_injections)
 
 
-def after_a_loss(world: World) -> Injector:
+def require_fault_injected(world: World) -> Injector:
     """Return the scenario's injector. Raise Unknown if there was no fault, since then nothing can have recovered."""
     fault_injector = world.things.get(Injector)
-    if not fault_injector.struck:
+    if not fault_injector.has_injected:
         raise Unknown("this step checks a recovery, but no earlier step has injected a fault")
     return fault_injector
 

@@ -19,7 +19,7 @@ from holdfast.scenario.world import World
 _NODE_NOT_READY_S = 50.0  # by default, Kubernetes then takes an unreachable node's pods out of their Services
 
 
-def node_lost(world: World, node: str, seconds: float, way: NodeFailure | str) -> Fault:
+def node_loss_fault(world: World, node: str, seconds: float, way: NodeFailure | str) -> Fault:
     """Build the loss of a node: by the cluster's provider if it can, or else by the node agent.
 
     Raise Skipped if neither may do it.
@@ -27,15 +27,19 @@ def node_lost(world: World, node: str, seconds: float, way: NodeFailure | str) -
     failure = NodeFailure.parse(way)
     if provider := world.suite.platform.node_faults:
         return NodeFault(provider, node, seconds, failure)
-    if reason := world.installation.profile.lacking("destructive"):
+    if reason := world.installation.profile.unmet_need("destructive"):
         raise Skipped(reason)
-    return pods_lost(world, [node], seconds, f"on the node {node}", beside=failure is NodeFailure.CUT_OFF)
+    return simulated_node_loss_fault(
+        world, [node], seconds, f"on the node {node}", keep_local_traffic=failure is NodeFailure.CUT_OFF
+    )
 
 
-def pods_lost(world: World, nodes: Collection[str], seconds: float, where: str, *, beside: bool = False) -> Fault:
+def simulated_node_loss_fault(
+    world: World, nodes: Collection[str], seconds: float, where: str, *, keep_local_traffic: bool = False
+) -> Fault:
     """Build the fault that cuts off the system's pods on these nodes. `where` names the nodes in the report.
 
-    With `beside`, the pods still reach each other and a writer on their node, as they would on a partitioned node.
+    With `keep_local_traffic`, the pods still reach each other and a writer on their node, as they would on a partitioned node.
     """
     system = world.installation
     pods = disturbances.system_pods_on(world, nodes)
@@ -43,14 +47,14 @@ def pods_lost(world: World, nodes: Collection[str], seconds: float, where: str, 
     _require_readiness_probes(system, bodies)
 
     reachable: list[str] = []
-    if beside:
+    if keep_local_traffic:
         for body in bodies.values():
             reachable.extend(addresses_of(body))
         traffic = world.find_traffic()
         if traffic and MINORITY in traffic.running_probes.required_writers:
             reachable.extend(disturbances.observers_on(system, nodes))
 
-    fault = disturbances.isolated(system, pods, seconds, reachable)
+    fault = disturbances.isolation_fault(system, pods, seconds, reachable)
     attach_caveat(f"The system's pods {where} were cut off from the network. No node was powered off.")
     disturbances.report_spared_pods(system, nodes, pods)
     return fault

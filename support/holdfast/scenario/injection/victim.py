@@ -13,20 +13,20 @@ from typing import Any
 from holdfast.base.errors import Unknown
 from holdfast.faults import means
 from holdfast.scenario.injection import disturbances
-from holdfast.scenario.injection.disturbances import CUT_OFF, Aim, Maker
-from holdfast.scenario.injection.hits import Description, Hit, Hits, hits_of
+from holdfast.scenario.injection.disturbances import CUT_OFF, FaultFactory, NetworkFaultInjector
+from holdfast.scenario.injection.hits import Hit, HitDeclaration, Hits, hits_of
 from holdfast.scenario.platform.workloads import PodLoss
 from holdfast.scenario.world import World
 
-Loss = Callable[[World], None]  # injects a fault that happens once, such as a crash
-Trouble = Callable[[World, float], None]  # injects a fault that lasts for some seconds, such as a freeze
+OneOffFaultAction = Callable[[World], None]  # injects a fault that happens once, such as a crash
+TimedFaultAction = Callable[[World, float], None]  # injects a fault that lasts for some seconds, such as a freeze
 
 # The features' words for the members of `PodLoss`.
 CRASHES = "crashes"
 KILLED_WITHOUT_WARNING = "is killed without warning"
 SHUT_DOWN = "is shut down"
 
-IN_THE_NETWORK = "loses or delays packets"  # stands for the steps that give a percentage or a delay
+PACKET_FAULT_TEXT = "loses or delays packets"  # stands for the steps that give a percentage or a delay
 _NETWORK_TROUBLES = (f"{CUT_OFF}...", "loses ... % of its packets", "sends its packets ... late")
 
 
@@ -35,56 +35,56 @@ class Victim:
     """A target of faults. `losses` happen once, and `troubles` last for some time. Their keys are a step's words."""
 
     name: str
-    losses: Mapping[str, Loss] = field(default_factory=dict)
-    troubles: Mapping[str, Trouble] = field(default_factory=dict)
+    losses: Mapping[str, OneOffFaultAction] = field(default_factory=dict)
+    troubles: Mapping[str, TimedFaultAction] = field(default_factory=dict)
     # Injects any network fault into the victim's pods. None if the victim is not a set of pods.
-    aim: Aim | None = None
+    aim: NetworkFaultInjector | None = None
     # Whether a team's step pattern wins if it matches too. Set it for a new name, so that upgrades break no step.
     yields: bool = False
 
-    def lose(self, world: World, loss: str) -> None:
+    def inject_one_off(self, world: World, loss: str) -> None:
         """Inject the one-off fault that a step text such as "crashes" names. Raise Unknown if it is not supported."""
-        if reason := self.impossible(loss=loss):
+        if reason := self.why_unsupported(loss=loss):
             raise Unknown(reason)
         action = self.losses[loss]
         action(world)
 
-    def suffer(self, world: World, trouble: str, seconds: float) -> None:
+    def inject_timed(self, world: World, trouble: str, seconds: float) -> None:
         """Inject the timed fault that a step text such as "freezes" names. Raise Unknown if it is not supported."""
-        if reason := self.impossible(trouble=trouble):
+        if reason := self.why_unsupported(trouble=trouble):
             raise Unknown(reason)
         if trouble in self.troubles:
             action = self.troubles[trouble]
             action(world, seconds)
         else:
             peer = trouble.removeprefix(CUT_OFF)
-            self.disturb(world, disturbances.cut_off(peer, seconds))
+            self.inject_network_fault(world, disturbances.cut_off(peer, seconds))
 
-    def disturb(self, world: World, make: Maker) -> None:
+    def inject_network_fault(self, world: World, make: FaultFactory) -> None:
         """Inject the network fault that `make` builds.
 
         Raise Skipped if the node agent may not run, and Unknown if this victim is not a set of pods.
         """
         if self.aim is None:
-            raise Unknown(self.impossible(trouble=IN_THE_NETWORK))
+            raise Unknown(self.why_unsupported(trouble=PACKET_FAULT_TEXT))
         disturbances.job_settings(world.installation)  # skips the scenario before any traffic is warmed up
         self.aim(world, make)
 
-    def impossible(self, loss: str = "", trouble: str = "") -> str:
+    def why_unsupported(self, loss: str = "", trouble: str = "") -> str:
         """Return an error message if this target does not support a fault, or an empty string if it does.
 
         `loss` is the step text of a one-off fault, such as "crashes", and `trouble` that of a timed one.
         """
         if loss and loss not in self.losses:
             return self._describe_unsupported(loss)
-        is_network_trouble = trouble.startswith(CUT_OFF) or trouble == IN_THE_NETWORK
+        is_network_trouble = trouble.startswith(CUT_OFF) or trouble == PACKET_FAULT_TEXT
         if self.aim and is_network_trouble:
             return ""
         if trouble and trouble not in self.troubles:
             return self._describe_unsupported(f"{trouble} for ... seconds")
         return ""
 
-    def fates(self) -> list[str]:
+    def supported_faults(self) -> list[str]:
         """Return the step texts of all faults that this target supports."""
         return list(self.actions())
 
@@ -100,7 +100,7 @@ class Victim:
 
     def _describe_unsupported(self, step_text: str) -> str:
         """Return the error message for a fault that this target does not support, with the alternatives."""
-        supported = " or ".join(f'"{text}"' for text in self.fates())
+        supported = " or ".join(f'"{text}"' for text in self.supported_faults())
         return f'"{step_text}" is not supported for {self.name}. Use {supported}'
 
 
@@ -108,13 +108,13 @@ class Victim:
 class VictimAction:
     """A call of `function` with the world, then `arguments`, then the step's own arguments, such as a duration.
 
-    Make one with `run`, `strike` or `remember`.
+    Make one with `run`, `incident_action` or `stored_action`.
     """
 
     function: Callable[..., Any]
     arguments: tuple[Any, ...] = ()
     record: Callable[[World, Any], None] | None = None  # stores the result for later steps
-    hits: Description | None = None
+    hits: HitDeclaration | None = None
 
     def __call__(self, world: World, *step_arguments: Any) -> Any:
         result = self.function(world, *self.arguments, *step_arguments)
@@ -135,12 +135,12 @@ def run(function: Callable[..., Any], *arguments: Any) -> VictimAction:
     return VictimAction(function, arguments)
 
 
-def strike(make: Callable[..., Any], *arguments: Any) -> VictimAction:
+def incident_action(make: Callable[..., Any], *arguments: Any) -> VictimAction:
     """Wrap a function as a step's fault action, and store its result as `world.incident` for the Then steps."""
     return VictimAction(make, arguments, record=_store_as_incident)
 
 
-def remember(make: Callable[..., Any], *arguments: Any) -> VictimAction:
+def stored_action(make: Callable[..., Any], *arguments: Any) -> VictimAction:
     """Wrap a function as a step's fault action, and store its result in `world.things` for later steps."""
     return VictimAction(make, arguments, record=_store_in_things)
 
@@ -153,7 +153,7 @@ def _store_in_things(world: World, result: Any) -> None:
     world.things.put(result)
 
 
-def hits_of_words(world: World, /, **arguments: Any) -> Hits:
+def hits_of_step_arguments(world: World, /, **arguments: Any) -> Hits:
     """Return the faults that a step may inject with these arguments, or None if they are not declared.
 
     Raise Unknown if the victim does not support the step's fault.
@@ -166,7 +166,7 @@ def hits_of_words(world: World, /, **arguments: Any) -> Hits:
         return None
 
     loss, trouble = fault_words_in(arguments)
-    if reason := victim.impossible(loss, trouble):
+    if reason := victim.why_unsupported(loss, trouble):
         raise Unknown(reason)
     if loss:
         return hits_of(victim.losses[loss], world)
@@ -182,11 +182,11 @@ def hits_of_words(world: World, /, **arguments: Any) -> Hits:
 def fault_words_in(arguments: Mapping[str, Any]) -> tuple[str, str]:
     """Return the texts of the one-off fault and of the timed fault in a step's arguments. At least one is empty."""
     affects_packets = "share" in arguments or "late" in arguments
-    implied_trouble = IN_THE_NETWORK if affects_packets else ""
+    implied_trouble = PACKET_FAULT_TEXT if affects_packets else ""
     return arguments.get("loss", ""), arguments.get("trouble", implied_trouble)
 
 
-def merged(victims: Iterable[Victim]) -> list[Victim]:
+def merge_victims(victims: Iterable[Victim]) -> list[Victim]:
     """Merge fault targets that have the same name. If two define the same step text, the later one wins."""
     by_name: dict[str, Victim] = {}
     for victim in victims:

@@ -30,7 +30,7 @@ class Comparison:
         return f"{self.name}: {'; '.join(map(complaint_text, self.differences)) or 'intact'}"
 
 
-class Confirmed(Protocol):
+class ConfirmedRecord(Protocol):
     """Something that a system has confirmed to a client, such as an order."""
 
     def beside_stored(self, world: World) -> Comparison:

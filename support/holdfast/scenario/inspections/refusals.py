@@ -29,8 +29,10 @@ class RejectionReason:
         return any(alternative.matches(answer) for alternative in self.alternatives)
 
 
-TOO_MUCH = RejectionReason("it needs too much", 403)
-OF_THE_PLATFORM = {TOO_MUCH.text: TOO_MUCH}  # the reasons of Kubernetes itself, which every system has
+QUOTA_EXCEEDED = RejectionReason("it needs too much", 403)
+KUBERNETES_REJECTIONS = {
+    QUOTA_EXCEEDED.text: QUOTA_EXCEEDED
+}  # the reasons of Kubernetes itself, which every system has
 
 
 class Forbidden:

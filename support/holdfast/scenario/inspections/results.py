@@ -45,12 +45,12 @@ class Inspection:
         raise NotImplementedError
 
 
-def come_within(limit: float) -> ComplaintMatcher[Sequence[str]]:
+def all_respond_within(limit: float) -> ComplaintMatcher[Sequence[str]]:
     """Match an empty list of responses that failed or took longer than `limit` seconds."""
     return without_complaints(f"every response within {limit:g} s", lambda problems: problems)
 
 
-def is_as_agreed() -> ComplaintMatcher[Inspection]:
+def conforms_to_profile() -> ComplaintMatcher[Inspection]:
     """Match if the inspected part of the platform is as its profile specifies."""
     return without_complaints("exactly what the profile specifies", lambda inspection: inspection.differences())
 

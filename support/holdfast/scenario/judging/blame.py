@@ -6,11 +6,11 @@ from collections.abc import Iterable, Sequence
 
 from holdfast.base.explanation import Advice, Explanation, Suggestion
 from holdfast.findings.finding import Finding
-from holdfast.findings.printing import in_order
+from holdfast.findings.printing import ordered_changes
 from holdfast.scenario.world import World
 
 
-def blamed(world: World, causes: Sequence[str]) -> list[str]:
+def record_causes(world: World, causes: Sequence[str]) -> list[str]:
     """Record the findings among the causes, so that their fixes are offered if the step fails. Return the causes.
 
     Each finding must name its workload: see `about`.
@@ -21,7 +21,7 @@ def blamed(world: World, causes: Sequence[str]) -> list[str]:
     return list(causes)
 
 
-def about(workload: str, causes: Iterable[str]) -> list[str]:
+def attribute_to(workload: str, causes: Iterable[str]) -> list[str]:
     """Return the causes of a failure, with each finding that has no workload yet attributed to this one."""
     result: list[str] = []
     for cause in causes:
@@ -41,15 +41,15 @@ def is_cited(finding: Finding, explanation: Explanation) -> bool:
     return any(finding.text in text for text in texts)
 
 
-def changes_of(findings: Iterable[Finding]) -> tuple[Suggestion, ...]:
+def suggested_fixes(findings: Iterable[Finding]) -> tuple[Suggestion, ...]:
     """Return the changes that fix the findings, each once, in the order in which to make them."""
     suggestions = []
-    for change, fixed_findings in in_order(findings):
+    for change, fixed_findings in ordered_changes(findings):
         codes = tuple(dict.fromkeys(finding.code for finding in fixed_findings))
         suggestions.append(Suggestion(change.text, change.copy, codes))
     return tuple(suggestions)
 
 
-def with_changes(text: str, findings: Iterable[Finding]) -> str:
+def append_fixes(text: str, findings: Iterable[Finding]) -> str:
     """Append the fixes to a plain message, as released steps do. New code sets `Explanation.advice`."""
-    return "\n".join([text, *Advice(changes_of(findings)).lines()])
+    return "\n".join([text, *Advice(suggested_fixes(findings)).lines()])

@@ -1,8 +1,8 @@
 """A step's verdict on downtime, and what the report shows of it.
 
 Clients may reach a service through several endpoints, such as a Service and a connection pooler. Each has its own
-measurement and verdict, a `MeasuredEndpoint`. A `Judgement` takes the worst of them. The step receives that verdict
-as a `Judged`, and asserts it with `keeps_the_promise`.
+measurement and verdict, a `MeasuredEndpoint`. A `DowntimeJudgement` takes the worst of them. The step receives that verdict
+as a `ExplainedVerdict`, and asserts it with `keeps_the_promise`.
 
 The figures are published only when the scenario ends. A later step may find that confirmed writes were lost, and these
 then count as failures, which can make the downtime longer.
@@ -19,10 +19,20 @@ from holdfast.base.explanation import Explanation, complaint_text
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.report.attach import attach_svg, attach_table
 from holdfast.report.caveats import attach_caveat
-from holdfast.report.charts import FAIL, LOST, OK, Bounds, ChartPoint, ChartSeries, FailoverChart, Span, failover_chart
+from holdfast.report.charts import (
+    FAIL,
+    LOST,
+    OK,
+    ChartInterval,
+    ChartOutage,
+    ChartPoint,
+    ChartSeries,
+    FailoverChart,
+    failover_chart,
+)
 from holdfast.report.earlier_step import EarlierStep
 from holdfast.report.outages import PublishedOutage
-from holdfast.scenario.judging.outages import failures
+from holdfast.scenario.judging.outages import count_failures_since
 from holdfast.scenario.traffic import Traffic
 from holdfast.scenario.traffic.results import ReportedOutages
 from holdfast.verdicts.attempts import Attempt
@@ -30,33 +40,33 @@ from holdfast.verdicts.downtime import Moment, longest_gap
 from holdfast.verdicts.recovery_budget import NOT_DERIVED, RecoveryBudget
 from holdfast.verdicts.verdict import Measurement, Verdict
 
-Figure = tuple[str, str]  # a row of the report's table: name and value
+ReportRow = tuple[str, str]  # a row of the report's table: name and value
 
 # One broken endpoint breaks the promise, whatever the others show. Short of that, a good one must not hide a doubt.
 _WORST_FIRST = ("broken", "invalid", "unknown", "inconclusive", "kept")
 
 
 @dataclass(frozen=True, slots=True)
-class Judged:
+class ExplainedVerdict:
     """A verdict, with the causes that were observed in the live system and the figures that were measured."""
 
     verdict: Verdict
     causes: Sequence[str] = ()
-    figures: Sequence[Figure] = ()
+    figures: Sequence[ReportRow] = ()
 
-    def attach(self, name: str) -> Judged:
+    def attach(self, name: str) -> ExplainedVerdict:
         """Attach the figures to the running step as a table, and return `self`."""
         attach_table(name, ["figure", "value"], [("verdict", str(self.verdict)), *self.figures])
         return self
 
 
-def keeps_the_promise(promise: str, *, figure_told: bool = False) -> ComplaintMatcher[Judged]:
+def keeps_the_promise(promise: str, *, figure_told: bool = False) -> ComplaintMatcher[ExplainedVerdict]:
     """Return a matcher that accepts the verdict "kept", rejects "broken", and raises Unknown for any other.
 
     Set `figure_told` if the failure's headline has the verdict's reason, so that the observations need not repeat it.
     """
 
-    def complaints(judged: Judged) -> list[str]:
+    def complaints(judged: ExplainedVerdict) -> list[str]:
         if judged.verdict.kept:
             return []
         if judged.verdict.kind != "broken":
@@ -70,57 +80,57 @@ def keeps_the_promise(promise: str, *, figure_told: bool = False) -> ComplaintMa
 
 
 @dataclass(slots=True)
-class Judgement:
+class DowntimeJudgement:
     """The downtime at every endpoint, compared with one step's limit."""
 
     traffic: Traffic
     limit: float
-    ways: Sequence[MeasuredEndpoint]  # one for each endpoint
+    endpoints: Sequence[MeasuredEndpoint]  # one for each endpoint
     # If the limit counts from a later moment than the fault:
-    whole: Sequence[MeasuredEndpoint]  # the total downtime at each endpoint
-    after: str  # the name of that moment, such as "the cache was back"
+    total_downtimes: Sequence[MeasuredEndpoint]  # the total downtime at each endpoint
+    counted_from: str  # the name of that moment, such as "the cache was back"
     # For the report:
-    bar: RecoveryBudget
-    scene: Scene
-    more: Sequence[Figure] = ()  # figures besides those of the measurement
+    recovery_budget: RecoveryBudget
+    chart_context: ChartContext
+    extra_rows: Sequence[ReportRow] = ()  # figures besides those of the measurement
     step: EarlierStep = field(default_factory=EarlierStep)
 
     @property
     def verdict(self) -> Verdict:
         """The step's verdict, which is that of the worst endpoint."""
-        return verdict_of(self.ways)
+        return verdict_of(self.endpoints)
 
     @property
     def worst(self) -> MeasuredEndpoint:
         """The endpoint with the worst verdict."""
-        return worst_first(self.ways)[0]
+        return worst_first(self.endpoints)[0]
 
     @property
-    def allowed(self) -> float:
+    def budget_s(self) -> float:
         """The worst endpoint's recovery budget in seconds. Infinite behind a proxy, which adds an unknown delay."""
-        if self.worst.seen.probe in self.traffic.specification.proxied_probes:
+        if self.worst.measurement.probe in self.traffic.specification.proxied_probes:
             return inf
-        return self.bar.seconds
+        return self.recovery_budget.seconds
 
-    def without_lost(self) -> Judgement:
+    def with_lost_as_failures(self) -> DowntimeJudgement:
         """Return a copy in which the writes that are known to be lost count as failures."""
         return replace(
             self,
-            ways=[endpoint.without_lost(self.traffic, self.limit) for endpoint in self.ways],
-            whole=[endpoint.without_lost(self.traffic, inf) for endpoint in self.whole],
+            endpoints=[endpoint.with_lost_as_failures(self.traffic, self.limit) for endpoint in self.endpoints],
+            total_downtimes=[endpoint.with_lost_as_failures(self.traffic, inf) for endpoint in self.total_downtimes],
         )
 
-    def figures(self) -> list[Figure]:
+    def figures(self) -> list[ReportRow]:
         """Return the rows of the report's table about the incident."""
-        return [*_downtime_figures(self), *_evidence_figures(self), *self.more]
+        return [*_downtime_figures(self), *_evidence_figures(self), *self.extra_rows]
 
     def conclude(self) -> ReportedOutages:
         """Judge again with all that is known at the end of the scenario, and publish the result in its step."""
-        final = self.without_lost()
+        final = self.with_lost_as_failures()
         if self.traffic.step_results.invalid and final.worst.valid:
             invalid = Verdict("invalid", "a later check showed that the test traffic was not a valid measurement")
-            final = replace(final, ways=[replace(endpoint, verdict=invalid) for endpoint in final.ways])
-        if final.verdict != self.verdict and any(endpoint.lost for endpoint in final.ways):
+            final = replace(final, endpoints=[replace(endpoint, verdict=invalid) for endpoint in final.endpoints])
+        if final.verdict != self.verdict and any(endpoint.lost for endpoint in final.endpoints):
             self._correct_step(final.verdict)
         with self.step.attaching():
             return _publish(final)
@@ -136,7 +146,7 @@ class Judgement:
             "With lost writes counted as failures, "
             f"{self.traffic.specification.clients_noun} {outcome}: {verdict.reason}."
         )
-        self.step.take_back(Explanation(headline), broken=broken)
+        self.step.revoke_pass(Explanation(headline), broken=broken)
 
 
 def verdict_of(endpoints: Sequence[MeasuredEndpoint]) -> Verdict:
@@ -151,7 +161,7 @@ def worst_first(endpoints: Sequence[MeasuredEndpoint]) -> list[MeasuredEndpoint]
     """Sort the endpoints by their verdict, then by whether they recovered, then by the bound that decided it."""
 
     def rank(endpoint: MeasuredEndpoint) -> tuple[int, bool, float]:
-        bounds = endpoint.seen.bounds
+        bounds = endpoint.measurement.bounds
         deciding_bound = bounds.lower if endpoint.verdict.kind == "broken" else bounds.upper
         return _WORST_FIRST.index(endpoint.verdict.kind), bounds.recovered, -deciding_bound
 
@@ -163,7 +173,7 @@ class MeasuredEndpoint:
     """The downtime at one endpoint, and the verdict on it. Times are on the clock of the attempts."""
 
     title: str
-    seen: Measurement
+    measurement: Measurement
     verdict: Verdict
     attempts: Sequence[Attempt]
     fault: float
@@ -176,12 +186,12 @@ class MeasuredEndpoint:
         """Whether the measurement is good enough for its bounds to be shown."""
         return self.verdict.kind not in ("invalid", "unknown")
 
-    def without_lost(self, traffic: Traffic, limit: float) -> MeasuredEndpoint:
+    def with_lost_as_failures(self, traffic: Traffic, limit: float) -> MeasuredEndpoint:
         """Measure and judge again with lost writes as failures. Writes before the fault are not part of its outage."""
         attempts = []
         newly_lost = 0
         for attempt in self.attempts:
-            corrected = traffic.in_the_end(attempt) if attempt.end > self.fault else attempt
+            corrected = traffic.with_final_outcome(attempt) if attempt.end > self.fault else attempt
             attempts.append(corrected)
             if attempt.ok and not corrected.ok:
                 newly_lost += 1
@@ -189,38 +199,38 @@ class MeasuredEndpoint:
             return self
         measurement = self.measure(attempts)
         verdict = measurement.judge(limit, needed=0)  # the first verdict has checked the size of the sample
-        return replace(self, seen=measurement, verdict=verdict, attempts=attempts, lost=self.lost + newly_lost)
+        return replace(self, measurement=measurement, verdict=verdict, attempts=attempts, lost=self.lost + newly_lost)
 
     @property
     def streak(self) -> tuple[int, float]:
         """The number of successes after the last failure, and the seconds that they span."""
         starts = sorted(attempt.start for attempt in self.attempts if attempt.ok)
-        count = min(len(starts), self.seen.evidence.confirmed_after)
+        count = min(len(starts), self.measurement.evidence.confirmed_after)
         if count == 0:
             return 0, 0.0
         return count, starts[-1] - starts[-count]
 
     @property
-    def relapses(self) -> str:
+    def relapse_note(self) -> str:
         """A caveat for a passed step about the failures after the recovery. Empty if there were none."""
-        relapses = self.seen.evidence.relapses
+        relapses = self.measurement.evidence.relapses
         if not relapses.count:
             return ""
-        last = f"the last {relapses.last - self.fault:.0f} s after the fault"
+        last = f"the last {relapses.last_failure_at - self.fault:.0f} s after the fault"
         if relapses.error:
             last += f" ({relapses.error})"
         caveat = f"{self.title}: {relapses.failed} more requests failed after the service had recovered, {last}."
-        if self.since and relapses.last > self.since.before:
+        if self.since and relapses.last_failure_at > self.since.latest:
             caveat += " The recovery time is measured up to that last failure."
         return caveat
 
     @property
-    def times(self) -> tuple[tuple[float, float], tuple[float, float]]:
+    def downtime_periods(self) -> tuple[tuple[float, float], tuple[float, float]]:
         """The (start, end) periods of certain and of possible downtime. Without a recovery, the second never ends."""
-        bounds = self.seen.bounds
+        bounds = self.measurement.bounds
         if self.since:
-            upper_start = self.since.after
-            lower_start = self.since.before
+            upper_start = self.since.earliest
+            lower_start = self.since.latest
         else:
             upper_start = self._upper_bound_start()
             lower_start = bounds.worst.first_failed if bounds.worst else upper_start
@@ -229,7 +239,7 @@ class MeasuredEndpoint:
 
     def _upper_bound_start(self) -> float:
         """Return the earliest time at which the downtime may have begun. The chart draws the limit from there too."""
-        bounds = self.seen.bounds
+        bounds = self.measurement.bounds
         if not bounds.recovered:
             return bounds.worst.first_failed if bounds.worst else self.fault
         widest = max(bounds.outages, key=lambda outage: outage.upper, default=None)
@@ -244,95 +254,99 @@ class MeasuredEndpoint:
 # What the report shows of a judgement. Nothing below affects a verdict.
 
 
-def _publish(judgement: Judgement) -> ReportedOutages:
+def _publish(judgement: DowntimeJudgement) -> ReportedOutages:
     """Attach the outages, the chart and the figures. Return the periods that `outages.py` must not list again."""
     endpoints = []
     if judgement.worst.valid:
-        endpoints = [endpoint for endpoint in worst_first(judgement.ways) if endpoint.valid]
+        endpoints = [endpoint for endpoint in worst_first(judgement.endpoints) if endpoint.valid]
     totals: list[MeasuredEndpoint] = []
     for endpoint in endpoints:
         _describe_outage(judgement, endpoint).attach()
-        if judgement.verdict.kept and endpoint.relapses:
-            attach_caveat(endpoint.relapses)
-        totals.extend(total for total in judgement.whole if total.title == endpoint.title)
+        if judgement.verdict.kept and endpoint.relapse_note:
+            attach_caveat(endpoint.relapse_note)
+        totals.extend(total for total in judgement.total_downtimes if total.title == endpoint.title)
     for total in totals:
         replace(_describe_outage(judgement, total), promised=None, risk="", after="", in_a_row=0).attach()
     attach_svg("What customers got", failover_chart(chart_of(judgement, endpoints, totals)))
-    Judged(judgement.verdict, figures=judgement.figures()).attach("Figures of the incident")
+    ExplainedVerdict(judgement.verdict, figures=judgement.figures()).attach("Figures of the incident")
 
     # A probe without a valid measurement counts as reported for all time, so that no outage of it is ever listed.
-    probes = [endpoint.seen.probe for endpoint in judgement.ways] if endpoints else judgement.traffic.judged_probes
+    probes = (
+        [endpoint.measurement.probe for endpoint in judgement.endpoints]
+        if endpoints
+        else judgement.traffic.judged_probes
+    )
     reported: dict[str, Sequence[tuple[float, float]]] = dict.fromkeys(probes, ((-inf, inf),))
     for endpoint in totals or endpoints:
-        reported[endpoint.seen.probe] = endpoint.times
+        reported[endpoint.measurement.probe] = endpoint.downtime_periods
     return reported
 
 
-def _describe_outage(judgement: Judgement, endpoint: MeasuredEndpoint) -> PublishedOutage:
+def _describe_outage(judgement: DowntimeJudgement, endpoint: MeasuredEndpoint) -> PublishedOutage:
     """Convert one endpoint's measured downtime into the record that the report and the exports show."""
-    bounds = endpoint.seen.bounds
+    bounds = endpoint.measurement.bounds
     streak_length, streak_seconds = endpoint.streak
-    start = endpoint.since.after if endpoint.since else endpoint.fault
-    budget_applies = endpoint.since is None and isfinite(judgement.bar.seconds)
+    start = endpoint.since.earliest if endpoint.since else endpoint.fault
+    budget_applies = endpoint.since is None and isfinite(judgement.recovery_budget.seconds)
     return PublishedOutage(
         who=endpoint.title,
         least=bounds.lower,
         most=bounds.upper if bounds.recovered else None,
         promised=float(judgement.limit),  # a step passes a Duration, which would print as the feature's words
         tried=sum(attempt.start >= start for attempt in endpoint.attempts),
-        risk=judgement.bar.cause(judgement.limit) if budget_applies else "",
-        after=judgement.after,
-        one_of_several=len(judgement.ways) > 1,
+        risk=judgement.recovery_budget.describe_excess(judgement.limit) if budget_applies else "",
+        after=judgement.counted_from,
+        one_of_several=len(judgement.endpoints) > 1,
         in_a_row=streak_length if endpoint.verdict.kept else 0,
         held=streak_seconds,
         lost=endpoint.lost,
-        failed=failures(endpoint.attempts, endpoint.fault),
+        failed=count_failures_since(endpoint.attempts, endpoint.fault),
     )
 
 
-def _downtime_figures(judgement: Judgement) -> list[Figure]:
+def _downtime_figures(judgement: DowntimeJudgement) -> list[ReportRow]:
     """Return report rows with each endpoint's downtime, the limit, and the recovery time that the settings allow.
 
     An invalid measurement shows no downtime.
     """
     figures = []
-    for endpoint in worst_first(judgement.ways):
+    for endpoint in worst_first(judgement.endpoints):
         if not endpoint.valid:
             downtime = f"not measured: {endpoint.verdict.reason}"
         elif not judgement.worst.valid:
             downtime = "not measured"
         else:
-            downtime = str(endpoint.seen.bounds)
-        name = endpoint.title if len(judgement.ways) > 1 else judgement.traffic.specification.clients_noun
+            downtime = str(endpoint.measurement.bounds)
+        name = endpoint.title if len(judgement.endpoints) > 1 else judgement.traffic.specification.clients_noun
         figures.append((f"downtime of {name}", downtime))
     figures.append(("limit", f"{judgement.limit:g} s"))
-    if judgement.bar is not NOT_DERIVED:
-        budget = str(judgement.bar)
+    if judgement.recovery_budget is not NOT_DERIVED:
+        budget = str(judgement.recovery_budget)
         if judgement.traffic.specification.proxied_probes:
             budget += "; for the store alone, without the time that a proxy takes"
         figures.append(("recovery budget", budget))
     return figures
 
 
-def _evidence_figures(judgement: Judgement) -> list[Figure]:
+def _evidence_figures(judgement: DowntimeJudgement) -> list[ReportRow]:
     """Return report rows with the request counts and the observer's delay at the worst endpoint."""
     worst = judgement.worst
-    evidence = worst.seen.evidence
+    evidence = worst.measurement.evidence
     figures = [
         ("successes before / after the fault", f"{evidence.confirmed_before} / {evidence.confirmed_after}"),
-        ("failed attempts", str(sum(outage.failures for outage in worst.seen.bounds.outages))),
+        ("failed attempts", str(sum(outage.failures for outage in worst.measurement.bounds.outages))),
     ]
     if worst.lost:
         figures.append(("of these, confirmed and then lost", str(worst.lost)))
-    lateness = f"{evidence.late.p99 * 1000:.0f} ms; {evidence.late.worst * 1000:.0f} ms"
+    lateness = f"{evidence.observer_lateness.p99 * 1000:.0f} ms; {evidence.observer_lateness.worst * 1000:.0f} ms"
     figures.append(("observer delay (p99; maximum)", lateness))
-    if worst.verdict.kept and worst.seen.bounds.lower > judgement.allowed:
+    if worst.verdict.kept and worst.measurement.bounds.lower > judgement.budget_s:
         figures.append(("remark", "recovery was within the limit, but slower than the settings predict"))
     return figures
 
 
 @dataclass(frozen=True, slots=True)
-class Scene:
+class ChartContext:
     """What the chart shows around the bounds: the fault and the traffic, as they were known at the verdict."""
 
     fault: str
@@ -344,62 +358,68 @@ class Scene:
 
 
 def chart_of(
-    judgement: Judgement, endpoints: Sequence[MeasuredEndpoint], totals: Sequence[MeasuredEndpoint]
+    judgement: DowntimeJudgement, endpoints: Sequence[MeasuredEndpoint], totals: Sequence[MeasuredEndpoint]
 ) -> FailoverChart:
     """Build the report's downtime chart for these endpoints.
 
     `totals` has their downtime since the fault, if the step's limit counts from a later moment.
     """
     worst = judgement.worst
-    after = f" after {judgement.after}" if judgement.after else ""
+    after = f" after {judgement.counted_from}" if judgement.counted_from else ""
     title = (
         f"{worst.title}{after}: {worst.verdict.reason}" if endpoints else f"not measured: {judgement.verdict.reason}"
     )
-    shows_budget = bool(endpoints) and worst.since is None and isfinite(judgement.allowed)
+    shows_budget = bool(endpoints) and worst.since is None and isfinite(judgement.budget_s)
     return FailoverChart(
         title=title[:1].upper() + title[1:],
         series=_chart_series(judgement),
-        fault=judgement.scene.fault,
-        fault_until=judgement.scene.lasted,
+        fault=judgement.chart_context.fault,
+        fault_until=judgement.chart_context.lasted,
         bounds=_chart_bounds(judgement, endpoints, after) + _chart_bounds(judgement, totals, " in total"),
         limit=judgement.limit if endpoints else None,
-        bar=judgement.allowed if shows_budget else None,
-        leader_before=judgement.scene.leader_before,
-        leader_after=judgement.scene.leader_after,
-        marks=[(worst.since.before - worst.fault, judgement.after)] if worst.since else (),
-        answer_limit=judgement.traffic.step_results.response_limit_s,
+        allowed_by_settings=judgement.budget_s if shows_budget else None,
+        leader_before=judgement.chart_context.leader_before,
+        leader_after=judgement.chart_context.leader_after,
+        marks=[(worst.since.latest - worst.fault, judgement.counted_from)] if worst.since else (),
+        latency_limit=judgement.traffic.step_results.response_limit_s,
     )
 
 
-def _chart_series(judgement: Judgement) -> list[ChartSeries]:
+def _chart_series(judgement: DowntimeJudgement) -> list[ChartSeries]:
     """Return one series for each probe that has attempts, starting with the judged endpoints."""
-    titles = {endpoint.seen.probe: endpoint.title for endpoint in judgement.ways}
+    titles = {endpoint.measurement.probe: endpoint.title for endpoint in judgement.endpoints}
     for probe, title in judgement.traffic.all_titles.items():
         titles.setdefault(probe, title)
     series = []
     for probe, title in titles.items():
-        points = [_chart_point(judgement, attempt) for attempt in judgement.scene.attempts if attempt.probe == probe]
+        points = [
+            _chart_point(judgement, attempt) for attempt in judgement.chart_context.attempts if attempt.probe == probe
+        ]
         if points:
             series.append(ChartSeries(title, points))
     return series
 
 
-def _chart_point(judgement: Judgement, attempt: Attempt) -> ChartPoint:
+def _chart_point(judgement: DowntimeJudgement, attempt: Attempt) -> ChartPoint:
     """Show an attempt as its client saw it: a write that got an error has failed, even if it was stored."""
     if not attempt.ok:
         outcome = FAIL
-    elif judgement.traffic.in_the_end(attempt).ok:
+    elif judgement.traffic.with_final_outcome(attempt).ok:
         outcome = OK
     else:
         outcome = LOST
-    return ChartPoint(attempt.planned - judgement.scene.at, outcome, attempt.seconds)
+    return ChartPoint(attempt.planned - judgement.chart_context.at, outcome, attempt.seconds)
 
 
-def _chart_bounds(judgement: Judgement, endpoints: Iterable[MeasuredEndpoint], suffix: str) -> list[Bounds]:
+def _chart_bounds(
+    judgement: DowntimeJudgement, endpoints: Iterable[MeasuredEndpoint], suffix: str
+) -> list[ChartOutage]:
     """Return the labelled downtime bars for the chart, one for each endpoint, timed from the fault."""
     bounds = []
     for endpoint in endpoints:
-        name = endpoint.title if len(judgement.ways) > 1 else "down"
-        lower, upper = (Span(start - endpoint.fault, end - endpoint.fault) for start, end in endpoint.times)
-        bounds.append(Bounds(name + suffix, lower, upper, str(endpoint.seen.bounds)))
+        name = endpoint.title if len(judgement.endpoints) > 1 else "down"
+        lower, upper = (
+            ChartInterval(start - endpoint.fault, end - endpoint.fault) for start, end in endpoint.downtime_periods
+        )
+        bounds.append(ChartOutage(name + suffix, lower, upper, str(endpoint.measurement.bounds)))
     return bounds

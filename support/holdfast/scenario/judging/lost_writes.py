@@ -17,12 +17,12 @@ from holdfast.scenario.incident import Incident
 from holdfast.scenario.traffic import Traffic
 from holdfast.scenario.traffic.results import ReportedOutages
 from holdfast.verdicts.attempts import Attempt
-from holdfast.verdicts.ledger import LedgerVerdict, name_of
+from holdfast.verdicts.ledger import LedgerVerdict, format_write_id
 
 _MAX_RESPONSE_LENGTH = 160
 
 
-def note(traffic: Traffic, lost: Sequence[Attempt]) -> None:
+def record_lost(traffic: Traffic, lost: Sequence[Attempt]) -> None:
     """Record these writes as lost, so that outages and error rates count them as failures from now on."""
     traffic.step_results.lost_writes.update((write.probe, write.seq) for write in lost)
 
@@ -35,8 +35,8 @@ def record_store_losses(incident: Incident, verdicts: Sequence[LedgerVerdict]) -
     if not any(place.lost for place in verdicts):
         return []
     traffic = incident.traffic
-    writes = {name_of(write.probe, write.seq): write for write in traffic.attempts(*traffic.writers)}
-    note(traffic, [writes[name] for name in verdicts[0].lost if name in writes])
+    writes = {format_write_id(write.probe, write.seq): write for write in traffic.attempts(*traffic.writers)}
+    record_lost(traffic, [writes[name] for name in verdicts[0].lost if name in writes])
 
     worst_place = max(verdicts, key=lambda place: len(place.lost))
     lost_names = set(worst_place.lost)
@@ -44,15 +44,15 @@ def record_store_losses(incident: Incident, verdicts: Sequence[LedgerVerdict]) -
     if not lost:
         return []
     return [
-        describe_timing(lost, incident.fault, incident.felt_until),
+        describe_timing(lost, incident.fault_started_at, incident.impact_ended_at),
         describe_response("for example, one lost write", lost[0]),
     ]
 
 
-def attach_wrong(places: Sequence[LedgerVerdict]) -> None:
+def attach_wrong_writes(places: Sequence[LedgerVerdict]) -> None:
     """Attach the counts and ids of lost, duplicated or altered writes to the report, if there are any."""
     if not all(place.clean for place in places):
-        attach_text("Wrong writes", "\n".join(place.listing() for place in places))
+        attach_text("Wrong writes", "\n".join(place.format_details() for place in places))
 
 
 def describe_timing(lost: Sequence[Attempt], fault: float, over: float) -> str:
@@ -107,7 +107,7 @@ def judge_again_after_a_loss(traffic: Traffic, check: Callable[[], None]) -> Non
             try:
                 check()
             except (Broken, Unknown) as error:
-                step.take_back(explanation_of(error), broken=isinstance(error, Broken))
+                step.revoke_pass(explanation_of(error), broken=isinstance(error, Broken))
                 if first_failure is not None:
                     step.replace_explanation(first_failure, full_explanation_of(error))
         return {}

@@ -10,24 +10,31 @@ from holdfast.report.outages import PublishedOutage, attach_observed
 from holdfast.scenario.traffic import Traffic, Writers
 from holdfast.scenario.traffic.results import ReportedOutages
 from holdfast.verdicts.attempts import Attempt
-from holdfast.verdicts.gaps import NOTICED_S, Interruption, Unserved, find_interruptions, gaps, longest
+from holdfast.verdicts.gaps import (
+    MIN_NOTICEABLE_S,
+    ServiceInterruption,
+    SuccessGap,
+    find_interruptions,
+    find_success_gaps,
+    longest_success_gap,
+)
 
 _Period = tuple[float, float]  # start and end
 
 
-def publish(traffic: Traffic, *, struck: bool) -> None:
+def publish(traffic: Traffic, *, fault_injected: bool) -> None:
     """Add the scenario's outages to the report.
 
-    `struck` is whether a fault was injected. If not, outages that no step checked appear only with real downtime.
+    `fault_injected` is whether a fault was injected. If not, outages that no step checked appear only with real downtime.
     """
     reported = [conclude() for conclude in traffic.step_results.conclusions]
     traffic.step_results.conclusions.clear()
-    outages = outages_of(traffic, reported)
-    if struck or any(outage.least for outage in outages):
+    outages = unreported_outages(traffic, reported)
+    if fault_injected or any(outage.least for outage in outages):
         attach_observed(outages)
 
 
-def outages_of(traffic: Traffic, already_reported: Sequence[ReportedOutages] = ()) -> list[PublishedOutage]:
+def unreported_outages(traffic: Traffic, already_reported: Sequence[ReportedOutages] = ()) -> list[PublishedOutage]:
     """Return the outages that no step has reported yet: each endpoint's longest, then the other long ones.
 
     There are none if the traffic was not observed to its end, is invalid, or nothing was done to the system.
@@ -54,7 +61,7 @@ def outages_of(traffic: Traffic, already_reported: Sequence[ReportedOutages] = (
     return main_outages + [outage for outage in outages if outage.another]
 
 
-def longest_gaps(traffic: Traffic, since: float, without: Collection[tuple[str, int]] = ()) -> dict[str, Unserved]:
+def longest_gaps(traffic: Traffic, since: float, without: Collection[tuple[str, int]] = ()) -> dict[str, SuccessGap]:
     """Return each probe's longest time without a success, the worst first. This stops the traffic.
 
     `without` has the probe and sequence number of attempts to leave out.
@@ -62,9 +69,9 @@ def longest_gaps(traffic: Traffic, since: float, without: Collection[tuple[str, 
     longest_by_probe = {}
     for probe in traffic.judged_probes:
         attempts = _final_attempts(traffic, probe, since)
-        probe_gaps = gaps((attempt for attempt in attempts if (probe, attempt.seq) not in without), since)
+        probe_gaps = find_success_gaps((attempt for attempt in attempts if (probe, attempt.seq) not in without), since)
         if probe_gaps:
-            longest_by_probe[probe] = longest(probe_gaps)
+            longest_by_probe[probe] = longest_success_gap(probe_gaps)
 
     def worst_first(probe: str) -> tuple[bool, float, float]:
         gap = longest_by_probe[probe]
@@ -73,7 +80,7 @@ def longest_gaps(traffic: Traffic, since: float, without: Collection[tuple[str, 
     return {probe: longest_by_probe[probe] for probe in sorted(longest_by_probe, key=worst_first)}
 
 
-def failures(attempts: Iterable[Attempt], since: float) -> int:
+def count_failures_since(attempts: Iterable[Attempt], since: float) -> int:
     """Count all failed requests that ended at `since` or later, including those that were in flight at that time."""
     return sum(attempt.failed and attempt.end >= since for attempt in attempts)
 
@@ -102,7 +109,7 @@ def _endpoint_outages(
     """Return the outages of the endpoint that these probes use, except those that a step has reported."""
     gaps_by_probe = {}
     for probe in probes:
-        probe_gaps = gaps(_final_attempts(traffic, probe, since), since)
+        probe_gaps = find_success_gaps(_final_attempts(traffic, probe, since), since)
         if probe_gaps:
             gaps_by_probe[probe] = probe_gaps
     interruptions = find_interruptions(gaps_by_probe)
@@ -111,7 +118,7 @@ def _endpoint_outages(
     listed = list(reported)
     if traffic.step_results.gap_limit_s is not None:  # a step has judged each probe's longest gap
         for probe, probe_gaps in gaps_by_probe.items():
-            worst = longest(probe_gaps)
+            worst = longest_success_gap(probe_gaps)
             outages.append(_describe_judged_gap(traffic, probe, worst, interruptions, since))
             listed.append((worst.start, worst.end))
             if worst.upper == inf:  # its row already says that the last gap is not over
@@ -123,7 +130,7 @@ def _endpoint_outages(
             listed.append((main.start, main.end))
         for probe, probe_gaps in gaps_by_probe.items():
             if not any(probe in interruption.probes for interruption in interruptions):
-                outages.append(_describe_gap(traffic, [probe], longest(probe_gaps), since))
+                outages.append(_describe_gap(traffic, [probe], longest_success_gap(probe_gaps), since))
 
     for interruption in interruptions:
         if interruption.is_noticeable and not any(interruption.overlaps(*period) for period in listed):
@@ -132,7 +139,7 @@ def _endpoint_outages(
 
 
 def _describe_judged_gap(
-    traffic: Traffic, probe: str, gap: Unserved, interruptions: Sequence[Interruption], since: float
+    traffic: Traffic, probe: str, gap: SuccessGap, interruptions: Sequence[ServiceInterruption], since: float
 ) -> PublishedOutage:
     """Build the report entry for a probe's longest time without a success, with the limit that a step set for it.
 
@@ -141,20 +148,20 @@ def _describe_judged_gap(
     outage = replace(_describe_gap(traffic, [probe], gap, since), promised=traffic.step_results.gap_limit_s)
     for interruption in interruptions:
         contains_gap = probe in interruption.probes and interruption.overlaps(gap.start, gap.end)
-        if contains_gap and interruption.bounds.lower >= gap.lower + NOTICED_S:
+        if contains_gap and interruption.bounds.lower >= gap.lower + MIN_NOTICEABLE_S:
             return replace(outage, intermittent_s=interruption.bounds.lower)
     return outage
 
 
 def _describe_interruption(
-    traffic: Traffic, interruption: Interruption, probes: Sequence[str], since: float, *, another: bool = False
+    traffic: Traffic, interruption: ServiceInterruption, probes: Sequence[str], since: float, *, another: bool = False
 ) -> PublishedOutage:
     """Describe an outage of the endpoint that these probes use."""
     affected = [probe for probe in probes if probe in interruption.probes]
     outage = _describe_gap(traffic, affected, interruption.bounds, since, another=another)
     successes = 0
-    if interruption.failing:
-        start, end = interruption.failing
+    if interruption.failure_period:
+        start, end = interruption.failure_period
         for probe in affected:
             attempts = _final_attempts(traffic, probe, since)
             successes += sum(attempt.ok and start < attempt.start and attempt.end < end for attempt in attempts)
@@ -162,7 +169,7 @@ def _describe_interruption(
 
 
 def _describe_gap(
-    traffic: Traffic, probes: Sequence[str], gap: Unserved, since: float, *, another: bool = False
+    traffic: Traffic, probes: Sequence[str], gap: SuccessGap, since: float, *, another: bool = False
 ) -> PublishedOutage:
     """Build the report entry for a period without successes. `another` means that it is not the longest outage."""
     attempts: list[Attempt] = []
@@ -170,7 +177,7 @@ def _describe_gap(
         attempts.extend(_final_attempts(traffic, probe, since))
     since_fault = [attempt for attempt in attempts if attempt.start >= since]
     in_gap = [attempt for attempt in since_fault if gap.start <= attempt.start <= gap.end]
-    failure_count = failures(attempts, since)
+    failure_count = count_failures_since(attempts, since)
 
     streak_starts = []
     if not another:
@@ -201,7 +208,7 @@ def _final_attempts(traffic: Traffic, probe: str, since: float) -> list[Attempt]
     journal = traffic.running_probes.final_journal or traffic.stop()
     attempts = []
     for recorded in journal.attempts(probe):
-        if recorded.start >= journal.steady_since:
-            attempt = traffic.noticed(recorded)
-            attempts.append(traffic.in_the_end(attempt) if attempt.end > since else attempt)
+        if recorded.start >= journal.warm_up_ended_at:
+            attempt = traffic.as_client_sees(recorded)
+            attempts.append(traffic.with_final_outcome(attempt) if attempt.end > since else attempt)
     return attempts

@@ -21,7 +21,7 @@ def private_ca(system: Installation) -> list[str]:
     return certificates
 
 
-def names_of(system: Installation) -> list[str]:
+def website_host_names(system: Installation) -> list[str]:
     """Return the website's host names. A Service has several, and its certificate needs only one of them."""
     site = system.profile.site
     names = [site.hostname]

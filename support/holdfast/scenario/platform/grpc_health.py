@@ -13,7 +13,7 @@ _STATUSES = ("UNKNOWN", SERVING, "NOT_SERVING", "SERVICE_UNKNOWN")  # in the ord
 _NONEXISTENT_SERVICE = "nobody.has.made.this.Service"
 
 
-def say(observer: Observer, address: str, within: float, service: str = "") -> str:
+def query_status(observer: Observer, address: str, within: float, service: str = "") -> str:
     """Return the health status that host:port reports for a service or itself, or else the gRPC code or the error."""
     name = service.encode()
     message = b"\n" + bytes([len(name)]) + name if name else b""  # field 1 of the request, a string
@@ -28,18 +28,18 @@ def say(observer: Observer, address: str, within: float, service: str = "") -> s
     return _STATUSES[number]
 
 
-def trouble(observer: Observer, address: str, within: float, service: str = "") -> str:
+def check_health(observer: Observer, address: str, within: float, service: str = "") -> str:
     """Return what is wrong with a server's health check, or an empty string.
 
     The server must report SERVING for itself or this service, and NOT_FOUND for a service that does not exist.
     """
-    status = say(observer, address, within, service)
+    status = query_status(observer, address, within, service)
     if not status.isupper():  # statuses and codes are in capitals, so this is a connection error
         return status
     if status != SERVING:
         return f"reports the gRPC health status {status} for {service or 'itself'}"
 
-    nonexistent_status = say(observer, address, within, _NONEXISTENT_SERVICE)
+    nonexistent_status = query_status(observer, address, within, _NONEXISTENT_SERVICE)
     if nonexistent_status == "NOT_FOUND":
         return ""
     if nonexistent_status == SERVING:

@@ -11,9 +11,9 @@ from urllib.parse import urlsplit
 
 from holdfast.base.errors import Unknown
 from holdfast.base.explanation import Explanation
-from holdfast.base.hosts import bracketed, with_port
+from holdfast.base.hosts import bracket_ipv6, with_port
 from holdfast.base.waiting import Deadline
-from holdfast.clients.http import HttpRequest, HttpResponse, IngressClient, numbered
+from holdfast.clients.http import HttpRequest, HttpResponse, IngressClient, with_request_ids
 from holdfast.clients.sql import SqlClient
 from holdfast.kube import Cluster, Json, NotFound
 from holdfast.kube.workloads import is_ready
@@ -22,17 +22,17 @@ from holdfast.observer.observer import HttpAnswer, Observer
 from holdfast.observer.placement import CONTROL_PLANE
 from holdfast.profiles import model
 from holdfast.profiles.stores import CACHE, DATABASE
-from holdfast.profiles.subject import about
+from holdfast.profiles.subject import narrow_profile
 from holdfast.report.redaction import REDACTOR
-from holdfast.scenario.cleanup.left_data import LeftData
-from holdfast.scenario.inspections.refusals import OF_THE_PLATFORM, RejectionReason
-from holdfast.scenario.platform.services import Addresses
-from holdfast.scenario.platform.store_workload import StoreWorkload, component_of
-from holdfast.scenario.platform.workloads import Parts, Pod, Workload
+from holdfast.scenario.cleanup.left_data import ScenarioLeftovers
+from holdfast.scenario.inspections.refusals import KUBERNETES_REJECTIONS, RejectionReason
+from holdfast.scenario.platform.services import ServiceReader
+from holdfast.scenario.platform.store_workload import StoreWorkload, workload_class_for
+from holdfast.scenario.platform.workloads import Pod, Workload, WorkloadReader
 from holdfast.scenario.suite import Component, ScenarioScope
 from holdfast.scenario.traffic import Traffic
 
-ANSWER_S = 5.0  # the timeout for one response of a pod; no promise allows longer
+RESPONSE_TIMEOUT_S = 5.0  # the timeout for one response of a pod; no promise allows longer
 
 CleanUp = Callable[[str, Callable[[], None]], None]
 Kind = TypeVar("Kind", bound=Component)
@@ -42,26 +42,28 @@ class Installation:
     """The platform of one profile. A system's plugin may subclass it to add what only that system knows."""
 
     # How the system rejects a request, by the features' words for the reason.
-    reasons: ClassVar[Mapping[str, RejectionReason]] = OF_THE_PLATFORM
+    reasons: ClassVar[Mapping[str, RejectionReason]] = KUBERNETES_REJECTIONS
     # The environment variable with the application's version, the page that reports it, and the readiness page.
     version_setting: ClassVar[str] = "APP_VERSION"
     version_page: ClassVar[str] = "/health/"
     ready_page: ClassVar[str] = "/health/ready/"
     # The id of the promise that the system recovers after every fault. Empty if it has no such promise.
-    always: ClassVar[str] = ""
+    recovery_promise_id: ClassVar[str] = ""
     # How long the system must stay healthy before the next scenario. One good poll may fall between two bad ones.
-    calm_s: ClassVar[float] = 5.0
+    stable_period_s: ClassVar[float] = 5.0
 
     def __init__(self, world: ScenarioScope) -> None:
         suite = world.suite
         self.cluster = suite.cluster
-        self.profile = about(suite.profile, world.subject)
+        self.profile = narrow_profile(suite.profile, world.subject)
         self.run = suite.run
         self.namespace = suite.profile.cluster.namespace
         self.subject = world.subject  # the profile's entry that the scenario is about; empty for the whole system
         self.clean_up: CleanUp = world.register
-        self.left_data = LeftData(world)
-        self.stores_meant: dict[str, str] = {}  # maps a noun such as "database" to the store that a step has named
+        self.left_data = ScenarioLeftovers(world)
+        self.store_names_by_noun: dict[
+            str, str
+        ] = {}  # maps a noun such as "database" to the store that a step has named
         self._suite = suite
         self._observer = suite.observer
         self._opened: list[IngressClient] = []
@@ -71,21 +73,21 @@ class Installation:
     # Workloads and stores
 
     @cached_property
-    def parts(self) -> Parts:
+    def parts(self) -> WorkloadReader:
         """The reader of the profile's workloads and their pods."""
-        return Parts(self.cluster, self.profile)
+        return WorkloadReader(self.cluster, self.profile)
 
     @cached_property
-    def addresses(self) -> Addresses:
+    def service_reader(self) -> ServiceReader:
         """The reader of the profile's Services."""
-        return Addresses(self.cluster, self.profile, self.parts)
+        return ServiceReader(self.cluster, self.profile, self.parts)
 
     @cached_property
     def components(self) -> Sequence[Component]:
         """Everything that must be healthy: each entry of the profile, and the end-to-end check."""
         components: list[Component] = []
-        for name in (*self.profile.entries, *self.profile.outside):
-            workload_class = component_of(self.profile, name)
+        for name in (*self.profile.entries, *self.profile.external_stores):
+            workload_class = workload_class_for(self.profile, name)
             components.append(workload_class(self, name))
         components.append(EndToEndHealth(self))
         return components
@@ -123,8 +125,8 @@ class Installation:
         names = [name for name, entry in self.profile.stores.items() if entry.noun == noun]
         if not names:
             raise Unknown(f"the profile names no {noun}")
-        if noun in self.stores_meant:
-            return self.stores_meant[noun]
+        if noun in self.store_names_by_noun:
+            return self.store_names_by_noun[noun]
         used_by_website = [name for name in names if self.profile.web and name in self.profile.site.uses]
         if len(used_by_website) == 1:
             return used_by_website[0]
@@ -145,7 +147,7 @@ class Installation:
         return self.store(CACHE)
 
     @property
-    def serving(self) -> Sequence[str]:
+    def website_workloads(self) -> Sequence[str]:
         """The names of the workloads that serve the website, from the Ingress inwards. Raises Unknown without any."""
         if not self.profile.web or not self.profile.site.workloads:
             raise Unknown("the profile names no workload that serves a website (key `workloads` of the section `web`)")
@@ -154,12 +156,12 @@ class Installation:
     @property
     def application(self) -> str:
         """The name of the website's innermost workload, behind any proxies."""
-        return self.serving[-1]
+        return self.website_workloads[-1]
 
     @cached_property
-    def exchanges(self) -> Mapping[str, Callable[[str, float], str]]:
+    def health_checks(self) -> Mapping[str, Callable[[str, float], str]]:
         """Each workload's health check, which takes a pod's address and a timeout, and returns the error if any."""
-        return {workload.name: workload.silence for workload in self.workloads}
+        return {workload.name: workload.health_check_error for workload in self.workloads}
 
     # Clients
 
@@ -169,25 +171,25 @@ class Installation:
         return self._observer()
 
     @cached_property
-    def way(self) -> IngressClient:
+    def ingress_client(self) -> IngressClient:
         """An HTTP client that reaches the website from this host, through the Ingress."""
         site = self.profile.site
-        client = IngressClient(site.scheme, self.entrance_addresses[0], site.host, self.run)
+        client = IngressClient(site.scheme, self.ingress_addresses[0], site.host, self.run)
         self._opened.append(client)
         return client
 
     @cached_property
-    def entrances(self) -> Mapping[str, str]:
+    def ingress_by_node(self) -> Mapping[str, str]:
         """The profile's ingress address, or else the address of each node with a ready ingress controller, by node."""
         site = self.profile.site
         if site.address:
-            return {site.address: bracketed(site.address)}
+            return {site.address: bracket_ipv6(site.address)}
         return ingresses_by_node(self.cluster, site.entrance)
 
     @property
-    def entrance_addresses(self) -> list[str]:
+    def ingress_addresses(self) -> list[str]:
         """The ingress addresses. A control plane node's comes first, because no node fault hits that node."""
-        return list(self.entrances.values())
+        return list(self.ingress_by_node.values())
 
     @cached_property
     def website(self) -> HttpClient:
@@ -196,7 +198,7 @@ class Installation:
         hostname = site.host.partition(":")[0]
         if hostname in self.profile.entry(self.application).services:
             return self.service(self.application)
-        return HttpClient(self.observer, f"{site.scheme}://{self.entrance_addresses[0]}", site.host, self.run)
+        return HttpClient(self.observer, f"{site.scheme}://{self.ingress_addresses[0]}", site.host, self.run)
 
     def service(self, part: str) -> HttpClient:
         """Return a client for a workload's first Service. Raise ValueError if the profile names none."""
@@ -206,7 +208,7 @@ class Installation:
         name, ports = next(iter(services.items()))
         return HttpClient(self.observer, f"http://{name}.{self.namespace}:{min(ports)}", name, self.run)
 
-    def instance(self, pod: Pod, part: str = "") -> PodClient:
+    def pod_client(self, pod: Pod, part: str = "") -> PodClient:
         """Return a client for one pod of the application or the named workload, bypassing Ingress and proxies."""
         port = self.profile.entry(part or self.application).port
         return PodClient(self.observer, pod, port, self.profile.site.host, self.run)
@@ -219,7 +221,7 @@ class Installation:
     @property
     def direct_sql(self) -> SqlClient:
         """A client that writes to holdfast's own table in the database, and to nothing else."""
-        return self.database.own_sql
+        return self.database.writer_sql
 
     def _close(self) -> None:
         for client in self._opened:
@@ -229,9 +231,9 @@ class Installation:
 
     def pace(self, usual: float) -> float:
         """Return the request rate for this run, given the default rate."""
-        return self.capped(self._suite.settings.pace(usual))
+        return self.cap_rate(self._suite.settings.scale_rate(usual))
 
-    def capped(self, rate: float) -> float:
+    def cap_rate(self, rate: float) -> float:
         """Limit a request rate to what the profile allows."""
         return min(rate, self.profile.most_per_second)
 
@@ -263,12 +265,12 @@ class Installation:
     # Hooks that a system's subclass may override. By default, checks rely on what holdfast can observe by itself.
 
     @property
-    def reader(self) -> model.Account | None:
+    def reader_account(self) -> model.Account | None:
         """A database account that can also read the system's own data. None means the profile's account."""
         return None
 
     @property
-    def effects(self) -> Mapping[str, str]:
+    def missing_secret_effects(self) -> Mapping[str, str]:
         """What customers notice if a credential is missing, by "<secret>/<key>"."""
         return {}
 
@@ -278,7 +280,7 @@ class Installation:
         return {}
 
     @property
-    def names_instances(self) -> bool:
+    def responses_name_pod(self) -> bool:
         """Whether a response names the pod that served it."""
         return False
 
@@ -293,14 +295,14 @@ class Installation:
             return True
         return any(name in entry.names or name in entry.services for entry in self.profile.entries.values())
 
-    def clients(self) -> Clients:
+    def clients(self) -> ClientTimeouts:
         """Return the client timeouts that add to a failover's downtime.
 
         Without a website they are zero, because the only clients are holdfast's, which never wait.
         """
         if self.profile.web:
-            return Clients()
-        return Clients(deadline=0.0, pool_wait=0.0)
+            return ClientTimeouts()
+        return ClientTimeouts(deadline=0.0, pool_wait=0.0)
 
     def versions(self) -> Versions | None:
         """Return the deployed version and what each pod reports, or None if the system has no page for that."""
@@ -318,22 +320,22 @@ class Installation:
         """
         raise Unknown(f"no traffic is defined in which customers of {self.profile.title} are {doing}")
 
-    def crowd(self, number: int) -> LoadPlan:
+    def load_plan(self, number: int) -> LoadPlan:
         """Return the load plan that ramps up to `number` clients. Raise Unknown if the system defines none."""
         raise Unknown(f"no load is defined for {number} customers of {self.profile.title}")
 
-    def unserved(self) -> list[str]:
+    def client_errors(self) -> list[str]:
         """Describe the errors that clients get even though every pod is ready. By default, there is no such check."""
         return []
 
-    def lead_through_proxy(self, world: Any, service: str) -> None:
+    def route_through_proxy(self, world: Any, service: str) -> None:
         """Route calls to a service through the fault proxy until the scenario ends. Most systems always do."""
 
-    def refused_write(self) -> str:
+    def try_write(self) -> str:
         """Try a write as a client would. Return the error, or an empty string if it is confirmed."""
         return ""
 
-    def damage(self) -> Sequence[str]:
+    def find_corruption(self) -> Sequence[str]:
         """Describe any corruption in the stored data. The result is also empty if that cannot be checked."""
         return ()
 
@@ -341,15 +343,15 @@ class Installation:
         """Return a marker that increases with each scheduled job, or an empty string if the system has none."""
         return ""
 
-    def is_idle(self, name: str, pod: Pod, since: str) -> str:
+    def why_idle(self, name: str, pod: Pod, since: str) -> str:
         """Return why a new pod does no work yet, or an empty string. `since` is `latest_work` at its creation."""
         del since
-        health_check = self.exchanges[name]
-        return health_check(pod.ip, ANSWER_S)
+        health_check = self.health_checks[name]
+        return health_check(pod.ip, RESPONSE_TIMEOUT_S)
 
 
 @dataclass(frozen=True, slots=True)
-class Clients:
+class ClientTimeouts:
     """The settings of a system's own clients that add to the time of a failover, in seconds."""
 
     deadline: float = 10.0  # the longest that one request may spend on the database
@@ -361,8 +363,8 @@ class Clients:
 class Versions:
     """The deployed version, and the version that each pod reports."""
 
-    delivered: str
-    told: Mapping[str, str]  # by pod: its version, or what is wrong with its response
+    deployed: str
+    reported: Mapping[str, str]  # by pod: its version, or what is wrong with its response
 
 
 class EndToEndHealth:
@@ -376,7 +378,7 @@ class EndToEndHealth:
     def problems(self, deadline: Deadline) -> list[str]:
         """Describe what is wrong with the responses, as far as the system can check that."""
         del deadline  # each request has its own timeout
-        return self._system.unserved()
+        return self._system.client_errors()
 
     def unsettled(self, deadline: Deadline) -> list[str]:
         """Return nothing, because the traffic itself reports requests that fail before a fault."""
@@ -394,27 +396,29 @@ class HttpClient:
         self._run = run
 
     def send(
-        self, method: str, path: str, body: Any = None, headers: Any = None, within: float = ANSWER_S
+        self, method: str, path: str, body: Any = None, headers: Any = None, within: float = RESPONSE_TIMEOUT_S
     ) -> HttpResponse:
         """Send one request. The arguments are those of `IngressClient.send`."""
-        call = numbered(HttpRequest(method, path, body, headers or {}), self._run, Host=self.host)
+        call = with_request_ids(HttpRequest(method, path, body, headers or {}), self._run, Host=self.host)
         url = self.base + path
         response = self._observer.ask_http(url, method=method, headers=call.headers, json=body, within=within)
         return _to_http_response(call, response)
 
-    def ask(self, call: HttpRequest, within: float = ANSWER_S) -> HttpResponse:
+    def ask(self, call: HttpRequest, within: float = RESPONSE_TIMEOUT_S) -> HttpResponse:
         """Send one prepared request."""
         return self.send(call.method, call.path, call.body, call.headers, within)
 
-    def send_all(self, calls: Sequence[HttpRequest], at_once: int = 0, within: float = ANSWER_S) -> list[HttpResponse]:
+    def send_all(
+        self, calls: Sequence[HttpRequest], at_once: int = 0, within: float = RESPONSE_TIMEOUT_S
+    ) -> list[HttpResponse]:
         """Send each request on its own connection. `at_once` limits the concurrency, and 0 means no limit."""
-        requests = [numbered(call, self._run, Host=self.host) for call in calls]
+        requests = [with_request_ids(call, self._run, Host=self.host) for call in calls]
         responses = self._observer.ask_http_often(self.base, requests, at_once or len(requests), within)
         return [_to_http_response(request, response) for request, response in zip(requests, responses, strict=True)]
 
     def secure(self, port: int | None) -> None:
         """Switch to HTTPS, after the server has redirected to it."""
-        host = bracketed(urlsplit(self.base).hostname or "")
+        host = bracket_ipv6(urlsplit(self.base).hostname or "")
         self.base = f"https://{host}:{port}" if port else f"https://{host}"
 
 
@@ -451,7 +455,7 @@ def ingresses_by_node(cluster: Cluster, namespace: str) -> dict[str, str]:
     for node in sorted(cluster.list("nodes"), key=_control_plane_first):
         name = node["metadata"]["name"]
         if name in node_names:
-            addresses[name] = bracketed(_internal_ip(node))
+            addresses[name] = bracket_ipv6(_internal_ip(node))
     if not addresses:
         raise Unknown(f'no node has a ready ingress controller (namespace "{namespace}")')
     return addresses

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from holdfast.kube import ApiError
-from holdfast.kube.workloads import mount_under
+from holdfast.kube.workloads import mount_containing
 from holdfast.scenario.platform.workloads import Pod, Workload
 
 _COMMAND_S = 10.0
@@ -15,7 +15,7 @@ def mount_point(workload: Workload, pod: Pod, folder: str) -> str:
     output = _read_path_and_mounts(workload, pod, folder)
     if not output:
         body = system.cluster.get("pods", pod.name, system.namespace)
-        mount = mount_under(body, workload.entry.container, folder)
+        mount = mount_containing(body, workload.entry.container, folder)
         return str(mount["mountPath"]).rstrip("/") if mount else "/"
 
     real_path, *mountinfo = output

@@ -12,7 +12,7 @@ from holdfast.kube.lookups import find
 from holdfast.observer.observer import Observer
 from holdfast.profiles import Profile
 from holdfast.profiles.stores import Server
-from holdfast.scenario.platform.workloads import Parts, Pod
+from holdfast.scenario.platform.workloads import Pod, WorkloadReader
 
 
 @dataclass(frozen=True, slots=True)
@@ -26,39 +26,39 @@ class ServiceEndpoint:
 
 
 @dataclass(frozen=True, slots=True)
-class Address:
+class ServiceState:
     """The live state of one Service, beside what the profile expects of it."""
 
     name: str
     exists: bool
     ports: frozenset[int]
-    agreed_ports: frozenset[int]  # the ports in the profile
-    leads_to: frozenset[str]  # the IP addresses of its ready endpoints
-    should_lead_to: frozenset[str]
-    part: str = ""  # the profile's name for its workload
-    arrivals: Sequence[ServiceEndpoint] = ()  # the endpoints of the ports in the profile
-    strangers: Mapping[str, str] = field(default_factory=dict)  # the names of foreign pods behind it, by IP address
+    expected_ports: frozenset[int]  # the ports in the profile
+    endpoint_ips: frozenset[str]  # the IP addresses of its ready endpoints
+    expected_ips: frozenset[str]
+    workload: str = ""  # the profile's name for its workload
+    endpoints: Sequence[ServiceEndpoint] = ()  # the endpoints of the ports in the profile
+    foreign_pods: Mapping[str, str] = field(default_factory=dict)  # the names of foreign pods behind it, by IP address
     owner: str = ""  # the workload that the pods belong to, such as "Deployment orders"
 
     def complaints(self) -> list[str]:
         """Return what is wrong, or an empty list if the endpoints are exactly the workload's ready pods."""
         if not self.exists:
             return [f"the Service {self.name} does not exist"]
-        missing_ports = self.agreed_ports - self.ports
-        ports_without_target = (self.agreed_ports & self.ports) - {endpoint.port for endpoint in self.arrivals}
-        stale_ips = self.leads_to - self.should_lead_to - self.strangers.keys()
-        missing_ips = self.should_lead_to - self.leads_to
+        missing_ports = self.expected_ports - self.ports
+        ports_without_target = (self.expected_ports & self.ports) - {endpoint.port for endpoint in self.endpoints}
+        stale_ips = self.endpoint_ips - self.expected_ips - self.foreign_pods.keys()
+        missing_ips = self.expected_ips - self.endpoint_ips
 
         problems = []
         if missing_ports:
             problems.append(f"{self.name} lacks the ports {format_value(sorted(missing_ports))}")
-        if not self.leads_to:
+        if not self.endpoint_ips:
             problems.append(f"{self.name} has no ready endpoints")
         elif ports_without_target:
             problems.append(
                 f"{self.name} maps {format_value(sorted(ports_without_target))} to a targetPort that no pod has"
             )
-        problems += self.intrusions()
+        problems += self.describe_foreign_pods()
         if stale_ips:
             problems.append(
                 f"{self.name} has endpoints that are not ready pods of its workload: {', '.join(sorted(stale_ips))}"
@@ -67,27 +67,27 @@ class Address:
             problems.append(f"{self.name} does not route to the ready pods at {', '.join(sorted(missing_ips))}")
         return problems
 
-    def intrusions(self) -> list[str]:
+    def describe_foreign_pods(self) -> list[str]:
         """Describe the foreign pods, such as a Job's, that get some of the traffic because they match the selector."""
         return [
             f"the Service {self.name} also leads to pod {pod}, which does not belong to the {self.owner}"
-            for pod in self.strangers.values()
+            for pod in self.foreign_pods.values()
         ]
 
     def __str__(self) -> str:
-        return f"{self.name} -> {', '.join(sorted(self.leads_to)) or 'no endpoints'}"
+        return f"{self.name} -> {', '.join(sorted(self.endpoint_ips)) or 'no endpoints'}"
 
 
-class Addresses:
+class ServiceReader:
     """Reads the Services of the profile with their endpoints."""
 
-    def __init__(self, cluster: Cluster, profile: Profile, parts: Parts) -> None:
+    def __init__(self, cluster: Cluster, profile: Profile, parts: WorkloadReader) -> None:
         self._cluster = cluster
         self._profile = profile
         self._parts = parts
         self._namespace = profile.cluster.namespace
 
-    def read(self) -> list[Address]:
+    def read(self) -> list[ServiceState]:
         """Read the state of every Service in the profile."""
         states = []
         for workload, entry in self._profile.entries.items():
@@ -95,7 +95,7 @@ class Addresses:
                 states.append(self._read_service(workload, service, ports))
         return states
 
-    def arrivals(self, service: str) -> list[ServiceEndpoint]:
+    def endpoints_of(self, service: str) -> list[ServiceEndpoint]:
         """Return the endpoints of each port of a Service. Raise NotFound if it does not exist."""
         body = self._cluster.get("services", service, self._namespace)
         return _endpoints(body, self._slices(service))
@@ -105,7 +105,7 @@ class Addresses:
         backends = _ready_backends(self._slices(service))
         return {pod for pod in backends.values() if pod}
 
-    def in_front_of(self, part: str) -> list[str]:
+    def services_of(self, part: str) -> list[str]:
         """Return a workload's Services: those in the profile, or else all that select one of its pods."""
         if in_profile := self._profile.entry(part).services:
             return list(in_profile)
@@ -117,7 +117,7 @@ class Addresses:
                 names.append(service["metadata"]["name"])
         return names
 
-    def _read_service(self, workload: str, name: str, expected_ports: frozenset[int]) -> Address:
+    def _read_service(self, workload: str, name: str, expected_ports: frozenset[int]) -> ServiceState:
         """Read a Service's ports and endpoints, and work out which pods should be behind it."""
         entry = self._profile.entry(workload)
         pods = self._parts.pods(workload)
@@ -128,30 +128,30 @@ class Addresses:
 
         service = find(self._cluster, "services", name, self._namespace)
         if not service:
-            return Address(
+            return ServiceState(
                 name,
                 exists=False,
                 ports=frozenset(),
-                agreed_ports=expected_ports,
-                leads_to=frozenset(),
-                should_lead_to=expected_ips,
+                expected_ports=expected_ports,
+                endpoint_ips=frozenset(),
+                expected_ips=expected_ips,
             )
 
         slices = self._slices(name)
         backends = _ready_backends(slices)
-        state = Address(
+        state = ServiceState(
             name,
             exists=True,
             ports=frozenset(int(port["port"]) for port in service["spec"].get("ports", [])),
-            agreed_ports=expected_ports,
-            leads_to=frozenset(backends),
-            should_lead_to=expected_ips,
-            part=workload,
-            arrivals=[endpoint for endpoint in _endpoints(service, slices) if endpoint.port in expected_ports],
+            expected_ports=expected_ports,
+            endpoint_ips=frozenset(backends),
+            expected_ips=expected_ips,
+            workload=workload,
+            endpoints=[endpoint for endpoint in _endpoints(service, slices) if endpoint.port in expected_ports],
         )
         if isinstance(entry, Server) and entry.way_in == name and is_proxy(service, backends, pods):
             # Only a client can find out whether the proxies lead to the primary.
-            return replace(state, should_lead_to=state.leads_to)
+            return replace(state, expected_ips=state.endpoint_ips)
 
         pods_have_roles = any(role_labels.keys() & pod.labels.keys() for pod in pods)
         may_select_subset = isinstance(entry, Server) or entry.owner or len(entry.names) > 1
@@ -164,7 +164,7 @@ class Addresses:
             pod_names = {pod.name for pod in pods}
             foreign_pods = {ip: pod for ip, pod in backends.items() if pod and pod not in pod_names}
         owner = f"{entry.kind} {' + '.join(entry.names)}"
-        return replace(state, should_lead_to=expected_ips, strangers=foreign_pods, owner=owner)
+        return replace(state, expected_ips=expected_ips, foreign_pods=foreign_pods, owner=owner)
 
     def _slices(self, service: str) -> list[Json]:
         """Return a Service's EndpointSlices of one address family, since a dual-stack Service lists each pod twice."""
@@ -241,10 +241,10 @@ def _target_ports(service_spec: Json, endpoint_slice: Json) -> dict[int, int]:
     return {number: int(pod_ports[name]) for name, number in service_ports.items() if pod_ports.get(name)}
 
 
-def have_ready_endpoints() -> ComplaintMatcher[Sequence[Address]]:
+def have_ready_endpoints() -> ComplaintMatcher[Sequence[ServiceState]]:
     """Match if every Service's endpoints are exactly its workload's ready pods. An empty list never matches."""
 
-    def complaints(services: Sequence[Address]) -> list[str]:
+    def complaints(services: Sequence[ServiceState]) -> list[str]:
         if not services:
             return ["no Service was checked"]
         problems: list[str] = []

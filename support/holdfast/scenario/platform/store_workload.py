@@ -31,7 +31,7 @@ class StoreWorkload(Workload):
         raise Unknown(f"{the(self.name)} does not support SQL")
 
     @property
-    def own_sql(self) -> SqlClient:
+    def writer_sql(self) -> SqlClient:
         """A client that writes only to holdfast's own table."""
         return self.sql
 
@@ -45,13 +45,13 @@ class _KindClasses(Protocol):
     companions: Mapping[type[Section], type[Workload]]
 
 
-def component_of(profile: Profile, name: str) -> type[Workload]:
+def workload_class_for(profile: Profile, name: str) -> type[Workload]:
     """Return the class that implements an entry of the profile."""
     key = profile.kind_of(name)
     if not key:
         return Workload
     kind = cast(_KindClasses, KINDS[key])
-    if name in profile.outside and kind.outside:
+    if name in profile.external_stores and kind.outside:
         return kind.outside
     entry = profile.entry(name)
     if name not in profile.section(key):

@@ -1,7 +1,7 @@
 """The workloads of the profile and their pods.
 
 `Workload` is one entry of the profile. It checks the health of its pods and builds the faults that hit them.
-`Parts` reads the pods from the cluster, and `PartState` compares them with the profile.
+`WorkloadReader` reads the pods from the cluster, and `WorkloadState` compares them with the profile.
 """
 
 from __future__ import annotations
@@ -24,13 +24,20 @@ from holdfast.faults.means import Means
 from holdfast.faults.node_agent.effects import ContainersFrozen
 from holdfast.faults.node_agent.fault import JobSettings, why_no_agent
 from holdfast.faults.pods import PodDeleted
-from holdfast.faults.processes import Place, ProcessesFrozen, unstoppable
+from holdfast.faults.processes import ContainerRef, ProcessesFrozen, why_cannot_freeze
 from holdfast.faults.scripts import Processes
 from holdfast.faults.sizes import ScaledDown
 from holdfast.findings import rules
 from holdfast.findings.finding import Finding, Stops
 from holdfast.kube import Cluster, Json, NotFound
-from holdfast.kube.workloads import crash_looping, desired_of, instances, not_started, objects_of, replica_sets
+from holdfast.kube.workloads import (
+    crash_looping,
+    desired_pod_count,
+    list_owned_pods,
+    objects_of,
+    replica_sets,
+    why_not_started,
+)
 from holdfast.observer.observer import Observer
 from holdfast.profiles import Profile
 from holdfast.profiles.workload import WorkloadSection
@@ -69,7 +76,7 @@ class PodLoss(FaultChoice):
 class Workload:
     """One entry of the profile, such as a Deployment. Stores and plugins subclass it."""
 
-    def __init__(self, system: Target, name: str) -> None:
+    def __init__(self, system: InstallationView, name: str) -> None:
         self.system = system
         self.name = name
         self.entry = system.profile.entry(name)
@@ -89,7 +96,7 @@ class Workload:
             case PodLoss.SHUTDOWN:
                 return PodDeleted(self.system.namespace, pod.name)
 
-    def stopped(self, pods: Sequence[Pod], seconds: float, left: int = 0) -> Fault:
+    def scale_down_fault(self, pods: Sequence[Pod], seconds: float, left: int = 0) -> Fault:
         """Build the fault that scales down to `left` replicas, which removes `pods`, and up again after `seconds`."""
         if self.entry.owner or self.entry.daemonset or len(self.entry.names) > 1:
             raise Unknown(f"{the(self.name)} is not a single Deployment or StatefulSet, so it cannot be scaled down")
@@ -97,7 +104,7 @@ class Workload:
         pod_names = [pod.name for pod in pods]
         return ScaledDown(self.system.namespace, resource, self.entry.name, pod_names, seconds, left)
 
-    def one_stopped(self, seconds: float) -> tuple[Fault, Pod]:
+    def scale_down_by_one_fault(self, seconds: float) -> tuple[Fault, Pod]:
         """Build the fault that scales a StatefulSet down by one, and return it with the pod that it removes.
 
         Raise Unknown for any other kind of workload, or if fewer than two pods are ready.
@@ -112,9 +119,9 @@ class Workload:
                 "so a single pod cannot be stopped temporarily"
             )
         last_pod = by_ordinal[max(by_ordinal)]  # a scale-down removes the highest ordinal first
-        return self.stopped([last_pod], seconds, len(by_ordinal) - 1), last_pod
+        return self.scale_down_fault([last_pod], seconds, len(by_ordinal) - 1), last_pod
 
-    def frozen(self, pods: Sequence[Pod], seconds: float) -> Fault:
+    def freeze_fault(self, pods: Sequence[Pod], seconds: float) -> Fault:
         """Build the fault that freezes these pods: by SIGSTOP, or by the node agent if no shell can send that."""
         system = self.system
         places = [self.place(pod) for pod in pods]
@@ -125,11 +132,11 @@ class Workload:
             return ContainersFrozen(settings, system.namespace, pod_names, seconds, self.entry.container)
         return ProcessesFrozen(places, self.processes, seconds)
 
-    def _can_send_sigstop(self, places: Sequence[Place]) -> bool:
+    def _can_send_sigstop(self, places: Sequence[ContainerRef]) -> bool:
         """Return whether the processes in all these containers can be frozen through `exec`."""
         if self.system.profile.lacks.exec:
             return False
-        return not any(unstoppable(self.system.cluster, place, self.processes) for place in places)
+        return not any(why_cannot_freeze(self.system.cluster, place, self.processes) for place in places)
 
     # Pods and processes
 
@@ -144,9 +151,9 @@ class Workload:
         """The processes that a fault kills or freezes."""
         return self.processes_of(self.entry)
 
-    def place(self, pod: Pod) -> Place:
+    def place(self, pod: Pod) -> ContainerRef:
         """Return the workload's container in this pod."""
-        return Place(self.system.namespace, pod.name, self.entry.container, self.entry.port)
+        return ContainerRef(self.system.namespace, pod.name, self.entry.container, self.entry.port)
 
     def pods(self) -> list[Pod]:
         """Return the workload's pods, including those that are terminating."""
@@ -195,14 +202,14 @@ class Workload:
         del deadline, only
         return []
 
-    def silence(self, ip: str, within: float, port: int = 0) -> str:
+    def health_check_error(self, ip: str, within: float, port: int = 0) -> str:
         """Run the health checks against an address. Return the error, or an empty string if none fails.
 
         `port` is the Service's target port, if that is not known to be the pod's own.
         """
         if self.entry.grpc and port != self.entry.port:
             address = with_port(ip, port or self.entry.grpc)
-            if error := grpc_health.trouble(self.system.observer, address, within):
+            if error := grpc_health.check_health(self.system.observer, address, within):
                 return error
             port = 0  # that port speaks gRPC, so the HTTP check must not use it
         if not self.entry.health:
@@ -217,7 +224,7 @@ class Workload:
         return f"fails its health check: {response.status or response.error}"
 
 
-class Target(Protocol):
+class InstallationView(Protocol):
     """What a workload needs of the `Installation` that it belongs to."""
 
     cluster: Cluster
@@ -226,7 +233,7 @@ class Target(Protocol):
     run: str
 
     @property
-    def parts(self) -> Parts: ...
+    def parts(self) -> WorkloadReader: ...
 
     @property
     def observer(self) -> Observer: ...
@@ -238,7 +245,7 @@ class Target(Protocol):
         """Return the setting at "<config map>/<key>"."""
 
 
-def all_pods(system: Target) -> list[Pod]:
+def all_pods(system: InstallationView) -> list[Pod]:
     """Return the pods of every workload in the profile."""
     pods: list[Pod] = []
     for name in system.profile.entries:
@@ -285,7 +292,7 @@ def read_pod(body: Json) -> Pod:
         labels=labels,
         restarts=sum(int(container.get("restartCount", 0)) for container in _long_running_statuses(body)),
         leaving="deletionTimestamp" in metadata,
-        trouble=not_started(status),
+        trouble=why_not_started(status),
         last_end=_last_termination(body),
         ready_since=str(ready_condition.get("lastTransitionTime", "")),
     )
@@ -323,10 +330,10 @@ def _last_termination(body: Json) -> str:
 
 
 @dataclass(frozen=True, slots=True)
-class PartState:
+class WorkloadState:
     """The live state of one workload, beside what the profile expects of it."""
 
-    word: str  # the name of its entry in the profile, such as "scheduler"
+    entry_name: str  # the name of its entry in the profile, such as "scheduler"
     name: str  # its name in Kubernetes
     exists: bool
     wanted: int  # the replicas in the profile, or those that the autoscaler asks for within its bounds
@@ -337,19 +344,19 @@ class PartState:
     changed: datetime | None  # when its rollout last made progress
 
     @property
-    def living(self) -> list[Pod]:
+    def active_pods(self) -> list[Pod]:
         """The pods that are not terminating."""
         return [pod for pod in self.pods if not pod.leaving]
 
     @property
     def ready(self) -> list[Pod]:
         """The pods that are ready, of the current revision, and not terminating."""
-        return [pod for pod in self.living if pod.ready and not self._is_outdated(pod)]
+        return [pod for pod in self.active_pods if pod.ready and not self._is_outdated(pod)]
 
     @property
     def title(self) -> str:
         """The workload's name for messages, preceded by the profile's name unless it contains that."""
-        return self.name if self.word in self.name else f"{self.word} {self.name}"
+        return self.name if self.entry_name in self.name else f"{self.entry_name} {self.name}"
 
     def complaints(self) -> list[str]:
         """Return the workload's problems, such as missing or unready pods, as messages."""
@@ -366,22 +373,22 @@ class PartState:
         return f"{self.name} {len(self.ready)}/{self.wanted}"
 
 
-class Parts:
-    """Reads the workloads of the profile from the cluster. `word` is always the name of an entry in the profile."""
+class WorkloadReader:
+    """Reads the workloads of the profile from the cluster. `entry_name` is always the name of an entry in the profile."""
 
     def __init__(self, cluster: Cluster, profile: Profile) -> None:
         self._cluster = cluster
         self._profile = profile
         self.namespace = profile.cluster.namespace
 
-    def bodies(self, word: str) -> list[Json]:
+    def pod_objects(self, word: str) -> list[Json]:
         """Return the API objects of a workload's pods, including those that are terminating."""
         entry = self._profile.entry(word)
-        return instances(self._cluster, self.namespace, entry) if entry.has_pods else []
+        return list_owned_pods(self._cluster, self.namespace, entry) if entry.has_pods else []
 
     def pods(self, word: str) -> list[Pod]:
         """Return a workload's pods, including those that are terminating."""
-        return [self._read_pod(body) for body in self.bodies(word)]
+        return [self._read_pod(body) for body in self.pod_objects(word)]
 
     def ready_pods(self, word: str) -> list[Pod]:
         """Return a workload's pods that are ready and not terminating."""
@@ -391,7 +398,7 @@ class Parts:
         """Return the API objects that hold a workload's pod template and replicas. Raise NotFound if one is missing."""
         return objects_of(self._cluster, self.namespace, self._profile.entry(word))
 
-    def state(self, word: str) -> PartState:
+    def state(self, word: str) -> WorkloadState:
         """Read the state of one workload."""
         entry = self._profile.entry(word)
         name = " + ".join(entry.names)
@@ -400,12 +407,12 @@ class Parts:
         except NotFound as error:
             # The API server's message quotes the name of the object that is missing.
             missing = next((candidate for candidate in entry.names if f'"{candidate}"' in str(error)), name)
-            return PartState(
+            return WorkloadState(
                 word, missing, exists=False, wanted=1, desired=0, exact=False, revision="", pods=(), changed=None
             )
-        desired = sum(desired_of(body) for body in objects)
+        desired = sum(desired_pod_count(body) for body in objects)
         wanted, exact = _wanted_replicas(entry, desired)
-        return PartState(
+        return WorkloadState(
             word,
             name,
             exists=True,
@@ -418,21 +425,21 @@ class Parts:
             changed=max(_last_progress(body) for body in objects),
         )
 
-    def states(self) -> list[PartState]:
+    def states(self) -> list[WorkloadState]:
         """Read the state of every workload in the profile."""
         return [self.state(word) for word in self._profile.entries]
 
     def _read_pod(self, body: Json) -> Pod:
         """Convert a pod. A crash loop that no fault explains counts as trouble even while the containers run."""
         pod = read_pod(body)
-        loops = [loop for loop in crash_looping(body.get("status", {})) if self._cluster.now() < loop.until]
+        loops = [loop for loop in crash_looping(body.get("status", {})) if self._cluster.now() < loop.stable_at]
         if not loops:
             return pod
-        fault_spans = history.spans(self._cluster)
+        fault_spans = history.recent_fault_spans(self._cluster)
         unexplained = []
         for loop in loops:
             if not any(span.covers(loop.ended) for span in fault_spans):
-                unexplained.append(f"{loop.container} ({loop.why})")
+                unexplained.append(f"{loop.container} ({loop.reason})")
         if pod.trouble or not unexplained:
             return pod
         return replace(pod, trouble=f"keeps restarting: {', '.join(unexplained)}")
@@ -452,8 +459,8 @@ def _wanted_replicas(entry: WorkloadSection, desired: int) -> tuple[int, bool]:
     if entry.autoscaler:
         return min(max(desired, entry.autoscaler.min), entry.autoscaler.max), True
     if isinstance(entry.replicas, int):
-        return entry.least, True
-    return max(entry.least, desired), False
+        return entry.min_pods, True
+    return max(entry.min_pods, desired), False
 
 
 def _revision_number(replica_set: Json) -> int:
@@ -470,7 +477,7 @@ def _last_progress(workload: Json) -> datetime:
     return max(datetime.fromisoformat(timestamp) for timestamp in timestamps)
 
 
-def seconds_since_deploy(states: Sequence[PartState], now: datetime) -> float:
+def seconds_since_deploy(states: Sequence[WorkloadState], now: datetime) -> float:
     """Return the seconds since any of these workloads was last deployed, or infinity if none exists."""
     changes = [state.changed for state in states if state.changed]
     if not changes:
@@ -478,10 +485,10 @@ def seconds_since_deploy(states: Sequence[PartState], now: datetime) -> float:
     return (now - max(changes)).total_seconds()
 
 
-def are_complete() -> ComplaintMatcher[Sequence[PartState]]:
+def have_all_pods_ready() -> ComplaintMatcher[Sequence[WorkloadState]]:
     """Match if every workload has all its pods, ready and of the current revision. An empty list never matches."""
 
-    def complaints(states: Sequence[PartState]) -> list[str]:
+    def complaints(states: Sequence[WorkloadState]) -> list[str]:
         if not states:
             return ["no workload was found"]
         problems: list[str] = []

@@ -24,13 +24,13 @@ from math import inf
 from holdfast.base.errors import Unknown
 from holdfast.base.explanation import Explanation
 from holdfast.observer.run import ProbeRun
-from holdfast.scenario.platform.workloads import Target, Workload
+from holdfast.scenario.platform.workloads import InstallationView, Workload
 from holdfast.scenario.traffic.compat import ReleasedTraffic
 from holdfast.scenario.traffic.probes import Probes
 from holdfast.scenario.traffic.results import TrafficResults
 from holdfast.scenario.traffic.slow_traffic import describe_slowdown
 from holdfast.scenario.traffic.spec import TrafficSpec, WritersSpec
-from holdfast.scenario.traffic.watch import Watch
+from holdfast.scenario.traffic.watch import TrafficWatch
 from holdfast.verdicts.attempts import Attempt, Journal
 from holdfast.verdicts.ledger import StoredRow
 
@@ -69,9 +69,9 @@ class Traffic(ReleasedTraffic):
         return Probes(self.run)
 
     @cached_property
-    def fault_watch(self) -> Watch:
+    def fault_watch(self) -> TrafficWatch:
         """The object that waits for enough successful requests before and after a fault."""
-        return Watch(self)
+        return TrafficWatch(self)
 
     @cached_property
     def step_results(self) -> TrafficResults:
@@ -95,7 +95,7 @@ class Traffic(ReleasedTraffic):
         """Limit the next verdict to the finished attempts, so that it does not stop traffic that should continue."""
         self.fault_watch.settle_now()
 
-    def observed(self) -> Journal:
+    def journal_for_verdict(self) -> Journal:
         """Return the recorded requests for a verdict. Stop the traffic first, unless later steps still need it."""
         if self.fault_watch.leaves_traffic_running:
             return self.run.journal
@@ -177,25 +177,25 @@ class Traffic(ReleasedTraffic):
 
     def attempts(self, *probes: str) -> list[Attempt]:
         """Fetch all attempts of these probes, sorted by their planned time."""
-        attempts = self.named(self.running_probes.read_attempts(probes))
+        attempts = self.with_pod_names(self.running_probes.read_attempts(probes))
         return sorted(attempts, key=lambda attempt: attempt.planned)
 
     def failures(self) -> list[Attempt]:
         """Return the attempts that have failed since the warm-up, as far as the journals were read."""
         attempts = self.running_probes.guarded_attempts(other_runs=self.runs[1:])
-        return [attempt for attempt in attempts if not self.noticed(attempt).ok]
+        return [attempt for attempt in attempts if not self.as_client_sees(attempt).ok]
 
-    def named(self, attempts: Sequence[Attempt]) -> Sequence[Attempt]:
+    def with_pod_names(self, attempts: Sequence[Attempt]) -> Sequence[Attempt]:
         """Return the attempts with the name of the pod that responded in place of its address."""
         if self.members is None:
             return attempts
         return self.running_probes.with_pod_names(attempts, self.members)
 
-    def in_the_end(self, attempt: Attempt) -> Attempt:
+    def with_final_outcome(self, attempt: Attempt) -> Attempt:
         """Return the attempt as outages and error rates count it: a lost write is a failure."""
         return self.step_results.fail_if_lost(attempt)
 
-    def known(self, rows: Iterable[StoredRow]) -> list[StoredRow]:
+    def without_unrecorded_rows(self, rows: Iterable[StoredRow]) -> list[StoredRow]:
         """Return the stored rows, without any that a lost observer may have written after its last report."""
         return self.running_probes.without_unrecorded(rows)
 
@@ -210,7 +210,7 @@ class Traffic(ReleasedTraffic):
         """Read the writes as the system itself lists them. Return None if it has no such list."""
         return None
 
-    def to_be_listed(self) -> list[Attempt]:
+    def writes_to_compare(self) -> list[Attempt]:
         """Return the write attempts to compare with the records that the application lists."""
         return self.attempts(self.writers[0])
 
@@ -223,7 +223,7 @@ class Traffic(ReleasedTraffic):
         del told
         return ()
 
-    def noticed(self, attempt: Attempt) -> Attempt:
+    def as_client_sees(self, attempt: Attempt) -> Attempt:
         """Return the attempt with the outcome that a user would see, whichever backend responded."""
         return attempt
 
@@ -235,7 +235,7 @@ class Traffic(ReleasedTraffic):
         del made
         return 0
 
-    def look_through(self, entrances: Mapping[str, str]) -> None:
+    def probe_ingress_nodes(self, entrances: Mapping[str, str]) -> None:
         """Start a probe through each of these ingress nodes, given as name -> address. Raise Unknown if unsupported."""
         raise Unknown(f"this traffic cannot be sent through specific ingress nodes: {', '.join(entrances)}")
 
@@ -277,6 +277,6 @@ class Writers(Traffic):
             raise Unknown(Explanation(headline, remedies=[remedy]))
 
 
-def new_ledger(system: Target) -> str:
+def new_ledger(system: InstallationView) -> str:
     """Return a unique name that tags one scenario's test writes, so that they can be read back."""
     return f"{system.run}-{secrets.token_hex(3)}"  # six digits, so that two scenarios of a run do not share a ledger

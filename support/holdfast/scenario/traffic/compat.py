@@ -12,7 +12,7 @@ from holdfast.scenario.platform.workloads import Workload
 from holdfast.scenario.traffic.probes import RateCeiling
 from holdfast.scenario.traffic.results import ReportedOutages
 from holdfast.scenario.traffic.spec import TrafficSpec
-from holdfast.scenario.traffic.watch import PromisedReturn
+from holdfast.scenario.traffic.watch import RecoveryPromise
 from holdfast.verdicts.attempts import Journal
 from holdfast.verdicts.ledger import StoredRow
 
@@ -112,7 +112,7 @@ class ReleasedTraffic:
     companion_targets: dict[str, str] = field(default=_NOT_GIVEN, kw_only=True)
     faulted: bool = _NOT_GIVEN
     invalid: bool = _NOT_GIVEN
-    promised: PromisedReturn | None = _NOT_GIVEN
+    promised: RecoveryPromise | None = _NOT_GIVEN
     gives_up: bool = _NOT_GIVEN
     given_up: Deadline | None = _NOT_GIVEN
     proxied: Collection[str] = _NOT_GIVEN

@@ -88,13 +88,13 @@ class Probes:
         return [
             attempt
             for attempt in attempts
-            if attempt.start >= journal.steady_since and attempt.finished and attempt.probe not in unguarded
+            if attempt.start >= journal.warm_up_ended_at and attempt.finished and attempt.probe not in unguarded
         ]
 
     def _on_main_clock(self, run: ProbeRun, attempts: Sequence[Attempt]) -> list[Attempt]:
         """Convert the timestamps of another probe run's attempts to the main run's clock."""
         offset = run.to_suite_time(0.0) - self.main_run.to_suite_time(0.0)
-        return [attempt.moved(offset) for attempt in attempts]
+        return [attempt.shifted_by(offset) for attempt in attempts]
 
     def with_pod_names(self, attempts: Sequence[Attempt], store: Workload) -> list[Attempt]:
         """Replace the address of the member that handled each attempt with its pod's name.

@@ -8,7 +8,7 @@ from math import inf
 from statistics import median_low
 
 from holdfast.report.caveats import attach_caveat
-from holdfast.report.metrics import Answers
+from holdfast.report.metrics import LatencyStats
 from holdfast.verdicts.attempts import Attempt, Journal
 
 NORMAL = "in normal operation"
@@ -17,14 +17,14 @@ _DISTURBED = "while something was broken, changed or repaired"
 
 def attach_response_times(journal: Journal, probe: str, who: str) -> None:
     """Attach the probe's response times to the report under the title `who`, with a caveat if its rate was lowered."""
-    attempts = [attempt for attempt in journal.attempts(probe) if attempt.start >= journal.steady_since]
+    attempts = [attempt for attempt in journal.attempts(probe) if attempt.start >= journal.warm_up_ended_at]
     first_mark = min(journal.marks.values(), default=inf)
     split = bisect_left(attempts, first_mark, key=lambda attempt: attempt.planned)
     before, after = attempts[:split], attempts[split:]
     if before:
-        answers_of(who, NORMAL, before).attach()
+        summarise_response_times(who, NORMAL, before).attach()
     if after:
-        answers_of(who, _DISTURBED, after).attach()
+        summarise_response_times(who, _DISTURBED, after).attach()
     caveat = describe_lowered_rate(after, journal.planned_rates.get(probe, 0.0))
     if caveat:
         attach_caveat(f"{who}: {caveat}")
@@ -47,9 +47,9 @@ def describe_lowered_rate(attempts: Sequence[Attempt], planned: float) -> str:
     )
 
 
-def answers_of(who: str, when: str, attempts: Sequence[Attempt]) -> Answers:
+def summarise_response_times(who: str, when: str, attempts: Sequence[Attempt]) -> LatencyStats:
     """Summarise the response times of these attempts, each counted from its planned start."""
     planned_starts = [attempt.planned for attempt in attempts]
     duration = max(planned_starts) - min(planned_starts) if attempts else 0.0
     response_times = (attempt.end - attempt.planned if attempt.ok else None for attempt in attempts)
-    return Answers.of(who, when, duration, response_times)
+    return LatencyStats.from_latencies(who, when, duration, response_times)

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from holdfast.observer.agent.pace import SLOWEST
+from holdfast.observer.agent.pace import MIN_THROTTLED_RATE
 from holdfast.verdicts.attempts import Journal, latest_streak
-from holdfast.verdicts.own_load import REMEDY
+from holdfast.verdicts.own_load import OVERLOAD_REMEDY
 
 _SHORTEST_WINDOW_S = 2.0  # a fault counts as in effect for at least this long
 _FEWEST_IN_WINDOW = 2
@@ -47,12 +47,18 @@ def describe_slowdown(journal: Journal, target: str) -> list[str]:
     """Describe how a rate limit or an overload has slowed the traffic, with the remedy. Empty if neither has."""
     if count := len(journal.throttled):
         rate = sum(journal.rates.values())
-        remedy = "set most_per_second in the profile to its rate limit" if rate > SLOWEST else "raise its rate limit"
+        remedy = (
+            "set most_per_second in the profile to its rate limit"
+            if rate > MIN_THROTTLED_RATE
+            else "raise its rate limit"
+        )
         return [
             f"the website rejected {count} requests with status 429: {remedy}, or exempt the observer's pods from it"
         ]
     if journal.slow_phases:
-        return [f"holdfast lowered its request rate, because requests to {target} were slow or failed: {REMEDY}"]
+        return [
+            f"holdfast lowered its request rate, because requests to {target} were slow or failed: {OVERLOAD_REMEDY}"
+        ]
     return []
 
 

@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass, field
 
-from holdfast.verdicts.verdict import NEEDED
+from holdfast.verdicts.verdict import MIN_SUCCESSES
 
 # The sample during a release that most catalogues promise, in requests. Slower traffic takes longer to collect it.
-IN_RELEASE = 3000
+MIN_REQUESTS_IN_RELEASE = 3000
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -32,10 +32,10 @@ class TrafficSpec:
     sending_s: float = 0.0  # how long a steady request takes to send, as on a slow connection
 
     # Sample sizes. With fewer, a result is inconclusive.
-    min_successes: int = NEEDED  # both before and after a fault
-    min_writes: int = NEEDED  # both before and after a fault, for traffic in which only some attempts write
+    min_successes: int = MIN_SUCCESSES  # both before and after a fault
+    min_writes: int = MIN_SUCCESSES  # both before and after a fault, for traffic in which only some attempts write
     min_requests_since_fault: int = 150  # 15 seconds at the slowest usual rate
-    min_requests_in_release: int = IN_RELEASE  # while pods are replaced
+    min_requests_in_release: int = MIN_REQUESTS_IN_RELEASE  # while pods are replaced
     min_requests_in_effect: int = 30  # while the fault is in effect: three seconds at the slowest usual rate
 
     # When the watch ends.

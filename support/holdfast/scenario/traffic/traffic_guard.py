@@ -16,7 +16,7 @@ from pathlib import Path
 
 from holdfast.base.errors import ExitCode, Refusal, Unknown
 from holdfast.base.explanation import Explanation
-from holdfast.base.stops import overload_note
+from holdfast.base.stops import overload_marker
 from holdfast.faults.base import Marker
 from holdfast.observer.agent.connection_errors import exhausted_setting
 from holdfast.observer.run import ObserverError, ProbeRun
@@ -27,7 +27,7 @@ from holdfast.scenario.traffic import Traffic
 from holdfast.scenario.traffic.response_times import attach_response_times
 from holdfast.scenario.traffic.slow_traffic import describe_low_rate
 from holdfast.scenario.world import World
-from holdfast.verdicts.attempts import Attempt, Braked, Journal
+from holdfast.verdicts.attempts import Attempt, EmergencyStop, Journal
 
 _MIN_SUCCESSES = 3  # enough to show that traffic without a warm-up works
 _BRAKING_TIMEOUT_S = 60.0  # for the attempts in flight, and the single trial attempts after the brake, to end
@@ -62,11 +62,11 @@ def guard_of(world: World) -> TrafficGuard:
 
 
 class TrafficFails(Refusal):
-    """The traffic fails without a fault. `our_doing` is set if the target was healthy until that traffic began."""
+    """The traffic fails without a fault. `caused_by_own_load` is set if the target was healthy until that traffic began."""
 
     def __init__(self, headline: str, remedy: str, observations: Sequence[str], *, our_doing: bool = False) -> None:
         super().__init__(Explanation(headline, observations=observations), remedy, ExitCode.UNSAFE_TARGET)
-        self.our_doing = our_doing
+        self.caused_by_own_load = our_doing
 
 
 @dataclass(slots=True)
@@ -75,7 +75,7 @@ class TrafficGuard:
 
     world: World
     traffic: Traffic | None = None
-    struck: bool = False  # whether the scenario has had a fault, perhaps before its traffic began
+    has_injected: bool = False  # whether the scenario has had a fault, perhaps before its traffic began
 
     def watch(self, traffic: Traffic) -> None:
         """Guard traffic that has just begun. Raise Refusal if an earlier scenario has overloaded its target."""
@@ -88,7 +88,7 @@ class TrafficGuard:
             raise TrafficFails(headline, f"{_LOWER_THE_RATE}.", [note.read_text(encoding="utf-8")], our_doing=True)
         for run in self._guarded_runs:
             # Releasing the brake also ends the ramp, because traffic during a fault must keep a fixed schedule.
-            run.brake(armed=not self.struck)
+            run.brake(armed=not self.has_injected)
 
     def add_companion(self, writer: Traffic, target: str) -> None:
         """Also monitor these direct writes to a store, and wait until they succeed. Raise Refusal or
@@ -103,7 +103,7 @@ class TrafficGuard:
         self.arm()
         within = self.world.suite.limits.warm_up
         try:
-            run.wait_confirmed(_MIN_SUCCESSES, writer.leading, within, unless=lambda: bool(run.journal.braked))
+            run.wait_confirmed(_MIN_SUCCESSES, writer.leading, within, unless=lambda: bool(run.journal.emergency_stop))
         except Unknown as error:
             prefix = f"holdfast's own writes to {target} were not confirmed. "
             raise Unknown(error.explanation.prefixed(prefix)) from error
@@ -126,7 +126,7 @@ class TrafficGuard:
             raise
         self._require_healthy()
 
-    def admit(self, markers: Sequence[Marker]) -> Sequence[Marker]:
+    def admit_fault(self, markers: Sequence[Marker]) -> Sequence[Marker]:
         """Raise Refusal if requests already fail before a fault. Otherwise return the hooks to call at its injection.
 
         These are `markers` plus a last check of the traffic, because the other safety checks and the preparation of
@@ -135,9 +135,9 @@ class TrafficGuard:
         traffic = self._guarded_traffic
         if traffic is None:
             return [_ReleaseBrake(self), *markers]
-        warmed_up = traffic.run.journal.steady_since > -inf
+        warmed_up = traffic.run.journal.warm_up_ended_at > -inf
         if not warmed_up:
-            if self.struck:  # the traffic began during a fault, so it may fail
+            if self.has_injected:  # the traffic began during a fault, so it may fail
                 return [_ReleaseBrake(self), *markers]
             self._await_first_successes(traffic)
         self.arm()
@@ -148,7 +148,7 @@ class TrafficGuard:
         self._require_healthy()
         return [*markers, _LastCheck(self)]
 
-    def let_fail(self) -> None:
+    def allow_failures(self) -> None:
         """Turn off the observer's emergency stop, because a fault begins and requests are expected to fail.
 
         Call this for a fault that does not go through the `Injector`.
@@ -168,16 +168,16 @@ class TrafficGuard:
         self._require_healthy()
         self._stop_guarding()
 
-    def braked(self) -> Braked | None:
+    def read_emergency_stop(self) -> EmergencyStop | None:
         """Return why the observer has ended the traffic, or None while it runs."""
         with contextlib.suppress(ObserverError):  # the next step that needs the journal reports it
             self._read_journals()
         run = self._braked_run()
-        return run.journal.braked if run else None
+        return run.journal.emergency_stop if run else None
 
-    def demand_going(self) -> None:
+    def require_running(self) -> None:
         """Raise Refusal if the observer has ended the traffic."""
-        if self.braked():
+        if self.read_emergency_stop():
             self._require_not_braked()
 
     @property
@@ -197,7 +197,7 @@ class TrafficGuard:
     def _braked_run(self) -> ProbeRun | None:
         """Return the first probe run that the observer has stopped because of failures, or None."""
         for run in self._guarded_runs:
-            if run.journal.braked:
+            if run.journal.emergency_stop:
                 return run
         return None
 
@@ -207,7 +207,7 @@ class TrafficGuard:
 
     def _stop_guarding(self) -> None:
         """Record that a fault has begun, so that failing requests are no longer an error."""
-        self.struck = True
+        self.has_injected = True
         if self.traffic:
             self.traffic.fault_watch.fault_began = True
 
@@ -236,7 +236,7 @@ class TrafficGuard:
             observations = [f"{count} x {error}" for error, count in frequent_errors]
             raise self._reject_failing_target(traffic, probe, most_frequent, observations)
         for probe in traffic.endpoint_probes:
-            silent_s = _silence(traffic.run.journal.attempts(probe))
+            silent_s = _seconds_without_response(traffic.run.journal.attempts(probe))
             if silent_s:
                 error = f"no response for {silent_s:.0f} s"
                 raise self._reject_failing_target(traffic, probe, error, [error])
@@ -253,7 +253,7 @@ class TrafficGuard:
                     run.stop(0.0)
         with contextlib.suppress(Unknown):
             braked_run.wait_end(_BRAKING_TIMEOUT_S)
-        braked = braked_run.journal.braked
+        braked = braked_run.journal.emergency_stop
         assert braked
         if exhausted_setting(braked.error):
             raise self._reject_failing_target(traffic, braked.probe, braked.error, [braked.error])
@@ -264,7 +264,7 @@ class TrafficGuard:
         raise self._reject_failing_target(traffic, braked.probe, braked.error, [summary])
 
     def _reject_overloaded_target(
-        self, traffic: Traffic, journal: Journal, braked: Braked, summary: str
+        self, traffic: Traffic, journal: Journal, braked: EmergencyStop, summary: str
     ) -> TrafficFails:
         """Invalidate the measurement, leave a note that keeps later scenarios off the target, and return the error."""
         attempts_by_second = Counter(int(attempt.start) for attempt in journal.attempts() if attempt.start < braked.at)
@@ -317,12 +317,12 @@ class TrafficGuard:
     @property
     def _not_injected_clause(self) -> str:
         """The clause that tells the user that the rejected fault was not injected."""
-        return "no further fault was injected" if self.struck else "no fault was injected"
+        return "no further fault was injected" if self.has_injected else "no fault was injected"
 
     def _overload_note(self, target: str) -> Path:
         """Return the path of the file that tells later scenarios that this run has overloaded the target."""
         suite = self.world.suite
-        return overload_note(results_dir(), f"{suite.run} {suite.profile.cluster.namespace} {target}")
+        return overload_marker(results_dir(), f"{suite.run} {suite.profile.cluster.namespace} {target}")
 
 
 @dataclass(slots=True)
@@ -344,7 +344,7 @@ class _ReleaseBrake:
 
     def mark(self, name: str) -> float:
         del name
-        self.guard.let_fail()
+        self.guard.allow_failures()
         return 0.0
 
 
@@ -356,8 +356,8 @@ def _stop_and_report(traffic: Traffic) -> None:
         if caveat:
             attach_caveat(caveat)
     for probe in traffic.endpoint_probes:
-        attempts = [traffic.in_the_end(attempt) for attempt in journal.attempts(probe)]
-        attach_response_times(journal.of(attempts), probe, traffic.all_titles.get(probe, probe))
+        attempts = [traffic.with_final_outcome(attempt) for attempt in journal.attempts(probe)]
+        attach_response_times(journal.with_attempts(attempts), probe, traffic.all_titles.get(probe, probe))
 
 
 def _target_of(traffic: Traffic, probe: str) -> str:
@@ -374,7 +374,7 @@ def _error_of(attempt: Attempt) -> str:
     return error
 
 
-def _silence(attempts: Sequence[Attempt]) -> float:
+def _seconds_without_response(attempts: Sequence[Attempt]) -> float:
     """Return for how many seconds the latest attempts have had no response, or 0 if that is usual for the target."""
     successes = [attempt for attempt in attempts if attempt.ok]
     if not successes:

@@ -1,7 +1,7 @@
 """Decides how long traffic is watched: the warm-up before a fault, and the wait for recovery after it.
 
 Both wait for a streak, an unbroken series of successful attempts. The watch gives no verdict. It only sets the part of
-the journal that a verdict looks at: from `Journal.steady_since` to `Watch.settled_until`.
+the journal that a verdict looks at: from `Journal.warm_up_ended_at` to `TrafficWatch.settled_until`.
 """
 
 from __future__ import annotations
@@ -14,15 +14,15 @@ from typing import Protocol
 from holdfast.base.errors import Unknown
 from holdfast.base.explanation import Detail
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
-from holdfast.base.waiting import Deadline, briskly, eventually
-from holdfast.observer.run import LOOK_S, ObserverError, ProbeRun
+from holdfast.base.waiting import Deadline, adaptive_interval, eventually
+from holdfast.observer.run import JOURNAL_POLL_S, ObserverError, ProbeRun
 from holdfast.scenario.traffic import slow_traffic
 from holdfast.scenario.traffic.probes import Probes
 from holdfast.scenario.traffic.spec import TrafficSpec
 from holdfast.verdicts.attempts import Attempt, Journal, Streak, latest_streak
-from holdfast.verdicts.downtime import HOLD_S, Moment, Relapses, back_since, downtime, relapses
+from holdfast.verdicts.downtime import STABLE_RECOVERY_S, Moment, Relapses, downtime, find_relapses, recovery_time_since
 
-FULL_STRENGTH_S = 120.0  # the system must be healthy again this soon after every fault, whatever the scenario says
+FULL_RECOVERY_S = 120.0  # the system must be healthy again this soon after every fault, whatever the scenario says
 
 _BEYOND_LIMIT_S = 10.0  # an outage is watched this much longer than its limit, so that a narrow miss gets both bounds
 _MAX_FAILING_SECONDS = 5  # a warm-up ends once attempts have failed in this many different seconds
@@ -55,12 +55,12 @@ class WatchedTraffic(Protocol):
 
 
 @dataclass(slots=True)
-class Watch:
+class TrafficWatch:
     """Waits until the traffic has shown enough for a verdict."""
 
     traffic: WatchedTraffic = field(repr=False, compare=False)
     fault_began: bool = False  # from then on, attempts are expected to fail
-    promised: PromisedReturn | None = None  # set while `settle` waits for the verdict on this promise
+    promised: RecoveryPromise | None = None  # set while `settle` waits for the verdict on this promise
     on_recovered: Callable[[], object] | None = None  # called at each poll of `settle` that sees successes again
     settled_until: float = inf  # a verdict covers the attempts that began before this moment
     # Set when the watch has given up on a broken promise. Later steps wait only for what is left of this deadline.
@@ -114,12 +114,12 @@ class Watch:
         streaks = [latest_streak(attempts, nextafter(last_failure, inf)) for attempts in attempts_by_endpoint]
         shortest = min(streak.confirmed for streak in streaks)
         if shortest >= traffic.specification.min_successes:
-            traffic.run.journal.steady_since = max(streak.since for streak in streaks)
+            traffic.run.journal.warm_up_ended_at = max(streak.since for streak in streaks)
         return shortest
 
     def _keeps_failing(self) -> bool:
         """Return whether so many requests fail before the fault that the warm-up should be abandoned."""
-        if any(run.journal.braked for run in self.traffic.runs):
+        if any(run.journal.emergency_stop for run in self.traffic.runs):
             return True
         if self.fault_began:
             return False
@@ -163,7 +163,7 @@ class Watch:
             needs_more_time |= too_early
 
         self._adjust_rate(streaks, needs_longer_streak=needs_longer_streak)
-        if self.on_recovered and all(streak.held > 0 for streak in streaks):
+        if self.on_recovered and all(streak.duration_s > 0 for streak in streaks):
             self.on_recovered()
         if needs_longer_streak or needs_more_time:
             self.settled_until = inf
@@ -183,7 +183,7 @@ class Watch:
         """
         if not _have_lasted(streaks):
             return 0
-        steady = min(streak.steady for streak in streaks)
+        steady = min(streak.scheduled_count for streak in streaks)
         with_extra = min(streak.confirmed for streak in streaks)
         if steady < self.traffic.specification.min_successes <= with_extra and is_fault_spent():
             return with_extra
@@ -192,7 +192,7 @@ class Watch:
     def _observed_until(self, streaks: Sequence[Streak]) -> float:
         """Return the time up to which these series of successes were observed, which ends the measured period."""
         traffic = self.traffic
-        end = max(streak.horizon for streak in streaks)
+        end = max(streak.first_pending_start for streak in streaks)
         if traffic.specification.continues_after_verdict:  # the watch has not waited for attempts that begin later
             last_start = max(attempt.start for attempt in traffic.run.journal.attempts(traffic.leading))
             end = min(end, nextafter(last_start, inf))
@@ -213,7 +213,7 @@ class Watch:
             return False
         journal = self.traffic.run.journal
         return any(
-            self.promised.is_long_broken(
+            self.promised.is_far_exceeded(
                 journal.attempts(probe), journal, soon=self.traffic.specification.gives_up_early
             )
             for probe in self.traffic.endpoint_probes
@@ -237,7 +237,7 @@ class Watch:
         ):
             attempts = traffic.run.journal.attempts()
             last_start = max((attempt.start for attempt in attempts), default=inf)
-            self.settled_until = min(latest_streak(attempts).horizon, last_start)
+            self.settled_until = min(latest_streak(attempts).first_pending_start, last_start)
 
     @property
     def leaves_traffic_running(self) -> bool:
@@ -259,7 +259,7 @@ class Watch:
             lambda successes: [] if successes >= needed else [f"{successes} so far"],
         )
         while True:
-            pause = briskly(LOOK_S)
+            pause = adaptive_interval(JOURNAL_POLL_S)
             try:
                 eventually(
                     lambda _: count(),
@@ -282,7 +282,7 @@ class Watch:
 
 
 @dataclass(frozen=True, slots=True)
-class PromisedReturn:
+class RecoveryPromise:
     """The promise that service returns within `limit` seconds of an outage's start, or of the moment `since`.
 
     It lengthens the watch after a relapse, and shortens it once it is clearly broken. Times are the observer's.
@@ -292,45 +292,45 @@ class PromisedReturn:
     fault: float
     since: Moment | None = None
 
-    def keeps_open(self, recurring: Relapses, now: float) -> bool:
+    def needs_more_observation(self, recurring: Relapses, now: float) -> bool:
         """Return whether to keep observing: failures have recurred, and the time limit has not passed at `now`."""
         if recurring.count == 0:
             return False
-        counted_from = self.since.before if self.since else recurring.first_failure
+        counted_from = self.since.latest if self.since else recurring.first_failure
         return now <= counted_from + self.limit
 
-    def is_long_broken(self, attempts: Sequence[Attempt], journal: Journal, *, soon: bool = True) -> bool:
+    def is_far_exceeded(self, attempts: Sequence[Attempt], journal: Journal, *, soon: bool = True) -> bool:
         """Return whether the outage has exceeded the limit by so much that there is no need to observe it longer.
 
         Unless `soon` is set, the watch lasts at least as long as the clean-up would wait for the recovery anyway.
         """
         threshold = self.limit + _BEYOND_LIMIT_S
         if not soon:
-            threshold = max(threshold, FULL_STRENGTH_S)
+            threshold = max(threshold, FULL_RECOVERY_S)
         late_attempts = (attempt for attempt in attempts if attempt.start - self.fault > threshold)
         if not any(attempt.failed for attempt in late_attempts):
             return False
-        if any(phase.raised is not None and phase.start >= self.fault for phase in journal.slow_phases):
+        if any(phase.rate_raised_at is not None and phase.start >= self.fault for phase in journal.slow_phases):
             return False  # the observer is still finding out whether its own rate is the cause
         if self.since:
-            return back_since(attempts, self.since, self.fault).lower > threshold
+            return recovery_time_since(attempts, self.since, self.fault).lower > threshold
         return downtime(attempts, self.fault).lower > threshold
 
 
 def check_relapses(
-    attempts: Sequence[Attempt], streak: Streak, since: float, promised: PromisedReturn | None
+    attempts: Sequence[Attempt], streak: Streak, since: float, promised: RecoveryPromise | None
 ) -> tuple[bool, bool]:
     """Check for recurring failures. Return whether more successes in a row are needed, and whether more time is."""
-    finished = [attempt for attempt in attempts if attempt.start < streak.horizon]
+    finished = [attempt for attempt in attempts if attempt.start < streak.first_pending_start]
     if promised is None:
-        relapsed = relapses(finished, since)
+        relapsed = find_relapses(finished, since)
         needs_more_time = False
     else:
-        relapsed = relapses(finished, promised.fault, promised.since)
-        needs_more_time = bool(finished) and promised.keeps_open(relapsed, finished[-1].start)
-    return relapsed.row < relapsed.row_needed, needs_more_time
+        relapsed = find_relapses(finished, promised.fault, promised.since)
+        needs_more_time = bool(finished) and promised.needs_more_observation(relapsed, finished[-1].start)
+    return relapsed.final_streak < relapsed.streak_needed, needs_more_time
 
 
 def _have_lasted(streaks: Sequence[Streak]) -> bool:
     """Return whether each series of consecutive successes has lasted long enough to count as a recovery."""
-    return all(streak.held >= HOLD_S for streak in streaks)
+    return all(streak.duration_s >= STABLE_RECOVERY_S for streak in streaks)

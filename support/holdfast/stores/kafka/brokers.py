@@ -9,9 +9,9 @@ from typing import Any
 
 from holdfast.plugin.store import Access, Explanation, Pod, Unknown, Workload, access_denied, password_of, tls_of
 from holdfast.stores.kafka.section import KafkaSection
-from holdfast.stores.kafka.view import View, pod_behind
+from holdfast.stores.kafka.view import KafkaView, pod_for_advertised_host
 
-Answer = Mapping[str, Any]
+BrokerResponse = Mapping[str, Any]
 _QUERY_TIMEOUT_S = 3.0  # a healthy broker responds in milliseconds
 _SLOW_QUERY_TIMEOUT_S = 10.0  # for requests that go through the controller, or read records
 _LOOPBACK = re.compile(r"localhost|127\.[\d.]+|::1")
@@ -43,7 +43,7 @@ class Brokers:
         self._pod_names_by_id: dict[int, str] = {}  # kept, because metadata leaves out a fenced broker
 
     @cached_property
-    def way(self) -> Answer:
+    def connection_settings(self) -> BrokerResponse:
         """The port, credentials and TLS settings with which queries and probes connect."""
         entry = self._entry
         password = password_of(self._store, entry.password) if entry.password else ""
@@ -52,13 +52,13 @@ class Brokers:
         login = {"user": entry.user, "password": password, "mechanism": entry.mechanism}
         return {"port": entry.port, "login": {**login, "tls": tls_of(self._store, entry.tls)}}
 
-    def look(self, topics: Sequence[str] | None) -> View:
+    def fetch_view(self, topics: Sequence[str] | None) -> KafkaView:
         """Fetch every broker's metadata for `topics`, or for all topics if that is None.
 
         Raise Unknown if the profile does not match the brokers.
         """
         pods = sorted((pod for pod in self._store.pods() if not pod.leaving), key=lambda pod: pod.name)
-        responses = self.ask_each(pods, "look", topics=topics)
+        responses = self.query_each(pods, "look", topics=topics)
         errors = {name: str(response["trouble"]) for name, response in responses.items() if "trouble" in response}
         metadata = {name: response for name, response in responses.items() if name not in errors}
         self._map_brokers_to_pods(pods, metadata)
@@ -80,20 +80,20 @@ class Brokers:
                 )
             )
         down = [name for name in errors if metadata and name in unlisted]  # the other brokers do not list them either
-        self._access.judge(pods, errors, down=down)
+        self._access.raise_if_blocked(pods, errors, down=down)
         silent = {name: f"{name} does not respond: {error}" for name, error in errors.items()}
-        return View(pods, metadata, silent, dict(self._pod_names_by_id))
+        return KafkaView(pods, metadata, silent, dict(self._pod_names_by_id))
 
-    def _map_brokers_to_pods(self, pods: Sequence[Pod], metadata: Mapping[str, Answer]) -> None:
+    def _map_brokers_to_pods(self, pods: Sequence[Pod], metadata: Mapping[str, BrokerResponse]) -> None:
         """Map broker ids to pods. On the first poll, raise Unknown if all pods are ready and a broker matches none."""
         advertised: set[tuple[int, str]] = set()
         for response in metadata.values():
             advertised.update((node, host) for node, host, _ in response["brokers"])
-        is_single = len(advertised) == len(pods) == self._entry.least == 1  # a single broker may advertise any name
-        all_ready = len(pods) >= self._entry.least and all(pod.ready for pod in pods)
+        is_single = len(advertised) == len(pods) == self._entry.min_pods == 1  # a single broker may advertise any name
+        all_ready = len(pods) >= self._entry.min_pods and all(pod.ready for pod in pods)
         names: dict[int, str] = {}
         for node, host in sorted(advertised):
-            pod = pods[0] if is_single else pod_behind(host, pods)
+            pod = pods[0] if is_single else pod_for_advertised_host(host, pods)
             if pod:
                 names[node] = pod.name
             elif all_ready and not self._pod_names_by_id:
@@ -105,12 +105,12 @@ class Brokers:
                 raise Unknown(Explanation(headline, remedies=[remedy]))
         self._pod_names_by_id |= names
 
-    def addresses(self) -> Answer:
+    def bootstrap_settings(self) -> BrokerResponse:
         """Return a probe's bootstrap addresses (`brokers`), and the DNS `suffixes` that short host names need.
 
         Raise Unknown if no address would still work after the pods are replaced.
         """
-        view = self.look([])
+        view = self.fetch_view([])
         namespace = self._store.system.namespace
         brokers = list(view.brokers.values())
         pod_names = {pod.name for pod in view.pods}
@@ -128,7 +128,7 @@ class Brokers:
             # <Service> and <pod>.<Service> resolve only in their own namespace.
             if ":" not in host and (len(labels) == 1 or (len(labels) == 2 and labels[0] in pod_names)):
                 suffixes[host] = f".{namespace}"
-            if len(view.pods) == 1 and not pod_behind(host, view.pods):
+            if len(view.pods) == 1 and not pod_for_advertised_host(host, view.pods):
                 self._require_reachable(host, suffixes.get(host, ""), port)
         if self._entry.services:
             name, ports = next(iter(self._entry.services.items()))
@@ -139,7 +139,7 @@ class Brokers:
         """Raise Unknown unless the observer can reach a broker at its advertised address."""
         error = "it is a loopback address"
         if not _LOOPBACK.fullmatch(host):
-            request = {**self.way, "port": port, "hosts": [host + suffix], "topics": []}
+            request = {**self.connection_settings, "port": port, "hosts": [host + suffix], "topics": []}
             response = self._store.system.observer.ask_store("kafka", "look", request, within=_SLOW_QUERY_TIMEOUT_S)
             error = response["error"] or response["each"][0].get("trouble")
         if error:
@@ -150,7 +150,9 @@ class Brokers:
                 )
             )
 
-    def ask_each(self, pods: Sequence[Pod], query: str, within: float = 0.0, **arguments: Any) -> dict[str, Answer]:
+    def query_each(
+        self, pods: Sequence[Pod], query: str, within: float = 0.0, **arguments: Any
+    ) -> dict[str, BrokerResponse]:
         """Run a query on all these pods, and return the responses by pod name.
 
         The response of a pod that failed has the error under "trouble". Raise AccessDenied if a broker rejects the
@@ -159,7 +161,7 @@ class Brokers:
         pods_with_ip = [pod for pod in pods if pod.ip]
         within = within or _QUERY_TIMEOUT_S
         hosts = [pod.ip for pod in pods_with_ip]
-        request = {**self.way, **arguments, "hosts": hosts, "milliseconds": int(within * 800)}
+        request = {**self.connection_settings, **arguments, "hosts": hosts, "milliseconds": int(within * 800)}
         result = self._store.system.observer.ask_store("kafka", query, request, within=within)
         if result["error"]:
             raise Unknown(f"the brokers could not be queried: {result['error']}")
@@ -170,11 +172,11 @@ class Brokers:
                 raise access_denied(self._store.name, observation, remedy.format(prefix=self._entry.prefix))
         return {pod.name: responses.get(pod.name, {"trouble": "it has no IP address"}) for pod in pods}
 
-    def ask(self, pods: Sequence[Pod], query: str, **arguments: Any) -> Answer:
+    def query_any(self, pods: Sequence[Pod], query: str, **arguments: Any) -> BrokerResponse:
         """Try a query on each pod in turn, and return the first successful response. Raise Unknown if all fail."""
         errors = []
         for pod in pods:
-            response = self.ask_each([pod], query, _SLOW_QUERY_TIMEOUT_S, **arguments)[pod.name]
+            response = self.query_each([pod], query, _SLOW_QUERY_TIMEOUT_S, **arguments)[pod.name]
             if "trouble" not in response:
                 return response
             errors.append(f"{pod.name}: {response['trouble']}")

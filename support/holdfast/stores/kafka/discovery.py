@@ -9,11 +9,11 @@ from functools import cached_property
 from typing import Any
 
 from holdfast.plugin.discovery import (
-    Data,
     DeclaredWorkload,
-    Found,
+    DiscoveredComponent,
     Json,
     Namespace,
+    StoreData,
     port_of,
     program_of,
 )
@@ -60,7 +60,7 @@ class _NodePool:
             name, port = listener
             # Strimzi's replication listener advertises the pods, too, but admits no applications.
             reserved = name == inter_broker and _STRIMZI_CLUSTER_LABEL in self.workload.labels
-            unreachable = not self.workload.leading_to(port)
+            unreachable = not self.workload.services_to_port(port)
             return reserved, unreachable, not self._advertises_pods(name), name == inter_broker, port != _PORT
 
         return min(candidates, key=rank, default=("PLAINTEXT", port_of(self.server, _PORT)))
@@ -111,7 +111,7 @@ class _NodePool:
             return users.partition(",")[0], sources.credential(["KAFKA_CLIENT_PASSWORDS?"])[0]
         jaas_config = self.properties.get(f"{listener_prefix}plain.sasl.jaas.config", "")
         if match := re.search(r'\buser_([\w.-]+)="(\$[^"]+)"', jaas_config):
-            return match[1], sources.meant_by(match[2])
+            return match[1], sources.resolve_credential(match[2])
         user = self._find_strimzi_user("sasl.jaas.config")
         return user, f"{user}/password"
 
@@ -122,7 +122,7 @@ class _NodePool:
         return names[0] if len(names) == 1 else ""
 
 
-def runs(workload: DeclaredWorkload) -> _NodePool | None:
+def find_node_pool(workload: DeclaredWorkload) -> _NodePool | None:
     """Return the workload as a pool of Kafka brokers or controllers, or None if it runs neither.
 
     Connect, MirrorMaker and the command-line tools use the same image, but have neither roles nor Kafka's port.
@@ -137,14 +137,14 @@ def runs(workload: DeclaredWorkload) -> _NodePool | None:
     return None
 
 
-def discover(_namespace: Namespace, workloads: Sequence[DeclaredWorkload]) -> Iterator[Found]:
+def discover(_namespace: Namespace, workloads: Sequence[DeclaredWorkload]) -> Iterator[DiscoveredComponent]:
     """Yield each Kafka cluster among the workloads. Workloads with the same controllers form one cluster."""
     clusters: dict[object, list[_NodePool]] = {}
-    for pool in filter(None, map(runs, workloads)):
+    for pool in filter(None, map(find_node_pool, workloads)):
         workload = pool.workload
         if "zookeeper.connect" in pool.properties:
             description = "a Kafka with ZooKeeper, which holdfast does not support and never disrupts"
-            yield Found("", workload.name, description, {}, covers=[workload])
+            yield DiscoveredComponent("", workload.name, description, {}, covers=[workload])
             continue
         cluster_id = (
             workload.labels.get(_STRIMZI_CLUSTER_LABEL) or _controller_addresses(pool.properties) or workload.name
@@ -178,7 +178,7 @@ def _merge_pools(pools: Sequence[_NodePool]) -> tuple[_NodePool, dict[str, Any]]
     return _NodePool(workload, server), entry
 
 
-def _describe_cluster(pools: Sequence[_NodePool]) -> Found:
+def _describe_cluster(pools: Sequence[_NodePool]) -> DiscoveredComponent:
     """Build the description, proposed profile entry and findings of the Kafka cluster that these pools form."""
     brokers, entry = _merge_pools([pool for pool in pools if pool.has_role("broker")])
     workload = brokers.workload
@@ -186,7 +186,7 @@ def _describe_cluster(pools: Sequence[_NodePool]) -> Found:
     login, undetermined = brokers.login_keys(listener)
     if port != _PORT:
         entry["port"] = port
-    entry |= workload.reached(port) | login | workload.volume(brokers.server)
+    entry |= workload.service_entry(port) | login | workload.volume(brokers.server)
     description = f"a Kafka of {workload.size} brokers" if workload.size > 1 else "a Kafka of one broker"
     covers = [workload]
     risks = [
@@ -210,6 +210,10 @@ def _describe_cluster(pools: Sequence[_NodePool]) -> Found:
     comments = {"service": "add `topics: [...]` to check only some, and `acks` unless the producers use `all`"}
     changes = {general.NO_VOLUME: rules.move_to_new_node_pool} if _STRIMZI_CLUSTER_LABEL in workload.labels else {}
     name = workload.labels.get(_STRIMZI_CLUSTER_LABEL, workload.name)
-    data = Data(workload.has_lasting_volume(brokers.server), brokers.server["name"], suffix="", save="", restore="")
-    component = Found("kafka", name, description, entry, risks, undetermined, comments, covers, workload.shut_out(port))
+    data = StoreData(
+        workload.has_lasting_volume(brokers.server), brokers.server["name"], suffix="", save="", restore=""
+    )
+    component = DiscoveredComponent(
+        "kafka", name, description, entry, risks, undetermined, comments, covers, workload.policy_warnings(port)
+    )
     return replace(component, changes=changes, data=data)

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from holdfast.plugin.store import Kind, Workload
-from holdfast.stores.kafka.discovery import discover, runs
+from holdfast.stores.kafka.discovery import discover, find_node_pool
 from holdfast.stores.kafka.section import ControllersSection, KafkaSection
 from holdfast.stores.kafka.store import Kafka
 
@@ -11,7 +11,7 @@ KIND = Kind(
     "Kafka",
     KafkaSection,
     Kafka,
-    runs,
+    find_node_pool,
     discover,
     requires=("kafka-python>=3,<3.1",),
     companions={ControllersSection: Workload},

@@ -11,7 +11,16 @@ from kafka.protocol.producer import ProduceRequest
 from kafka.record import MemoryRecordsBuilder
 
 from holdfast.plugin.probe import Consumed, LedgerProbe, Result
-from holdfast.stores.kafka.queries import TROUBLE, Line, Refused, checked, coordinator, describe, fetch, said
+from holdfast.stores.kafka.queries import (
+    REQUEST_ERRORS,
+    BrokerConnection,
+    BrokerError,
+    check_response,
+    fetch_records,
+    find_coordinator,
+    format_request_error,
+    request_metadata,
+)
 
 _FIND_LEADER_TIMEOUT_S = 1.5
 _CONNECT_TIMEOUT_S = 1.5
@@ -22,7 +31,7 @@ _MAX_RECORDS_PER_POLL = 1000
 _ERRORS_BEFORE_APPEND = ("NOT_ENOUGH_REPLICAS", "TOPIC_AUTHORIZATION_FAILED")
 
 
-class Leader(NamedTuple):
+class PartitionLeader(NamedTuple):
     """The leader of the test partition, according to one broker."""
 
     epoch: int
@@ -44,9 +53,9 @@ class _PartitionProbe(LedgerProbe):
         self._suffixes: Mapping[str, str] = spec["suffixes"]  # what an advertised name needs outside its namespace
         self._fixed_broker_ip: str = spec.get("only", "")  # if set, no other broker is contacted
         self._port: int = spec["port"]
-        self._connections: dict[tuple[str, int], Line] = {}
+        self._connections: dict[tuple[str, int], BrokerConnection] = {}
         self._request_lock = asyncio.Lock()
-        self._leader: Leader | None = None
+        self._leader: PartitionLeader | None = None
         self._last_failed_epoch = -1
         bootstrap_addresses = [(self._fixed_broker_ip, self._port)] if self._fixed_broker_ip else spec["brokers"]
         for host, port in bootstrap_addresses:
@@ -56,13 +65,13 @@ class _PartitionProbe(LedgerProbe):
         for connection in self._connections.values():
             connection.close()
 
-    def _connection_to(self, host: str, port: int) -> Line:
+    def _connection_to(self, host: str, port: int) -> BrokerConnection:
         """Return the cached connection to a broker. For a new broker, add one without opening it."""
         if (host, port) not in self._connections:
-            self._connections[host, port] = Line(self._login, host + self._suffixes.get(host, ""), port)
+            self._connections[host, port] = BrokerConnection(self._login, host + self._suffixes.get(host, ""), port)
         return self._connections[host, port]
 
-    async def _connect_to_leader(self) -> tuple[Line, Leader]:
+    async def _connect_to_leader(self) -> tuple[BrokerConnection, PartitionLeader]:
         """Return an open connection to the partition's leader, and that leader. Look it up if it is not cached."""
         leader = self._leader = self._leader or await self._find_leader()
         connection = self._connection_to(leader.host, leader.port)
@@ -76,14 +85,14 @@ class _PartitionProbe(LedgerProbe):
             self._last_failed_epoch = self._leader.epoch
         self._leader = None
 
-    async def _find_leader(self) -> Leader:
+    async def _find_leader(self) -> PartitionLeader:
         """Ask all known brokers for the partition's leader. Raise ConnectionError if none reports one.
 
         Return the first leader that is newer than the last failed one, or else the newest. The first response alone is
         not reliable, because an isolated former leader still reports itself.
         """
         tasks = [asyncio.create_task(self._query_leader(connection)) for connection in list(self._connections.values())]
-        old_leaders: list[Leader] = []
+        old_leaders: list[PartitionLeader] = []
         errors: list[str] = []
         try:
             for completed in asyncio.as_completed(tasks):
@@ -102,21 +111,21 @@ class _PartitionProbe(LedgerProbe):
             raise ConnectionError(f"no broker reports a leader: {'; '.join(sorted(set(errors)))}")
         return max(old_leaders)
 
-    async def _query_leader(self, connection: Line) -> Leader | str:
+    async def _query_leader(self, connection: BrokerConnection) -> PartitionLeader | str:
         """Return the partition's leader according to one broker, or an error message. Remember any new brokers."""
         try:
             async with asyncio.timeout(_FIND_LEADER_TIMEOUT_S):
-                metadata = await describe(connection, [self._topic])
-            partition = checked(checked(metadata.topics[0]).partitions[0])
-        except TROUBLE as error:
-            return said(error)
+                metadata = await request_metadata(connection, [self._topic])
+            partition = check_response(check_response(metadata.topics[0]).partitions[0])
+        except REQUEST_ERRORS as error:
+            return format_request_error(error)
         if self._fixed_broker_ip:
-            return Leader(partition.leader_epoch, self._fixed_broker_ip, self._port)
+            return PartitionLeader(partition.leader_epoch, self._fixed_broker_ip, self._port)
         for broker in metadata.brokers:
             self._connection_to(broker.host, broker.port)
         for broker in metadata.brokers:
             if broker.node_id == partition.leader_id:
-                return Leader(partition.leader_epoch, broker.host, broker.port)
+                return PartitionLeader(partition.leader_epoch, broker.host, broker.port)
         return "the leader is not a registered broker"
 
 
@@ -144,20 +153,20 @@ class Producer(_PartitionProbe):
         batch, self._next_batch = self._next_batch, []
         try:
             connection, leader = await self._connect_to_leader()
-        except TROUBLE as error:
+        except REQUEST_ERRORS as error:
             self._forget_leader()
-            return dict.fromkeys(batch, Result("fail", said(error), key=self._key))
+            return dict.fromkeys(batch, Result("fail", format_request_error(error), key=self._key))
         try:
             async with asyncio.timeout(_RESPONSE_TIMEOUT_S):
-                response = await connection.ask(self._build_produce_request(batch))
+                response = await connection.send_request(self._build_produce_request(batch))
             base_offset = None
             if response is not None:  # with acks=0 there is no response
-                base_offset = checked(response.responses[0].partition_responses[0]).base_offset
-        except TROUBLE as error:
+                base_offset = check_response(response.responses[0].partition_responses[0]).base_offset
+        except REQUEST_ERRORS as error:
             self._forget_leader()
-            not_appended = isinstance(error, Refused) and error.name in _ERRORS_BEFORE_APPEND
+            not_appended = isinstance(error, BrokerError) and error.name in _ERRORS_BEFORE_APPEND
             throttled = isinstance(error, TimeoutError) and connection.throttled_s
-            message = "throttled by a quota" if throttled else said(error)
+            message = "throttled by a quota" if throttled else format_request_error(error)
             return dict.fromkeys(batch, Result("fail" if not_appended else "info", message, key=self._key))
         timeline = f"{leader.epoch:08X}"
         results: dict[int, Result] = {}
@@ -182,7 +191,7 @@ class Consumer(_PartitionProbe):
     def __init__(self, spec: Mapping[str, Any]) -> None:
         super().__init__(spec, _ROUND_TRIP_TIMEOUT_S + _RESPONSE_TIMEOUT_S)
         self._group: str = spec["group"]
-        self._coordinator: Line | None = None
+        self._coordinator: BrokerConnection | None = None
         self._offset = self._committed = 0
         self._last_poll_result = Result("ok")  # without its messages
 
@@ -199,12 +208,12 @@ class Consumer(_PartitionProbe):
         async with self._request_lock:
             try:
                 records = await self._poll()
-            except TROUBLE as error:
+            except REQUEST_ERRORS as error:
                 self._forget_leader()
                 self._coordinator = None
-                if isinstance(error, Refused) and error.name == "OFFSET_OUT_OF_RANGE":  # the log was truncated
+                if isinstance(error, BrokerError) and error.name == "OFFSET_OUT_OF_RANGE":  # the log was truncated
                     self._offset = 0
-                self._last_poll_result = Result("fail", said(error))
+                self._last_poll_result = Result("fail", format_request_error(error))
                 return self._last_poll_result
         self._last_poll_result = Result("ok")
         if records:
@@ -219,16 +228,16 @@ class Consumer(_PartitionProbe):
             async with asyncio.timeout(_RESPONSE_TIMEOUT_S):
                 await self._commit(connection)
         async with asyncio.timeout(_RESPONSE_TIMEOUT_S):
-            return (await fetch(connection, self._topic, self._offset))[:_MAX_RECORDS_PER_POLL]
+            return (await fetch_records(connection, self._topic, self._offset))[:_MAX_RECORDS_PER_POLL]
 
-    async def _commit(self, leader: Line) -> None:
+    async def _commit(self, leader: BrokerConnection) -> None:
         """Commit the current offset to the group's coordinator, which is looked up through `leader`."""
         if not self._coordinator:
-            broker = await coordinator(leader, self._group)
+            broker = await find_coordinator(leader, self._group)
             self._coordinator = self._connection_to(broker.host, broker.port)
         offsets = [(self._topic, [(0, self._offset, -1, "")])]
-        response = await self._coordinator.ask(OffsetCommitRequest[7](group_id=self._group, topics=offsets))
-        checked(response.topics[0].partitions[0])
+        response = await self._coordinator.send_request(OffsetCommitRequest[7](group_id=self._group, topics=offsets))
+        check_response(response.topics[0].partitions[0])
         self._committed = self._offset
 
 

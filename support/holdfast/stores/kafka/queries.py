@@ -20,7 +20,7 @@ from kafka.protocol import admin, consumer, metadata, sasl
 from kafka.protocol.parser import KafkaProtocol
 from kafka.record import MemoryRecords
 
-from holdfast.plugin.probe import tls_context, words_of
+from holdfast.plugin.probe import describe_network_error, tls_context
 
 Json = Mapping[str, Any]
 _OFFSETS_TOPIC = "__consumer_offsets"
@@ -34,7 +34,7 @@ _SESSION_RENEWAL_FRACTION = 0.85  # as in the Java client
 _FETCH_BYTES = 2**19
 
 
-class Refused(Exception):
+class BrokerError(Exception):
     """A broker returned an error code. `name` is its name in the protocol, such as NOT_ENOUGH_REPLICAS."""
 
     def __init__(self, code: int, text: str | None = "") -> None:
@@ -42,22 +42,22 @@ class Refused(Exception):
         super().__init__(f"{self.name}: {text}" if text else self.name)
 
 
-TROUBLE = (OSError, Refused)  # TimeoutError and SSLError are OSErrors
+REQUEST_ERRORS = (OSError, BrokerError)  # TimeoutError and SSLError are OSErrors
 
 
-def checked(response: Any) -> Any:
-    """Return a broker's response unchanged, or raise `Refused` if it has an error code."""
+def check_response(response: Any) -> Any:
+    """Return a broker's response unchanged, or raise `BrokerError` if it has an error code."""
     if response.error_code:
-        raise Refused(response.error_code, getattr(response, "error_message", ""))
+        raise BrokerError(response.error_code, getattr(response, "error_message", ""))
     return response
 
 
-def said(error: Exception) -> str:
+def format_request_error(error: Exception) -> str:
     """Return a short message for a network error or a broker's error."""
-    return words_of(error) if isinstance(error, OSError) else str(error)
+    return describe_network_error(error) if isinstance(error, OSError) else str(error)
 
 
-class Line:
+class BrokerConnection:
     """A connection to one broker, for one request at a time. It opens on demand, and closes after any failure.
 
     It uses request versions that every Kafka from 3.3 on supports.
@@ -86,7 +86,7 @@ class Line:
             with self._close_on_error():
                 await self._authenticate()
 
-    async def ask(self, request: Any) -> Any:
+    async def send_request(self, request: Any) -> Any:
         """Send a request, connecting first if needed. Return the response, or None if the request expects none."""
         await self.open()
         with self._close_on_error():
@@ -107,12 +107,12 @@ class Line:
             raise
 
     async def _authenticate(self) -> None:
-        """Log in with SASL. Raise `Refused` if the broker rejects the mechanism or the credentials."""
+        """Log in with SASL. Raise `BrokerError` if the broker rejects the mechanism or the credentials."""
         name, user, password = (self._login[key] for key in ("mechanism", "user", "password"))
         handshake = await self._exchange(sasl.SaslHandshakeRequest[1](mechanism=name))
         if handshake.error_code:
             offered = ", ".join(handshake.mechanisms) or "no SASL"
-            raise Refused(handshake.error_code, f"the broker offers {offered}")
+            raise BrokerError(handshake.error_code, f"the broker offers {offered}")
         if name != "PLAIN":
             user = user.replace("=", "=3D").replace(",", "=2C")  # RFC 5802
         mechanism = get_sasl_mechanism(name)(
@@ -120,7 +120,7 @@ class Line:
         )
         while not mechanism.is_done():
             step = await self._exchange(sasl.SaslAuthenticateRequest[1](auth_bytes=mechanism.auth_bytes()))
-            mechanism.receive(bytes(checked(step).auth_bytes))
+            mechanism.receive(bytes(check_response(step).auth_bytes))
             self._renew_at = (
                 time.monotonic() + _SESSION_RENEWAL_FRACTION * (step.session_lifetime_ms or math.inf) / 1000
             )
@@ -146,17 +146,19 @@ class Line:
         return None
 
 
-async def describe(connection: Line, topics: Sequence[str] | None, *, with_permissions: bool = False) -> Any:
+async def request_metadata(
+    connection: BrokerConnection, topics: Sequence[str] | None, *, with_permissions: bool = False
+) -> Any:
     """Fetch the broker's metadata for `topics`, or for all if that is None, without auto-creating any."""
     requested = None if topics is None else [(name,) for name in topics]
-    return await connection.ask(
+    return await connection.send_request(
         metadata.MetadataRequest[9](
             topics=requested, allow_auto_topic_creation=False, include_topic_authorized_operations=with_permissions
         )
     )
 
 
-async def fetch(connection: Line, topic: str, offset: int) -> list[tuple[int, str]]:
+async def fetch_records(connection: BrokerConnection, topic: str, offset: int) -> list[tuple[int, str]]:
     """Fetch one response's worth of (offset, value) pairs from partition 0, starting at `offset`.
 
     Only the leader serves this version of the request.
@@ -164,8 +166,10 @@ async def fetch(connection: Line, topic: str, offset: int) -> list[tuple[int, st
     wanted = consumer.FetchRequest.FetchTopic.FetchPartition(
         partition=0, fetch_offset=offset, partition_max_bytes=_FETCH_BYTES
     )
-    response = await connection.ask(consumer.FetchRequest[10](max_wait_ms=0, min_bytes=0, topics=[(topic, [wanted])]))
-    partition = checked(checked(response).responses[0].partitions[0])
+    response = await connection.send_request(
+        consumer.FetchRequest[10](max_wait_ms=0, min_bytes=0, topics=[(topic, [wanted])])
+    )
+    partition = check_response(check_response(response).responses[0].partitions[0])
     records: list[tuple[int, str]] = []
     for batch in MemoryRecords(bytes(partition.records or b"")):
         for record in batch:
@@ -174,20 +178,22 @@ async def fetch(connection: Line, topic: str, offset: int) -> list[tuple[int, st
     return records
 
 
-async def coordinator(connection: Line, group: str) -> Any:
+async def find_coordinator(connection: BrokerConnection, group: str) -> Any:
     """Look up a consumer group's coordinator. This makes Kafka create its offsets topic if there is none."""
-    return checked(await connection.ask(metadata.FindCoordinatorRequest[2](key=group, key_type=0)))
+    return check_response(await connection.send_request(metadata.FindCoordinatorRequest[2](key=group, key_type=0)))
 
 
 @contextlib.asynccontextmanager
-async def _temporary_connection(arguments: Json, host: str, within: float) -> AsyncIterator[Line]:
+async def _temporary_connection(arguments: Json, host: str, within: float) -> AsyncIterator[BrokerConnection]:
     """Provide a connection to `host` for a block that may take `within` seconds, and close it afterwards."""
-    with contextlib.closing(Line(arguments["login"], host, arguments["port"])) as connection:
+    with contextlib.closing(BrokerConnection(arguments["login"], host, arguments["port"])) as connection:
         async with asyncio.timeout(within):
             yield connection
 
 
-def _on_all_hosts(broker_query: Callable[[Line, Json], Awaitable[Json]]) -> Callable[[Json, float], Awaitable[Json]]:
+def _on_all_hosts(
+    broker_query: Callable[[BrokerConnection, Json], Awaitable[Json]],
+) -> Callable[[Json, float], Awaitable[Json]]:
     """Turn a query for one broker into one that runs on all `hosts` concurrently.
 
     Its result lists the responses under "each". The response of a host that failed has the error under "trouble".
@@ -197,8 +203,11 @@ def _on_all_hosts(broker_query: Callable[[Line, Json], Awaitable[Json]]) -> Call
         try:
             async with _temporary_connection(arguments, host, within) as connection:
                 return await broker_query(connection, arguments)
-        except TROUBLE as error:
-            return {"trouble": said(error), "refusal": error.name if isinstance(error, Refused) else ""}
+        except REQUEST_ERRORS as error:
+            return {
+                "trouble": format_request_error(error),
+                "refusal": error.name if isinstance(error, BrokerError) else "",
+            }
 
     async def query_all_hosts(arguments: Json, within: float) -> Json:
         return {"each": await asyncio.gather(*(query_host(arguments, host, within) for host in arguments["hosts"]))}
@@ -221,12 +230,12 @@ def _summarize_partitions(topic: Any) -> list[Json]:
 
 def _errors_by_topic(topics: Sequence[Any]) -> dict[str, str]:
     """Map the name of each topic whose metadata has an error to the name of that error."""
-    return {topic.name: Refused(topic.error_code).name for topic in topics if topic.error_code}
+    return {topic.name: BrokerError(topic.error_code).name for topic in topics if topic.error_code}
 
 
-async def _fetch_metadata(connection: Line, arguments: Json) -> Json:
+async def _fetch_metadata(connection: BrokerConnection, arguments: Json) -> Json:
     """Return one broker's view of the cluster: all brokers, and the partitions or error of each of `topics`."""
-    response = await describe(connection, arguments["topics"])
+    response = await request_metadata(connection, arguments["topics"])
     return {
         "brokers": [(broker.node_id, broker.host, broker.port) for broker in response.brokers],
         "topics": {topic.name: _summarize_partitions(topic) for topic in response.topics if topic.partitions},
@@ -234,20 +243,20 @@ async def _fetch_metadata(connection: Line, arguments: Json) -> Json:
     }
 
 
-async def _fetch_settings(connection: Line, arguments: Json) -> Json:
+async def _fetch_settings(connection: BrokerConnection, arguments: Json) -> Json:
     """Return the configuration of `topics` and of the broker `node`, the internal topics, and the controller quorum.
 
     Anything that the account may not read is left out.
     """
     resources = [(_TOPIC_RESOURCE, name, arguments["topic_keys"]) for name in arguments["topics"]]
     resources.append((_BROKER_RESOURCE, str(arguments["node"]), arguments["broker_keys"]))
-    results = (await connection.ask(admin.DescribeConfigsRequest[2](resources=resources))).results
+    results = (await connection.send_request(admin.DescribeConfigsRequest[2](resources=resources))).results
     configs: dict[tuple[int, str], Json] = {}
     for result in results:
         if not result.error_code:
             configs[result.resource_type, result.resource_name] = {item.name: item.value for item in result.configs}
-    internal = (await describe(connection, [_OFFSETS_TOPIC, _TRANSACTIONS_TOPIC])).topics
-    quorum = await connection.ask(admin.DescribeQuorumRequest[0](topics=[("__cluster_metadata", [(0,)])]))
+    internal = (await request_metadata(connection, [_OFFSETS_TOPIC, _TRANSACTIONS_TOPIC])).topics
+    quorum = await connection.send_request(admin.DescribeQuorumRequest[0](topics=[("__cluster_metadata", [(0,)])]))
     quorum_partitions: list[Any] = []
     for quorum_topic in quorum.topics:
         quorum_partitions.extend(partition for partition in quorum_topic.partitions if not partition.error_code)
@@ -264,39 +273,43 @@ async def _fetch_settings(connection: Line, arguments: Json) -> Json:
     }
 
 
-async def _create_topic(connection: Line, arguments: Json) -> Json:
+async def _create_topic(connection: BrokerConnection, arguments: Json) -> Json:
     """Create `topic` with one partition, or only validate the request if `rehearse` is set.
 
-    Raise `Refused` if the topic exists, or if the account could not write, read and delete it.
+    Raise `BrokerError` if the topic exists, or if the account could not write, read and delete it.
     """
     name, milliseconds = arguments["topic"], arguments["milliseconds"]
-    (topic_metadata,) = (await describe(connection, [name], with_permissions=True)).topics
+    (topic_metadata,) = (await request_metadata(connection, [name], with_permissions=True)).topics
     if topic_metadata.partitions:
-        raise Refused(errors.TopicAlreadyExistsError.errno)
+        raise BrokerError(errors.TopicAlreadyExistsError.errno)
     allowed = topic_metadata.authorized_operations or ()
     if missing := [operation for code, operation in _REQUIRED_ACL_OPERATIONS.items() if code not in allowed]:
-        raise Refused(errors.TopicAuthorizationFailedError.errno, f"the account lacks {', '.join(missing)}")
+        raise BrokerError(errors.TopicAuthorizationFailedError.errno, f"the account lacks {', '.join(missing)}")
     # Only the controller knows whether deletion is enabled, so try it while the topic does not exist yet.
     await _delete_topics(connection, [name], milliseconds)
     topic = (name, -1, -1, [(0, arguments["replicas"])], list(arguments["configs"].items()))
     request = admin.CreateTopicsRequest[5](topics=[topic], timeout_ms=milliseconds, validate_only=arguments["rehearse"])
-    checked((await connection.ask(request)).topics[0])
+    check_response((await connection.send_request(request)).topics[0])
     return {}
 
 
-async def _delete_topics(connection: Line, names: Sequence[str], timeout_ms: int) -> None:
+async def _delete_topics(connection: BrokerConnection, names: Sequence[str], timeout_ms: int) -> None:
     """Delete these topics, ignoring any that do not exist."""
-    response = await connection.ask(admin.DeleteTopicsRequest[5](topic_names=list(names), timeout_ms=timeout_ms))
+    response = await connection.send_request(
+        admin.DeleteTopicsRequest[5](topic_names=list(names), timeout_ms=timeout_ms)
+    )
     for result in response.responses:
         if result.error_code != errors.UnknownTopicOrPartitionError.errno:
-            checked(result)
+            check_response(result)
 
 
-async def _list_consumer_groups(connection: Line) -> list[str]:
-    return [group.group_id for group in checked(await connection.ask(admin.ListGroupsRequest[2]())).groups]
+async def _list_consumer_groups(connection: BrokerConnection) -> list[str]:
+    return [
+        group.group_id for group in check_response(await connection.send_request(admin.ListGroupsRequest[2]())).groups
+    ]
 
 
-async def _remove_topics(connection: Line, arguments: Json) -> Json:
+async def _remove_topics(connection: BrokerConnection, arguments: Json) -> Json:
     """Delete `topics`. The caller has proved that they are holdfast's."""
     names = arguments["topics"]
     if names:
@@ -304,22 +317,22 @@ async def _remove_topics(connection: Line, arguments: Json) -> Json:
     return {"removed": names}
 
 
-async def _remove_groups(connection: Line, arguments: Json) -> Json:
+async def _remove_groups(connection: BrokerConnection, arguments: Json) -> Json:
     """Delete this broker's consumer groups that match `pattern`, and return their names under "removed".
 
     A group that cannot be deleted loses its offsets along with the topic, and then expires.
     """
     names = [name for name in await _list_consumer_groups(connection) if re.fullmatch(arguments["pattern"], name)]
-    results = (await connection.ask(admin.DeleteGroupsRequest[1](groups_names=names))).results if names else []
+    results = (await connection.send_request(admin.DeleteGroupsRequest[1](groups_names=names))).results if names else []
     return {"removed": [result.group_id for result in results if not result.error_code]}
 
 
-async def _has_groups(connection: Line, _: Json) -> Json:
+async def _has_groups(connection: BrokerConnection, _: Json) -> Json:
     """Return, under "any", whether this broker coordinates any consumer group that the account can see."""
     return {"any": bool(await _list_consumer_groups(connection))}
 
 
-async def _choose_group_name(connection: Line, arguments: Json) -> Json:
+async def _choose_group_name(connection: BrokerConnection, arguments: Json) -> Json:
     """Choose a consumer group name that starts with `topic` and, if possible, is coordinated by the broker `node`.
 
     Return the "group" and its "coordinator". The name is empty if the account may not use it.
@@ -327,13 +340,13 @@ async def _choose_group_name(connection: Line, arguments: Json) -> Json:
     try:
         for number in range(_GROUP_NAMES_TO_TRY):
             group = f"{arguments['topic']}.{number}"
-            broker = await coordinator(connection, group)
+            broker = await find_coordinator(connection, group)
             if broker.node_id == arguments["node"]:
                 break
         # Kafka checks the group's ACL before the topic, so a commit for an absent topic tests it and stores nothing.
         trial_commit = consumer.OffsetCommitRequest[7](group_id=group, topics=[(f"{group}.absent", [(0, 0, -1, "")])])
-        checked((await connection.ask(trial_commit)).topics[0].partitions[0])
-    except Refused as error:
+        check_response((await connection.send_request(trial_commit)).topics[0].partitions[0])
+    except BrokerError as error:
         if error.name not in ("GROUP_AUTHORIZATION_FAILED", "UNKNOWN_TOPIC_OR_PARTITION"):
             raise
         if error.name.startswith("GROUP"):
@@ -341,28 +354,30 @@ async def _choose_group_name(connection: Line, arguments: Json) -> Json:
     return {"group": group, "coordinator": broker.node_id}
 
 
-async def _read_records(connection: Line, arguments: Json) -> Json:
+async def _read_records(connection: BrokerConnection, arguments: Json) -> Json:
     """Return one batch of "records" of `topic` from `offset` on, and the "end" offset of the leader's log."""
     wanted = [(arguments["topic"], [(0, -1, consumer.OffsetSpec.LATEST)])]
-    ends = await connection.ask(
+    ends = await connection.send_request(
         consumer.ListOffsetsRequest[5](replica_id=_DEBUGGING_REPLICA_ID, isolation_level=0, topics=wanted)
     )
-    end = checked(ends.topics[0].partitions[0]).offset
-    return {"end": end, "records": await fetch(connection, arguments["topic"], arguments["offset"])}
+    end = check_response(ends.topics[0].partitions[0]).offset
+    return {"end": end, "records": await fetch_records(connection, arguments["topic"], arguments["offset"])}
 
 
-async def _read_first_value(connection: Line, arguments: Json) -> Json:
+async def _read_first_value(connection: BrokerConnection, arguments: Json) -> Json:
     """Return the `value` of the oldest record of `topic`: None if it has none, empty if that cannot be decoded."""
     offsets = []
     for position in (consumer.OffsetSpec.EARLIEST, consumer.OffsetSpec.LATEST):
         wanted = [(arguments["topic"], [(0, -1, position)])]
-        response = await connection.ask(consumer.ListOffsetsRequest[5](replica_id=-1, isolation_level=0, topics=wanted))
-        offsets.append(checked(response.topics[0].partitions[0]).offset)
+        response = await connection.send_request(
+            consumer.ListOffsetsRequest[5](replica_id=-1, isolation_level=0, topics=wanted)
+        )
+        offsets.append(check_response(response.topics[0].partitions[0]).offset)
     start, end = offsets
     if start == end:
         return {"value": None}
     try:
-        records = await fetch(connection, arguments["topic"], start)
+        records = await fetch_records(connection, arguments["topic"], start)
     except errors.UnsupportedCodecError:  # holdfast compresses nothing
         records = []
     return {"value": records[0][1] if records else ""}

@@ -1,6 +1,6 @@
 """The findings of a Kafka: each rule, the functions that detect it, and its fix.
 
-discovery.py passes in the manifests, and store.py the `Settings` that it has read from a broker.
+discovery.py passes in the manifests, and store.py the `KafkaSettings` that it has read from a broker.
 """
 
 from __future__ import annotations
@@ -8,7 +8,15 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping, Sequence
 
 from holdfast.plugin.discovery import Change, Finding, PromisesAtRisk, Rule, Stops, as_guess
-from holdfast.stores.kafka.settings import DEFAULT_FACTOR, MIN_ISR, OFFSETS, OFFSETS_FACTOR, UNCLEAN, Settings, Topic
+from holdfast.stores.kafka.settings import (
+    DEFAULT_FACTOR,
+    MIN_ISR,
+    OFFSETS,
+    OFFSETS_FACTOR,
+    UNCLEAN,
+    KafkaSettings,
+    Topic,
+)
 
 AT_RISK = PromisesAtRisk(
     spare=("QU-102",), readiness=("QU-102",), budget=("QU-106",), machines=("QU-102",), volume=("QU-103",)
@@ -53,7 +61,7 @@ UNFLUSHED = Rule(
     promises=("QU-101", "QU-103"),
     stops=Stops.PRIMARY,
 )
-LEADER_ALONE = Rule(
+MIN_ISR_OF_ONE = Rule(
     "kafka-min-insync-replicas",
     summary="`min.insync.replicas=1`",
     fix=f"With three replicas, set `{MIN_ISR}=2` {_STRIMZI_HINT}.",
@@ -76,45 +84,45 @@ UNCLEAN_ELECTION = Rule(
 )
 
 
-def detect_message_loss(settings: Settings) -> Iterator[Finding]:
+def detect_message_loss(settings: KafkaSettings) -> Iterator[Finding]:
     """Check whether confirmed messages survive the loss of a broker."""
     yield from detect_single_replicas(settings)
 
-    if settings.alone:
+    if settings.is_single_broker:
         unflushed = [topic for topic in settings.topics if topic.configs["flush.messages"] != "1"]
         text = "the only broker confirms messages that a power cut would lose: flush.messages is not 1 for"
         yield from _report_topics(UNFLUSHED, text, unflushed, "flush.messages=1")
 
-    leader_only = [topic for topic in settings.topics if topic.min_isr == 1 and topic.spare > 0]
+    leader_only = [topic for topic in settings.topics if topic.min_isr == 1 and topic.spare_replicas > 0]
     text = f"a leader may confirm messages that no other replica has: {MIN_ISR} is 1 for"
-    yield from _report_topics(LEADER_ALONE, text, leader_only, f"{MIN_ISR}=2")
+    yield from _report_topics(MIN_ISR_OF_ONE, text, leader_only, f"{MIN_ISR}=2")
 
     if settings.acks == "0":
         yield WEAK_ACKS.found("with acks=0 a producer does not wait for any confirmation")
-    elif settings.acks == "1" and not settings.alone:
+    elif settings.acks == "1" and not settings.is_single_broker:
         yield WEAK_ACKS.found("with acks=1 a message is confirmed before any other replica has it")
 
-    unclean = [topic for topic in settings.topics if topic.unclean and len(topic.replicas) > 1]
+    unclean = [topic for topic in settings.topics if topic.allows_unclean_election and len(topic.replicas) > 1]
     text = f"a replica that is behind may take over: {UNCLEAN} is true for"
     yield from _report_topics(UNCLEAN_ELECTION, text, unclean, f"{UNCLEAN}=false")
 
 
-def detect_single_replicas(settings: Settings) -> Iterator[Finding]:
+def detect_single_replicas(settings: KafkaSettings) -> Iterator[Finding]:
     """Report the topics with one replica, if there are several brokers."""
-    if not settings.alone:
+    if not settings.is_single_broker:
         topics = [topic for topic in settings.topics if len(topic.replicas) == 1]
         yield from _report_topics(ONE_REPLICA, "the messages are not replicated: there is only one replica of", topics)
 
 
 # --- Producers that wait while one member is down ---
 
-NO_SPARE = Rule(
+NO_SPARE_REPLICA = Rule(
     "kafka-no-spare-replica",
     summary="`min.insync.replicas` equals the replicas",
     fix=f"{_REASSIGN}, and set `{MIN_ISR}=2` {_STRIMZI_HINT}.",
     promises=("QU-102", "QU-106"),
 )
-QUORUM = Rule(
+SMALL_QUORUM = Rule(
     "kafka-controller-quorum",
     summary="fewer than three controllers",
     fix="Run three controllers, on three nodes.",
@@ -122,20 +130,22 @@ QUORUM = Rule(
 )
 
 
-def detect_blocked_producers(settings: Settings) -> Iterator[Finding]:
+def detect_blocked_producers(settings: KafkaSettings) -> Iterator[Finding]:
     """Check whether messages are accepted while one broker or controller is down."""
     if settings.acks == "all":
-        topics = [topic for topic in settings.topics if not topic.spare and topic.min_isr > 1]
+        topics = [topic for topic in settings.topics if not topic.spare_replicas and topic.min_isr > 1]
         text = f"no message is accepted while one replica is down: {MIN_ISR} equals the number of replicas for"
-        yield from _report_topics(NO_SPARE, text, topics)
-    if not settings.alone:
+        yield from _report_topics(NO_SPARE_REPLICA, text, topics)
+    if not settings.is_single_broker:
         yield from detect_small_quorum(len(settings.voters))
 
 
 def detect_small_quorum(controllers: int) -> Iterator[Finding]:
     """Report a quorum of fewer than three controllers. A count of 0 means unknown, and is not reported."""
     if 0 < controllers < _SAFE_SIZE:
-        yield QUORUM.found(f"no leader can be elected while one controller is down: the quorum has only {controllers}")
+        yield SMALL_QUORUM.found(
+            f"no leader can be elected while one controller is down: the quorum has only {controllers}"
+        )
 
 
 # --- Consumers that wait while one broker is down ---
@@ -149,15 +159,15 @@ INTERNAL_REPLICA = Rule(
 )
 
 
-def detect_blocked_consumers(settings: Settings) -> Iterator[Finding]:
+def detect_blocked_consumers(settings: KafkaSettings) -> Iterator[Finding]:
     """Report internal topics with a single replica, which stop consumers or transactions when their broker is down."""
-    if settings.alone:
+    if settings.is_single_broker:
         return
-    for topic, replicas in settings.internal.items():
+    for topic, replicas in settings.internal_topic_replicas.items():
         if replicas == 1:
             affected = "consumer groups" if topic == OFFSETS else "transactions"
             yield INTERNAL_REPLICA.found(f"{affected} stop if one broker fails: there is only one replica of {topic}")
-    offsets_may_exist = OFFSETS in settings.internal or OFFSETS in settings.hidden
+    offsets_may_exist = OFFSETS in settings.internal_topic_replicas or OFFSETS in settings.hidden_internal_topics
     if not offsets_may_exist and settings.broker.get(OFFSETS_FACTOR) == "1":
         yield INTERNAL_REPLICA.found(f"consumer groups will stop if one broker fails: {OFFSETS_FACTOR} is 1")
 
@@ -220,24 +230,24 @@ def detect_weak_defaults_in_manifests(broker_config: Mapping[str, str], brokers:
 
 # --- What holdfast's account may not read ---
 
-UNSEEN = Rule(
+SETTINGS_NOT_VISIBLE = Rule(
     "kafka-not-visible",
     summary="the account may not describe the offsets topic, the controllers or the brokers' settings",
     fix=f"Grant the account Describe and DescribeConfigs on the cluster, and Describe on {OFFSETS}.",
 )
 
 
-def detect_hidden_settings(settings: Settings) -> Iterator[Finding]:
+def detect_hidden_settings(settings: KafkaSettings) -> Iterator[Finding]:
     """Report the settings that could not be checked because holdfast's account may not read them."""
     hidden = []
-    if OFFSETS in settings.hidden:
+    if OFFSETS in settings.hidden_internal_topics:
         hidden.append(f"the replicas of {OFFSETS}")
     if not settings.broker:
         hidden.append("the brokers' data directories")
     if not settings.voters:
         hidden.append("the number of controllers")
     if hidden:
-        yield UNSEEN.found(f"not checked, because the account may not read them: {'; '.join(hidden)}")
+        yield SETTINGS_NOT_VISIBLE.found(f"not checked, because the account may not read them: {'; '.join(hidden)}")
 
 
 # --- Strimzi's fix for data-not-on-volume ---

@@ -7,7 +7,7 @@ from typing import Any, Literal
 
 from pydantic import Field, field_validator, model_validator
 
-from holdfast.plugin.store import ClientTls, Credential, Server, StoreSection, switched
+from holdfast.plugin.store import ClientTls, Credential, Server, StoreSection, section_from_boolean
 
 _TOPIC_NAME = re.compile(r"(?!\.\.?$)[\w.-]{1,249}", re.ASCII)
 
@@ -51,7 +51,7 @@ class KafkaSection(StoreSection):
     controllers: ControllersSection | None = None
     """dedicated controllers, which are not brokers"""
 
-    _parse_tls_switch = field_validator("tls", mode="before")(switched)
+    _parse_tls_switch = field_validator("tls", mode="before")(section_from_boolean)
 
     @field_validator("acks", mode="before")
     @classmethod

@@ -10,7 +10,7 @@ from holdfast.plugin.ownership import NO_PROOF, owns_container
 from holdfast.plugin.probe import read_note
 from holdfast.plugin.store import (
     DIRECT,
-    LONGEST_S,
+    MAX_PROBE_RUN_S,
     MINORITY,
     NOT_DERIVED,
     AtLeastOnce,
@@ -58,8 +58,8 @@ from holdfast.plugin.store import (
 from holdfast.stores.kafka import rules
 from holdfast.stores.kafka.brokers import Brokers
 from holdfast.stores.kafka.section import KafkaSection
-from holdfast.stores.kafka.settings import BROKER_KEYS, OFFSETS, TAKEOVER_KEYS, TOPIC_KEYS, Settings, Topic
-from holdfast.stores.kafka.view import View
+from holdfast.stores.kafka.settings import BROKER_KEYS, OFFSETS, TAKEOVER_KEYS, TOPIC_KEYS, KafkaSettings, Topic
+from holdfast.stores.kafka.view import KafkaView
 
 _WRITES_PER_S = 20.0
 _MAX_WRITES_PER_S = 100.0
@@ -103,7 +103,7 @@ class Kafka(
     def leaderships(self, deadline: Deadline) -> Mapping[str, Leadership]:
         """Return the leader and health of a sample of partitions by name, starting with that of the test topic."""
         del deadline  # each query has its own short timeout
-        view, topics = self._look()
+        view, topics = self._fetch_view_and_topics()
         test_topics = [self._test_topic] if self._test_topic else []
         # A fault also hits the topics that the profile does not list.
         other_topics = [name for name in view.topics if name not in topics and not _has_test_topic_name(name)]
@@ -112,16 +112,16 @@ class Kafka(
     def risks(self, deadline: Deadline) -> list[str]:
         """Return the settings under which losing a broker could lose a confirmed message."""
         del deadline
-        return [*rules.detect_message_loss(self._fetch_settings()), *self.not_persistent()]
+        return [*rules.detect_message_loss(self._fetch_settings()), *self.ephemeral_data_risks()]
 
-    def not_persistent(self, among: Sequence[Pod] = ()) -> list[str]:
+    def ephemeral_data_risks(self, among: Sequence[Pod] = ()) -> list[str]:
         """Report the brokers without a persistent volume, and also dedicated controllers, which hold all metadata."""
         ephemeral_controllers: list[str] = []
         for name, controllers in self.entry.companions(self.name).items():
-            for pod in self.system.parts.bodies(name):
+            for pod in self.system.parts.pod_objects(name):
                 if mounts_only_ephemeral(pod, controllers.container):
                     ephemeral_controllers.append(pod["metadata"]["name"])
-        risks = list(super().not_persistent(among))
+        risks = list(super().ephemeral_data_risks(among))
         if ephemeral_controllers:
             names = ", ".join(sorted(ephemeral_controllers))
             risks.append(f"the controllers' metadata is not on a persistent volume: {names}")
@@ -130,7 +130,7 @@ class Kafka(
     def other_risks(self) -> Sequence[str]:
         """Return the findings that block no fault: availability risks, unsafe defaults and unreadable settings."""
         settings = self._fetch_settings()
-        defaults = rules.detect_weak_defaults(settings.broker, self.entry.least)
+        defaults = rules.detect_weak_defaults(settings.broker, self.entry.min_pods)
         return [
             *rules.detect_blocked_producers(settings),
             *rules.detect_blocked_consumers(settings),
@@ -168,7 +168,7 @@ class Kafka(
         """Report leadership problems for `holdfast profile check`. If there are none, dry-run creating a topic."""
         disputes = super().try_out()
         if not disputes:
-            self._brokers.addresses()
+            self._brokers.bootstrap_settings()
             self._create_topic(self._test_topic_name(new_ledger(self.system)), self._fetch_settings(), dry_run=True)
         return disputes
 
@@ -182,7 +182,7 @@ class Kafka(
         leftover = Leftover(
             place, _LEFTOVER_KIND, f"{self.entry.prefix}holdfast-", "`holdfast uninstall` removes them."
         )
-        self.system.left_data.removed_by("remove the topic", lambda: self._remove_topic(topic), leftover)
+        self.system.left_data.register_removal("remove the topic", lambda: self._remove_topic(topic), leftover)
         self._create_topic(topic, settings, dry_run=False)
         self._test_topic = topic
         try:
@@ -195,16 +195,20 @@ class Kafka(
             )
         except Broken as error:
             raise Unknown(explanation_of(error)) from None
-        view, checked_topics = self._look()
+        view, checked_topics = self._fetch_view_and_topics()
         unchecked = [name for name in view.topics if _is_application_topic(name) and name not in checked_topics]
         if unchecked:
             attach_caveat(
                 f"Faults hit whole brokers. The settings of {len(unchecked)} topics outside `topics` were not checked."
             )
         probe = self._probe_spec(DIRECT, _WRITES_PER_S, ledger, acks=self.entry.acks)
-        run = self.system.observer.start(ProbePlan([probe], LONGEST_S))
+        run = self.system.observer.start(ProbePlan([probe], MAX_PROBE_RUN_S))
         self._traffic = Writers(
-            run, ledger, DIRECT, members=self, specification=WritersSpec(max_rate=self.system.capped(_MAX_WRITES_PER_S))
+            run,
+            ledger,
+            DIRECT,
+            members=self,
+            specification=WritersSpec(max_rate=self.system.cap_rate(_MAX_WRITES_PER_S)),
         )
         return self._traffic
 
@@ -268,9 +272,9 @@ class Kafka(
 
     def remove_own_data(self) -> str:
         """Delete the test topics that earlier runs left behind. Return a description of them, or "" if none."""
-        view = self._brokers.look(None)
-        if not view.told:
-            raise Unknown(f"the topics could not be listed: {'; '.join(view.silent.values())}")
+        view = self._brokers.fetch_view(None)
+        if not view.metadata_by_pod:
+            raise Unknown(f"the topics could not be listed: {'; '.join(view.errors_by_pod.values())}")
         removed = []
         for topic in sorted(view.topics):
             if not re.fullmatch(re.escape(self.entry.prefix) + _TEST_TOPIC_PATTERN, topic):
@@ -279,27 +283,30 @@ class Kafka(
                 self._remove_topic(topic)
                 removed.append(topic)
             else:
-                self.system.left_data.spare(f"the topic {topic}", NO_PROOF)
-        self.system.left_data.swept(_LEFTOVER_KIND, 0.0, prefix=f"{self.entry.prefix}holdfast-")
+                self.system.left_data.record_kept(f"the topic {topic}", NO_PROOF)
+        self.system.left_data.forget_removed(_LEFTOVER_KIND, 0.0, prefix=f"{self.entry.prefix}holdfast-")
         return f"the topics {', '.join(removed)}" if removed else ""
 
-    def _look(self) -> tuple[View, Sequence[str]]:
+    def _fetch_view_and_topics(self) -> tuple[KafkaView, Sequence[str]]:
         """Return the brokers' metadata, and the names of the application topics to check.
 
         Raise Unknown if there is no such topic, or if one that the profile lists is missing.
         """
         configured = self.entry.topics
-        view = self._brokers.look(None)
+        view = self._brokers.fetch_view(None)
         for topic in configured:
-            if not view.told or topic in view.topics:
+            if not view.metadata_by_pod or topic in view.topics:
                 continue
-            errors = {response["errors"].get(topic, "") for response in self._brokers.look([topic]).told.values()}
+            errors = {
+                response["errors"].get(topic, "")
+                for response in self._brokers.fetch_view([topic]).metadata_by_pod.values()
+            }
             if "TOPIC_AUTHORIZATION_FAILED" in errors:
                 raise access_denied(self.name, f"the account may not describe the topic {topic}", _DESCRIBE_REMEDY)
-            if errors == {_UNKNOWN_TOPIC_ERROR} and not (view.silent or self._test_topic):
+            if errors == {_UNKNOWN_TOPIC_ERROR} and not (view.errors_by_pod or self._test_topic):
                 raise Unknown(Explanation(f"there is no topic {topic}", remedies=["Correct `topics` in the profile."]))
         topics = configured or list(filter(_is_application_topic, view.topics))
-        if view.told and not (topics or self._test_topic):
+        if view.metadata_by_pod and not (topics or self._test_topic):
             raise Unknown(
                 Explanation(
                     "the account sees no topic, so there are no settings to check or to copy to the test topic",
@@ -308,18 +315,18 @@ class Kafka(
             )
         return view, topics or ["every topic"]
 
-    def _fetch_settings(self, pod: Pod | None = None) -> Settings:
+    def _fetch_settings(self, pod: Pod | None = None) -> KafkaSettings:
         """Read the topic and broker settings from `pod`, or from any broker. Raise Unknown if that fails."""
-        view, topics = self._look()
+        view, topics = self._fetch_view_and_topics()
         candidates: list[tuple[int, Pod]] = []
         for node in view.brokers:
             candidate = view.pod(node)
-            if candidate and candidate.name in view.told and (pod is None or candidate.name == pod.name):
+            if candidate and candidate.name in view.metadata_by_pod and (pod is None or candidate.name == pod.name):
                 candidates.append((node, candidate))
         if not candidates or not all(map(view.partitions, topics)):
-            raise Unknown(f"the topics' settings could not be read: {'; '.join(view.silent.values())}")
+            raise Unknown(f"the topics' settings could not be read: {'; '.join(view.errors_by_pod.values())}")
         broker_id, broker_pod = candidates[0]
-        response = self._brokers.ask(
+        response = self._brokers.query_any(
             [broker_pod], "settings", topics=topics, node=broker_id, topic_keys=TOPIC_KEYS, broker_keys=BROKER_KEYS
         )
         if hidden := [name for name in topics if name not in response["topics"]]:
@@ -337,7 +344,7 @@ class Kafka(
         internal_replicas: dict[str, int] = {}
         for name, partitions in response["internal"].items():
             internal_replicas[name] = min(len(partition["replicas"]) for partition in partitions)
-        return Settings(
+        return KafkaSettings(
             [Topic(name, least_replicated[name].replicas, response["topics"][name]) for name in topics],
             self.entry.acks,
             response["broker"],
@@ -345,7 +352,7 @@ class Kafka(
             response["hidden"],
             victim,
             response["voters"],
-            alone=not self.entry.failover,
+            is_single_broker=not self.entry.failover,
         )
 
     def _test_topic_name(self, ledger: str) -> str:
@@ -354,55 +361,61 @@ class Kafka(
 
     def _test_topic_leadership(self) -> Leadership:
         """Query the brokers for the leader and health of the test topic's only partition."""
-        return next(iter(self._brokers.look([self._test_topic]).leaderships([self._test_topic]).values()))
+        return next(iter(self._brokers.fetch_view([self._test_topic]).leaderships([self._test_topic]).values()))
 
     def _is_test_topic_gone(self) -> bool:
         """Return whether every broker reports the test topic as unknown.
 
         A starting broker cannot cause a false alarm, because it responds only once it has all metadata.
         """
-        view = self._brokers.look([self._test_topic])
+        view = self._brokers.fetch_view([self._test_topic])
         reports_unknown = [
-            response["errors"].get(self._test_topic) == _UNKNOWN_TOPIC_ERROR for response in view.told.values()
+            response["errors"].get(self._test_topic) == _UNKNOWN_TOPIC_ERROR
+            for response in view.metadata_by_pod.values()
         ]
-        return len(reports_unknown) >= self.entry.least and all(reports_unknown) and not view.silent
+        return len(reports_unknown) >= self.entry.min_pods and all(reports_unknown) and not view.errors_by_pod
 
-    def _create_topic(self, topic: str, settings: Settings, *, dry_run: bool) -> None:
+    def _create_topic(self, topic: str, settings: KafkaSettings, *, dry_run: bool) -> None:
         """Create a test topic with the weakest settings of the application topics."""
-        layout = {"replicas": settings.own_replicas(), "configs": settings.own_configs()}
-        self._brokers.ask(self.ready_pods()[:1], "create", topic=topic, rehearse=dry_run, **layout)
+        layout = {"replicas": settings.replicas_for_test_topic(), "configs": settings.configs_for_test_topic()}
+        self._brokers.query_any(self.ready_pods()[:1], "create", topic=topic, rehearse=dry_run, **layout)
 
     def _was_created_by_holdfast(self, topic: str) -> bool:
         """Return whether the topic's first record, or the cluster's list of runs, proves that holdfast created it."""
         ledger = topic.removeprefix(f"{self.entry.prefix}holdfast-").removesuffix(".replica")
-        first_value = self._brokers.ask(self.ready_pods(), "first_value", topic=topic)["value"]
+        first_value = self._brokers.query_any(self.ready_pods(), "first_value", topic=topic)["value"]
         return owns_container(ledger, first_value, self.system.left_data.recorded_runs())
 
     def _remove_topic(self, topic: str) -> None:
         """Delete a test topic, and the consumer groups that are named after it."""
         pods = self.ready_pods()
-        self._brokers.ask_each(pods, "remove_groups", pattern=rf"{re.escape(topic)}\.\d+")
-        self._brokers.ask(pods, "remove_topics", topics=[topic])
+        self._brokers.query_each(pods, "remove_groups", pattern=rf"{re.escape(topic)}\.\d+")
+        self._brokers.query_any(pods, "remove_topics", topics=[topic])
         self._test_topic = ""
 
     def _probe_spec(self, name: str, rate: float, ledger: str, **extra_settings: Any) -> StoreProbe:
         """Return the specification of a producer or consumer of the test topic, for the observer to run."""
         target = {"topic": self._test_topic, "key": f"{self._test_topic}-0"}
-        settings = {**self._brokers.way, **self._brokers.addresses(), **target, **extra_settings}
-        return StoreProbe(f"{__package__}.probe", name, self.system.capped(rate), ledger, settings)
+        settings = {
+            **self._brokers.connection_settings,
+            **self._brokers.bootstrap_settings(),
+            **target,
+            **extra_settings,
+        }
+        return StoreProbe(f"{__package__}.probe", name, self.system.cap_rate(rate), ledger, settings)
 
     def _choose_consumer_group(self) -> tuple[str, bool]:
         """Return a consumer group name, and whether the test topic's leader is its coordinator.
 
         The name is empty if the account may not use it, or if the lookup might create Kafka's offsets topic.
         """
-        view = self._brokers.look([self._test_topic])
+        view = self._brokers.fetch_view([self._test_topic])
         settings = self._fetch_settings()
-        listings = self._brokers.ask_each(view.pods, "has_groups").values()
-        if OFFSETS not in settings.internal and not any(listing.get("any") for listing in listings):
+        listings = self._brokers.query_each(view.pods, "has_groups").values()
+        if OFFSETS not in settings.internal_topic_replicas and not any(listing.get("any") for listing in listings):
             return "", False
         leader = view.partitions(self._test_topic)[0].leader
-        response = self._brokers.ask(self.ready_pods(), "group", topic=self._test_topic, node=leader)
+        response = self._brokers.query_any(self.ready_pods(), "group", topic=self._test_topic, node=leader)
         return response["group"], response.get("coordinator") == leader
 
     def _read_test_topic(self, ledger: str) -> Iterator[StoredRow]:
@@ -413,7 +426,7 @@ class Kafka(
         offset = 0
         end = 1  # until the first response gives the real end
         while offset < end:
-            response = self._brokers.ask([leader], "read", topic=self._test_topic, offset=offset)
+            response = self._brokers.query_any([leader], "read", topic=self._test_topic, offset=offset)
             end, records = response["end"], response["records"]
             if offset < end and not records:
                 raise Unknown(f"{leader.name} serves the topic up to offset {offset}, but its log ends at {end}")

@@ -21,7 +21,7 @@ class Partition:
     isr: Sequence[int]
 
 
-def pod_behind(host: str, pods: Sequence[Pod]) -> Pod | None:
+def pod_for_advertised_host(host: str, pods: Sequence[Pod]) -> Pod | None:
     """Return the pod behind a broker's advertised host, or None unless exactly one matches.
 
     The host may be the pod's IP address, its name, or the name of a workload that has only this pod.
@@ -33,27 +33,27 @@ def pod_behind(host: str, pods: Sequence[Pod]) -> Pod | None:
 
 
 @dataclass(frozen=True, slots=True)
-class View:
+class KafkaView:
     """The metadata of every broker at one moment."""
 
     pods: Sequence[Pod]
-    told: Mapping[str, Mapping[str, Any]]  # pod name -> its response to the query `look`
-    silent: Mapping[str, str]  # pod name -> why it did not respond
-    names: Mapping[int, str]  # the id of each broker that was ever seen -> its pod
+    metadata_by_pod: Mapping[str, Mapping[str, Any]]  # pod name -> its response to the query `look`
+    errors_by_pod: Mapping[str, str]  # pod name -> why it did not respond
+    pod_names_by_id: Mapping[int, str]  # the id of each broker that was ever seen -> its pod
 
     def name(self, node: int) -> str:
         """Return the pod name for a broker id, or "broker <id>" if its pod is unknown."""
-        return self.names.get(node, f"broker {node}")
+        return self.pod_names_by_id.get(node, f"broker {node}")
 
     def pod(self, node: int) -> Pod | None:
         """Return the pod of the broker with this id, or None if it has none."""
-        return next((pod for pod in self.pods if pod.name == self.names.get(node)), None)
+        return next((pod for pod in self.pods if pod.name == self.pod_names_by_id.get(node)), None)
 
     @property
     def brokers(self) -> dict[int, tuple[str, int]]:
         """The advertised address of each broker that is not fenced."""
         addresses: dict[int, tuple[str, int]] = {}
-        for metadata in self.told.values():
+        for metadata in self.metadata_by_pod.values():
             for node, host, port in metadata["brokers"]:
                 addresses[node] = (host, port)
         return addresses
@@ -62,7 +62,7 @@ class View:
     def topics(self) -> list[str]:
         """The sorted names of the topics that any broker reports."""
         names: set[str] = set()
-        for metadata in self.told.values():
+        for metadata in self.metadata_by_pod.values():
             names.update(metadata["topics"])
         return sorted(names)
 
@@ -95,22 +95,22 @@ class View:
     def _partition_reports(self, topic: str) -> list[dict[str, Partition]]:
         """Return, for each partition of the topic, its state according to each broker, by pod name."""
         reports: dict[int, dict[str, Partition]] = {}
-        for pod, metadata in self.told.items():
+        for pod, metadata in self.metadata_by_pod.items():
             for number, partition in enumerate(metadata["topics"].get(topic, [])):
                 reports.setdefault(number, {})[pod] = Partition(**partition)
         return list(reports.values())
 
     def _describe_missing_brokers(self) -> list[str]:
         """Return a message for each broker that did not respond, or that some broker does not list."""
-        listed_by_all = set(self.told)
-        for metadata in self.told.values():
-            listed_by_all.intersection_update(self.names.get(node) for node, *_ in metadata["brokers"])
-        fenced = [f"{name} is fenced or not registered" for name in self.told if name not in listed_by_all]
-        return [*self.silent.values(), *fenced]
+        listed_by_all = set(self.metadata_by_pod)
+        for metadata in self.metadata_by_pod.values():
+            listed_by_all.intersection_update(self.pod_names_by_id.get(node) for node, *_ in metadata["brokers"])
+        fenced = [f"{name} is fenced or not registered" for name in self.metadata_by_pod if name not in listed_by_all]
+        return [*self.errors_by_pod.values(), *fenced]
 
     def _partition_leadership(self, reports: Mapping[str, Partition], missing_brokers: Sequence[str]) -> Leadership:
         """Combine the brokers' reports on one partition into its leader, any disagreement, and its lagging replicas."""
-        silent = list(self.silent)
+        silent = list(self.errors_by_pod)
         if not reports:
             summary = "no broker reports this partition"
             return Leadership(summary, [summary], 0, missing_brokers, silent=silent)
@@ -123,8 +123,8 @@ class View:
             summary = f"no leader among its replicas ({', '.join(map(self.name, latest.replicas))})"
             return Leadership(summary, [summary], follower_count, gaps, silent=silent)
 
-        disputes = [f"its leader {leader.name} does not respond"] if leader.name in self.silent else []
-        for pod in self.told:
+        disputes = [f"its leader {leader.name} does not respond"] if leader.name in self.errors_by_pod else []
+        for pod in self.metadata_by_pod:
             if pod not in reports or reports[pod].leader != latest.leader:
                 disputes.append(f"{pod} does not know that {leader.name} leads")
         in_sync = f"{len(latest.isr)} of {len(latest.replicas)} replicas are in sync"

@@ -10,11 +10,11 @@ from urllib.parse import parse_qsl
 
 from holdfast.plugin.discovery import (
     DeclaredWorkload,
-    Found,
+    DiscoveredComponent,
     Json,
     Namespace,
-    merged,
-    nearest,
+    merge_workloads,
+    most_related,
     port_of,
     program_of,
 )
@@ -37,7 +37,7 @@ _ADMIN_VARIABLES = (
 _CREATE_ACCOUNT_COMMENT = "create this account and its Secret; see stores.md"
 
 
-def server_of(workload: DeclaredWorkload) -> Json | None:
+def find_mongodb_container(workload: DeclaredWorkload) -> Json | None:
     """Return the spec of the workload's container that runs MongoDB, or None if it has none."""
     # MongoDB's own operator declares no port, and lists its agent's container first.
     mongod = next((container for container in workload.containers if container["name"] == "mongod"), None)
@@ -45,7 +45,7 @@ def server_of(workload: DeclaredWorkload) -> Json | None:
     return server if server and "mongo" in program_of(server) else None  # other databases speak its protocol, too
 
 
-def databases(_: Namespace, workloads: Sequence[DeclaredWorkload]) -> Iterator[Found]:
+def discover_databases(_: Namespace, workloads: Sequence[DeclaredWorkload]) -> Iterator[DiscoveredComponent]:
     """Yield each standalone MongoDB and each replica set among the workloads.
 
     A workload of arbiters or hidden members is assigned to the most closely related replica set.
@@ -53,12 +53,12 @@ def databases(_: Namespace, workloads: Sequence[DeclaredWorkload]) -> Iterator[F
     servers: dict[DeclaredWorkload, Json] = {}
     arbiters: list[DeclaredWorkload] = []
     for workload in workloads:
-        server = server_of(workload)
+        server = find_mongodb_container(workload)
         if not server:
             continue
         if _SHARDED.search(workload.text(server)):
             description = "a part of a sharded MongoDB, which holdfast does not test"
-            yield Found("", workload.name, description, {}, covers=[workload])
+            yield DiscoveredComponent("", workload.name, description, {}, covers=[workload])
             continue
         servers[workload] = server
         if _ARBITER.search(workload.name) or _ARBITER.search(server["name"]):
@@ -69,10 +69,12 @@ def databases(_: Namespace, workloads: Sequence[DeclaredWorkload]) -> Iterator[F
         if workload in groups:
             continue
         same_name = [main for main in groups if workload.name.rpartition("-")[0] == main.name]
-        if closest := nearest(workload, same_name or list(groups)):
+        if closest := most_related(workload, same_name or list(groups)):
             groups[closest].append(workload)
         else:
-            yield Found("", workload.name, "a member of a MongoDB whose primary is elsewhere", {}, covers=[workload])
+            yield DiscoveredComponent(
+                "", workload.name, "a member of a MongoDB whose primary is elsewhere", {}, covers=[workload]
+            )
 
     clients = [workload for workload in workloads if workload not in servers]
     for main, group in groups.items():
@@ -81,7 +83,7 @@ def databases(_: Namespace, workloads: Sequence[DeclaredWorkload]) -> Iterator[F
         arbiter = None
         if group_arbiters and group_arbiters[0].kind == "StatefulSet":
             arbiter = (group_arbiters[0], servers[group_arbiters[0]])
-        yield _describe_database(merged(data_bearing), servers[main], arbiter, clients)
+        yield _describe_database(merge_workloads(data_bearing), servers[main], arbiter, clients)
 
 
 def _describe_database(
@@ -89,16 +91,20 @@ def _describe_database(
     server: Json,
     arbiter: tuple[DeclaredWorkload, Json] | None,
     clients: Sequence[DeclaredWorkload],
-) -> Found:
+) -> DiscoveredComponent:
     """Build the description, proposed profile entry and findings of one MongoDB.
 
     `server` is its container, and `arbiter` is the arbiter's workload and container.
     """
     port = port_of(server, _PORT)
     manifests = workload.text(server)
-    entry = {**workload.entry(server, _PORT), **replace(workload, others=()).reached(port), **workload.volume(server)}
+    entry = {
+        **workload.entry(server, _PORT),
+        **replace(workload, others=()).service_entry(port),
+        **workload.volume(server),
+    }
     if "service" not in entry:
-        return Found("", workload.name, "a MongoDB without a Service", {}, covers=[workload])
+        return DiscoveredComponent("", workload.name, "a MongoDB without a Service", {}, covers=[workload])
     account, comment = _propose_account(workload, server)
     application, concern = _find_weakest_write_concern(workload, clients)
     optional = {"account": account, "tls": bool(_TLS.search(manifests)), "write_concern": concern}
@@ -127,8 +133,16 @@ def _describe_database(
         "tls": "add `certificate` and `key` if the server requires a client certificate",
     }
     comments = {key: value for key, value in comments.items() if key in entry}
-    return Found(
-        "mongodb", workload.name, description, entry, risks, undetermined, comments, covers, workload.shut_out(port)
+    return DiscoveredComponent(
+        "mongodb",
+        workload.name,
+        description,
+        entry,
+        risks,
+        undetermined,
+        comments,
+        covers,
+        workload.policy_warnings(port),
     )
 
 

@@ -17,22 +17,25 @@ class Durability:
 
     config: Json  # the replica set's configuration; empty for a standalone server
     default: Json  # the reply to `getDefaultRWConcern`
-    named: Json  # the write concern of the profile
-    fills_in: bool = False  # whether a write that names only `j` gets the default's `w`; else it gets 1
+    profile_concern: Json  # the write concern of the profile
+    inherits_default_w: bool = False  # whether a write that names only `j` gets the default's `w`; else it gets 1
 
     @property
     def concern(self) -> Json:
         """The effective write concern: the one in the profile, or else the server's default."""
         legacy_default = self.config.get("settings", {}).get("getLastErrorDefaults", {})  # before MongoDB 5.0
         server_default = self.default.get("defaultWriteConcern") or legacy_default
-        return {"w": server_default.get("w", 1) if self.fills_in else 1, **(self.named or server_default)}
+        return {
+            "w": server_default.get("w", 1) if self.inherits_default_w else 1,
+            **(self.profile_concern or server_default),
+        }
 
     @property
     def title(self) -> str:
         """A description of the effective write concern and its origin, for messages."""
         options = ", ".join(f"{key}: {self.concern[key]}" for key in ("w", "j") if key in self.concern)
         options = options.replace("True", "true").replace("False", "false")
-        origin = "from the profile" if self.named else "the default of the server"
+        origin = "from the profile" if self.profile_concern else "the default of the server"
         return f"the write concern {{{options}}} ({origin})"
 
     @property

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from holdfast.plugin.store import Kind, Workload
-from holdfast.stores.mongodb.discovery import databases, server_of
+from holdfast.stores.mongodb.discovery import discover_databases, find_mongodb_container
 from holdfast.stores.mongodb.section import ArbiterSection, MongoSection
 from holdfast.stores.mongodb.store import MongoDB
 
@@ -13,6 +13,6 @@ KIND = Kind(
     MongoDB,
     companions={ArbiterSection: Workload},
     requires=["pymongo>=4.13,<5"],
-    runs=server_of,
-    discover=databases,
+    runs=find_mongodb_container,
+    discover=discover_databases,
 )

@@ -11,7 +11,13 @@ from bson import ObjectId
 from pymongo.errors import PyMongoError, ServerSelectionTimeoutError, WaitQueueTimeoutError
 
 from holdfast.plugin.probe import LedgerProbe, Result
-from holdfast.stores.mongodb.queries import Client, Json, client_of, let_go, words_of
+from holdfast.stores.mongodb.queries import (
+    DirectMongoClient,
+    Json,
+    close_in_background,
+    create_direct_client,
+    format_driver_error,
+)
 
 _CONNECT_TIMEOUT_S = 1.0
 # For half a minute after a primary hangs, its successor learns only from heartbeats which members have a write.
@@ -39,8 +45,8 @@ class MongoProbe(LedgerProbe):
         self._timeout_scale = self.within / _ATTEMPT_TIMEOUT_S
         connect_ms = int(_CONNECT_TIMEOUT_S * self._timeout_scale * 1000)
         pool = {"maxPoolSize": _POOL_SIZE, "waitQueueTimeoutMS": connect_ms, "serverSelectionTimeoutMS": connect_ms}
-        self._clients: dict[str, Client] = {
-            name: client_of(
+        self._clients: dict[str, DirectMongoClient] = {
+            name: create_direct_client(
                 host, spec["login"], self.within - _CONNECT_TIMEOUT_S, heartbeatFrequencyMS=_HEARTBEAT_MS, **pool
             )
             for name, host in spec["members"].items()
@@ -74,12 +80,12 @@ class MongoProbe(LedgerProbe):
             async with asyncio.timeout(self.within):
                 reply = await self._clients[member][self._database].command(insert, check=False)
         except (ServerSelectionTimeoutError, WaitQueueTimeoutError) as error:
-            return Result("fail", words_of(error))
+            return Result("fail", format_driver_error(error))
         except (PyMongoError, OSError) as error:
-            return Result("info", words_of(error))
+            return Result("info", format_driver_error(error))
         finally:
             self._in_flight -= 1
-        return result_of(reply, member)
+        return classify_insert_reply(reply, member)
 
     async def extra(self, seq: int) -> Result:
         """Make an attempt in addition to the scheduled ones, unless too many writes are already in flight."""
@@ -102,10 +108,10 @@ class MongoProbe(LedgerProbe):
 
     def close(self) -> None:
         for client in self._clients.values():
-            let_go(client)
+            close_in_background(client)
 
 
-def result_of(reply: Json, member: str) -> Result:
+def classify_insert_reply(reply: Json, member: str) -> Result:
     """Classify a member's reply to an insert as confirmed ("ok"), rejected ("fail") or unknown ("info")."""
     if unmet := reply.get("writeConcernError"):  # the primary has the write, and may or may not keep it
         return Result("info", f"the write concern was not met: {unmet.get('errmsg')}")

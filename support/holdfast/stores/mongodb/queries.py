@@ -14,7 +14,7 @@ from pymongo.errors import OperationFailure, PyMongoError
 from holdfast.plugin.probe import certificate_file
 
 Json = dict[str, Any]
-Client = AsyncMongoClient[Json]
+DirectMongoClient = AsyncMongoClient[Json]
 _BATCH_SIZE = 500  # decoding a batch blocks the probes of other runs
 _DRIVER_TIMEOUT_MARGIN_S = 0.3  # the driver should time out first, because its error is more informative
 _NAMESPACE_NOT_FOUND = 26  # dropping a missing collection is an error before MongoDB 7.0
@@ -22,7 +22,7 @@ _AUTHENTICATION_FAILED = 18
 _closing_tasks: set[asyncio.Task[None]] = set()
 
 
-def client_of(host: str, login: Mapping[str, Any], within: float, **options: Any) -> Client:
+def create_direct_client(host: str, login: Mapping[str, Any], within: float, **options: Any) -> DirectMongoClient:
     """Return a client that connects lazily and directly to the member at "<host>:<port>", and never retries."""
     if login.get("user"):
         options |= {"username": login["user"], "password": login["password"], "authSource": login["source"]}
@@ -33,14 +33,14 @@ def client_of(host: str, login: Mapping[str, Any], within: float, **options: Any
     return AsyncMongoClient(host, directConnection=True, appname="holdfast", **{**timeouts, **no_retries, **options})
 
 
-def let_go(client: Client) -> None:
+def close_in_background(client: DirectMongoClient) -> None:
     """Close a client in the background, because closing sends a command that a hung member would not respond to."""
     task = asyncio.get_running_loop().create_task(client.close())
     _closing_tasks.add(task)
     task.add_done_callback(_closing_tasks.discard)
 
 
-def words_of(error: BaseException) -> str:
+def format_driver_error(error: BaseException) -> str:
     """Return an error's message without the full reply and the topology description that PyMongo appends."""
     text = str(error).partition(", full error:")[0].partition(" (configured timeouts")[0].partition(", Timeout:")[0]
     return text or "timed out"
@@ -52,7 +52,7 @@ async def commands(request: Mapping[str, Any], within: float) -> Json:
     Return one result per host under "members". It has the "replies", including failed ones, or else an "error".
     """
 
-    async def run_commands(client: Client) -> Json:
+    async def run_commands(client: DirectMongoClient) -> Json:
         database = client[request["database"]]
         replies = [await database.command(dict(command), check=False) for command in request["commands"]]
         return {"replies": json.loads(json.dumps(replies, default=_bson_to_json))}
@@ -71,7 +71,7 @@ async def commands(request: Mapping[str, Any], within: float) -> Json:
 async def notes(request: Mapping[str, Any], within: float) -> Json:
     """Read a test collection from one member, whatever its role. Return [writer, seq, note] lists under "notes"."""
 
-    async def read_documents(client: Client) -> Json:
+    async def read_documents(client: DirectMongoClient) -> Json:
         database = client.get_database(request["database"], read_preference=ReadPreference.NEAREST)
         cursor = database[request["collection"]].find({}, {"_id": False}, batch_size=_BATCH_SIZE)
         return {
@@ -96,23 +96,23 @@ async def drop(request: Mapping[str, Any], within: float) -> Json:
     return {"error": "; ".join(str(reply.get("errmsg")) for reply in replies) or "there is no member"}
 
 
-async def _run_hello(client: Client) -> Json:
+async def _run_hello(client: DirectMongoClient) -> Json:
     """Run MongoDB's `hello` command, which reports the member's role, and return its reply under "hello"."""
     return {"hello": json.loads(json.dumps(await client.admin.command("hello"), default=_bson_to_json))}
 
 
 async def _run_on_member(
-    host: str, login: Mapping[str, Any], within: float, query: Callable[[Client], Awaitable[Json]]
+    host: str, login: Mapping[str, Any], within: float, query: Callable[[DirectMongoClient], Awaitable[Json]]
 ) -> Json:
     """Run `query` with a new client for `host`. Return its result, or the "error" and its "code" if it fails."""
-    client = client_of(host, login, within - _DRIVER_TIMEOUT_MARGIN_S, serverMonitoringMode="poll")
+    client = create_direct_client(host, login, within - _DRIVER_TIMEOUT_MARGIN_S, serverMonitoringMode="poll")
     try:
         return await asyncio.wait_for(query(client), within)
     except (PyMongoError, OSError) as error:  # TimeoutError is an OSError
         # The driver keeps trying to connect, and only its monitor knows what happened to the last try.
         causes = (server.error for server in client.topology_description.server_descriptions().values() if server.error)
         return {
-            "error": words_of(next(causes, error)),
+            "error": format_driver_error(next(causes, error)),
             "code": error.code if isinstance(error, OperationFailure) else 0,
         }
     except ValueError as error:  # SASLprep, which does not quote the password
@@ -121,7 +121,7 @@ async def _run_on_member(
             "code": _AUTHENTICATION_FAILED,
         }
     finally:
-        let_go(client)
+        close_in_background(client)
 
 
 def _bson_to_json(value: object) -> object:

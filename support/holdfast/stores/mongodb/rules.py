@@ -12,7 +12,7 @@ from dataclasses import replace
 from holdfast.plugin.discovery import DeclaredWorkload, Finding, PromisesAtRisk, Rule, Stops
 from holdfast.plugin.discovery import rules as general
 from holdfast.stores.mongodb.durability import Durability
-from holdfast.stores.mongodb.member import Json, Member, delay_of
+from holdfast.stores.mongodb.member import Json, MongoMember, replication_delay_s
 
 _REPLICA_SET_AT_RISK = PromisesAtRisk(
     spare=(), readiness=("DB-109",), budget=("DB-109",), machines=("DB-103",), volume=("DB-104",)
@@ -105,9 +105,9 @@ def detect_write_loss(durability: Durability) -> Iterator[Finding]:
 
 def detect_weak_default(durability: Durability) -> Iterator[Finding]:
     """Report an unsafe default write concern when the profile's is safe, since other applications may rely on it."""
-    if not durability.named or not durability.default.get("ok") or list(detect_write_loss(durability)):
+    if not durability.profile_concern or not durability.default.get("ok") or list(detect_write_loss(durability)):
         return
-    for finding in detect_write_loss(replace(durability, named={})):
+    for finding in detect_write_loss(replace(durability, profile_concern={})):
         if finding.rule is WEAK_CONCERN:
             yield WEAK_DEFAULT.found(f"for an application that sets no write concern, {finding.text}")
 
@@ -148,7 +148,7 @@ def detect_stalls(durability: Durability) -> Iterator[Finding]:
     if len(members) < 2:
         return
     needed = durability.concern["w"]
-    confirming = [member for member in members if not delay_of(member)]
+    confirming = [member for member in members if not replication_delay_s(member)]
     if needed == "majority":
         confirming = [member for member in confirming if member in voters]
         needed = min(durability.majority, sum(member in voters for member in members))
@@ -206,21 +206,21 @@ CHAINED = Rule(
 )
 
 
-def detect_second_set(members: Sequence[Member]) -> Iterator[Finding]:
+def detect_second_set(members: Sequence[MongoMember]) -> Iterator[Finding]:
     """Check that all pods belong to one replica set."""
     pods_by_set: dict[str, list[str]] = {}
     for member in members:
         if member.set_id:
             title = f"the replica set {member.hello.get('setName')} ({member.set_id})"
             pods_by_set.setdefault(title, []).append(member.pod.name)
-        elif member.leads:
+        elif member.is_primary:
             pods_by_set.setdefault("no replica set", []).append(member.pod.name)
     if len(pods_by_set) > 1:
         sets = "; ".join(f"{', '.join(pods)} in {title}" for title, pods in pods_by_set.items())
         yield SECOND_SET.found(f"the members have formed a second replica set, with data of its own: {sets}")
 
 
-def detect_voters_without_pod(members: Sequence[Member], reporter: Member) -> Iterator[Finding]:
+def detect_voters_without_pod(members: Sequence[MongoMember], reporter: MongoMember) -> Iterator[Finding]:
     """Report each voting member that `reporter` cannot reach and that has no running pod."""
     pod_hosts = {member.host for member in members}
     voters = {entry["host"] for entry in reporter.config.get("members", ()) if entry.get("votes", 1)}
@@ -231,11 +231,11 @@ def detect_voters_without_pod(members: Sequence[Member], reporter: Member) -> It
             yield VOTER_WITHOUT_POD.found(text, passing=True)
 
 
-def detect_chains(members: Sequence[Member], primary: Member) -> Iterator[Finding]:
+def detect_chains(members: Sequence[MongoMember], primary: MongoMember) -> Iterator[Finding]:
     """Report each voter that replicates from another secondary: when that one hangs, neither confirms a write."""
     pods_by_host = {member.host: member.pod.name for member in members}
     for member in members:
         source = member.status.get("syncSourceHost")
-        if member.own.get("votes") and source in pods_by_host and source != primary.host:
+        if member.config_entry.get("votes") and source in pods_by_host and source != primary.host:
             text = f"{member.pod.name} syncs from the secondary {pods_by_host[source]}, and stalls if that one hangs"
             yield CHAINED.found(text)

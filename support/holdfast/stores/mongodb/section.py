@@ -13,7 +13,7 @@ from holdfast.plugin.store import (
     Section,
     Server,
     StoreSection,
-    switched,
+    section_from_boolean,
 )
 
 
@@ -91,7 +91,7 @@ class MongoSection(StoreSection):
     arbiter: ArbiterSection | None = None
     """the arbiter, if it is a separate workload; it then does not count towards `replicas`"""
 
-    _parse_tls_switch = field_validator("tls", mode="before")(switched)
+    _parse_tls_switch = field_validator("tls", mode="before")(section_from_boolean)
 
     @field_validator("write_concern", mode="before")
     @classmethod

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from holdfast.plugin.faults import Cluster, Fault, FaultFailed
 from holdfast.plugin.store import Pod, Skipped, Store, Switchover, Unknown
-from holdfast.stores.mongodb.asking import Members
+from holdfast.stores.mongodb.client import MongoMembers
 
 _CATCH_UP_S = 10  # how long the primary waits for a secondary to catch up; MongoDB's default
 _STEP_DOWN_S = 30  # how long the old primary cannot be elected again
@@ -24,39 +24,39 @@ class StepDown(Switchover):
         return f"{self.leader.name} has stepped down"
 
 
-def demand_possible(store: Store, members: Members, leader: Pod) -> list[Pod]:
+def require_step_down_possible(store: Store, members: MongoMembers, leader: Pod) -> list[Pod]:
     """Check that the primary can step down, and return the secondaries that could take over.
 
     Raise Skipped if the account lacks the privilege or no secondary is electable, and Unknown if none is ready.
     """
-    if members.lacks(leader, ["replSetStateChange"], [{"cluster": True}]):
-        raise Skipped(f"the account may not run `replSetStepDown`. {members.granting('clusterManager')}")
+    if members.missing_actions(leader, ["replSetStateChange"], [{"cluster": True}]):
+        raise Skipped(f"the account may not run `replSetStepDown`. {members.grant_role_remedy('clusterManager')}")
     followers = store.followers()
     if not followers:
         raise Unknown(f"no secondary is ready to take over from {leader.name}")
-    if not any(member.own.get("priority") for member in members.look().members if not member.leads):
+    if not any(member.config_entry.get("priority") for member in members.fetch_view().members if not member.is_primary):
         raise Skipped("no secondary has a priority above 0, so none may take over")  # trying would block writes
     return followers
 
 
-def step_down(store: Store, members: Members, leader: Pod, candidate: str, *, awaited: bool) -> Fault:
+def step_down(store: Store, members: MongoMembers, leader: Pod, candidate: str, *, awaited: bool) -> Fault:
     """Return the fault that makes the primary step down for the pod `candidate`, or for any secondary if empty.
 
     `replSetStepDown` cannot name a successor, so the other secondaries are frozen. Raise Skipped or Unknown if a
     step-down is not possible.
     """
-    followers = demand_possible(store, members, leader)
+    followers = require_step_down_possible(store, members, leader)
     others = [pod for pod in followers if candidate and pod.name != candidate]
 
     def request_step_down() -> None:
-        members.ask_all(others, {"replSetFreeze": _CATCH_UP_S + 5})  # the freeze expires by itself
+        members.run_on_all(others, {"replSetFreeze": _CATCH_UP_S + 5})  # the freeze expires by itself
         command = {"replSetStepDown": _STEP_DOWN_S, "secondaryCatchUpPeriodSecs": _CATCH_UP_S}
-        (reply,) = members.ask(leader, command, within=2 * _CATCH_UP_S)
+        (reply,) = members.run_on_member(leader, command, within=2 * _CATCH_UP_S)
         if not reply.get("ok"):
             raise FaultFailed(f"{leader.name} did not step down: {reply.get('errmsg')}")
         # If the primary has handed over to a frozen member, no election would start until the election timeout.
         if others:
-            members.ask_all([pod for pod in followers if pod not in others], {"replSetStepUp": 1})
+            members.run_on_all([pod for pod in followers if pod not in others], {"replSetStepUp": 1})
 
     chosen = next((pod for pod in followers if pod.name == candidate), None)
     if chosen:

@@ -10,7 +10,7 @@ from holdfast.plugin.faults import Fault
 from holdfast.plugin.ownership import NO_PROOF, owns_container
 from holdfast.plugin.store import (
     DIRECT,
-    LONGEST_S,
+    MAX_PROBE_RUN_S,
     MINORITY,
     NOT_DERIVED,
     ConnectionLimit,
@@ -49,12 +49,12 @@ from holdfast.plugin.store import (
     without_complaints,
 )
 from holdfast.stores.mongodb import rules
-from holdfast.stores.mongodb.asking import Members
+from holdfast.stores.mongodb.client import MongoMembers
 from holdfast.stores.mongodb.durability import Durability
-from holdfast.stores.mongodb.member import Json, Member, process_of
+from holdfast.stores.mongodb.member import Json, MongoMember, server_process_id
 from holdfast.stores.mongodb.section import MongoSection
-from holdfast.stores.mongodb.stepdown import demand_possible, step_down
-from holdfast.stores.mongodb.view import View
+from holdfast.stores.mongodb.stepdown import require_step_down_possible, step_down
+from holdfast.stores.mongodb.view import MongoView
 
 _WRITES_PER_S = 20.0
 _MEMBER_WRITES_PER_S = 10.0
@@ -89,58 +89,60 @@ class MongoDB(
 
     def __init__(self, system: Installation, name: str) -> None:
         super().__init__(system, name)
-        self.members = Members(self, self.entry)
+        self.members = MongoMembers(self, self.entry)
         self._arbiters_and_delayed: set[str] = set()  # pod names
         self._initial_rollback_ids: Mapping[str, tuple[int, str]] = {}
 
-    def look(self) -> View:
+    def fetch_view(self) -> MongoView:
         """Query the current state of every member. Raise AccessDenied if holdfast cannot log in."""
-        view = self.members.look()
+        view = self.members.fetch_view()
         self.aliases |= {member.host: member.pod.name for member in view.members if member.host}
-        self._arbiters_and_delayed |= {member.pod.name for member in view.members if not member.keeps_up}
+        self._arbiters_and_delayed |= {
+            member.pod.name for member in view.members if not member.replicates_without_delay
+        }
         return view
 
     def leadership(self, deadline: Deadline) -> Leadership:
         """Return the primary, along with any disagreement about it, and any missing or lagging members."""
         del deadline  # the query has its own short timeout
-        return self.look().leadership(self.entry.least)
+        return self.fetch_view().leadership(self.entry.min_pods)
 
     def try_out(self) -> list[str]:
         """Check the primary and the account's privileges for `holdfast profile check`, and return any problems."""
-        view = self.look()
+        view = self.fetch_view()
         connection_errors = self._check_write_access(view, view.primary) if view.primary else []
-        return [*view.leadership(self.entry.least).disputes, *connection_errors]
+        return [*view.leadership(self.entry.min_pods).disputes, *connection_errors]
 
     def risks(self, deadline: Deadline) -> list[str]:
         """Report a second replica set, a weak write concern, and members without a journal or a volume."""
         del deadline
-        view = self.look()
-        findings = [*view.second_set(), *rules.detect_write_loss(self._fetch_durability(view))]
+        view = self.fetch_view()
+        findings = [*view.second_set_findings(), *rules.detect_write_loss(self._fetch_durability(view))]
         for member in view.members:
-            if member.leads or member.hello.get("secondary"):
-                _, options = self.members.settings(member.pod)
-                promises = self.at_risk[rules.NO_JOURNAL.stops]
+            if member.is_primary or member.hello.get("secondary"):
+                _, options = self.members.fetch_settings(member.pod)
+                promises = self.promises_at_risk[rules.NO_JOURNAL.stops]
                 findings += rules.detect_no_journal(member.pod.name, options.get("storage", {}), promises)
         return [*findings, *self.outage_risks()]
 
     def why_down(self) -> Sequence[str]:
         """Return the settings of the replica set that block writes while one member is down."""
-        return list(rules.detect_stalls(self._fetch_durability(self.look())))
+        return list(rules.detect_stalls(self._fetch_durability(self.fetch_view())))
 
     def other_risks(self) -> Sequence[str]:
         """Return the findings that block no fault: availability risks, and an unsafe default write concern."""
-        view = self.look()
+        view = self.fetch_view()
         durability = self._fetch_durability(view)
         return [
             *view.voters_without_pod(),
             *rules.detect_stalls(durability),
             *rules.detect_weak_default(durability),
-            *view.chains(),
+            *view.chained_replication_findings(),
         ]
 
     def takeover(self) -> RecoveryBudget:
         """Estimate from the replica set's timeouts how long it takes to replace an unresponsive primary."""
-        member = self.look().speaker
+        member = self.fetch_view().settings_source
         settings = member.config.get("settings") if member else None
         if not self.entry.failover or not settings:
             return NOT_DERIVED
@@ -162,7 +164,7 @@ class MongoDB(
 
     def demand_switchable(self) -> None:
         """Raise Skipped if the account may not make the primary step down, or if no secondary is electable."""
-        demand_possible(self, self.members, self.leading_pod())
+        require_step_down_possible(self, self.members, self.leading_pod())
 
     def switchover(self, leader: Pod, candidate: str, *, awaited: bool) -> Fault:
         """Return the fault that makes the primary step down. Raise Skipped if the account may not request that."""
@@ -173,33 +175,35 @@ class MongoDB(
         return [pod for pod in super().holders() if pod.name not in self._arbiters_and_delayed]
 
     @property
-    def holding(self) -> int:
+    def data_member_count(self) -> int:
         """The number of members that must have every write."""
-        return self.entry.least - len(self._arbiters_and_delayed)
+        return self.entry.min_pods - len(self._arbiters_and_delayed)
 
     def followers(self) -> list[Pod]:
         """Return the ready, undelayed secondaries that are electable, or all of them if none is electable."""
         secondaries = [
-            member for member in self.look().members if member.pod.ready and member.keeps_up and not member.leads
+            member
+            for member in self.fetch_view().members
+            if member.pod.ready and member.replicates_without_delay and not member.is_primary
         ]
-        electable = [member for member in secondaries if member.own.get("priority")]
+        electable = [member for member in secondaries if member.config_entry.get("priority")]
         return [member.pod for member in electable or secondaries]
 
     def outage_risks(self) -> Sequence[str]:
         """Report the data-bearing members that have no persistent volume."""
-        pods = [member.pod for member in self.look().members if not member.hello.get("arbiterOnly")]
-        return self.not_persistent(pods)
+        pods = [member.pod for member in self.fetch_view().members if not member.hello.get("arbiterOnly")]
+        return self.ephemeral_data_risks(pods)
 
     def data_folders(self, pod: Pod) -> list[str]:
         """Return the member's `storage.dbPath`."""
-        _, options = self.members.settings(pod)
+        _, options = self.members.fetch_settings(pod)
         return [options.get("storage", {}).get("dbPath", "/data/db")]
 
     def connection_limits(self) -> Sequence[ConnectionLimit]:
         """Return the connection limit and usage of each member that lets the account run `serverStatus`."""
         pods = self.ready_pods()
         limits: list[ConnectionLimit] = []
-        for pod, response in zip(pods, self.members.ask_all(pods, {"serverStatus": 1}), strict=True):
+        for pod, response in zip(pods, self.members.run_on_all(pods, {"serverStatus": 1}), strict=True):
             (status,) = response.get("replies") or [{}]
             if counts := status.get("connections"):
                 limit = counts["current"] + counts["available"]
@@ -208,10 +212,10 @@ class MongoDB(
 
     def write(self) -> Traffic:
         """Create the test collection, register its removal, and start inserting documents into it."""
-        view = self.look()
+        view = self.fetch_view()
         ledger = new_ledger(self.system)
         if view.primary is None:
-            raise Unknown(f"the {self.name} has no primary: {view.leadership(self.entry.least)}")
+            raise Unknown(f"the {self.name} has no primary: {view.leadership(self.entry.min_pods)}")
         # Connection errors are ignored: DNS may be stale for some seconds, and the warm-up waits for that.
         self._check_write_access(view, view.primary)
         self._initial_rollback_ids = self._fetch_rollback_ids()
@@ -219,7 +223,7 @@ class MongoDB(
         hosts = self._writer_addresses(view, view.primary)
         remedy = "`holdfast uninstall` removes them."
         leftover = Leftover(f'the store "{self.name}"', _LEFTOVER_KIND, f"{_PREFIX}{self.system.run}-", remedy)
-        self.system.left_data.removed_by(
+        self.system.left_data.register_removal(
             "drop the test collection", lambda: self._drop_collection(collection), leftover
         )
         # Create it now, so that no write waits for that. Use w=1, because the set may be unable to confirm majority
@@ -233,7 +237,7 @@ class MongoDB(
             "kind": f"{__package__}.queries:drop",
         }
         removal["within"] = _JANITOR_DROP_TIMEOUT_S
-        plan = ProbePlan([self._writer_spec(DIRECT, _WRITES_PER_S, ledger, hosts)], LONGEST_S, [removal])
+        plan = ProbePlan([self._writer_spec(DIRECT, _WRITES_PER_S, ledger, hosts)], MAX_PROBE_RUN_S, [removal])
         return Writers(self.system.observer.start(plan), ledger, DIRECT, members=self)
 
     def write_beside(self, traffic: Traffic, pod: Pod) -> str:
@@ -246,12 +250,16 @@ class MongoDB(
     def await_caught_up(self, world: World, leader: Pod, replicas: Sequence[Pod]) -> None:
         """Wait until each secondary has finished any rollback and applied the primary's latest write."""
         super().await_caught_up(world, leader, replicas)
-        primary_optime = max((member.applied for member in self.look().members if member.leads), default=None)
+        primary_optime = max(
+            (member.last_optime for member in self.fetch_view().members if member.is_primary), default=None
+        )
         if primary_optime is None:
             raise Unknown(f"the {self.name} has just lost its primary")
 
         def describe_lagging(_: Deadline) -> list[str]:
-            caught_up = {member.pod.name for member in self.look().members if member.applied >= primary_optime}
+            caught_up = {
+                member.pod.name for member in self.fetch_view().members if member.last_optime >= primary_optime
+            }
             return [f"{pod.name} is behind" for pod in replicas if pod.name not in caught_up]
 
         world.eventually(
@@ -283,7 +291,7 @@ class MongoDB(
                 restarts = int(process != initial_process)  # a start after a crash also increments the rollback id
                 if rollback_id - initial_id > restarts:
                     causes.append(f"confirmed writes were rolled back on {name}")
-            causes += rules.detect_write_loss(self._fetch_durability(self.look()))
+            causes += rules.detect_write_loss(self._fetch_durability(self.fetch_view()))
         return causes
 
     def remove_own_data(self) -> str:
@@ -298,7 +306,7 @@ class MongoDB(
         )
         for name in names:
             self._drop_collection(name)
-        self.system.left_data.swept(_LEFTOVER_KIND, 0.0)
+        self.system.left_data.forget_removed(_LEFTOVER_KIND, 0.0)
         return f"the collections {', '.join(names)} of the database {self.entry.database}" if names else ""
 
     def _was_created_by_holdfast(self, primary: Pod, name: str) -> bool:
@@ -309,23 +317,26 @@ class MongoDB(
         if owns_container(name.removeprefix(_PREFIX), first_value, self.system.left_data.recorded_runs()):
             return True
         if re.fullmatch(_TEST_COLLECTION_PATTERN, name):
-            self.system.left_data.spare(f"the collection {name}", NO_PROOF)
+            self.system.left_data.record_kept(f"the collection {name}", NO_PROOF)
         return False
 
-    def _fetch_durability(self, view: View) -> Durability:
+    def _fetch_durability(self, view: MongoView) -> Durability:
         """Read the default write concern, and combine it with the set's configuration. Raise Unknown if that fails."""
-        if view.speaker is None:
-            raise Unknown(f"no member of the {self.name} reports its settings: {view.leadership(self.entry.least)}")
-        default = self.members.settings(view.speaker.pod)[0]
-        if view.speaker.config and not default.get("ok") and not self._profile_concern:
+        if view.settings_source is None:
+            raise Unknown(f"no member of the {self.name} reports its settings: {view.leadership(self.entry.min_pods)}")
+        default = self.members.fetch_settings(view.settings_source.pod)[0]
+        if view.settings_source.config and not default.get("ok") and not self._profile_concern:
             raise Unknown(
                 Explanation(
-                    f"{view.speaker.pod.name} did not report its default write concern: {default.get('errmsg')}",
+                    f"{view.settings_source.pod.name} did not report its default write concern: {default.get('errmsg')}",
                     remedies=["Set `write_concern` in the profile to the one that the application uses."],
                 )
             )
         return Durability(
-            view.speaker.config, default, self._profile_concern, view.speaker.hello["maxWireVersion"] >= _WIRE_8_0
+            view.settings_source.config,
+            default,
+            self._profile_concern,
+            view.settings_source.hello["maxWireVersion"] >= _WIRE_8_0,
         )
 
     @property
@@ -336,9 +347,9 @@ class MongoDB(
     def _writer_spec(self, name: str, rate: float, ledger: str, hosts: Mapping[str, str]) -> StoreProbe:
         """Return the specification of a writer to the test collection, for the observer to run."""
         settings = {**self._collection_arguments(_PREFIX + ledger), "members": hosts, "concern": self._profile_concern}
-        return StoreProbe(f"{__package__}.probe", name, self.system.capped(rate), ledger, settings)
+        return StoreProbe(f"{__package__}.probe", name, self.system.cap_rate(rate), ledger, settings)
 
-    def _writer_addresses(self, view: View, primary: Member) -> dict[str, str]:
+    def _writer_addresses(self, view: MongoView, primary: MongoMember) -> dict[str, str]:
         """Map the name of each member that can be primary to its address from the observer's namespace.
 
         The members of a replica set are reached by the host names that the set advertises.
@@ -348,34 +359,38 @@ class MongoDB(
             return {primary.pod.name: with_port(f"{service}.{namespace}", self.entry.service_port)}
         if not self.entry.failover:
             return {primary.pod.name: self.members.address(primary.pod)}
-        pods = [*(member.pod.name for member in view.members), *view.silent]
-        return {host: qualified(host, pods, namespace) for host in primary.hello.get("hosts", ())}
+        pods = [*(member.pod.name for member in view.members), *view.errors_by_pod]
+        return {host: qualify_host(host, pods, namespace) for host in primary.hello.get("hosts", ())}
 
-    def _check_write_access(self, view: View, primary: Member) -> list[str]:
+    def _check_write_access(self, view: MongoView, primary: MongoMember) -> list[str]:
         """Return any errors in connecting to the primary as the writer would.
 
         Raise AccessDenied if the account lacks a privilege for the test collection, or if the server is a shard.
         """
         database = self.entry.database
         hosts = self._writer_addresses(view, primary)
-        self.members.settings(primary.pod)  # raises for a shard
+        self.members.fetch_settings(primary.pod)  # raises for a shard
         actions = ("createCollection", "insert", "find", "dropCollection", "listCollections")
         resources = [{"db": database, "collection": ""}, {"db": "", "collection": ""}]
-        lacking = self.members.lacks(primary.pod, actions, resources)
+        lacking = self.members.missing_actions(primary.pod, actions, resources)
         if lacking:
-            remedy = f"{self.members.granting('readWrite', database)}; or set another `database` in the profile."
-            raise self.members.denied(f"the account lacks {', '.join(lacking)} in the database {database}", remedy)
-        return self.members.unreached(hosts.get(primary.host) or hosts[primary.pod.name], view)
+            remedy = (
+                f"{self.members.grant_role_remedy('readWrite', database)}; or set another `database` in the profile."
+            )
+            raise self.members.access_error(
+                f"the account lacks {', '.join(lacking)} in the database {database}", remedy
+            )
+        return self.members.check_writer_address(hosts.get(primary.host) or hosts[primary.pod.name], view)
 
     def _fetch_rollback_ids(self) -> dict[str, tuple[int, str]]:
         """Return each member's rollback id and process id, by pod name."""
         pods = [pod for pod in self.holders() if pod.ip]
-        responses = self.members.ask_all(pods, {"serverStatus": 1, "metrics": 0, "wiredTiger": 0, "tcmalloc": 0})
+        responses = self.members.run_on_all(pods, {"serverStatus": 1, "metrics": 0, "wiredTiger": 0, "tcmalloc": 0})
         ids: dict[str, tuple[int, str]] = {}
         for pod, response in zip(pods, responses, strict=True):
             replication = response.get("replies", [{}])[0].get("repl", {})
             if "rbid" in replication:
-                ids[pod.name] = (replication["rbid"], process_of(replication))
+                ids[pod.name] = (replication["rbid"], server_process_id(replication))
         return ids
 
     def _collection_arguments(self, collection: str) -> dict[str, object]:
@@ -389,13 +404,15 @@ class MongoDB(
 
     def _run_command(self, primary: Pod, command: Json) -> Json:
         """Run a command in the profile's database, and return the reply. Raise Unknown if it fails."""
-        (reply,) = self.members.ask(primary, command, database=self.entry.database, within=_COLLECTION_TIMEOUT_S)
+        (reply,) = self.members.run_on_member(
+            primary, command, database=self.entry.database, within=_COLLECTION_TIMEOUT_S
+        )
         if not reply.get("ok"):
             raise Unknown(f"the command {next(iter(command))} failed on {primary.name}: {reply.get('errmsg')}")
         return reply
 
 
-def qualified(host: str, pods: Sequence[str], namespace: str) -> str:
+def qualify_host(host: str, pods: Sequence[str], namespace: str) -> str:
     """Add the namespace to "<host>:<port>" if the host is `<Service>` or `<pod>.<Service>`.
 
     Such short names resolve only in their own namespace.

@@ -11,19 +11,19 @@ from holdfast.plugin.discovery import (
     NO_LOGIN,
     Address,
     DeclaredWorkload,
-    Found,
+    DiscoveredComponent,
     Json,
     Mentions,
     Namespace,
     follows_a_label,
     is_for_reads,
-    merged,
-    nearest,
+    merge_workloads,
+    most_related,
     port_of,
     program_of,
     services_for_writes,
     stores_outside,
-    with_ways,
+    with_endpoints,
 )
 from holdfast.stores.mysql import rules
 from holdfast.stores.mysql.operators import recovery_switch
@@ -41,42 +41,46 @@ _PLACEHOLDER_ACCOUNT = {"secret": "holdfast-mysql/password"}
 _ACCOUNT_NEEDED = "an account other than root, which holdfast rejects: create one and its Secret; see stores.md"
 
 
-def server_of(workload: DeclaredWorkload) -> Json | None:
+def find_mysql_container(workload: DeclaredWorkload) -> Json | None:
     """Return the spec of the workload's container that runs MySQL or MariaDB, or None if it has none."""
     server = workload.server(_PORT, _SERVER_IMAGES)
     return server if server and _FAMILY.search(program_of(server)) else None
 
 
-def databases(namespace: Namespace, workloads: Sequence[DeclaredWorkload]) -> Iterator[Found]:
+def discover_databases(namespace: Namespace, workloads: Sequence[DeclaredWorkload]) -> Iterator[DiscoveredComponent]:
     """Yield each MySQL or MariaDB among the workloads, and each external one that they connect to.
 
     A workload of replicas or proxies belongs to the database that it refers to or shares an owner with.
     """
-    servers = {workload: server for workload in workloads if (server := server_of(workload))}
+    servers = {workload: server for workload in workloads if (server := find_mysql_container(workload))}
     groups = {
         workload: [workload] for workload, container in servers.items() if not workload.is_replica_only(container)
     }
     for workload in servers:
         if workload in groups:
             continue
-        if source := nearest(workload, [main for main in groups if main.kind == workload.kind]):
+        if source := most_related(workload, [main for main in groups if main.kind == workload.kind]):
             groups[source].append(workload)
         else:
-            yield Found("", workload.name, "a MySQL that is only a replica of another one", {}, covers=[workload])
+            yield DiscoveredComponent(
+                "", workload.name, "a MySQL that is only a replica of another one", {}, covers=[workload]
+            )
     others = [workload for workload in workloads if workload not in servers]
     mentions = Mentions(workloads)
     proxies = [workload for workload in others if groups and _PROXIES.search(program_of(workload.containers[0]))]
     for main, group in groups.items():
-        database_proxies = [proxy for proxy in proxies if nearest(proxy, list(groups)) is main and proxy.kinship(main)]
+        database_proxies = [
+            proxy for proxy in proxies if most_related(proxy, list(groups)) is main and proxy.relatedness(main)
+        ]
         orchestrators = [workload for workload in others if _is_orchestrator_of(workload, main)]
         component = _describe_database(
-            merged(group), servers[main], database_proxies, mentions, orchestrated=bool(orchestrators)
+            merge_workloads(group), servers[main], database_proxies, mentions, orchestrated=bool(orchestrators)
         )
         yield _with_recovery(component, main)
         for workload in orchestrators:
-            if nearest(workload, list(groups)) is main:
+            if most_related(workload, list(groups)) is main:
                 description = f"the Orchestrator of {main.name}, which holdfast never stops"
-                yield Found("", workload.name, description, {}, covers=[workload])
+                yield DiscoveredComponent("", workload.name, description, {}, covers=[workload])
     yield from stores_outside(namespace, others, "mysql", _with_external_account)
 
 
@@ -87,10 +91,10 @@ def _is_orchestrator_of(workload: DeclaredWorkload, database: DeclaredWorkload) 
         return False
     if workload.owner:
         return workload.owner == database.owner
-    return bool(re.search("MySQLTopology|ORC_TOPOLOGY", workload.text(container)) and workload.kinship(database))
+    return bool(re.search("MySQLTopology|ORC_TOPOLOGY", workload.text(container)) and workload.relatedness(database))
 
 
-def _with_recovery(component: Found, database: DeclaredWorkload) -> Found:
+def _with_recovery(component: DiscoveredComponent, database: DeclaredWorkload) -> DiscoveredComponent:
     """Add `recovered_by` to a Galera cluster whose operator is set to recover it."""
     if "galera" not in component.entry:
         return component
@@ -125,7 +129,7 @@ def _failover_manager(database: DeclaredWorkload, server: Json, *, orchestrated:
     return "an operator" if follows_a_label(database) else ""
 
 
-def _with_external_account(component: Found, address: Address) -> Found:
+def _with_external_account(component: DiscoveredComponent, address: Address) -> DiscoveredComponent:
     """Add the application's account and TLS setting to the proposed entry of an external database."""
     entry = dict(component.entry)
     undetermined = list(component.unseen)
@@ -164,7 +168,7 @@ def _describe_database(
     mentions: Mentions,
     *,
     orchestrated: bool,
-) -> Found:
+) -> DiscoveredComponent:
     """Build the description, proposed profile entry and findings of one MySQL or MariaDB in the cluster."""
     topology, description = _detect_topology(workload, server, orchestrated=orchestrated)
     port = port_of(server, _PORT)
@@ -174,20 +178,27 @@ def _describe_database(
         endpoints += _proxy_write_services(proxy)
     endpoints += _direct_write_endpoints(workload, port, topology)
     if not endpoints:
-        return Found("", workload.name, f"{description}; it has no Service for writes", {}, covers=covers)
+        return DiscoveredComponent("", workload.name, f"{description}; it has no Service for writes", {}, covers=covers)
     write_services = [endpoint.partition(":")[0] for endpoint in endpoints]
-    services = sorted(workload.leading_to(port), key=lambda service: service["metadata"]["name"] not in write_services)
-    entry = {**workload.entry(server, _PORT), **workload.reached(port, services), **workload.volume(server), **topology}
+    services = sorted(
+        workload.services_to_port(port), key=lambda service: service["metadata"]["name"] not in write_services
+    )
+    entry = {
+        **workload.entry(server, _PORT),
+        **workload.service_entry(port, services),
+        **workload.volume(server),
+        **topology,
+    }
     entry["account"] = _propose_account(workload, server)
     risks = list(rules.check_manifests(workload, server, topology))
     undetermined = ["the settings from its image or operator: `holdfast profile check` reads them from the servers"]
     if entry["account"] == _PLACEHOLDER_ACCOUNT:
         undetermined.append(_ACCOUNT_NEEDED)
-    blocking_policies = list(workload.shut_out(port))
+    blocking_policies = list(workload.policy_warnings(port))
     for proxy in proxies:
         description += f"; applications connect through {proxy.name}"
-        blocking_policies += proxy.shut_out(port_of(proxy.containers[0], _PORT))
-    component = Found(
+        blocking_policies += proxy.policy_warnings(port_of(proxy.containers[0], _PORT))
+    component = DiscoveredComponent(
         "mysql",
         workload.name,
         description,
@@ -199,16 +210,16 @@ def _describe_database(
         blocking_policies,
     )
     main_service = services[0]["metadata"]["name"] if services else ""
-    return with_ways(component, endpoints, main_service, mentions)
+    return with_endpoints(component, endpoints, main_service, mentions)
 
 
 def _direct_write_endpoints(workload: DeclaredWorkload, port: int, topology: Mapping[str, Any]) -> list[str]:
     """Return the endpoints that accept writes without a proxy: Services, or else the first pod's DNS name."""
     endpoints = services_for_writes(workload, port, fails_over=bool(topology))
     if "galera" in topology:  # every member accepts writes
-        for service in workload.leading_to(port):
+        for service in workload.services_to_port(port):
             if service["spec"].get("clusterIP") != "None" and not is_for_reads(service):
-                endpoints.append(workload.reached(port, [service])["service"])
+                endpoints.append(workload.service_entry(port, [service])["service"])
     if not endpoints and not topology:
         domain = workload.body["spec"].get("serviceName")
         if domain and any(service["metadata"]["name"] == domain for service in workload.services):
@@ -219,7 +230,7 @@ def _direct_write_endpoints(workload: DeclaredWorkload, port: int, topology: Map
 def _proxy_write_services(proxy: DeclaredWorkload) -> list[str]:
     """Return the names of a proxy's Services for writes. Operators give reads a separate Service."""
     names: list[str] = []
-    for service in proxy.balanced:
+    for service in proxy.cluster_ip_services:
         if not is_for_reads(service) and any(port["port"] == _PORT for port in service["spec"].get("ports", [])):
             names.append(service["metadata"]["name"])
     return names

@@ -3,18 +3,18 @@
 from __future__ import annotations
 
 from holdfast.plugin.store import Kind
-from holdfast.stores.mysql.discovery import databases, server_of
-from holdfast.stores.mysql.outside import OutsideMysql
+from holdfast.stores.mysql.discovery import discover_databases, find_mysql_container
+from holdfast.stores.mysql.external import ExternalMysql
 from holdfast.stores.mysql.section import MysqlSection
-from holdfast.stores.mysql.shapes import Galera, Replicated
+from holdfast.stores.mysql.topologies import Galera, SinglePrimaryMysql
 
 KIND = Kind(
     "MySQL",
     MysqlSection,
-    Replicated,
+    SinglePrimaryMysql,
     leaderless=Galera,
-    outside=OutsideMysql,
-    runs=server_of,
-    discover=databases,
+    outside=ExternalMysql,
+    runs=find_mysql_container,
+    discover=discover_databases,
     requires=("pymysql>=1.1.1,<1.3",),
 )

@@ -13,7 +13,7 @@ _ALL = "ALL PRIVILEGES"
 
 
 @dataclass(frozen=True, slots=True)
-class Member:
+class MysqlMember:
     """A snapshot of one server's state. `channels` and `group` are None if the account may not read them."""
 
     name: str
@@ -73,7 +73,7 @@ class Member:
         match = re.search(rf"(?:^|;)\s*{re.escape(name)} = ([^;]*)", self["wsrep_provider_options"])
         return match[1].lower() if match else ""
 
-    def semi_sync(self, suffix: str) -> tuple[str, str]:
+    def semi_sync_setting(self, suffix: str) -> tuple[str, str]:
         """Return the name and value of `rpl_semi_sync_master_<suffix>`, or of its new name since MySQL 8.0.26."""
         old_name = f"rpl_semi_sync_master_{suffix}"
         new_name = f"rpl_semi_sync_source_{suffix}".replace("slave", "replica")
@@ -94,12 +94,12 @@ class Member:
                 by_verb[verb] |= {privilege.strip() for privilege in privileges.split(",")}
         return by_verb["GRANT"] - by_verb["REVOKE"]
 
-    def lacks(self, database: str, needed: Sequence[str]) -> list[str]:
+    def missing_privileges(self, database: str, needed: Sequence[str]) -> list[str]:
         """Return the `needed` privileges that the account does not have on `database`."""
         held = self.privileges(database)
         return [] if _ALL in held else [privilege for privilege in needed if privilege not in held]
 
     @property
-    def overrides(self) -> list[str]:
+    def read_only_bypass_privileges(self) -> list[str]:
         """The account's privileges that let it write even when `read_only` is on."""
         return sorted(self.privileges() & {_ALL, "SUPER", "READ_ONLY ADMIN", "CONNECTION_ADMIN"})

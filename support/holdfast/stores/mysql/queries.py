@@ -19,7 +19,7 @@ from pymysql.cursors import DictCursor
 from holdfast.plugin.probe import tls_context
 
 Json = dict[str, Any]
-Told = Mapping[str, Any]
+MysqlRequest = Mapping[str, Any]
 
 _VARIABLES = """SHOW GLOBAL VARIABLES WHERE Variable_name LIKE 'rpl_semi_sync%' OR Variable_name IN (
   'hostname', 'port', 'version', 'server_id', 'datadir', 'read_only', 'innodb_read_only', 'log_bin', 'sync_binlog',
@@ -39,7 +39,7 @@ _SYNC_BINLOG_ORIGIN = """SELECT GLOBAL_VALUE_ORIGIN AS origin FROM information_s
   WHERE VARIABLE_NAME = 'SYNC_BINLOG'"""
 
 
-class Connection(pymysql.Connection):  # type: ignore[misc]
+class MysqlConnection(pymysql.Connection):  # type: ignore[misc]
     """Uses TLS where the server offers it. With `requires_tls`, rejects a server that does not.
 
     PyMySQL's options cannot express this. Given a TLS context, 1.1 signs in to a server without TLS in plain text.
@@ -61,7 +61,7 @@ class Connection(pymysql.Connection):  # type: ignore[misc]
         super()._request_authentication()
 
 
-def connect(request: Told, within: float) -> Connection:
+def connect(request: MysqlRequest, within: float) -> MysqlConnection:
     """Connect and log in, with timeouts of `within` seconds. Select no database, because a member may lack it."""
     tls: Json = {"ssl": tls_context(request["tls"] or {}), "requires_tls": request["tls"] is not None}
     account = {"user": request["user"], "password": request["password"].encode(), "program_name": "holdfast"}
@@ -69,19 +69,19 @@ def connect(request: Told, within: float) -> Connection:
     # The init command makes the session independent of the server's defaults.
     session = {"init_command": _SESSION, "autocommit": None, "cursorclass": DictCursor}
     try:
-        return Connection(host=request["host"], port=request["port"], **tls, **account, **timeouts, **session)
+        return MysqlConnection(host=request["host"], port=request["port"], **tls, **account, **timeouts, **session)
     except RuntimeError as error:  # ed25519 and the like need native packages
         raise pymysql.OperationalError(_AUTH_PLUGIN_ERROR_CODE, str(error)) from error
 
 
-def run(connection: Connection, statement: str, *values: object) -> list[Json]:
+def execute_sql(connection: MysqlConnection, statement: str, *values: object) -> list[Json]:
     """Execute one SQL statement with these parameters, and return its rows."""
     with connection.cursor() as cursor:
         cursor.execute(statement, values or None)
         return list(cursor.fetchall())
 
 
-def begin(connection: Connection, request: Told) -> Json:
+def begin_and_identify(connection: MysqlConnection, request: MysqlRequest) -> Json:
     """Begin a transaction, which makes a proxy stay on the primary. Return the "server" name and if it is "primary".
 
     The request may have `version` if the account can read the replication status, `fixed` if even a stopped channel
@@ -90,21 +90,23 @@ def begin(connection: Connection, request: Told) -> Json:
     connection.begin()
     started = f", ' (started at ', {_STARTED}, ')'" if request.get("outside") else ""
     name = f"CONCAT(@@hostname, ':', @@port{started})"
-    (status,) = run(connection, f"SELECT {name} AS server, @@read_only AS locked, @@innodb_read_only AS frozen")
+    (status,) = execute_sql(connection, f"SELECT {name} AS server, @@read_only AS locked, @@innodb_read_only AS frozen")
     channels = _read_replication_channels(connection, request["version"]) if request.get("version") else []
     is_replica = any(request.get("fixed") or channel["io"] != "No" or channel["sql"] != "No" for channel in channels)
     if request.get("outside") and not request.get("version"):  # MariaDB shows this counter to any account
-        is_replica = any(row["Value"] != "0" for row in run(connection, "SHOW GLOBAL STATUS LIKE 'Slaves_running'"))
+        is_replica = any(
+            row["Value"] != "0" for row in execute_sql(connection, "SHOW GLOBAL STATUS LIKE 'Slaves_running'")
+        )
     read_only = not {str(status["locked"]), str(status["frozen"])} <= {"0", "OFF"}
     return {"server": status["server"], "primary": not (read_only or is_replica)}
 
 
-def words(error: Exception) -> str:
+def format_mysql_error(error: Exception) -> str:
     """Return a PyMySQL error as "<code> <message>", or its class name if it has neither."""
     return " ".join(map(str, error.args)) or type(error).__name__
 
 
-def _read_replication_channels(connection: Connection, version: str) -> list[Json]:
+def _read_replication_channels(connection: MysqlConnection, version: str) -> list[Json]:
     """Return the source, thread states, lag and error number of each of the server's replication channels."""
     version_numbers = tuple(int(part) for part in version.partition("-")[0].split(".")[:3])
     if "MariaDB" in version:
@@ -114,7 +116,7 @@ def _read_replication_channels(connection: Connection, version: str) -> list[Jso
     else:
         statement = "SHOW REPLICA STATUS"
     channels: list[Json] = []
-    for raw_row in run(connection, statement):
+    for raw_row in execute_sql(connection, statement):
         row = {_legacy_column_name(name): value for name, value in raw_row.items()}
         channel = {
             "source": str(row["master_server_id"]),
@@ -142,45 +144,45 @@ def _read_if_allowed(read: Callable[[], list[Json]]) -> list[Json] | None:
     return None
 
 
-def _read_server_state(connection: Connection, request: Told) -> Json:
+def _read_server_state(connection: MysqlConnection, request: MysqlRequest) -> Json:
     """Return the server's variables and replication status, and the account's grants, as the fields of a `Member`."""
-    variables = [*run(connection, _VARIABLES), *run(connection, _STATUS)]
+    variables = [*execute_sql(connection, _VARIABLES), *execute_sql(connection, _STATUS)]
     values = {row["Variable_name"].lower(): row["Value"] for row in variables}
     grants: list[str] = []
-    for row in run(connection, "SHOW GRANTS"):
+    for row in execute_sql(connection, "SHOW GRANTS"):
         grants.extend(str(grant).partition(" TO ")[0] for grant in row.values())
     group_name = values.get("group_replication_group_name")
-    schemas = run(connection, "SHOW DATABASES")
-    account = _read_if_allowed(lambda: run(connection, "SHOW CREATE USER CURRENT_USER()"))
+    schemas = execute_sql(connection, "SHOW DATABASES")
+    account = _read_if_allowed(lambda: execute_sql(connection, "SHOW CREATE USER CURRENT_USER()"))
     values |= {name.lower(): limit for name, limit in re.findall(r"\b(MAX_\w+_PER_HOUR) (\d+)", str(account))}
-    values["max_user_connections"] = str(run(connection, "SELECT @@max_user_connections AS most")[0]["most"])
+    values["max_user_connections"] = str(execute_sql(connection, "SELECT @@max_user_connections AS most")[0]["most"])
     if "MariaDB" in values["version"] and values["log_bin"] == "ON":
-        values["sync_binlog_origin"] = run(connection, _SYNC_BINLOG_ORIGIN)[0]["origin"]
+        values["sync_binlog_origin"] = execute_sql(connection, _SYNC_BINLOG_ORIGIN)[0]["origin"]
     return {
         "values": values,
         "grants": grants,  # without the hash of the password
         "has_database": any(request["database"] in row.values() for row in schemas),
         "channels": _read_if_allowed(lambda: _read_replication_channels(connection, values["version"])),
-        "group": _read_if_allowed(lambda: run(connection, _GROUP)) if group_name else [],
+        "group": _read_if_allowed(lambda: execute_sql(connection, _GROUP)) if group_name else [],
     }
 
 
-def _run_statements(connection: Connection, request: Told) -> Json:
+def _run_statements(connection: MysqlConnection, request: MysqlRequest) -> Json:
     """Run the request's `statements`, and return the "rows" of the last one.
 
     With `writes`, commit them, or return an "error" without running them if the server is not a primary.
     """
     if request.get("galera"):  # a member first applies what the others have confirmed
-        run(connection, "SET SESSION wsrep_sync_wait = 1")
-    if request["writes"] and not begin(connection, request)["primary"]:
+        execute_sql(connection, "SET SESSION wsrep_sync_wait = 1")
+    if request["writes"] and not begin_and_identify(connection, request)["primary"]:
         return {"error": "the server is read-only, or a replica"}
-    rows = [run(connection, statement) for statement in request["statements"]]
+    rows = [execute_sql(connection, statement) for statement in request["statements"]]
     if request["writes"]:
         connection.commit()
     return {"rows": rows[-1]}
 
 
-def _drop_test_tables(connection: Connection, request: Told) -> Json:
+def _drop_test_tables(connection: MysqlConnection, request: MysqlRequest) -> Json:
     """Drop those of the request's `tables` whose comment is one of `marks`, which proves that holdfast created them.
 
     With `with_database`, also drop the database if that leaves it empty. No DDL is sent for objects that do not exist.
@@ -195,34 +197,36 @@ def _drop_test_tables(connection: Connection, request: Told) -> Json:
     marked = [
         row["name"] for row in result["rows"] if row["name"] in request["tables"] and row["comment"] in request["marks"]
     ]
-    run(connection, "SET SESSION lock_wait_timeout = 5")
+    execute_sql(connection, "SET SESSION lock_wait_timeout = 5")
     for table in sorted(marked):
         connection.select_db(database)  # replication filters go by the default database
-        run(connection, f"DROP TABLE IF EXISTS `{table}`")
+        execute_sql(connection, f"DROP TABLE IF EXISTS `{table}`")
     if not request["with_database"] or len(marked) < len(result["rows"]):
         return {}
-    routines = run(connection, "SELECT 1 FROM information_schema.ROUTINES WHERE ROUTINE_SCHEMA = %s", database)
-    events = run(connection, "SELECT 1 FROM information_schema.EVENTS WHERE EVENT_SCHEMA = %s", database)
-    if routines or events or not run(connection, "SHOW DATABASES LIKE %s", database):
+    routines = execute_sql(connection, "SELECT 1 FROM information_schema.ROUTINES WHERE ROUTINE_SCHEMA = %s", database)
+    events = execute_sql(connection, "SELECT 1 FROM information_schema.EVENTS WHERE EVENT_SCHEMA = %s", database)
+    if routines or events or not execute_sql(connection, "SHOW DATABASES LIKE %s", database):
         return {}
-    run(connection, f"DROP DATABASE IF EXISTS `{database}`")
+    execute_sql(connection, f"DROP DATABASE IF EXISTS `{database}`")
     return {"database_dropped": True}
 
 
-def _with_new_connection(query: Callable[[Connection, Told], Json]) -> Callable[[Told, float], Json]:
+def _with_new_connection(
+    query: Callable[[MysqlConnection, MysqlRequest], Json],
+) -> Callable[[MysqlRequest, float], Json]:
     """Wrap a query so that it opens its own connection, and returns any MySQL error as "error" and "code"."""
 
-    def connect_and_query(request: Told, within: float) -> Json:
+    def connect_and_query(request: MysqlRequest, within: float) -> Json:
         try:
             with contextlib.closing(connect(request, within)) as connection:
                 return query(connection, request)
         except pymysql.Error as error:
-            return {"error": words(error), "code": next(iter(error.args), 0)}
+            return {"error": format_mysql_error(error), "code": next(iter(error.args), 0)}
 
     return connect_and_query
 
 
-def _read_all_server_states(request: Told, within: float) -> Json:
+def _read_all_server_states(request: MysqlRequest, within: float) -> Json:
     """Read the state of all `hosts` concurrently. Each has a shorter timeout, so a hung one cannot fail them all."""
     read_state = _with_new_connection(_read_server_state)
     with ThreadPoolExecutor(len(request["hosts"])) as threads:
@@ -273,7 +277,7 @@ _auth.sha2_rsa_encrypt = _encrypt_password  # PyMySQL's own needs `cryptography`
 
 QUERIES = {
     "members": _read_all_server_states,
-    "who": _with_new_connection(begin),
+    "who": _with_new_connection(begin_and_identify),
     "sql": _with_new_connection(_run_statements),
     "drop": _with_new_connection(_drop_test_tables),
 }

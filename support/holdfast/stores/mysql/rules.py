@@ -1,6 +1,6 @@
 """The findings of a MySQL or a MariaDB: each rule, with its fix, and the functions that detect it.
 
-discovery.py passes in the manifests. The other callers pass a `Member`, which has the variables of a running server.
+discovery.py passes in the manifests. The other callers pass a `MysqlMember`, which has the variables of a running server.
 """
 
 from __future__ import annotations
@@ -11,7 +11,7 @@ from typing import Any
 
 from holdfast.plugin.discovery import DeclaredWorkload, Finding, Json, PromisesAtRisk, Rule, Stops, as_guess
 from holdfast.plugin.discovery import rules as general
-from holdfast.stores.mysql.member import Member
+from holdfast.stores.mysql.member import MysqlMember
 
 _AT_RISK_BY_TOPOLOGY = {
     "galera": PromisesAtRisk(
@@ -54,7 +54,14 @@ def _effective_option_value(manifests: str, option: str) -> str:
 
 
 def _report_setting(
-    rule: Rule, member: Member, setting: str, effect: str, promises: Sequence[str] = (), *, safe: str, actual: str = ""
+    rule: Rule,
+    member: MysqlMember,
+    setting: str,
+    effect: str,
+    promises: Sequence[str] = (),
+    *,
+    safe: str,
+    actual: str = "",
 ) -> Finding:
     """Return the finding for one member's setting, with the facts that `merge_members` needs."""
     actual = actual or member[setting] or "OFF"
@@ -135,7 +142,7 @@ _EFFECT_OF_FLUSH = {
 }
 
 
-def detect_unflushed(member: Member, promises: Sequence[str]) -> Iterator[Finding]:
+def detect_unflushed(member: MysqlMember, promises: Sequence[str]) -> Iterator[Finding]:
     """Report the flush settings under which a crash of this member, or of its node, would lose commits."""
     if effect := _EFFECT_OF_FLUSH.get(member[_FLUSH]):
         yield _report_setting(NOT_FLUSHED, member, _FLUSH, effect, promises, safe="1")
@@ -151,7 +158,7 @@ def _detect_unflushed_in_manifests(manifests: str, promises: Sequence[str]) -> I
         yield NOT_FLUSHED.found(f"{effect}: its manifests set {_FLUSH} = {value}", promises)
 
 
-def detect_binlog_after_restart(member: Member, configured: str, promises: Sequence[str]) -> Iterator[Finding]:
+def detect_binlog_after_restart(member: MysqlMember, configured: str, promises: Sequence[str]) -> Iterator[Finding]:
     """Report a `sync_binlog` that is safe only until a restart. `configured` is its value in the manifests, if any."""
     if member["log_bin"] != "ON" or member["sync_binlog"] != "1" or configured == "1":
         return
@@ -183,7 +190,7 @@ ASYNCHRONOUS = Rule(
         "mariadb-operator": {"spec": {"replication": {"semiSyncEnabled": True}}},
     },
 )
-GIVES_UP = Rule(
+SEMI_SYNC_FALLBACK = Rule(
     "mysql-semi-sync-gives-up",
     summary="with `failover_by`: semi-sync waits less than an hour, or does not wait without a replica",
     fix="Semi-synchronous replication can lose writes once it stops waiting for a replica. If you cannot accept "
@@ -205,27 +212,31 @@ WRITABLE_REPLICA = Rule(
     summary="a replica without `read_only`",
     fix="Set `read_only = ON` on every replica.",
 )
-FOR_GOOD_MS = 3_600_000  # a source that waits for an hour outlasts every failover
+SAFE_SEMI_SYNC_TIMEOUT_MS = 3_600_000  # a source that waits for an hour outlasts every failover
 
 
-def detect_weak_replication(member: Member, promises: Sequence[str]) -> Iterator[Finding]:
+def detect_weak_replication(member: MysqlMember, promises: Sequence[str]) -> Iterator[Finding]:
     """Check whether a replica that takes over from this member could lack confirmed writes."""
-    setting, enabled = member.semi_sync("enabled")
+    setting, enabled = member.semi_sync_setting("enabled")
     if enabled != "ON":
         effect = "writes are confirmed before a replica has them"
         yield _report_setting(ASYNCHRONOUS, member, setting, effect, promises, safe="ON")
         return
-    setting, timeout_ms = member.semi_sync("timeout")
-    if int(timeout_ms) < FOR_GOOD_MS:
+    setting, timeout_ms = member.semi_sync_setting("timeout")
+    if int(timeout_ms) < SAFE_SEMI_SYNC_TIMEOUT_MS:
         effect = f"writes are confirmed unreplicated once no replica has responded for {int(timeout_ms) / 1000:g} s"
-        yield _report_setting(GIVES_UP, member, setting, effect, promises, safe=str(FOR_GOOD_MS))
-    setting, waits_without_replica = member.semi_sync("wait_no_slave")
+        yield _report_setting(
+            SEMI_SYNC_FALLBACK, member, setting, effect, promises, safe=str(SAFE_SEMI_SYNC_TIMEOUT_MS)
+        )
+    setting, waits_without_replica = member.semi_sync_setting("wait_no_slave")
     if waits_without_replica == "OFF":
         effect = "writes are confirmed unreplicated while no replica is connected"
-        yield _report_setting(GIVES_UP, member, setting, effect, promises, safe="ON")
-    _, status = member.semi_sync("status")
+        yield _report_setting(SEMI_SYNC_FALLBACK, member, setting, effect, promises, safe="ON")
+    _, status = member.semi_sync_setting("status")
     if status == "OFF":
-        yield GIVES_UP.found(f"{member.name} has fallen back to asynchronous replication", promises, passing=True)
+        yield SEMI_SYNC_FALLBACK.found(
+            f"{member.name} has fallen back to asynchronous replication", promises, passing=True
+        )
 
 
 def _detect_weak_replication_of_operator(variables: Mapping[str, str], promises: Sequence[str]) -> Iterator[Finding]:
@@ -238,21 +249,21 @@ def _detect_weak_replication_of_operator(variables: Mapping[str, str], promises:
     if variables.get(switch) != "true":
         text = "writes are confirmed before a replica has them: semiSyncEnabled is not on"
         yield as_guess(ASYNCHRONOUS.found(text, promises), unless=switch in variables)
-    elif timeout_ms.isdigit() and int(timeout_ms) < FOR_GOOD_MS:
+    elif timeout_ms.isdigit() and int(timeout_ms) < SAFE_SEMI_SYNC_TIMEOUT_MS:
         text = f"writes are confirmed unreplicated after {int(timeout_ms) / 1000:g} s (semiSyncAckTimeout)"
-        yield as_guess(GIVES_UP.found(text, promises), unless=timeout in variables)
+        yield as_guess(SEMI_SYNC_FALLBACK.found(text, promises), unless=timeout in variables)
 
 
-def detect_late_wait_point(member: Member) -> Iterator[Finding]:
+def detect_late_wait_point(member: MysqlMember) -> Iterator[Finding]:
     """Check whether a primary shows a write to other sessions before a replica has it."""
-    _, enabled = member.semi_sync("enabled")
-    setting, wait_point = member.semi_sync("wait_point")
+    _, enabled = member.semi_sync_setting("enabled")
+    setting, wait_point = member.semi_sync_setting("wait_point")
     if enabled == "ON" and wait_point == "AFTER_COMMIT":
         effect = "other sessions can read writes that a failover then loses"
         yield _report_setting(AFTER_COMMIT, member, setting, effect, safe="AFTER_SYNC")
 
 
-def detect_writable_replica(member: Member) -> Iterator[Finding]:
+def detect_writable_replica(member: MysqlMember) -> Iterator[Finding]:
     """Check that a replica rejects writes."""
     if member.writable:
         effect = "a replica accepts writes that reach no other member"
@@ -274,28 +285,28 @@ NO_QUORUM = Rule(
     fix="Run three members, or two and the arbitrator `garbd`.",
     promises=("DB-111",),
 )
-IGNORING = {  # Galera's option -> its effect; three members split in halves once one of them is down
+QUORUM_OVERRIDE_EFFECTS = {  # Galera's option -> its effect; three members split in halves once one of them is down
     "pc.ignore_sb": "both sides confirm writes when the cluster splits in halves",
     "pc.ignore_quorum": "both sides confirm writes when the cluster splits",
 }
 _TRUE = ("true", "yes", "on", "1")
 
 
-def detect_ignored_quorum(member: Member, promises: Sequence[str] = SPLIT_BRAIN.promises) -> Iterator[Finding]:
+def detect_ignored_quorum(member: MysqlMember, promises: Sequence[str] = SPLIT_BRAIN.promises) -> Iterator[Finding]:
     """Check whether a member would confirm writes without a majority."""
-    for option, effect in IGNORING.items():
+    for option, effect in QUORUM_OVERRIDE_EFFECTS.items():
         if member.galera_option(option) in _TRUE:
             yield _report_setting(SPLIT_BRAIN, member, option, effect, promises, safe="false", actual="true")
 
 
 def _detect_ignored_quorum_in_manifests(manifests: str) -> Iterator[Finding]:
     """Report the Galera options in the manifests that allow writes without a quorum."""
-    for option, effect in IGNORING.items():
+    for option, effect in QUORUM_OVERRIDE_EFFECTS.items():
         if _effective_option_value(manifests, re.escape(option)) in _TRUE:
             yield SPLIT_BRAIN.found(f"{effect}: its manifests set {option}")
 
 
-def detect_two_members(pod_count: int, members: Iterable[Member]) -> list[Finding]:
+def detect_two_members(pod_count: int, members: Iterable[MysqlMember]) -> list[Finding]:
     """Report a Galera cluster of two members that has no arbitrator."""
     if pod_count == 2 and {member["wsrep_cluster_size"] for member in members} == {"2"}:
         return [NO_QUORUM.found("the Galera cluster has only two members, so it loses its quorum if one fails")]

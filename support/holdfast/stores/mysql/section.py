@@ -6,7 +6,14 @@ from typing import Self
 
 from pydantic import Field, field_validator, model_validator
 
-from holdfast.plugin.store import ClientTls, Credential, SecretKeyOrEmpty, Section, WaysSection, switched
+from holdfast.plugin.store import (
+    ClientTls,
+    Credential,
+    EndpointsSection,
+    SecretKeyOrEmpty,
+    Section,
+    section_from_boolean,
+)
 
 
 class MysqlAccount(Section):
@@ -22,7 +29,7 @@ class MysqlAccount(Section):
     """the database for holdfast's test table; only the database `holdfast` is created if it is missing"""
 
 
-class MysqlSection(WaysSection):
+class MysqlSection(EndpointsSection):
     """A MySQL or a MariaDB. Without `galera` or `failover_by`, no failover is promised."""
 
     all_promises = True
@@ -40,14 +47,14 @@ class MysqlSection(WaysSection):
     failover_by: str = ""
     """what promotes a replica and points the Service at it: an operator's name, or `Group Replication`"""
 
-    _parse_tls_switch = field_validator("tls", mode="before")(switched)
+    _parse_tls_switch = field_validator("tls", mode="before")(section_from_boolean)
 
     @model_validator(mode="after")
     def _validate_topology(self) -> Self:
         """Reject contradictory failover keys, and a database in the cluster that has no Service."""
         if self.galera and self.failover_by:
             raise ValueError("a Galera cluster has no primary to replace: set only one of `galera` and `failover_by`")
-        if self.failover_by and self.least < 2:
+        if self.failover_by and self.min_pods < 2:
             raise ValueError("`failover_by` needs a replica to promote: set `replicas` to the number of members")
         if self.has_pods and not self.ways:
             raise ValueError("set `service` to the Service through which applications write")
@@ -56,7 +63,7 @@ class MysqlSection(WaysSection):
     @property
     def has_leader(self) -> bool:  # type: ignore[override]
         """Whether there is a single primary, which is so except in a Galera cluster of several members."""
-        return not (self.galera and self.least > 1)
+        return not (self.galera and self.min_pods > 1)
 
     @property
     def unproven_recovery(self) -> str:
@@ -69,7 +76,7 @@ class MysqlSection(WaysSection):
     @property
     def failover(self) -> object:
         """A truthy value if writes should continue after any one member is lost."""
-        return self.failover_by or (self.galera and self.least > 1)
+        return self.failover_by or (self.galera and self.min_pods > 1)
 
     @property
     def way_in(self) -> str:

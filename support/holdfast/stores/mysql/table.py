@@ -12,7 +12,7 @@ from collections.abc import Callable, Sequence
 
 from holdfast.plugin.ownership import COMMENT, NO_PROOF, NotOwned
 from holdfast.plugin.store import (
-    LONGEST_S,
+    MAX_PROBE_RUN_S,
     Leftover,
     StoredRow,
     StoreProbe,
@@ -22,8 +22,8 @@ from holdfast.plugin.store import (
     row_of_note,
     unsafe_target,
 )
-from holdfast.stores.mysql.client import ASK_S, Client, Failed, Json
-from holdfast.stores.mysql.member import Member
+from holdfast.stores.mysql.client import QUERY_TIMEOUT_S, Json, MysqlClient, MysqlQueryFailed
+from holdfast.stores.mysql.member import MysqlMember
 
 _HOLDFAST_DATABASE = "holdfast"  # the only database that holdfast ever creates or drops
 _LEFTOVER_KIND = "tables of holdfast"
@@ -35,14 +35,14 @@ _CREATE_TABLE_SQL = """CREATE TABLE IF NOT EXISTS `{}` (
 ) ENGINE = InnoDB DEFAULT CHARSET = ascii COMMENT = '{}'"""
 _LISTING = """SELECT TABLE_NAME AS name, TABLE_COMMENT AS comment, TIMESTAMPDIFF(SECOND, CREATE_TIME, NOW()) AS age
   FROM information_schema.TABLES WHERE TABLE_SCHEMA = '{}'"""
-_IN_USE_S = LONGEST_S + 300  # the longest that a scenario may write to its table and then read it
+_IN_USE_S = MAX_PROBE_RUN_S + 300  # the longest that a scenario may write to its table and then read it
 _NOT_FOUND_CODES = (1049, 1146)  # no such database, no such table
 
 
-class OwnTable:
+class MysqlTestTable:
     """The table that holds one scenario's test writes."""
 
-    def __init__(self, client: Client, members: Sequence[Member]) -> None:
+    def __init__(self, client: MysqlClient, members: Sequence[MysqlMember]) -> None:
         """Check that the table can safely be created on these members, or raise AccessDenied or Refusal.
 
         Nothing is written yet.
@@ -56,7 +56,7 @@ class OwnTable:
         self._creates_database = not any(member.has_database for member in members)
         self._may_be_replica = any(member.may_replicate for member in members)
         for member in members:
-            client.demand_right_to_write(member)
+            client.require_write_privileges(member)
             if not member.has_database and client.database != _HOLDFAST_DATABASE:
                 problem = f"{member.name} has no database {client.database}, so holdfast cannot create its test table."
                 raise unsafe_target(problem, "Nothing was written. Correct `account.database` in the profile.")
@@ -67,13 +67,15 @@ class OwnTable:
                 )
                 raise unsafe_target(problem, "Nothing was written. Set wsrep_OSU_method to TOI.")
 
-    def make(self, host: str, cleanup_hosts: Callable[[], Sequence[str]]) -> None:
+    def create_table(self, host: str, cleanup_hosts: Callable[[], Sequence[str]]) -> None:
         """Create the table on `host`, and register its removal from `cleanup_hosts()` at the end of the scenario.
 
-        Raise NotOwned if a table of this name exists that holdfast did not create, and `Failed` on an SQL error.
+        Raise NotOwned if a table of this name exists that holdfast did not create, and `MysqlQueryFailed` on an SQL error.
         """
         store = self._client.store
-        for row in self._client.rows(host, f"{_LISTING.format(self._client.database)} AND TABLE_NAME = '{self.name}'"):
+        for row in self._client.run_sql(
+            host, f"{_LISTING.format(self._client.database)} AND TABLE_NAME = '{self.name}'"
+        ):
             if row["comment"] not in _OWNERSHIP_COMMENTS:
                 raise NotOwned(f"The table {self._client.database}.{self.name}", "Run the scenario again.")
         if self._may_be_replica:
@@ -84,19 +86,19 @@ class OwnTable:
         leftover = Leftover(
             f'the store "{store.name}"', _LEFTOVER_KIND, self.name, "`holdfast uninstall` removes them."
         )
-        store.system.left_data.removed_by("drop the test table", lambda: self._drop(cleanup_hosts()), leftover)
+        store.system.left_data.register_removal("drop the test table", lambda: self._drop(cleanup_hosts()), leftover)
         statements = ["SET SESSION lock_wait_timeout = 5"]
         if self._client.database == _HOLDFAST_DATABASE:
             # Even if the database exists here, a replica that is not in the profile may lack it.
             statements.append(f"CREATE DATABASE IF NOT EXISTS {_HOLDFAST_DATABASE}")
         comment = _COMMENT_WITH_DATABASE if self._creates_database else COMMENT
         statements += [self._use_database_sql, _CREATE_TABLE_SQL.format(self.name, comment)]
-        self._client.rows(host, *statements, writes=True)
+        self._client.run_sql(host, *statements, writes=True)
 
     def _drop(self, hosts: Sequence[str]) -> None:
         """Drop the test table on each of these hosts."""
         for host in hosts:
-            self._client.ask("drop", host, 5 * ASK_S, **self._drop_arguments)
+            self._client.run_query("drop", host, 5 * QUERY_TIMEOUT_S, **self._drop_arguments)
 
     @property
     def _drop_arguments(self) -> Json:
@@ -108,20 +110,20 @@ class OwnTable:
             "galera": self._galera,
         }
 
-    def left(self, host: str, port: int) -> Json:
+    def cleanup_request(self, host: str, port: int) -> Json:
         """Return the request with which the observer drops the table if the holdfast process dies."""
-        request = self._client.told(host, port=port, **self._drop_arguments)
-        return {**request, "kind": f"{__package__}.queries:drop", "within": 5 * ASK_S}
+        request = self._client.build_request(host, port=port, **self._drop_arguments)
+        return {**request, "kind": f"{__package__}.queries:drop", "within": 5 * QUERY_TIMEOUT_S}
 
-    def writer(self, name: str, rate: float, host: str, port: int, *, keeps: bool = False) -> StoreProbe:
+    def writer_spec(self, name: str, rate: float, host: str, port: int, *, keeps: bool = False) -> StoreProbe:
         """Return the specification of a writer to this table, for the observer to run.
 
         With `keeps`, it reuses its connections. Otherwise each write connects anew, and so follows the Service.
         """
-        settings = self._client.told(host, port=port, table=self.name, keeps=keeps)
+        settings = self._client.build_request(host, port=port, table=self.name, keeps=keeps)
         return StoreProbe(f"{__package__}.probe", name, rate, self.ledger, settings)
 
-    def mark(self, host: str) -> bool:
+    def write_marker(self, host: str) -> bool:
         """Insert a marker row, and return False if the table does not exist.
 
         A replica that has the marker also has all earlier writes.
@@ -130,7 +132,7 @@ class OwnTable:
         insertion = f"INSERT INTO `{self.name}` (client, seq, note) VALUES ('', {self._marker_seq}, '')"
         return self._run_if_table_exists(host, insertion, writes=True) is not None
 
-    def has_mark(self, host: str) -> bool:
+    def has_marker(self, host: str) -> bool:
         """Return whether the latest marker row has reached this server."""
         return bool(
             self._run_if_table_exists(
@@ -138,8 +140,8 @@ class OwnTable:
             )
         )
 
-    def rows(self, host: str, *, of_primary: bool = False) -> list[StoredRow]:
-        """Read all test rows from `host`, or none if it has lost the table. Raise `Failed` on any other error.
+    def read_rows(self, host: str, *, of_primary: bool = False) -> list[StoredRow]:
+        """Read all test rows from `host`, or none if it has lost the table. Raise `MysqlQueryFailed` on any other error.
 
         With `of_primary`, it is also an error if the server is not a primary.
         """
@@ -150,20 +152,20 @@ class OwnTable:
     def _run_if_table_exists(self, host: str, statement: str, *, writes: bool = False) -> list[Json] | None:
         """Run a statement on the test table and return its rows, or None if the table or its database is missing."""
         try:
-            return self._client.rows(host, self._use_database_sql, statement, writes=writes, galera=self._galera)
-        except Failed as failed:
+            return self._client.run_sql(host, self._use_database_sql, statement, writes=writes, galera=self._galera)
+        except MysqlQueryFailed as failed:
             if failed.code not in _NOT_FOUND_CODES:
                 raise
         return None
 
 
-def remove_all(client: Client, host: str) -> str:
+def remove_all_test_tables(client: MysqlClient, host: str) -> str:
     """Drop the test tables of all runs, and the database if holdfast created it and it is then empty.
 
     Return a description of what was dropped, or an empty string.
     """
     database = client.database
-    all_tables = client.rows(host, _LISTING.format(database))
+    all_tables = client.run_sql(host, _LISTING.format(database))
     test_tables = [
         row
         for row in all_tables
@@ -177,20 +179,20 @@ def remove_all(client: Client, host: str) -> str:
     will_be_empty = (
         database == _HOLDFAST_DATABASE
         and len(test_tables) == len(all_tables)
-        and bool(client.rows(host, f"SHOW DATABASES LIKE '{_HOLDFAST_DATABASE}'"))
+        and bool(client.run_sql(host, f"SHOW DATABASES LIKE '{_HOLDFAST_DATABASE}'"))
     )
     with_database = will_be_empty and any(row["comment"] == _COMMENT_WITH_DATABASE for row in test_tables)
     tables = [row["name"] for row in test_tables]
     removed = [f"the table {database}.{name}" for name in tables]
     if tables:
-        response = client.ask(
-            "drop", host, 5 * ASK_S, tables=tables, marks=_OWNERSHIP_COMMENTS, with_database=with_database
+        response = client.run_query(
+            "drop", host, 5 * QUERY_TIMEOUT_S, tables=tables, marks=_OWNERSHIP_COMMENTS, with_database=with_database
         )
         if response.get("database_dropped"):
             removed.append(f"the database {_HOLDFAST_DATABASE}")
     if will_be_empty and not with_database:
-        client.store.system.left_data.spare(
+        client.store.system.left_data.record_kept(
             f"the database {_HOLDFAST_DATABASE}", f"{NO_PROOF}. Drop it if it is not yours"
         )
-    client.store.system.left_data.swept(_LEFTOVER_KIND, 0.0)
+    client.store.system.left_data.forget_removed(_LEFTOVER_KIND, 0.0)
     return ", ".join(removed)

@@ -6,32 +6,32 @@ from abc import abstractmethod
 from collections.abc import Mapping, Sequence
 from functools import cached_property
 
-from holdfast.clients.sql import Account, SqlClient
+from holdfast.clients.sql import SqlAccount, SqlClient
 from holdfast.failover.base_store import BaseStore, begin_writing
-from holdfast.failover.credentials import name_at, password_of, tls_of
+from holdfast.failover.credentials import password_of, read_unmasked_secret, tls_of
 from holdfast.profiles import model
 from holdfast.scenario.platform.store_abilities import ConnectionLimit, ReportsConnectionLimits
 from holdfast.scenario.traffic import Traffic
 from holdfast.stores.postgres.connections import read_limits
 from holdfast.stores.postgres.section import PostgresSection
-from holdfast.stores.postgres.table import OwnTable, table_in
+from holdfast.stores.postgres.table import PostgresLedgerTable, qualified_table_name
 
 SLOW_RATE = 2.0  # writes a second
 
 
-class AnyPostgres(BaseStore, ReportsConnectionLimits):
+class PostgresBase(BaseStore, ReportsConnectionLimits):
     """The base class of in-cluster and external PostgreSQL stores: accounts, SQL clients and holdfast's test table."""
 
     entry: PostgresSection
-    slowly_for = 0.0  # seconds; see `write_slowly`
+    slow_write_seconds = 0.0  # seconds; see `write_slowly`
 
     def write_slowly(self, seconds: float) -> Traffic:
         """Start a single writer at `SLOW_RATE`, which may run for up to `seconds`."""
-        self.slowly_for = seconds
+        self.slow_write_seconds = seconds
         try:
             return begin_writing(self)
         finally:
-            self.slowly_for = 0.0
+            self.slow_write_seconds = 0.0
 
     @property
     @abstractmethod
@@ -39,12 +39,12 @@ class AnyPostgres(BaseStore, ReportsConnectionLimits):
         """The host name at which clients reach the primary, followed by `:<port>` if that differs from `port`."""
 
     @abstractmethod
-    def demand_access(self) -> None:
+    def require_access(self) -> None:
         """Raise AccessDenied if holdfast cannot connect or log in to the database."""
 
     def connection_limits(self) -> Sequence[ConnectionLimit]:
         """Return the limits of the primary, and of the writers' role and database."""
-        return read_limits(self.own_sql, self.leader_address)
+        return read_limits(self.writer_sql, self.leader_address)
 
     @property
     def port(self) -> int:
@@ -55,12 +55,14 @@ class AnyPostgres(BaseStore, ReportsConnectionLimits):
         """holdfast's account, with the user and database names read from Secrets where the profile asks for that."""
         configured = self.entry.account
         secret_refs = {"user": configured.user_from, "database": configured.database_from}
-        return configured.model_copy(update={key: name_at(self, ref) for key, ref in secret_refs.items() if ref})
+        return configured.model_copy(
+            update={key: read_unmasked_secret(self, ref) for key, ref in secret_refs.items() if ref}
+        )
 
     @property
     def _reader(self) -> model.Account:
         """The account for read queries: the installation's read-only account, or else holdfast's."""
-        return self.system.reader or self.account
+        return self.system.reader_account or self.account
 
     @cached_property
     def sql(self) -> SqlClient:
@@ -68,23 +70,23 @@ class AnyPostgres(BaseStore, ReportsConnectionLimits):
         return self._sql_as(self._reader)
 
     @cached_property
-    def own_sql(self) -> SqlClient:
+    def writer_sql(self) -> SqlClient:
         """The SQL client with holdfast's account, which writes only to the test table."""
         return self._sql_as(self.account)
 
     @property
-    def own_table(self) -> OwnTable:
+    def ledger_table(self) -> PostgresLedgerTable:
         """holdfast's test table on the primary."""
-        return OwnTable(self.own_sql, self.leader_address, self.entry.account.table_schema)
+        return PostgresLedgerTable(self.writer_sql, self.leader_address, self.entry.account.table_schema)
 
     @property
     def table(self) -> str:
         """The schema-qualified name of holdfast's test table."""
-        return table_in(self.entry.account.table_schema)
+        return qualified_table_name(self.entry.account.table_schema)
 
-    def login(self, account: model.Account, database: str = "") -> Account:
+    def credentials_for(self, account: model.Account, database: str = "") -> SqlAccount:
         """Return the credentials for an account of the profile, including its password and TLS certificates."""
-        return Account(account.user, password_of(self, account.secret), database or account.database, self._tls)
+        return SqlAccount(account.user, password_of(self, account.secret), database or account.database, self._tls)
 
     @cached_property
     def _tls(self) -> Mapping[str, str] | None:
@@ -93,4 +95,4 @@ class AnyPostgres(BaseStore, ReportsConnectionLimits):
 
     def _sql_as(self, account: model.Account, port: int = 0, database: str = "") -> SqlClient:
         """Return a SQL client that logs in with the account, optionally on another port or to another database."""
-        return SqlClient(self.system.observer, self.login(account, database), port or self.port)
+        return SqlClient(self.system.observer, self.credentials_for(account, database), port or self.port)

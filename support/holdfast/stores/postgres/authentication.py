@@ -9,8 +9,8 @@ from holdfast.clients.sql import SqlError
 from holdfast.failover.access import access_denied
 from holdfast.profiles import model
 
-FORBIDDEN = "42501"  # SQLSTATE of a missing privilege
-MONITOR = "GRANT pg_monitor TO {user};"
+INSUFFICIENT_PRIVILEGE = "42501"  # SQLSTATE of a missing privilege
+GRANT_MONITOR = "GRANT pg_monitor TO {user};"
 # libpq gives no SQLSTATE for a failed connection, so these patterns match its message. The first match wins.
 _REMEDIES = {
     # This comes first because libpq then retries without TLS, and reports that error as well.
@@ -37,14 +37,14 @@ _REMEDIES = {
 }
 
 
-def turned_away(name: str, host: str, account: model.Account, error: SqlError) -> AccessDenied | None:
+def explain_server_rejection(name: str, host: str, account: model.Account, error: SqlError) -> AccessDenied | None:
     """Return an AccessDenied with a remedy if the database `name` rejected the account, or None for other errors."""
     remedies = (remedy for pattern, remedy in _REMEDIES.items() if re.search(pattern, error.error))
-    remedy = MONITOR if error.sqlstate == FORBIDDEN else next(remedies, "")
-    return access_denied(name, f"{host}: {error.error}", filled(remedy, account)) if remedy else None
+    remedy = GRANT_MONITOR if error.sqlstate == INSUFFICIENT_PRIVILEGE else next(remedies, "")
+    return access_denied(name, f"{host}: {error.error}", format_remedy(remedy, account)) if remedy else None
 
 
-def of_proxy(name: str, service: str, account: model.Account, error: SqlError) -> AccessDenied | None:
+def explain_pooler_rejection(name: str, service: str, account: model.Account, error: SqlError) -> AccessDenied | None:
     """Return an AccessDenied with a remedy if a connection pooler rejected the account, or None for other errors.
 
     A pooler has its own lists of users and databases, so the remedy differs from that for a server.
@@ -53,10 +53,10 @@ def of_proxy(name: str, service: str, account: model.Account, error: SqlError) -
         return None
     remedy = "Add the user {user} and the database {database} to the pooler's configuration."
     observation = f"the Service {service}: {error.error}"
-    return access_denied(name, observation, filled(remedy, account))
+    return access_denied(name, observation, format_remedy(remedy, account))
 
 
-def filled(remedy: str, account: model.Account) -> str:
+def format_remedy(remedy: str, account: model.Account) -> str:
     """Fill the account's user, database and Secret into a remedy template, quoting the names for SQL."""
     secret = account.secret or "<secret>/<key>"
     return remedy.format(

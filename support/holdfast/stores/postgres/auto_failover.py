@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import re
 
-from holdfast.discovery.hints import named_in
+from holdfast.discovery.hints import first_matching_name
 from holdfast.discovery.workload import DeclaredWorkload
 from holdfast.kube import Json
 
@@ -21,7 +21,7 @@ def is_monitor(workload: DeclaredWorkload, server: Json) -> bool:
     if len(roles) == 1:
         return roles == {"monitor"}
     has_monitor_name = "monitor" in workload.name.split("-")
-    return has_monitor_name and workload.size == 1 and named_in("postgres.managers", text) == NAME
+    return has_monitor_name and workload.size == 1 and first_matching_name("postgres.managers", text) == NAME
 
 
 def seems_synchronous(manifest_text: str) -> bool:

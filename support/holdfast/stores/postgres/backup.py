@@ -13,7 +13,7 @@ from holdfast.report.inferences import attach_inference
 from holdfast.scenario.inspections.results import Inspection
 from holdfast.scenario.platform.installation import Installation
 from holdfast.stores.postgres.cluster import postgres_of
-from holdfast.verdicts.restore import span
+from holdfast.verdicts.restore import format_time_span
 
 
 @dataclass(frozen=True, slots=True)
@@ -23,7 +23,7 @@ class LatestBackup(Inspection):
     mismatch_headline: ClassVar[str] = "There is no sufficiently recent backup"
     cronjob: str
     age: timedelta | None  # None: there has never been one
-    agreed: timedelta
+    max_age: timedelta
     missing: bool = False
 
     def differences(self) -> Sequence[str]:
@@ -32,11 +32,11 @@ class LatestBackup(Inspection):
             return [f"the CronJob {self.cronjob} is missing"]
         if self.age is None:
             return [f"{self.cronjob} has never succeeded"]
-        return [] if self.age <= self.agreed else [f"the latest backup is {_format_hours(self.age)} old: {self}"]
+        return [] if self.age <= self.max_age else [f"the latest backup is {_format_hours(self.age)} old: {self}"]
 
     def __str__(self) -> str:
         last = "never" if self.age is None else f"{_format_hours(self.age)} ago"
-        return f"last success of {self.cronjob}: {last}; the limit is {_format_hours(self.agreed)}"
+        return f"last success of {self.cronjob}: {last}; the limit is {_format_hours(self.max_age)}"
 
 
 def read_latest(system: Installation) -> LatestBackup:
@@ -50,7 +50,7 @@ def read_latest(system: Installation) -> LatestBackup:
     last_success = cronjob.get("status", {}).get("lastSuccessfulTime")
     age = system.cluster.now() - datetime.fromisoformat(last_success) if last_success else None
     if age is not None:
-        statement = f'The latest backup of "{postgres_of(system).name}" is {span(age.total_seconds())} old'
+        statement = f'The latest backup of "{postgres_of(system).name}" is {format_time_span(age.total_seconds())} old'
         attach_inference(statement, f"the status of the CronJob {backup.cronjob}")
     return LatestBackup(backup.cronjob, age, max_age)
 

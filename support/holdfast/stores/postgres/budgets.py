@@ -16,7 +16,7 @@ _SERVICE_UPDATE = 2.0  # until every node routes the Service to the new primary
 
 LOST_REPLICA = "lost replica"
 # The titles of the budgets that depend on the leader lease.
-BY_LEASE = ("takeover", "restart in place", "frozen failover manager", "loss of the primary's node")
+LEASE_DEPENDENT_TITLES = ("takeover", "restart in place", "frozen failover manager", "loss of the primary's node")
 
 
 def takeover(ttl: float, loop_wait: float) -> RecoveryBudget:
@@ -44,7 +44,7 @@ def restart_in_place(loop_wait: float) -> RecoveryBudget:
     )
 
 
-def planned_handover(retry: float = 0.0) -> RecoveryBudget:
+def planned_switchover(retry: float = 0.0) -> RecoveryBudget:
     """Return the expected duration of a switchover. `retry` is the seconds until a synchronous replica reconnects."""
     reconnect = ("wal_retrieve_retry_interval", retry) if retry > _RECONNECT else ("reconnect", _RECONNECT)
     return budget("switchover", ("stop", 1), ("promotion", 1), ("loop", 1), reconnect)
@@ -61,7 +61,7 @@ def frozen_supervisor(db_deadline: float, pool_wait: float) -> RecoveryBudget:
     )
 
 
-def lost_follower(wal_sender_timeout: float, loop_wait: float) -> RecoveryBudget:
+def lost_replica(wal_sender_timeout: float, loop_wait: float) -> RecoveryBudget:
     """Return how long commits are expected to wait for a lost synchronous replica until another is chosen."""
     return budget(LOST_REPLICA, ("wal_sender_timeout", wal_sender_timeout), ("loop_wait", loop_wait), ("decision", 1))
 
@@ -79,7 +79,7 @@ def node_lost(ttl: float, loop_wait: float) -> RecoveryBudget:
     )
 
 
-def operated_takeover(lease: float, retry: float, *waits: tuple[str, float]) -> RecoveryBudget:
+def operator_takeover(lease: float, retry: float, *waits: tuple[str, float]) -> RecoveryBudget:
     """Return the expected recovery time when an operator promotes a replica.
 
     `waits` has the name and the seconds of each delay before the operator acts. Terms of 0 s are left out.

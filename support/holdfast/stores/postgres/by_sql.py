@@ -10,9 +10,9 @@ from holdfast.clients.sql import SqlError
 from holdfast.failover.store import Store
 from holdfast.faults.base import Fault
 from holdfast.kube import Json
-from holdfast.scenario.platform.installation import Clients
+from holdfast.scenario.platform.installation import ClientTimeouts
 from holdfast.scenario.platform.workloads import Pod
-from holdfast.stores.postgres.settings import MODE, FailoverSettings, UnknownTiming
+from holdfast.stores.postgres.settings import SYNCHRONOUS_MODE, FailoverSettings, UnknownTiming
 
 _STANDBY_NAMES_SQL = "SELECT current_setting('synchronous_standby_names') AS names"
 _QUERY_TIMEOUT_S = 3.0
@@ -55,11 +55,11 @@ class BySql:
             names = database.sql.value(database.leading_pod().ip, _STANDBY_NAMES_SQL, within=_QUERY_TIMEOUT_S)
         except (SqlError, Unknown):
             return {}
-        return {MODE: bool(names), "synchronous_standby_names": names}
+        return {SYNCHRONOUS_MODE: bool(names), "synchronous_standby_names": names}
 
-    def timing(self, settings: Mapping[str, Any], clients: Clients) -> FailoverSettings:
+    def timing(self, settings: Mapping[str, Any], clients: ClientTimeouts) -> FailoverSettings:
         """Return failover settings without timeouts, because SQL does not show how long a failover takes."""
-        return UnknownTiming(0, 0, clients.deadline, clients.pool_wait, bool(settings.get(MODE)))
+        return UnknownTiming(0, 0, clients.deadline, clients.pool_wait, bool(settings.get(SYNCHRONOUS_MODE)))
 
     def history(self) -> list[list[Any]]:
         """Return an empty list, because changes of primary are not recorded."""

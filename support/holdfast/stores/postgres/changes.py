@@ -5,19 +5,19 @@ from __future__ import annotations
 import shlex
 from collections.abc import Callable, Mapping, Sequence
 
-from holdfast.discovery.workload import Data, DeclaredWorkload
+from holdfast.discovery.workload import DeclaredWorkload, StoreData
 from holdfast.findings.change import Change
 from holdfast.findings.commands import all_of, kubectl
 from holdfast.findings.finding import Finding, Rule
 from holdfast.findings.keepers import change_in_words
 from holdfast.kube import Json
 
-Changes = Mapping[Rule, Callable[[Finding], Sequence[Change]]]
+FixesByRule = Mapping[Rule, Callable[[Finding], Sequence[Change]]]
 # Builds the change that sets parameters of the server, from the rule, a text and the parameters.
-Setter = Callable[[Rule, str, Mapping[str, str]], Change]
+ParameterSetter = Callable[[Rule, str, Mapping[str, str]], Change]
 
 
-def data_of(workload: DeclaredWorkload, server: Json) -> Data:
+def data_migration_commands(workload: DeclaredWorkload, server: Json) -> StoreData:
     """Return the commands that dump and restore the server's data, and whether it is on a persistent volume."""
     configured_user = "" if "bitnami" in server.get("image", "") else workload.settings(server).get("POSTGRES_USER")
     user = shlex.quote(configured_user or "postgres")
@@ -26,7 +26,7 @@ def data_of(workload: DeclaredWorkload, server: Json) -> Data:
     # Wait for TCP: while the official image initialises a data directory, it listens only on its Unix socket.
     restore = f"until pg_isready -h 127.0.0.1; do sleep 1; done; {login} psql -q -w -U {user} -d postgres"
     remark = "; you can ignore two errors about the role that runs the restore"
-    return Data(workload.has_lasting_volume(server), server["name"], "sql", save, restore, remark)
+    return StoreData(workload.has_lasting_volume(server), server["name"], "sql", save, restore, remark)
 
 
 def alter_system(

@@ -11,7 +11,7 @@ from typing import Any, cast
 from hamcrest import not_
 
 from holdfast.base.errors import Broken, Unknown
-from holdfast.base.waiting import SYSTEM_CLOCK, Deadline, eventually, steadily
+from holdfast.base.waiting import SYSTEM_CLOCK, Deadline, eventually, fixed_interval
 from holdfast.clients.sql import Row, SqlError
 from holdfast.failover.access import Access, access_denied
 from holdfast.failover.base_store import main_data_folder
@@ -21,10 +21,10 @@ from holdfast.failover.store import Store
 from holdfast.faults.base import Fault
 from holdfast.faults.scripts import Processes
 from holdfast.findings.finding import Finding, Stops
-from holdfast.kube.workloads import mount_under
-from holdfast.profiles.ways import Way
+from holdfast.kube.workloads import mount_containing
+from holdfast.profiles.endpoints import WriteEndpoint
 from holdfast.profiles.workload import WorkloadSection
-from holdfast.scenario.guards.safety import LOOK_S
+from holdfast.scenario.guards.safety import MEMBER_QUERY_TIMEOUT_S
 from holdfast.scenario.platform.installation import Installation
 from holdfast.scenario.platform.store_abilities import (
     AwaitsWorstMoment,
@@ -35,20 +35,20 @@ from holdfast.scenario.platform.store_abilities import (
 )
 from holdfast.scenario.platform.workloads import Pod, Workload
 from holdfast.stores.postgres import authentication, auto_failover, durability, host_lists, rules
-from holdfast.stores.postgres.accounts import AnyPostgres
+from holdfast.stores.postgres.accounts import PostgresBase
 from holdfast.stores.postgres.by_sql import BySql
 from holdfast.stores.postgres.manager import MANAGERS, Manager
-from holdfast.stores.postgres.members import OWN_VIEW, REPLICATION, WHO, by_pod
+from holdfast.stores.postgres.members import IDENTITY_SQL, MEMBER_STATE_SQL, REPLICATION_SQL, with_pod_names
 from holdfast.stores.postgres.section import PostgresSection
 from holdfast.stores.postgres.settings import PAUSED, is_synchronous
 from holdfast.stores.postgres.view import (
     ClusterView,
-    Member,
-    asynchrony_in,
-    disputes_in,
+    PostgresMember,
+    find_primary_disagreements,
+    find_replica_problems,
+    find_sync_problems,
     follow_one_leader,
-    gaps_in,
-    synchronous_in,
+    synchronous_replica_names,
 )
 
 # The postmaster is listed first, so that it cannot start more children.
@@ -61,7 +61,7 @@ _QUERY_TIMEOUT_S = 3.0  # a healthy member responds in milliseconds, and a froze
 
 
 class Postgres(
-    AnyPostgres,
+    PostgresBase,
     Store,
     AwaitsWorstMoment,
     DiagnosesFailover,
@@ -72,8 +72,8 @@ class Postgres(
     """A PostgreSQL database in the cluster. It reads the members' roles, replication state and settings."""
 
     entry: PostgresSection
-    labelled = True
-    at_risk = MappingProxyType({Stops.PRIMARY: "PG-104", Stops.OUTAGE: "PG-109"})
+    has_primary_label = True
+    promises_at_risk = MappingProxyType({Stops.PRIMARY: "PG-104", Stops.OUTAGE: "PG-109"})
     answers = (*Store.answers, rules.ASYNCHRONOUS, rules.EARLY_COMMIT, rules.UNSAFE_AT_START)
     disk_needed = 40 * 2**20  # two more segments of the write-ahead log, and the rows
 
@@ -110,12 +110,12 @@ class Postgres(
         """The host name at which clients reach the primary, with its port if that differs from the members'."""
         return self.address_of(self.entry.primary_endpoint)
 
-    def address_of(self, endpoint: Way) -> str:
+    def address_of(self, endpoint: WriteEndpoint) -> str:
         """Return the endpoint as the observer resolves it, with its port if that differs from the members'."""
         hosts = ",".join(f"{host.name}.{self.system.namespace}" for host in endpoint.hosts)
         return hosts if endpoint.port == self.entry.port else f"{hosts}:{endpoint.port}"
 
-    def silence(self, ip: str, within: float, port: int = 0) -> str:
+    def health_check_error(self, ip: str, within: float, port: int = 0) -> str:
         """Run `SELECT 1` on a server. Return why it failed, or an empty string if it succeeded."""
         sql = self._sql_as(self._reader, port)
         try:
@@ -123,25 +123,30 @@ class Postgres(
         except SqlError as error:
             self._raise_if_login_rejected(ip, error)
             return f"does not respond: {error.error}"
-        self._access.proven |= self.entry.least == 1
+        self._access.proven |= self.entry.min_pods == 1
         return "" if result == 1 else "returns a wrong result for SELECT 1"
 
     def problems(self, deadline: Deadline) -> list[str]:
         """Return why the database is unhealthy: unready pods, no agreed primary, or replication not as configured."""
         pod_problems = Workload.problems(self, deadline)
-        if not self.is_watched:
+        if not self.roles_affect_health:
             return pod_problems
         view = self.view(deadline)
-        sync_problems = [*asynchrony_in(view), *view.unsafe_durability] if is_synchronous(view.settings) else []
-        return [*pod_problems, *disputes_in(view), *gaps_in(view, self.entry.least - 1), *sync_problems]
+        sync_problems = [*find_sync_problems(view), *view.unsafe_durability] if is_synchronous(view.settings) else []
+        return [
+            *pod_problems,
+            *find_primary_disagreements(view),
+            *find_replica_problems(view, self.entry.min_pods - 1),
+            *sync_problems,
+        ]
 
     def unsettled(self, deadline: Deadline) -> list[str]:
         """Return signs of an unfinished failover: no agreed primary, or a replica that is not streaming.
 
         Asynchronous replication is a setting and not a transient state, so it is not listed.
         """
-        matcher = follow_one_leader(self.entry.least - 1)
-        return list(matcher.complaints(self.view(deadline))) if self.is_watched else []
+        matcher = follow_one_leader(self.entry.min_pods - 1)
+        return list(matcher.complaints(self.view(deadline))) if self.roles_affect_health else []
 
     def leadership(self, deadline: Deadline) -> Leadership:
         """Return the current primary and any problems with the roles or the replication.
@@ -149,13 +154,13 @@ class Postgres(
         With a failover manager, it is also a problem if no replica is synchronous, or if commits do not wait for it.
         """
         view = self.view(deadline)
-        sync_problems = [*asynchrony_in(view), *view.unsafe_durability] if self.entry.failover else []
-        replica_problems = [*gaps_in(view, self.entry.least - 1), *sync_problems]
+        sync_problems = [*find_sync_problems(view), *view.unsafe_durability] if self.entry.failover else []
+        replica_problems = [*find_replica_problems(view, self.entry.min_pods - 1), *sync_problems]
         leader = view.leader.pod if view.leader else None
         unresponsive = [member.name for member in view.members if member.error]
         return Leadership(
             str(view),
-            disputes_in(view),
+            find_primary_disagreements(view),
             len(view.members) - 1,
             replica_problems,
             leader,
@@ -168,31 +173,35 @@ class Postgres(
 
         With a failover manager, every member is checked, because any of them may be promoted.
         """
-        if self.entry.failover is None or self.entry.least == 1:
-            self.demand_access()
+        if self.entry.failover is None or self.entry.min_pods == 1:
+            self.require_access()
             if not (pods := self.ready_pods()):
                 raise Unknown(f"the settings of {self.name} cannot be read, because none of its members is ready")
             primary = self.leading_pod() if len(pods) > 1 else pods[0]
-            check_volume = not self.entry.failover and (self.is_watched or self._lacks_data_volume(primary))
+            check_volume = not self.entry.failover and (self.roles_affect_health or self._lacks_data_volume(primary))
             volume_findings = rules.detect_missing_volume(self, primary) if check_volume else []
-            return self._losses(primary, [], volume_findings, replicated=False)
+            return self._find_data_loss_risks(primary, [], volume_findings, replicated=False)
         view = self.view(deadline)
-        while not view.knows_replication and len(view.behind) < 2 and not deadline.over:  # a failover may be ending
+        while (
+            not view.knows_replication and len(view.write_addresses) < 2 and not deadline.over
+        ):  # a failover may be ending
             SYSTEM_CLOCK.sleep(deadline.left(at_most=_PRIMARY_POLL_S))
             view = self.view(deadline)
         if view.leader is None or not view.knows_replication:
-            reasons = "; ".join(disputes_in(view)) or view.replication_error
+            reasons = "; ".join(find_primary_disagreements(view)) or view.replication_error
             raise Unknown(f"the replication state of {self.name} cannot be read from a primary: {reasons}")
-        replicas = [member.pod for member in view.members if member.follows]
+        replicas = [member.pod for member in view.members if member.in_recovery]
         is_configured_async = (
-            view.settings and not is_synchronous(view.settings) and not gaps_in(view, self.entry.least - 1)
+            view.settings
+            and not is_synchronous(view.settings)
+            and not find_replica_problems(view, self.entry.min_pods - 1)
         )
         if getattr(self.entry.failover, "name", "") == auto_failover.NAME:
             is_configured_async = False  # it clears the setting while a standby catches up, and then restores it
         async_findings = [
-            rules.ASYNCHRONOUS.found(problem, passing=not is_configured_async) for problem in asynchrony_in(view)
+            rules.ASYNCHRONOUS.found(problem, passing=not is_configured_async) for problem in find_sync_problems(view)
         ]
-        return self._losses(view.leader.pod, replicas, async_findings)
+        return self._find_data_loss_risks(view.leader.pod, replicas, async_findings)
 
     def findings(self, deadline: Deadline, only: Stops | None = None) -> list[Finding]:
         """Return the settings that put promises at risk.
@@ -202,10 +211,12 @@ class Postgres(
         try:
             return super().findings(deadline, only)
         except Unknown:
-            wrong_services = [finding for finding in self.declared if finding.rule is rules.WRITES_REACH_REPLICAS]
+            wrong_services = [
+                finding for finding in self.manifest_findings if finding.rule is rules.WRITES_REACH_REPLICAS
+            ]
             if only is not None or not wrong_services:
                 raise
-            return self.mended(wrong_services)
+            return self.with_fixes(wrong_services)
 
     def _lacks_data_volume(self, pod: Pod) -> bool:
         """Return whether the pod's data is not on any volume, not even an emptyDir, so that a container
@@ -213,19 +224,21 @@ class Postgres(
         """
         folder = main_data_folder(self, pod)
         body = self.system.cluster.get("pods", pod.name, self.system.namespace)
-        return bool(folder) and mount_under(body, self.entry.container, folder) is None
+        return bool(folder) and mount_containing(body, self.entry.container, folder) is None
 
-    def demand_access(self) -> None:
+    def require_access(self) -> None:
         """Raise AccessDenied if holdfast cannot connect or log in to a member."""
         pods = [pod for pod in self.pods() if not pod.leaving]
-        self._access.judge(pods, {pod.name: error for pod in pods if (error := self.silence(pod.ip, _QUERY_TIMEOUT_S))})
+        self._access.raise_if_blocked(
+            pods, {pod.name: error for pod in pods if (error := self.health_check_error(pod.ip, _QUERY_TIMEOUT_S))}
+        )
 
     def leader_record(self) -> tuple[str, str]:
         """Return the primary's name according to the failover manager, and the IP address that writes are routed to.
 
         Each is an empty string if there is none. Without a failover manager, a single member is the primary.
         """
-        if self.entry.failover is None and self.entry.least == 1:
+        if self.entry.failover is None and self.entry.min_pods == 1:
             pods = self.ready_pods()
             return (pods[0].name, pods[0].ip) if len(pods) == 1 else ("", "")
         recorded_primary, write_ips, _ = self._locate_primary()
@@ -244,7 +257,7 @@ class Postgres(
         address = self.leader_record()[1]
         return [pod for pod in self.ready_pods() if pod.ip != address]
 
-    def sync_follower(self) -> str:
+    def synchronous_replicas_csv(self) -> str:
         """Return the names of the synchronous replicas, separated by commas."""
         return self._synchronous_names(lambda: self._read_replication(self.leader_record()[1])[0])
 
@@ -260,14 +273,14 @@ class Postgres(
         return ClusterView(
             members=self._query_members(),
             record_leader=recorded_primary,
-            record_address=address,
+            primary_ip=address,
             sync_follower=self._synchronous_names(lambda: replication),
             replication=replication,
             settings=self.settings(),
             leader_label=self.roles[1],
             unsafe_durability=self._find_unsafe_durability(address) if self.entry.failover else (),
-            behind=write_ips,
-            unanswered=proxy_error,
+            write_addresses=write_ips,
+            proxy_error=proxy_error,
             replication_error=replication_error,
             mode_name=getattr(self.manager, "mode_name", "synchronous replication"),
         )
@@ -282,7 +295,7 @@ class Postgres(
 
     def synchronous(self) -> list[str]:
         """Return the names of the synchronous replicas."""
-        return list(filter(None, self.sync_follower().split(",")))
+        return list(filter(None, self.synchronous_replicas_csv().split(",")))
 
     def evictable(self) -> list[Pod]:
         """Return the pods that an eviction test may evict: the replicas, with the synchronous ones last.
@@ -311,7 +324,7 @@ class Postgres(
                     not_(last_renewal),
                     loop_wait + _QUERY_TIMEOUT_S,
                     reason,
-                    pause=steadily(_LEASE_POLL_S),
+                    pause=fixed_interval(_LEASE_POLL_S),
                 )
 
     def data_folders(self, pod: Pod) -> list[str]:
@@ -334,13 +347,17 @@ class Postgres(
             folder = self.sql.value(pod.ip, "SELECT setting FROM pg_settings WHERE name = 'data_directory'")
         return [folder, f"{folder}/pg_wal"] if folder and "$" not in folder else []
 
-    def seconds_of(self, setting: str) -> float:
+    def read_setting_seconds(self, setting: str) -> float:
         """Read a millisecond setting from the primary, and return its value in seconds."""
         return float(self.sql.value(self.leader_address, _SETTING_SECONDS_SQL, [setting]))
 
     def failover_blocked(self) -> str:
         """Return a message if automatic failover is paused, or else an empty string."""
-        return PAUSED if self.manager.timing(self.view(Deadline(LOOK_S)).settings, self.system.clients()).paused else ""
+        return (
+            PAUSED
+            if self.manager.timing(self.view(Deadline(MEMBER_QUERY_TIMEOUT_S)).settings, self.system.clients()).paused
+            else ""
+        )
 
     def failover_report(self, limit: float) -> tuple[Sequence[str], Sequence[str]]:
         """Return lines about the failover settings and history, and the reasons why a failover would exceed `limit`.
@@ -359,38 +376,42 @@ class Postgres(
         """Return the recorded primary's name, the IP addresses that writes are routed to, and a proxy's
         error, if any.
         """
-        backends = self._write_service.look()
+        backends = self._write_service.read_backends()
         host_lists.require_write_endpoint(self, self._write_service.service, backends)
         addresses, proxy_error = backends.addresses, ""
         if backends.proxied:
             try:
-                addresses = self.answering(self._write_service, self.leader_address)
+                addresses = self.identify_behind_proxy(self._write_service, self.leader_address)
             except SqlError as error:
                 endpoint = self.entry.primary_endpoint
-                explain = authentication.turned_away if endpoint.is_host_list else authentication.of_proxy
-                if not self._write_service.proven and (
+                explain = (
+                    authentication.explain_server_rejection
+                    if endpoint.is_host_list
+                    else authentication.explain_pooler_rejection
+                )
+                if not self._write_service.has_responded and (
                     denied := explain(self.name, endpoint.name, self.account, error)
                 ):
                     raise denied from error
-                self._write_service.demand_access(backends, error.error)
+                self._write_service.require_proxy_access(backends, error.error)
                 addresses = []
                 proxy_error = f"no member responds {endpoint.title}: {error.error}"
         if self.keeps_record:
             return self.manager.leader(backends.endpoints), addresses, proxy_error
         return next((pod.name for pod in self.pods() if [pod.ip] == addresses), ""), addresses, proxy_error
 
-    def answering(self, service: PrimaryService, address: str) -> list[str]:
+    def identify_behind_proxy(self, service: PrimaryService, address: str) -> list[str]:
         """Query through a proxy, and return a list with the IP address of the member that responds, if it is known.
 
         Raise SqlError if the query fails, and AccessDenied if the server is not a member of this database.
         """
-        started = self.own_sql.value(address, WHO, within=_QUERY_TIMEOUT_S)
+        started = self.writer_sql.value(address, IDENTITY_SQL, within=_QUERY_TIMEOUT_S)
         pods = self.pods()
         # Querying a member adds its start time to `aliases`.
         members = [] if started in self.aliases else [self._query_member(pod) for pod in pods]
-        if members and started not in self.aliases and all(member.follows is not None for member in members):
-            service.refuse_stranger()
-        service.proven = True
+        if members and started not in self.aliases and all(member.in_recovery is not None for member in members):
+            service.reject_foreign_server()
+        service.has_responded = True
         return [pod.ip for pod in pods if pod.name == self.aliases.get(started)]
 
     def _synchronous_names(self, read_replication: Callable[[], Sequence[Row]]) -> str:
@@ -398,24 +419,26 @@ class Postgres(
         pg_stat_replication.
         """
         recorded = self.manager.synchronous()
-        return ",".join(synchronous_in(read_replication())) if recorded is None else recorded
+        return ",".join(synchronous_replica_names(read_replication())) if recorded is None else recorded
 
     def _raise_if_login_rejected(self, host: str, error: SqlError) -> None:
         """Raise AccessDenied if the error is a rejected login, unless all members have accepted the account before.
 
         A later rejection is not a mistake in the profile: it means that the member came back without its data.
         """
-        if not self._access.proven and (denied := authentication.turned_away(self.name, host, self._reader, error)):
+        if not self._access.proven and (
+            denied := authentication.explain_server_rejection(self.name, host, self._reader, error)
+        ):
             raise denied from error
 
-    def _query_members(self) -> list[Member]:
+    def _query_members(self) -> list[PostgresMember]:
         """Return the state of every member that is not terminating. Raise AccessDenied if one blocks holdfast."""
         members = [self._query_member(pod) for pod in self.pods() if not pod.leaving]
-        if sum(member.follows is False for member in members) > 1:
+        if sum(member.in_recovery is False for member in members) > 1:
             return members  # two primaries break the promise, even if another member denies access
-        errors = {member.name: member.error for member in members if member.follows is None}
+        errors = {member.name: member.error for member in members if member.in_recovery is None}
         may_be_blocked = errors and not self._access.proven
-        self._access.judge(
+        self._access.raise_if_blocked(
             [member.pod for member in members], errors, down=self.manager.stopped() if may_be_blocked else ()
         )
         responsive = [member for member in members if member.name not in errors]
@@ -424,30 +447,32 @@ class Postgres(
         )
         return members
 
-    def _query_member(self, pod: Pod) -> Member:
+    def _query_member(self, pod: Pod) -> PostgresMember:
         """Return the role and timeline that a member reports, and remember its start time to identify it by."""
         label = pod.labels.get(self.roles[0], "")
         reported_primaries, manager_error = self.manager.named_by(pod, _QUERY_TIMEOUT_S)
         try:
-            state = self.sql.ask(pod.ip, OWN_VIEW, within=_QUERY_TIMEOUT_S)[0]
+            state = self.sql.ask(pod.ip, MEMBER_STATE_SQL, within=_QUERY_TIMEOUT_S)[0]
         except SqlError as error:
             self._raise_if_login_rejected(pod.name, error)
-            return Member(pod, label, None, "", reported_primaries, error=f"does not respond: {error.error}")
+            return PostgresMember(pod, label, None, "", reported_primaries, error=f"does not respond: {error.error}")
         self.aliases[str(state.get("started"))] = pod.name
         receiver, timeline = str(state["receiver"] or ""), int(state["timeline"] or 0)
-        return Member(pod, label, bool(state["follows"]), receiver, reported_primaries, timeline, manager_error)
+        return PostgresMember(pod, label, bool(state["follows"]), receiver, reported_primaries, timeline, manager_error)
 
     def _read_replication(self, address: str) -> tuple[list[Row], str]:
         """Return the primary's pg_stat_replication, and the error if it could not be read."""
         try:
-            rows = self.sql.ask(address, REPLICATION, within=_QUERY_TIMEOUT_S) if address else []
+            rows = self.sql.ask(address, REPLICATION_SQL, within=_QUERY_TIMEOUT_S) if address else []
         except SqlError as error:
             return [], error.error
         if any(row["state"] is None for row in rows):
             observation = f"pg_stat_replication hides the state of the replicas from {self._reader.user}"
-            raise access_denied(self.name, observation, authentication.filled(authentication.MONITOR, self._reader))
+            raise access_denied(
+                self.name, observation, authentication.format_remedy(authentication.GRANT_MONITOR, self._reader)
+            )
         replicas = [pod for pod in self.pods() if pod.ip != address] if rows else []
-        return by_pod(rows, replicas), ""
+        return with_pod_names(rows, replicas), ""
 
     def _find_unsafe_durability(self, address: str) -> list[str]:
         """Return a message for each setting that lets the server confirm a write before it is safely on disk."""
@@ -457,7 +482,7 @@ class Postgres(
             return [f"the settings fsync and synchronous_commit cannot be read ({error.error})"]
         return [risk for setting in settings if (risk := setting.risk())]
 
-    def _losses(
+    def _find_data_loss_risks(
         self, leader: Pod, replicas: Sequence[Pod], known_risks: Sequence[str] = (), *, replicated: bool = True
     ) -> list[str]:
         """Return `known_risks` plus the settings and unlogged tables that can lose confirmed writes.
@@ -465,12 +490,12 @@ class Postgres(
         Raise AccessDenied if there are none but the account cannot see the server's `synchronous_commit`.
         """
         client_for_database = partial(self._sql_as, self._reader, 0)
-        declared = [finding for finding in self.declared if finding.rule is rules.UNSAFE_AT_START]
-        findings, has_hidden_setting = durability.risks_of(
+        declared = [finding for finding in self.manifest_findings if finding.rule is rules.UNSAFE_AT_START]
+        findings, has_hidden_setting = durability.find_durability_risks(
             client_for_database, leader, replicas, declared, replicated=replicated
         )
         if has_hidden_setting and not (known_risks or findings):
-            raise durability.kept_hidden(self.name, self._reader)
+            raise durability.hidden_setting_error(self.name, self._reader)
         return [*known_risks, *findings]
 
 

@@ -9,12 +9,12 @@ from typing import Any
 
 from holdfast.base.inferred import mark_inferred
 from holdfast.discovery.addresses import Address
-from holdfast.discovery.hints import hint, named_in, pattern
+from holdfast.discovery.endpoints import Mentions, as_name_list, follows_a_label, services_for_writes, with_endpoints
+from holdfast.discovery.external_stores import NO_LOGIN, stores_outside
+from holdfast.discovery.hints import first_matching_name, hint, pattern
 from holdfast.discovery.namespace import Namespace
-from holdfast.discovery.outside import NO_LOGIN, stores_outside
-from holdfast.discovery.proxies import Proxy, by_store, proxies_in
-from holdfast.discovery.ways import Mentions, follows_a_label, listed, services_for_writes, with_ways
-from holdfast.discovery.workload import DeclaredWorkload, Found, merged, nearest, port_of
+from holdfast.discovery.proxies import Proxy, group_by_store, proxies_in
+from holdfast.discovery.workload import DeclaredWorkload, DiscoveredComponent, merge_workloads, most_related, port_of
 from holdfast.findings.finding import Finding
 from holdfast.findings.guesses import MANIFESTS, as_guess
 from holdfast.kube import Json
@@ -22,10 +22,10 @@ from holdfast.stores.postgres import auto_failover, changes, host_lists, rules
 from holdfast.stores.postgres.manager import MANAGERS
 
 _PORT = 5432
-UNPUBLISHED = "its database must have no publication that includes new tables"
+NO_PUBLICATION_NOTE = "its database must have no publication that includes new tables"
 
 
-def server_of(workload: DeclaredWorkload) -> Json | None:
+def find_server_container(workload: DeclaredWorkload) -> Json | None:
     """Return the workload's PostgreSQL container, or None if it has none."""
     return workload.server(_PORT, pattern("postgres.servers"))
 
@@ -38,13 +38,13 @@ def resources() -> Mapping[str, str]:
     return labels
 
 
-def databases(namespace: Namespace, workloads: Sequence[DeclaredWorkload]) -> Iterator[Found]:
+def discover_databases(namespace: Namespace, workloads: Sequence[DeclaredWorkload]) -> Iterator[DiscoveredComponent]:
     """Yield a draft profile entry for each PostgreSQL database, including its connection poolers.
 
     Databases with a supported failover manager come first, and external ones last.
     """
-    servers = {workload: server for workload in workloads if (server := server_of(workload))}
-    drafts: list[Found] = []
+    servers = {workload: server for workload in workloads if (server := find_server_container(workload))}
+    drafts: list[DiscoveredComponent] = []
     for manager in MANAGERS.values():
         drafts.extend(manager.discover(namespace, servers))
     claimed: set[tuple[str, str]] = set()
@@ -62,7 +62,9 @@ def databases(namespace: Namespace, workloads: Sequence[DeclaredWorkload]) -> It
     if drafts:
         for workload in other_workloads:
             proxies.extend(proxies_in(workload, ports, "postgres"))
-    proxies_by_database = by_store(proxies, [draft.covers[0] for draft in drafts if draft.section and draft.covers])
+    proxies_by_database = group_by_store(
+        proxies, [draft.covers[0] for draft in drafts if draft.section and draft.covers]
+    )
     for draft in drafts:
         if draft.section and draft.covers:
             yield _with_endpoints(draft, proxies_by_database[draft.covers[0]], mentions)
@@ -71,7 +73,7 @@ def databases(namespace: Namespace, workloads: Sequence[DeclaredWorkload]) -> It
     yield from stores_outside(namespace, other_workloads, "postgres", _with_application_account)
 
 
-def _with_application_account(draft: Found, address: Address) -> Found:
+def _with_application_account(draft: DiscoveredComponent, address: Address) -> DiscoveredComponent:
     """Return an external database's draft entry with the credentials of the application that connects to it."""
     user = {"user_from": address.user_from} if address.user_from else {"user": address.user or "postgres"}
     account = {"secret": address.password, **user, "database": address.database or "postgres"}
@@ -89,7 +91,7 @@ def _with_application_account(draft: Found, address: Address) -> Found:
     return replace(draft, entry=entry, unseen=undetected, comments={**draft.comments, "account": comment})
 
 
-def _draft_unmanaged(servers: Mapping[DeclaredWorkload, Json]) -> Iterator[Found]:
+def _draft_unmanaged(servers: Mapping[DeclaredWorkload, Json]) -> Iterator[DiscoveredComponent]:
     """Yield draft profile entries for the PostgreSQL workloads that no supported failover manager runs.
 
     Workloads with the same owner form one database, and a replica belongs to the primary that it refers to.
@@ -98,10 +100,10 @@ def _draft_unmanaged(servers: Mapping[DeclaredWorkload, Json]) -> Iterator[Found
         workload for workload, server in servers.items() if pattern("postgres.witnesses").search(workload.text(server))
     ]
     for witness in witnesses:
-        yield Found("", witness.name, "a witness, which votes and keeps no data", {}, covers=[witness])
+        yield DiscoveredComponent("", witness.name, "a witness, which votes and keeps no data", {}, covers=[witness])
     monitors = [workload for workload, server in servers.items() if auto_failover.is_monitor(workload, server)]
     for monitor in monitors:
-        yield Found("", monitor.name, auto_failover.MONITOR, {}, covers=[monitor])
+        yield DiscoveredComponent("", monitor.name, auto_failover.MONITOR, {}, covers=[monitor])
     servers = {workload: server for workload, server in servers.items() if workload not in (*witnesses, *monitors)}
     replicas = [workload for workload, server in servers.items() if workload.is_replica_only(server)]
     by_owner: dict[object, list[DeclaredWorkload]] = {}
@@ -110,17 +112,19 @@ def _draft_unmanaged(servers: Mapping[DeclaredWorkload, Json]) -> Iterator[Found
             by_owner.setdefault(workload.owner or workload, []).append(workload)
     members = {group[0]: group for group in by_owner.values()}
     for replica in replicas:
-        primary = nearest(replica, [first for first in members if first.kind == replica.kind])
+        primary = most_related(replica, [first for first in members if first.kind == replica.kind])
         if primary:
             members[primary].append(replica)
         else:
-            yield Found("", replica.name, "a PostgreSQL that is only a replica of another one", {}, covers=[replica])
+            yield DiscoveredComponent(
+                "", replica.name, "a PostgreSQL that is only a replica of another one", {}, covers=[replica]
+            )
     for first, group in members.items():
         fixed_primary = any(workload in replicas for workload in group)
-        yield _draft_generic(merged(group), servers[first], fixed_primary=fixed_primary)
+        yield _draft_generic(merge_workloads(group), servers[first], fixed_primary=fixed_primary)
 
 
-def _draft_generic(workload: DeclaredWorkload, server: Json, *, fixed_primary: bool) -> Found:
+def _draft_generic(workload: DeclaredWorkload, server: Json, *, fixed_primary: bool) -> DiscoveredComponent:
     """Draft the profile entry of a database that has no failover manager, or one without a supported API.
 
     `fixed_primary` means that the primary and the replicas are separate workloads, so their roles never change.
@@ -129,14 +133,14 @@ def _draft_generic(workload: DeclaredWorkload, server: Json, *, fixed_primary: b
     port = port_of(server, _PORT)
     manager = ""
     if workload.size > 1:
-        manager = named_in("postgres.managers", text)
+        manager = first_matching_name("postgres.managers", text)
         primary_can_move = not fixed_primary and (workload.services_for("leading") or follows_a_label(workload))
         if primary_can_move and not manager:
             manager = "an operator"
-    first_workload_services = replace(workload, others=()).leading_to(port)
+    first_workload_services = replace(workload, others=()).services_to_port(port)
     write_services = workload.services_for("leading") or first_workload_services
-    other_services = [service for service in workload.leading_to(port) if service not in first_workload_services]
-    entry = entry_of(workload, server, write_services) | read_service(workload, other_services, port)
+    other_services = [service for service in workload.services_to_port(port) if service not in first_workload_services]
+    entry = entry_of(workload, server, write_services) | draft_replica_service(workload, other_services, port)
     primary_services = services_for_writes(workload, port, fails_over=bool(manager))
     if primary_services and entry.get("service") not in primary_services:
         entry["service"] = primary_services[0]
@@ -152,7 +156,7 @@ def _draft_generic(workload: DeclaredWorkload, server: Json, *, fixed_primary: b
             risks.append(rules.writes_reach_replicas(entry))
         undetected = [f"how long a failover by {manager} takes", "whether a replica is synchronous"]
         entry = entry | {"failover_by": manager}
-        return described(workload, server, f"with failover by {manager}", entry, risks, undetected)
+        return build_draft(workload, server, f"with failover by {manager}", entry, risks, undetected)
 
     no_failover = as_guess(rules.NO_FAILOVER_FINDING, unless=workload.size == 1 or fixed_primary)
     risks = [
@@ -161,14 +165,16 @@ def _draft_generic(workload: DeclaredWorkload, server: Json, *, fixed_primary: b
         no_failover,
     ]
     if workload.size == 1:
-        return described(workload, server, "without failover", entry, risks)
+        return build_draft(workload, server, "without failover", entry, risks)
     if fixed_primary:
         mode = "synchronous" if pattern("postgres.synchronous").search(text) else "asynchronous"
         noun = "replicas" if workload.size > 2 else "replica"
         topology = mark_inferred(f"a primary with {workload.size - 1} {mode} {noun} and no failover", MANIFESTS)
-        return described(workload, server, topology, entry, risks)
+        return build_draft(workload, server, topology, entry, risks)
     undetected = ["how its members replicate; if it has a failover manager, add `failover_by: <name>`"]
-    return described(workload, server, "without a failover manager that holdfast recognises", entry, risks, undetected)
+    return build_draft(
+        workload, server, "without a failover manager that holdfast recognises", entry, risks, undetected
+    )
 
 
 def _seems_synchronous(manager: str, manifest_text: str) -> bool:
@@ -178,24 +184,26 @@ def _seems_synchronous(manager: str, manifest_text: str) -> bool:
     return bool(pattern("postgres.synchronous").search(manifest_text))
 
 
-def _writes_reach_replicas(database: Found) -> bool:
+def _writes_reach_replicas(database: DiscoveredComponent) -> bool:
     """Return whether discovery found that the database's write Service also selects replicas."""
     return any(finding.rule is rules.WRITES_REACH_REPLICAS for finding in database.findings)
 
 
-def _without_service_finding(database: Found) -> list[Finding]:
+def _without_service_finding(database: DiscoveredComponent) -> list[Finding]:
     """Return the database's findings, except the one that its write Service also selects replicas."""
     return [finding for finding in database.findings if finding.rule is not rules.WRITES_REACH_REPLICAS]
 
 
-def _with_endpoints(draft: Found, proxies: Sequence[Proxy], mentions: Mentions) -> Found:
+def _with_endpoints(draft: DiscoveredComponent, proxies: Sequence[Proxy], mentions: Mentions) -> DiscoveredComponent:
     """Return the draft entry with its write endpoints: poolers, proxies and Services that select only the primary."""
     port = draft.entry.get("port", _PORT)
     write_proxies = [proxy for proxy in proxies if not proxy.is_for_reads]
     has_manager = not MANAGERS.keys().isdisjoint(draft.entry)
     primary_services = services_for_writes(draft.covers[0], port, fails_over=has_manager, poolers="postgres.poolers")
     # A failover manager may maintain the Endpoints of a Service that has no selector.
-    managed_services = listed(draft.entry.get("service")) if has_manager and not _writes_reach_replicas(draft) else []
+    managed_services = (
+        as_name_list(draft.entry.get("service")) if has_manager and not _writes_reach_replicas(draft) else []
+    )
     draft = replace(draft, covers=[*draft.covers, *dict.fromkeys(proxy.workload for proxy in proxies)])
     if write_proxies:
         draft = _with_proxies(draft, write_proxies)
@@ -204,11 +212,11 @@ def _with_endpoints(draft: Found, proxies: Sequence[Proxy], mentions: Mentions) 
     endpoints.extend(primary_services)
     if not endpoints and _writes_reach_replicas(draft):
         return _with_host_list(draft, mentions)
-    first_service = next(iter(listed(draft.entry.get("service"))), "")
-    return with_ways(draft, endpoints, first_service, mentions)
+    first_service = next(iter(as_name_list(draft.entry.get("service"))), "")
+    return with_endpoints(draft, endpoints, first_service, mentions)
 
 
-def _with_host_list(draft: Found, mentions: Mentions) -> Found:
+def _with_host_list(draft: DiscoveredComponent, mentions: Mentions) -> DiscoveredComponent:
     """Return the draft entry with a multi-host connection list, for a database without a Service for its primary.
 
     A Service that balances over all members stays a finding if an application names it, or if the manager has a role
@@ -229,7 +237,7 @@ def _with_host_list(draft: Found, mentions: Mentions) -> Found:
     )
 
 
-def _with_proxies(draft: Found, proxies: Sequence[Proxy]) -> Found:
+def _with_proxies(draft: DiscoveredComponent, proxies: Sequence[Proxy]) -> DiscoveredComponent:
     """Return the draft entry with the first proxy as its first `service`, and with the findings of all proxies."""
     first_proxy = proxies[0]
     direct_service = draft.entry.get("service")
@@ -242,10 +250,10 @@ def _with_proxies(draft: Found, proxies: Sequence[Proxy]) -> Found:
         risks.extend(proxy.risks(rules.PROXY_PROMISES))
     blocked = list(draft.shut_out)
     for proxy in proxies:
-        blocked.extend(proxy.workload.shut_out(proxy.target))
+        blocked.extend(proxy.workload.policy_warnings(proxy.target))
     return replace(
         draft,
-        what="; ".join([draft.what, *(proxy.told for proxy in distinct_proxies)]),
+        what="; ".join([draft.what, *(proxy.summary for proxy in distinct_proxies)]),
         entry={**draft.entry, "service": [endpoint, direct_service] if keep_direct_service else endpoint},
         risks=risks,
         comments={**draft.comments, "service": f"{first_proxy.program} must accept the account"},
@@ -253,32 +261,30 @@ def _with_proxies(draft: Found, proxies: Sequence[Proxy]) -> Found:
     )
 
 
-def _with_pooler_account(draft: Found, proxy: Proxy) -> Found:
+def _with_pooler_account(draft: DiscoveredComponent, proxy: Proxy) -> DiscoveredComponent:
     """Return the draft entry with the application's account if the pooler accepts that but not the superuser."""
     workload = draft.covers[0]
     settings = proxy.workload.settings(proxy.workload.containers[0])
     users = [settings[name] for name in filter(pattern("postgres.pooler_users").fullmatch, settings)]
-    if not users or draft.entry["account"].get("user") in users or not (server := server_of(workload)):
+    if not users or draft.entry["account"].get("user") in users or not (server := find_server_container(workload)):
         return draft
     account = _draft_account(workload, server, hint("postgres.passwords")[1:])
     if not account["secret"] or account.get("user") not in users:
         return draft
-    comment = (
-        f"the only user that {proxy.program} accepts; it needs GRANT pg_monitor TO {account['user']}; {UNPUBLISHED}"
-    )
+    comment = f"the only user that {proxy.program} accepts; it needs GRANT pg_monitor TO {account['user']}; {NO_PUBLICATION_NOTE}"
     return replace(draft, entry={**draft.entry, "account": account}, comments={**draft.comments, "account": comment})
 
 
-def described(
+def build_draft(
     workload: DeclaredWorkload,
     server: Json,
     topology: str,
     entry: Mapping[str, Any],
     risks: Sequence[str],
     unseen: Sequence[str] = (),
-    account: str = f"an account with fewer privileges will do; {UNPUBLISHED}",
+    account: str = f"an account with fewer privileges will do; {NO_PUBLICATION_NOTE}",
     ports: Sequence[int] = (),
-) -> Found:
+) -> DiscoveredComponent:
     """Build the discovery result for a database from its draft profile entry and its findings.
 
     `topology` ends its description, as in "without failover". `unseen` lists what could not be detected, `account` is
@@ -292,8 +298,8 @@ def described(
         entry = {**entry, "account": {**entry["account"], "secret": guess}}
         unseen = [*unseen, "the Secret with an account's password"]
         account = "fill in the Secret with the account's password, which could not be detected"
-    blocked = workload.shut_out(entry.get("port", _PORT), *ports)
-    draft = Found(
+    blocked = workload.policy_warnings(entry.get("port", _PORT), *ports)
+    draft = DiscoveredComponent(
         "postgres",
         workload.name,
         f"{size}, {topology}",
@@ -306,10 +312,14 @@ def described(
     )
     if not server:
         return draft
-    return replace(draft, changes=rules.fixes_for(workload, server), data=changes.data_of(workload, server))
+    return replace(
+        draft, changes=rules.fixes_for(workload, server), data=changes.data_migration_commands(workload, server)
+    )
 
 
-def read_service(workload: DeclaredWorkload, fallbacks: Sequence[Json] = (), port: int = _PORT) -> dict[str, str]:
+def draft_replica_service(
+    workload: DeclaredWorkload, fallbacks: Sequence[Json] = (), port: int = _PORT
+) -> dict[str, str]:
     """Return the profile key `followers` with the Service that selects the replicas, or an empty dict.
 
     The Service must expose `port`, because a profile cannot give it a different one.
@@ -325,7 +335,7 @@ def entry_of(one: DeclaredWorkload, server: Json, services: Sequence[Json]) -> d
 
     The first of `services` is used for writes. `account.secret` is None if it could not be detected.
     """
-    service_keys = one.reached(port_of(server, _PORT), services[:1])
+    service_keys = one.service_entry(port_of(server, _PORT), services[:1])
     account = _draft_account(one, server, hint("postgres.passwords"))
     return {**one.entry(server, _PORT), **service_keys, "account": account, **one.volume(server)}
 

@@ -7,8 +7,8 @@ from dataclasses import dataclass, field
 from hamcrest import equal_to
 
 from holdfast.faults.base import NothingToRevert
-from holdfast.faults.processes import ExecFault, Place
-from holdfast.faults.proof import FaultFailed, seen
+from holdfast.faults.processes import ContainerRef, ExecFault
+from holdfast.faults.proof import FaultFailed, wait_for_evidence
 from holdfast.kube.client import Cluster
 
 _COMMAND_TIMEOUT_S = 10.0  # the server responds on its Unix socket in milliseconds
@@ -27,7 +27,7 @@ _IN_RECOVERY = "SELECT pg_is_in_recovery();\n"
 class DatabaseDiverged(ExecFault, NothingToRevert):
     """A fault that commits rows only on a former primary, through its Unix socket. pg_rewind removes them."""
 
-    place: Place
+    place: ContainerRef
     database: str
     table: str
     ledger: str
@@ -51,7 +51,7 @@ class DatabaseDiverged(ExecFault, NothingToRevert):
     def verify_injected(self, cluster: Cluster, within: float) -> str:
         """Wait until the member has the inserted rows, and return a message that says so."""
         reason = f"{self.place} must have the diverging rows"
-        seen(lambda _: self._run_psql(cluster, _COUNT), equal_to(str(self.rows)), within, reason)
+        wait_for_evidence(lambda _: self._run_psql(cluster, _COUNT), equal_to(str(self.rows)), within, reason)
         return f"{self.place} has {self.rows} diverging rows"
 
     def _run_psql(self, cluster: Cluster, statement: str) -> str:

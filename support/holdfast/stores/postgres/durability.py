@@ -62,14 +62,14 @@ SELECT s.name,
   (SELECT lower(f.setting) FROM pg_file_settings f WHERE lower(f.name) = s.name ORDER BY seqno DESC LIMIT 1) AS value
 FROM pg_settings s WHERE s.name IN ('fsync', 'synchronous_commit') AND s.source <> 'command line' ORDER BY 1
 """
-UNHIDE = (
+RESET_OVERRIDE_REMEDY = (
     "ALTER ROLE {user} RESET synchronous_commit; ALTER ROLE {user} IN DATABASE {database} RESET synchronous_commit; "
     "or name a database without this setting (key `account.database`)."
 )
 _OPTION = re.compile(r"synchronous[_-]commit=(\w+)")
 
 
-class Server(Protocol):
+class ServerAddress(Protocol):
     """The name and address of a PostgreSQL server, which is a pod or an external host."""
 
     @property
@@ -79,10 +79,10 @@ class Server(Protocol):
     def ip(self) -> str: ...
 
 
-def risks_of(
+def find_durability_risks(
     client_for: Callable[[str], SqlClient],
-    leader: Server,
-    replicas: Sequence[Server],
+    leader: ServerAddress,
+    replicas: Sequence[ServerAddress],
     declared: Sequence[Finding] = (),
     *,
     replicated: bool,
@@ -96,14 +96,16 @@ def risks_of(
     default_promise = "PG-104" if replicated else "PG-111"
     promises = (promise or default_promise,)
     sql = client_for("")
-    databases = databases_of(sql, leader.ip)
+    databases = list_databases(sql, leader.ip)
     settings: list[Setting] = []
     after_restart: list[Finding] = []
     for pod in (leader, *replicas):
         server = "the server" if pod is leader else f"the server {pod.name}, a replica"
         for setting in read_settings(sql, pod.ip, server):
             is_hidden = setting.value is None
-            settings.append(revealed(setting, sql, pod.ip, map(client_for, databases)) if is_hidden else setting)
+            settings.append(
+                resolve_hidden_setting(setting, sql, pod.ip, map(client_for, databases)) if is_hidden else setting
+            )
         in_files = _read_file_settings(sql, pod.ip, server)
         if in_files is None:
             after_restart.extend(declared)
@@ -112,7 +114,7 @@ def risks_of(
     live = list(rules.detect_early_commits(settings, leader.name, promises, replicated=replicated))
     # Replicas repeat the settings of roles and databases.
     distinct = {finding.text: finding for finding in live or after_restart}
-    findings = [*distinct.values(), *unlogged(client_for, leader.ip, databases, promises)]
+    findings = [*distinct.values(), *find_unlogged_tables(client_for, leader.ip, databases, promises)]
     return findings, any(setting.value is None for setting in settings)
 
 
@@ -127,10 +129,10 @@ def _read_file_settings(sql: SqlClient, host: str, server: str) -> list[Setting]
     return [Setting(row["name"], row["value"], server) for row in rows]
 
 
-def kept_hidden(store: str, account: Account) -> AccessDenied:
+def hidden_setting_error(store: str, account: Account) -> AccessDenied:
     """Return the error to raise when an override hides the server's `synchronous_commit` from this account."""
     observation = f"the server's synchronous_commit is hidden by an override for {account.user} or its database"
-    return access_denied(store, observation, authentication.filled(UNHIDE, account))
+    return access_denied(store, observation, authentication.format_remedy(RESET_OVERRIDE_REMEDY, account))
 
 
 def read_settings(sql: SqlClient, host: str, server: str = "the server") -> list[Setting]:
@@ -162,12 +164,12 @@ def _describe_scope(row: Row) -> str:
     return f"the database {row['db']}" if row["db"] else "every role"
 
 
-def databases_of(sql: SqlClient, host: str) -> list[str]:
+def list_databases(sql: SqlClient, host: str) -> list[str]:
     """Return the databases that the account may connect to. Raise SqlError if the query fails."""
     return [str(row["datname"]) for row in sql.ask(host, _DATABASES, within=_QUERY_TIMEOUT_S)]
 
 
-def revealed(hidden: Setting, sql: SqlClient, host: str, other_clients: Iterable[SqlClient]) -> Setting:
+def resolve_hidden_setting(hidden: Setting, sql: SqlClient, host: str, other_clients: Iterable[SqlClient]) -> Setting:
     """Find the server-wide `synchronous_commit` that an override hides, or return `hidden` if that is impossible.
 
     Try sessions in other databases first, and then the server's configuration files and command line.
@@ -184,7 +186,7 @@ def revealed(hidden: Setting, sql: SqlClient, host: str, other_clients: Iterable
     return hidden
 
 
-def unlogged(
+def find_unlogged_tables(
     client_for: Callable[[str], SqlClient], host: str, databases: Sequence[str], promises: PromiseIds = ()
 ) -> Iterator[Finding]:
     """Yield a finding for each database with unlogged tables. Skip databases that pg_hba.conf denies access to."""

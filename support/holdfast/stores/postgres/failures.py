@@ -7,17 +7,17 @@ from typing import cast
 
 from holdfast.base.errors import Skipped, Unknown
 from holdfast.clients.reachability import ConnectionTarget
-from holdfast.failover.failover import Failover, begin
+from holdfast.failover.failover import Failover, prepare_failover
 from holdfast.failover.failures import await_successor
 from holdfast.faults import means
 from holdfast.faults.node_agent.fault import why_no_agent
 from holdfast.faults.policies import ConnectionKill, PolicyPartition
-from holdfast.faults.processes import ProcessesFrozen, unstoppable
+from holdfast.faults.processes import ProcessesFrozen, why_cannot_freeze
 from holdfast.profiles.stores import DATABASE
 from holdfast.scenario.injection import disturbances, hits
 from holdfast.scenario.injection.hits import Hit, Whom, store
 from holdfast.scenario.injection.injector import injector
-from holdfast.scenario.injection.victim import Victim, remember, strike
+from holdfast.scenario.injection.victim import Victim, incident_action, stored_action
 from holdfast.scenario.platform.workloads import Workload
 from holdfast.scenario.world import World
 from holdfast.stores.postgres.cluster import postgres_of
@@ -28,17 +28,19 @@ from holdfast.stores.postgres.rejoin import Divergence
 _DIVERGING_ROWS = 10  # rows written only to a former primary; more than one, to rule out a coincidence
 
 
-def freeze_supervisor(world: World, seconds: float) -> Failover:
+def freeze_failover_manager(world: World, seconds: float) -> Failover:
     """Freeze the primary's failover manager but not PostgreSQL. Clients notice only after its lease has expired."""
     if not world.installation.database.entry.manager_port:
         raise Unknown("no failover manager runs in the pods of the database")
     database = world.installation.database
     # With the node agent allowed, @needs.freezing lets the scenario run even where no signal can stop a process.
     if database.system.profile.allow.node_agent:
-        reason = unstoppable(database.system.cluster, database.place(database.leading_pod()), database.processes[:1])
+        reason = why_cannot_freeze(
+            database.system.cluster, database.place(database.leading_pod()), database.processes[:1]
+        )
         if reason:
             raise Skipped(f"the node agent can freeze only whole containers, and {reason}")
-    incident = cast(PostgresFailover, begin(world, DATABASE))
+    incident = cast(PostgresFailover, prepare_failover(world, DATABASE))
     incident.shows_late = True
     incident.missing = "lost after the supervisor froze"
     place = world.installation.database.place(incident.leader)
@@ -46,12 +48,12 @@ def freeze_supervisor(world: World, seconds: float) -> Failover:
     return incident.strike(fault, incident.settings.frozen_supervisor())
 
 
-def cut_application_off(world: World, seconds: float) -> Failover:
+def partition_application(world: World, seconds: float) -> Failover:
     """Partition every application pod from every database member. The members can still reach each other.
 
     Without the node agent, change the NetworkPolicies that admit the application, and terminate its connections.
     """
-    incident, system = begin(world, DATABASE), world.installation
+    incident, system = prepare_failover(world, DATABASE), world.installation
     application, database = system.the(Workload, system.application), system.database
     pods, members = application.ready_pods(), database.ready_pods()
     if not why_no_agent(system.cluster, system.profile):
@@ -62,10 +64,10 @@ def cut_application_off(world: World, seconds: float) -> Failover:
     psql = ["psql", "--no-psqlrc", "--host=/run/postgresql", "--username=postgres", f"--command={query}"]
     fault = PolicyPartition(
         places=[application.place(pod) for pod in pods],
-        who=_selector_labels(application),
-        ways=[ConnectionTarget(pod.name, pod.ip, database.entry.port, "sql") for pod in members],
-        to_whom=_selector_labels(database),
-        severing=[ConnectionKill(database.place(pod), psql) for pod in members],
+        source_labels=_selector_labels(application),
+        destinations=[ConnectionTarget(pod.name, pod.ip, database.entry.port, "sql") for pod in members],
+        destination_labels=_selector_labels(database),
+        connection_kills=[ConnectionKill(database.place(pod), psql) for pod in members],
         seconds=seconds,
     )
     return incident.strike(fault, incident.budget("takeover"))  # this fault does not excuse an application restart
@@ -80,7 +82,7 @@ def _selector_labels(workload: Workload) -> dict[str, str]:
     return dict(selector["matchLabels"])
 
 
-def diverge(world: World) -> Divergence:
+def write_to_former_primary(world: World) -> Divergence:
     """Wait for a new primary, and then write rows to the former one. Raise Broken if no replica is promoted."""
     incident, database = Failover.of(world), postgres_of(world.installation)
     await_successor(incident)
@@ -88,13 +90,15 @@ def diverge(world: World) -> Divergence:
     fault = DatabaseDiverged(
         database.place(incident.leader), database.account.database, database.table, ledger, _DIVERGING_ROWS
     )
-    injector(world).once(fault, [incident.leader], [incident.traffic.run], alongside=True)
+    injector(world).inject_once(fault, [incident.leader], [incident.traffic.run], alongside=True)
     return Divergence(incident.leader.name, ledger, _DIVERGING_ROWS)
 
 
-_MANAGER_FROZEN = strike(freeze_supervisor).hitting(Hit(means.FREEZE_MANAGER, Whom.PRIMARY, store(DATABASE)))
-_DIVERGED = remember(diverge).hitting(Hit(means.WRITE, Whom.FORMER, store(DATABASE)))
-_PARTITIONED = strike(cut_application_off).hitting(Hit(means.PARTITION, Whom.ALL, hits.application))
+_MANAGER_FROZEN = incident_action(freeze_failover_manager).hitting(
+    Hit(means.FREEZE_MANAGER, Whom.PRIMARY, store(DATABASE))
+)
+_DIVERGED = stored_action(write_to_former_primary).hitting(Hit(means.WRITE, Whom.FORMER, store(DATABASE)))
+_PARTITIONED = incident_action(partition_application).hitting(Hit(means.PARTITION, Whom.ALL, hits.application))
 VICTIMS = [
     Victim("the watchdog of the leading database", troubles={"freezes": _MANAGER_FROZEN}),
     Victim("the former leader", {"stores something that no customer is told about": _DIVERGED}),

@@ -5,11 +5,11 @@ from __future__ import annotations
 from holdfast.base.errors import AccessDenied
 from holdfast.base.explanation import Explanation
 from holdfast.clients.sql import HOST_TIMEOUT_S
-from holdfast.discovery.declared import discovered
+from holdfast.discovery.profile_findings import discover_store
 from holdfast.discovery.workload import DeclaredWorkload
 from holdfast.failover.base_store import BaseStore
 from holdfast.failover.primary_service import ServiceBackends
-from holdfast.profiles.ways import WaysSection
+from holdfast.profiles.endpoints import EndpointsSection
 from holdfast.report.caveats import attach_caveat
 
 DRAFT_COMMENT = "no Service follows the primary; check that clients list these, with target_session_attrs=read-write"
@@ -45,7 +45,7 @@ def require_write_endpoint(database: BaseStore, service: str, backends: ServiceB
     labels = backends.endpoints["metadata"].get("labels") or {}
     if backends.proxied or len(backends.addresses) < 2 or _HEADLESS_LABEL not in labels:
         return
-    draft = discovered(database.around, "postgres", database.entry)
+    draft = discover_store(database.namespace_objects, "postgres", database.entry)
     for endpoint in draft.ways if draft else ():
         if "," in endpoint:
             raise AccessDenied(
@@ -63,7 +63,7 @@ def require_write_endpoint(database: BaseStore, service: str, backends: ServiceB
             )
 
 
-def report_assumed_timeout(entry: WaysSection) -> None:
+def report_assumed_timeout(entry: EndpointsSection) -> None:
     """Note in the report which `connect_timeout` the writers use for a host list: the application's is not known."""
     if any(endpoint.is_host_list for endpoint in entry.ways):
         attach_caveat(

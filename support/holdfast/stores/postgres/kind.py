@@ -7,10 +7,10 @@ from functools import partial
 
 from holdfast.base.errors import Unknown
 from holdfast.base.waiting import Deadline
-from holdfast.failover.access import all_obstacles
+from holdfast.failover.access import collect_all_problems
 from holdfast.failover.store import Kind
-from holdfast.scenario.guards.safety import LOOK_S
-from holdfast.scenario.injection.injector import comeback_of
+from holdfast.scenario.guards.safety import MEMBER_QUERY_TIMEOUT_S
+from holdfast.scenario.injection.injector import recovery_tracker_of
 from holdfast.scenario.platform.store_abilities import ReadsMembers, RemovesTestData, ReportsOtherRisks, WritesToMember
 from holdfast.scenario.platform.workloads import Pod
 from holdfast.scenario.traffic import DIRECT, MINORITY, Traffic
@@ -18,17 +18,17 @@ from holdfast.scenario.world import World
 from holdfast.stores.postgres import (
     backup,
     discovery,
+    endpoints,
     failures,
     ledger,
     rejoin,
     slots,
     tables,
-    ways,
     writer,
 )
 from holdfast.stores.postgres.cluster import Postgres
+from holdfast.stores.postgres.external import ExternalPostgres
 from holdfast.stores.postgres.failover import PostgresFailover
-from holdfast.stores.postgres.outside import OutsidePostgres
 from holdfast.stores.postgres.restore import drill
 from holdfast.stores.postgres.section import MANAGERS, PostgresSection
 from holdfast.stores.postgres.view import follow_one_leader
@@ -44,7 +44,7 @@ class PostgresStore(Postgres, ReadsMembers, RemovesTestData, ReportsOtherRisks, 
 
     def remove_own_data(self) -> str:
         """Remove holdfast's test data, and describe what was removed."""
-        return self.own_table.remove_all()
+        return self.ledger_table.remove_all()
 
     def write_beside(self, traffic: Traffic, leader: Pod) -> str:
         """Start a further writer that connects straight to this member, and return the name of its probe."""
@@ -52,20 +52,22 @@ class PostgresStore(Postgres, ReadsMembers, RemovesTestData, ReportsOtherRisks, 
             raise Unknown(
                 'this step needs holdfast\'s writers: put the step "data is being saved in the database ..." before it'
             )
-        writer.write_beside(self.system, traffic, leader, keeps=True)
+        writer.start_member_writer(self.system, traffic, leader, keeps=True)
         return MINORITY
 
     def try_out(self) -> list[str]:
         """Return the problems that would prevent a run, in the members, endpoints, account or restore drill."""
-        self.demand_access()
+        self.require_access()
         if problems := super().try_out():
             return problems
-        if obstacles := all_obstacles(partial(ways.wrong_with, self), self._require_table_privileges):
+        if obstacles := collect_all_problems(
+            partial(endpoints.check_write_endpoints, self), self._require_table_privileges
+        ):
             return obstacles
-        return drill.obstacles(self)
+        return drill.preflight_problems(self)
 
     def _require_table_privileges(self) -> None:
-        self.own_table.demand_right(self.name, self.account)
+        self.ledger_table.require_create_privilege(self.name, self.account)
 
     def other_risks(self) -> Sequence[str]:
         """Return the findings about replication slots and backups."""
@@ -73,19 +75,19 @@ class PostgresStore(Postgres, ReadsMembers, RemovesTestData, ReportsOtherRisks, 
 
     def stored(self, pod: Pod, traffic: Traffic) -> Iterable[StoredRow]:
         """Return the rows that a member has from the application and from holdfast's writers. Raises SqlError."""
-        return ledger.rows_at(self, pod.ip, traffic)
+        return ledger.read_test_rows(self, pod.ip, traffic)
 
     def await_caught_up(self, world: World, leader: Pod, replicas: Sequence[Pod]) -> None:
         """Wait until each replica has reached the primary's current position in the WAL."""
-        wal_position = str(self.sql.value(leader.ip, ledger.WRITTEN))
+        wal_position = str(self.sql.value(leader.ip, ledger.CURRENT_LSN_SQL))
         timeline = ledger.timeline_of(self, leader)
         for replica in replicas:
-            timeout_s = comeback_of(world).patience(ledger.CATCH_UP_S)
-            ledger.catch_up(self, replica, wal_position, timeout_s, timeline)
+            timeout_s = recovery_tracker_of(world).shorten_timeout(ledger.CATCH_UP_S)
+            ledger.await_replay(self, replica, wal_position, timeout_s, timeline)
 
     def incident(self, world: World) -> PostgresFailover:
         """Create the incident for a fault, with the current primary and the manager's live settings."""
-        view = self.view(Deadline(LOOK_S))
+        view = self.view(Deadline(MEMBER_QUERY_TIMEOUT_S))
         if view.leader is None or not view.timeline:
             raise Unknown(f"the database has no primary before the fault: {view}")
         settings = self.manager.timing(view.settings, self.system.clients())
@@ -93,31 +95,31 @@ class PostgresStore(Postgres, ReadsMembers, RemovesTestData, ReportsOtherRisks, 
 
     def await_rejoin(self, world: World, within: float) -> None:
         """Wait until every replica streams from one primary. Raise Broken after `within` seconds."""
-        matcher = follow_one_leader(self.entry.least - 1)
+        matcher = follow_one_leader(self.entry.min_pods - 1)
         world.eventually(self.view, matcher, within, "The former primary has not rejoined as a replica")
 
-    def demand_complete(self, world: World, within: float) -> None:
+    def require_all_rejoined(self, world: World, within: float) -> None:
         """Raise Broken unless the database is healthy in time. A diverged former primary must discard its rows."""
         if world.things.find(rejoin.Divergence):
-            rejoin.demand_return(world, within)
+            rejoin.require_rejoin(world, within)
         else:
-            super().demand_complete(world, within)
+            super().require_all_rejoined(world, within)
 
-    def demand_no_second_leader(self, seconds: float) -> None:
+    def require_no_second_primary(self, seconds: float) -> None:
         """Raise Broken if SQL, the pods' labels or the leader record show a second primary during this time."""
-        rejoin.demand_no_second_leader(self, seconds)
+        rejoin.require_no_second_primary(self, seconds)
 
 
 KIND = Kind(
     "PostgreSQL",
     PostgresSection,
     PostgresStore,
-    runs=discovery.server_of,
-    discover=discovery.databases,
+    runs=discovery.find_server_container,
+    discover=discovery.discover_databases,
     resources=discovery.resources,
     promises="postgres",
     requires=("psycopg",),
-    outside=OutsidePostgres,
+    outside=ExternalPostgres,
     host_variable="POSTGRES_HOST",
     needs={
         "failover": "a PostgreSQL with a failover manager",
@@ -135,7 +137,7 @@ KIND = Kind(
     words={
         "Subjects": {
             "the backups": lambda world: backup.read_latest(world.installation),
-            "the databases": lambda world: tables.look_up(world.installation),
+            "the databases": lambda world: tables.check_required_tables(world.installation),
         }
     },
 )

@@ -20,7 +20,7 @@ class HistoryEntry:
     def __str__(self) -> str:
         return f"{self.time}: {self.reason}, then {self.leader}" if self.found else "no entry"
 
-    def lacks(self) -> list[str]:
+    def describe_missing(self) -> list[str]:
         """Return a message if the history entry is missing, or one for each of its empty fields."""
         if not self.found:
             return ["the failover history has no entry for the change of primary"]
@@ -29,36 +29,36 @@ class HistoryEntry:
 
 
 @dataclass(frozen=True, slots=True)
-class Change:
+class PrimaryChange:
     """The primary before and after an incident."""
 
     before: str
-    others: Sequence[str]  # the members that have confirmed writes on a later timeline
+    successors: Sequence[str]  # the members that have confirmed writes on a later timeline
     history: HistoryEntry | None  # None if the failover manager keeps no history that holdfast can read
     causes: Sequence[str] = ()  # settings that prevent a promotion
-    leads: str = ""  # the primary after a switchover: a name, or "nobody"
-    steps: int = 1  # the number of promotions during a switchover, which must be 1
+    current_primary: str = ""  # the primary after a switchover: a name, or "nobody"
+    promotions: int = 1  # the number of promotions during a switchover, which must be 1
     proof: str = ""  # the failover manager's response to the switchover request
 
     def __str__(self) -> str:
-        return f"{self.before}, then {', '.join(self.others) or 'no other member'}; history: {self.history}"
+        return f"{self.before}, then {', '.join(self.successors) or 'no other member'}; history: {self.history}"
 
 
-def is_led_by_another() -> ComplaintMatcher[Change]:
+def has_new_primary() -> ComplaintMatcher[PrimaryChange]:
     """Return a matcher that requires a new primary, and a complete history entry if the manager keeps a history."""
 
-    def complaints(change: Change) -> list[str]:
-        if change.leads == "nobody":
+    def complaints(change: PrimaryChange) -> list[str]:
+        if change.current_primary == "nobody":
             return [f"no primary; {change.proof}"]
-        if change.leads == change.before:
+        if change.current_primary == change.before:
             return [f"{change.before} is still the primary; {change.proof}"]
-        if not change.others:
+        if not change.successors:
             return [*change.causes, f"no other member took over from {change.before}"]
         problems = []
-        if change.steps != 1:
-            problems.append(f"the primary changed {change.steps} times instead of once")
+        if change.promotions != 1:
+            problems.append(f"the primary changed {change.promotions} times instead of once")
         if change.history:
-            problems.extend(change.history.lacks())
+            problems.extend(change.history.describe_missing())
         return problems
 
     return without_complaints("a new primary, and a history entry with the time, the reason and its name", complaints)

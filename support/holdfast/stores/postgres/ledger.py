@@ -8,23 +8,23 @@ from holdfast.clients.sql import Row, SqlClient, SqlError
 from holdfast.scenario.platform.workloads import Pod
 from holdfast.scenario.traffic import Traffic
 from holdfast.stores.postgres.cluster import Postgres
-from holdfast.stores.postgres.members import OWN_VIEW
+from holdfast.stores.postgres.members import MEMBER_STATE_SQL
 from holdfast.verdicts.ledger import StoredRow, row_of_table
 
 _READ_TIMEOUT_S = 15.0  # enough for a few thousand rows on a busy node
 CATCH_UP_S = 30.0  # how long a replica may take to reach the primary's WAL position
 _ROWS_SQL = "SELECT client, seq, payload, checksum FROM {table} WHERE ledger_id = %s"
-WRITTEN = "SELECT pg_current_wal_lsn()::text AS position"
+CURRENT_LSN_SQL = "SELECT pg_current_wal_lsn()::text AS position"
 _CAUGHT_UP_SQL = "SELECT pg_is_in_recovery() AND pg_last_wal_replay_lsn() >= %s::pg_lsn AS caught_up"
 
 
-def rows_at(database: Postgres, host: str, traffic: Traffic) -> list[StoredRow]:
+def read_test_rows(database: Postgres, host: str, traffic: Traffic) -> list[StoredRow]:
     """Return the test rows on one member, from both the application and holdfast's writers. Raises SqlError."""
-    direct = own_rows(database.sql, host, database.table, traffic.ledger) if traffic.writes_directly else []
+    direct = read_writer_rows(database.sql, host, database.table, traffic.ledger) if traffic.writes_directly else []
     return [*traffic.stored(host), *direct]
 
 
-def own_rows(sql: SqlClient, host: str, table: str, ledger: str) -> list[StoredRow]:
+def read_writer_rows(sql: SqlClient, host: str, table: str, ledger: str) -> list[StoredRow]:
     """Return the rows that holdfast's writers have stored under the id `ledger`. Raises SqlError."""
     return [
         _to_stored_row(ledger, row)
@@ -38,10 +38,10 @@ def _to_stored_row(ledger: str, row: Row) -> StoredRow:
 
 def timeline_of(database: Postgres, pod: Pod) -> int:
     """Return the id of the WAL timeline that a member is on. Raises SqlError."""
-    return int(database.sql.ask(pod.ip, OWN_VIEW)[0]["timeline"])
+    return int(database.sql.ask(pod.ip, MEMBER_STATE_SQL)[0]["timeline"])
 
 
-def catch_up(database: Postgres, pod: Pod, position: str, within: float = CATCH_UP_S, timeline: int = 0) -> None:
+def await_replay(database: Postgres, pod: Pod, position: str, within: float = CATCH_UP_S, timeline: int = 0) -> None:
     """Wait until a replica has replayed the WAL up to this position on this timeline.
 
     The position alone proves nothing: until it is rewound, a former primary may be beyond it on its old timeline.

@@ -8,12 +8,12 @@ from typing import Any, Protocol, cast
 
 from holdfast.base.plugins import Plugins
 from holdfast.discovery.namespace import Namespace
-from holdfast.discovery.workload import DeclaredWorkload, Found
+from holdfast.discovery.workload import DeclaredWorkload, DiscoveredComponent
 from holdfast.failover.store import Store
 from holdfast.faults.base import Fault
 from holdfast.faults.scripts import Processes
 from holdfast.kube import Json
-from holdfast.scenario.platform.installation import Clients
+from holdfast.scenario.platform.installation import ClientTimeouts
 from holdfast.scenario.platform.workloads import Pod
 from holdfast.stores.postgres import section as sections
 from holdfast.stores.postgres.section import ManagerSection
@@ -62,7 +62,7 @@ class Manager(Protocol):
         be read.
         """
 
-    def timing(self, settings: Mapping[str, Any], clients: Clients) -> FailoverSettings:
+    def timing(self, settings: Mapping[str, Any], clients: ClientTimeouts) -> FailoverSettings:
         """Return the timeouts from which the expected failover times are computed."""
 
     def history(self) -> list[list[Any]]:
@@ -85,7 +85,7 @@ class ManagerKind:
     section: type[ManagerSection]
     open: Callable[[Store, Any], Manager]  # creates the client from the database and the manager's profile section
     # Drafts profile entries for the databases that it manages, given each PostgreSQL workload and its container.
-    discover: Callable[[Namespace, Mapping[DeclaredWorkload, Json]], Iterable[Found]] = lambda *_: ()
+    discover: Callable[[Namespace, Mapping[DeclaredWorkload, Json]], Iterable[DiscoveredComponent]] = lambda *_: ()
     resources: Mapping[str, str] = field(default_factory=dict)  # see Kind
     processes: Sequence[Processes] = ()  # the manager's processes in each member's container
 

@@ -8,25 +8,25 @@ from holdfast.clients.sql import Row
 from holdfast.scenario.platform.workloads import Pod
 
 # The start time identifies a server, even through a proxy.
-STARTED = "extract(epoch FROM pg_postmaster_start_time())::text"
+START_TIME_SQL = "extract(epoch FROM pg_postmaster_start_time())::text"
 # The comment and the volatile function make Pgpool send it to the primary.
-WHO = f"/*NO LOAD BALANCE*/ SELECT {STARTED} AS started, random() AS volatile"
+IDENTITY_SQL = f"/*NO LOAD BALANCE*/ SELECT {START_TIME_SQL} AS started, random() AS volatile"
 # A replica that does not stream reports the timeline of its last checkpoint.
-OWN_VIEW = f"""
-SELECT pg_is_in_recovery() AS follows, (SELECT status FROM pg_stat_wal_receiver) AS receiver, {STARTED} AS started,
+MEMBER_STATE_SQL = f"""
+SELECT pg_is_in_recovery() AS follows, (SELECT status FROM pg_stat_wal_receiver) AS receiver, {START_TIME_SQL} AS started,
   CASE WHEN pg_is_in_recovery()
     THEN coalesce((SELECT received_tli FROM pg_stat_wal_receiver), (SELECT timeline_id FROM pg_control_checkpoint()))
     ELSE ('x' || left(pg_walfile_name(pg_current_wal_lsn()), 8))::bit(32)::int
   END AS timeline
 """  # noqa: S608 (a constant of this file)
-REPLICATION = """
+REPLICATION_SQL = """
 SELECT application_name AS name, host(client_addr) AS address, state, sync_state,
   pg_wal_lsn_diff(pg_current_wal_lsn(), replay_lsn)::bigint AS lag
 FROM pg_stat_replication
 """
 
 
-def by_pod(rows: Sequence[Row], replicas: Sequence[Pod]) -> list[Row]:
+def with_pod_names(rows: Sequence[Row], replicas: Sequence[Pod]) -> list[Row]:
     """Return the rows of pg_stat_replication, with each `name` replaced by the name of the replica's pod.
 
     Replicas often share one application_name, and are then matched by IP address. Behind a service mesh they connect

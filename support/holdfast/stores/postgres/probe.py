@@ -14,7 +14,7 @@ import psycopg
 
 from holdfast.observer.agent.probes import LedgerProbe
 from holdfast.observer.agent.result import Result
-from holdfast.observer.agent.sql import Account, Connection, Late
+from holdfast.observer.agent.sql import PostgresConnection, PostgresLogin, StatementTimedOut
 
 # Column defaults record the member and the timeline, since each manager names members differently.
 _INSERT = """
@@ -39,8 +39,8 @@ class DirectProbe(LedgerProbe):
         self._statement_s = float(spec.get("statement_s", 2.0))  # seconds until confirmed
         super().__init__(spec, self._connect_s + self._statement_s)
         self._insert_sql = _INSERT.format(table=spec["table"], server=spec.get("server", "member"))
-        self._account = Account.of(spec)
-        self._idle: deque[tuple[float, Connection]] = deque()  # each with the time at which it was requested
+        self._account = PostgresLogin.from_settings(spec)
+        self._idle: deque[tuple[float, PostgresConnection]] = deque()  # each with the time at which it was requested
         self._opening = 0  # extra attempts in progress on a new connection
         self._last_opened_at = -math.inf
         self._running_statements = 0
@@ -67,7 +67,7 @@ class DirectProbe(LedgerProbe):
         """
         self._keep_idle_until = time.monotonic() + self._max_reuse_s
         self._prune_idle()
-        if not self._idle and self._may_open() and (error := await self._unreachable()):
+        if not self._idle and self._may_open() and (error := await self._check_tcp()):
             return Result("fail", f"not connected: {error}")
         self._prune_idle()
         if self._idle:
@@ -89,7 +89,7 @@ class DirectProbe(LedgerProbe):
             and time.monotonic() >= self._last_opened_at + _OPEN_EVERY_S
         )
 
-    async def _unreachable(self) -> str:
+    async def _check_tcp(self) -> str:
         """Open a plain TCP connection to the server. Return the error, or an empty string on success.
 
         Any number of attempts can wait here without putting load on the server.
@@ -106,7 +106,7 @@ class DirectProbe(LedgerProbe):
         writer.close()
         return ""
 
-    async def _insert_and_release(self, connection: Connection, requested_at: float, seq: int) -> Result:
+    async def _insert_and_release(self, connection: PostgresConnection, requested_at: float, seq: int) -> Result:
         """Insert a row, and then keep the connection for reuse or close it."""
         result = None
         self._running_statements += 1
@@ -129,20 +129,20 @@ class DirectProbe(LedgerProbe):
         ):
             self._idle.popleft()[1].close()
 
-    async def _connect(self) -> Connection | Result:
+    async def _connect(self) -> PostgresConnection | Result:
         """Return a new connection, or a failed `Result` if it cannot be opened."""
         try:
-            return await Connection.open(self._account, self._connect_s, self._statement_s)
+            return await PostgresConnection.open(self._account, self._connect_s, self._statement_s)
         except (psycopg.Error, OSError) as error:  # TimeoutError is an OSError
             return Result("fail", f"not connected: {_first_line(error) or 'timed out'}")
 
-    async def _insert(self, connection: Connection, seq: int) -> Result:
+    async def _insert(self, connection: PostgresConnection, seq: int) -> Result:
         """Insert one row. The outcome is "info" if it is uncertain whether the row was committed."""
         values = (self.ledger, self.name, seq, self.payload(seq), self.note(seq).checksum)
         sent = time.monotonic()
         try:
             _, rows = await connection.ask(self._insert_sql, values, self._statement_s)
-        except Late as error:
+        except StatementTimedOut as error:
             return Result("info", str(error), sent=sent)
         except psycopg.Error as error:
             state = error.sqlstate or ""

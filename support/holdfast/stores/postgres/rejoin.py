@@ -10,55 +10,55 @@ from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import SYSTEM_CLOCK, Deadline, throughout
 from holdfast.clients.sql import SqlError
 from holdfast.failover.failover import Failover
-from holdfast.scenario.guards.safety import LOOK_S
+from holdfast.scenario.guards.safety import MEMBER_QUERY_TIMEOUT_S
 from holdfast.scenario.injection.injector import injector
 from holdfast.scenario.world import World
 from holdfast.stores.postgres.cluster import Postgres, postgres_of
-from holdfast.stores.postgres.view import ClusterView, Member, agrees_on_one_leader
+from holdfast.stores.postgres.view import ClusterView, PostgresMember, agrees_on_one_leader
 
 _COUNT = "SELECT count(*) AS number FROM {table} WHERE ledger_id = %s"
 _POLL_INTERVAL_S = 1.0
 
 
 @dataclass(frozen=True, slots=True)
-class Synchrony:
+class SyncReplicaState:
     """The synchronous replica while another is frozen, according to the manager's record and to the primary."""
 
-    left: str
-    record: str
-    leader_says: str
+    remaining_replica: str
+    per_manager: str
+    per_primary: str
     frozen: bool  # whether the other replica was still frozen when this was read
 
     def __str__(self) -> str:
         return (
-            f"the synchronous replica is {self.record or 'none'} according to the failover manager, "
-            f"and {self.leader_says or 'none'} according to the primary"
+            f"the synchronous replica is {self.per_manager or 'none'} according to the failover manager, "
+            f"and {self.per_primary or 'none'} according to the primary"
         )
 
 
-def synchrony(incident: Failover, deadline: Deadline) -> Synchrony:
+def read_sync_replica_state(incident: Failover, deadline: Deadline) -> SyncReplicaState:
     """Read which replica is synchronous while another is frozen. Raise Unknown if the fault hit no replica."""
     if incident.remaining is None:
         raise Unknown("no replica was lost")
     view = postgres_of(incident.system).view(deadline)
     synchronous_names = [str(row["name"]) for row in view.replication if row["sync_state"] in ("sync", "quorum")]
-    fault_ends_at = incident.traffic.run.to_suite_time(incident.in_effect) + incident.injection.fault.seconds
-    frozen = incident.injection in injector(incident.world).open and SYSTEM_CLOCK.now() < fault_ends_at
-    return Synchrony(incident.remaining.name, view.sync_follower, ", ".join(synchronous_names), frozen)
+    fault_ends_at = incident.traffic.run.to_suite_time(incident.injected_at) + incident.injection.fault.seconds
+    frozen = incident.injection in injector(incident.world).active_injections and SYSTEM_CLOCK.now() < fault_ends_at
+    return SyncReplicaState(incident.remaining.name, view.sync_follower, ", ".join(synchronous_names), frozen)
 
 
-def is_taken_over() -> ComplaintMatcher[Synchrony]:
+def remaining_replica_is_synchronous() -> ComplaintMatcher[SyncReplicaState]:
     """Return a matcher that requires the remaining replica to have become synchronous.
 
     It raises Unknown if the frozen replica may already have resumed.
     """
 
-    def complaints(state: Synchrony) -> list[str]:
+    def complaints(state: SyncReplicaState) -> list[str]:
         if not state.frozen:
             raise Unknown("the frozen replica resumed before holdfast could read which replica was synchronous")
-        if state.record == state.leader_says == state.left:
+        if state.per_manager == state.per_primary == state.remaining_replica:
             return []
-        return [f"{state.left} is not the synchronous replica: {state}"]
+        return [f"{state.remaining_replica} is not the synchronous replica: {state}"]
 
     return without_complaints("the remaining replica is synchronous", complaints)
 
@@ -67,7 +67,7 @@ def is_taken_over() -> ComplaintMatcher[Synchrony]:
 class Divergence:
     """Rows that only the former primary has."""
 
-    former: str
+    former_primary: str
     ledger: str
     rows: int
 
@@ -77,21 +77,21 @@ class RejoinState:
     """A snapshot of the cluster, with how many of the former primary's diverged rows each member has."""
 
     view: ClusterView
-    former: str
+    former_primary: str
     follower_label: str
     rows: Mapping[str, int | None]  # by member name; None if the member did not respond
 
     @property
-    def member(self) -> Member | None:
+    def member(self) -> PostgresMember | None:
         """The former primary's state, or None if its pod is missing."""
-        return next((member for member in self.view.members if member.name == self.former), None)
+        return next((member for member in self.view.members if member.name == self.former_primary), None)
 
     def __str__(self) -> str:
         counts = ", ".join(f"{name} {count}" for name, count in self.rows.items() if count)
         return f"{self.view}; diverged rows: {counts or 'none'}"
 
 
-def look(world: World, deadline: Deadline) -> RejoinState:
+def read_rejoin_state(world: World, deadline: Deadline) -> RejoinState:
     """Read the cluster's state, and count the former primary's diverged rows on each member."""
     divergence, system = world.things.get(Divergence), world.installation
     view = postgres_of(system).view(deadline)
@@ -102,17 +102,17 @@ def look(world: World, deadline: Deadline) -> RejoinState:
             rows[member.name] = int(system.sql.value(member.pod.ip, count_sql, [divergence.ledger]))
         except SqlError:
             rows[member.name] = None
-    return RejoinState(view, divergence.former, postgres_of(system).roles[2], rows)
+    return RejoinState(view, divergence.former_primary, postgres_of(system).roles[2], rows)
 
 
-def follows_again(replica_count: int) -> ComplaintMatcher[RejoinState]:
+def has_rejoined(replica_count: int) -> ComplaintMatcher[RejoinState]:
     """Return a matcher that requires the former primary to be a healthy replica, with its diverged rows gone."""
     healthy_cluster = agrees_on_one_leader(replica_count)
 
     def complaints(state: RejoinState) -> list[str]:
         member = state.member
         if member is None:
-            return [f"the former primary {state.former} is missing"]
+            return [f"the former primary {state.former_primary} is missing"]
         problems = _check_timeline_divergence(state, member)
         if member.label != state.follower_label and any(other.label for other in state.view.members):
             problems.append(f"{member.name} has the role {member.label or '(none)'} instead of {state.follower_label}")
@@ -132,7 +132,7 @@ def _describe_diverged_rows(state: RejoinState) -> list[str]:
     return [f"{name} still has {count} diverged rows" for name, count in state.rows.items() if count]
 
 
-def _check_timeline_divergence(state: RejoinState, member: Member) -> list[str]:
+def _check_timeline_divergence(state: RejoinState, member: PostgresMember) -> list[str]:
     """Return a message if the former primary is running but cannot stream because its timeline has diverged."""
     if member is state.view.leader or not state.rows.get(member.name) or member.receiver == "streaming":
         return []
@@ -140,7 +140,7 @@ def _check_timeline_divergence(state: RejoinState, member: Member) -> list[str]:
     return [f"former leader cannot rejoin: timelines diverged ({timelines})"]
 
 
-def has_no_rows_of_its_own() -> ComplaintMatcher[RejoinState]:
+def has_no_diverged_rows() -> ComplaintMatcher[RejoinState]:
     """Return a matcher that requires the former primary's diverged rows to be gone from every member.
 
     It raises Unknown if it finds none but a member did not respond.
@@ -156,20 +156,20 @@ def has_no_rows_of_its_own() -> ComplaintMatcher[RejoinState]:
     return without_complaints("none of the rows that were written only to the former primary", complaints)
 
 
-def demand_return(world: World, within: float) -> None:
+def require_rejoin(world: World, within: float) -> None:
     """Wait for the fault to end. Raise Broken unless the former primary rejoins in time without its diverged rows."""
     world.incident.await_end()
-    matcher = follows_again(world.installation.database.entry.least - 1)
+    matcher = has_rejoined(world.installation.database.entry.min_pods - 1)
     reason = "The former primary has not rejoined as a replica"
-    world.eventually(lambda deadline: look(world, deadline), matcher, within, reason)
+    world.eventually(lambda deadline: read_rejoin_state(world, deadline), matcher, within, reason)
 
 
 def has_one_leader(name: str) -> ComplaintMatcher[ClusterView]:
     """Return a matcher that requires `name` to be the only primary. It raises Unknown if a member did not respond."""
 
     def complaints(view: ClusterView) -> list[str]:
-        unresponsive = [member.name for member in view.members if member.follows is None]
-        accepting = [member.name for member in view.members if member.follows is False]
+        unresponsive = [member.name for member in view.members if member.in_recovery is None]
+        accepting = [member.name for member in view.members if member.in_recovery is False]
         labelled = [member.name for member in view.members if member.label == view.leader_label]
         problems = _check_only_primary(name, accepting, "accepts writes")
         if any(member.label for member in view.members):
@@ -191,9 +191,9 @@ def _check_only_primary(primary: str, members: Sequence[str], trait: str) -> lis
     return problems
 
 
-def demand_no_second_leader(database: Postgres, seconds: float) -> None:
+def require_no_second_primary(database: Postgres, seconds: float) -> None:
     """Poll the database for `seconds`, and raise Broken if a second member ever acts as the primary."""
-    leader = database.view(Deadline(LOOK_S)).leader
+    leader = database.view(Deadline(MEMBER_QUERY_TIMEOUT_S)).leader
     if leader is None:
         raise Unknown("the database has no primary, so holdfast cannot check for a second one")
     throughout(

@@ -23,7 +23,7 @@ from holdfast.findings.scope import PromisesAtRisk
 from holdfast.kube import Json
 from holdfast.kube.quantities import amount
 from holdfast.scenario.platform.workloads import Pod
-from holdfast.stores.postgres.changes import Changes, Setter, alter_system, psql
+from holdfast.stores.postgres.changes import FixesByRule, ParameterSetter, alter_system, psql
 
 # --- The general findings, with PostgreSQL's promises ---
 
@@ -99,7 +99,7 @@ class Setting:
     name: str
     value: str | None  # None if a setting of holdfast's own account or database hides it
     scope: str
-    holder: str = field(default="", compare=False)  # what follows ALTER to change it; empty for the server's
+    alter_target: str = field(default="", compare=False)  # what follows ALTER to change it; empty for the server's
 
     def risk(self, *, replicated: bool = True) -> str:
         """Describe how the value can lose a write. Return an empty string if it is safe or hidden."""
@@ -115,7 +115,7 @@ def detect_early_commits(
     """Yield a finding for each live setting that confirms a commit before it is safely on disk."""
     for setting in settings:
         if risk := setting.risk(replicated=replicated):
-            statement = f"ALTER {setting.holder} SET synchronous_commit = on" if setting.holder else ""
+            statement = f"ALTER {setting.alter_target} SET synchronous_commit = on" if setting.alter_target else ""
             yield EARLY_COMMIT.found(risk, promises).of(pod=primary, sql=statement)
 
 
@@ -144,7 +144,7 @@ def confirms_early(server: Mapping[str, Any]) -> bool:
 
 
 def _fix_early_commit(
-    workload: DeclaredWorkload, server: Json, set_parameters: Setter, finding: Finding
+    workload: DeclaredWorkload, server: Json, set_parameters: ParameterSetter, finding: Finding
 ) -> list[Change]:
     """Return the fix that makes commits wait for the disk, for a role, a database or the whole server."""
     if statement := finding.facts.get("sql"):
@@ -178,7 +178,7 @@ _LISTED_TABLES = 3
 
 def detect_missing_volume(store: BaseStore, primary: Pod) -> list[Finding]:
     """Return a finding if the primary of a database without failover has no PersistentVolumeClaim for its data."""
-    return [NO_VOLUME.found(problem) for problem in store.not_persistent([primary])]
+    return [NO_VOLUME.found(problem) for problem in store.ephemeral_data_risks([primary])]
 
 
 def detect_unlogged_tables(database: str, tables: Sequence[str], promises: PromiseIds) -> Iterator[Finding]:
@@ -225,7 +225,7 @@ def detect_unbounded_slots(slot_count: int, wal_limit: float) -> Iterator[Findin
         yield UNBOUNDED_SLOT.found("a replication slot may keep WAL without limit")
 
 
-def _limit_slots(volume_size: str, set_parameters: Setter, finding: Finding) -> list[Change]:
+def _limit_slots(volume_size: str, set_parameters: ParameterSetter, finding: Finding) -> list[Change]:
     """Return the fix that limits the WAL of replication slots to half of the volume, if its size is known."""
     if not volume_size:
         return []
@@ -256,7 +256,7 @@ def detect_slow_replica_drop(timeout_s: float) -> Iterator[Finding]:
         yield SLOW_REPLICA_DROP.found(text)
 
 
-def _drop_replica_sooner(set_parameters: Setter, finding: Finding) -> list[Change]:
+def _drop_replica_sooner(set_parameters: ParameterSetter, finding: Finding) -> list[Change]:
     """Return the fix that lowers `wal_sender_timeout` to 5 s."""
     text = (
         "Let the primary drop an unresponsive replica after 5 s (`wal_sender_timeout`): "
@@ -268,7 +268,9 @@ def _drop_replica_sooner(set_parameters: Setter, finding: Finding) -> list[Chang
 # --- The fixes, by rule ---
 
 
-def fixes_for(workload: DeclaredWorkload, server: Json, setter: Setter | None = None, volume: str = "") -> Changes:
+def fixes_for(
+    workload: DeclaredWorkload, server: Json, setter: ParameterSetter | None = None, volume: str = ""
+) -> FixesByRule:
     """Return the fixes of one database.
 
     A failover manager that owns the server's parameters passes its `setter`. `volume` is the size of the volume, if

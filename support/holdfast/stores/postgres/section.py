@@ -8,13 +8,13 @@ from typing import TYPE_CHECKING, Any, ClassVar, Protocol, Self
 from pydantic import Field, field_validator, model_validator
 
 from holdfast.base.plugins import Plugins
+from holdfast.profiles.endpoints import EndpointsSection, WriteEndpoint
 from holdfast.profiles.model import Account
-from holdfast.profiles.section import Plugged, Section, with_keys
+from holdfast.profiles.section import LazySection, Section, with_keys
 from holdfast.profiles.stores import Rules
-from holdfast.profiles.tls import ClientTls, switched
+from holdfast.profiles.tls import ClientTls, section_from_boolean
 from holdfast.profiles.values import Credential, Name, NameOrEmpty, SecretKeyOrEmpty
-from holdfast.profiles.ways import Way, WaysSection
-from holdfast.profiles.workload import Operated
+from holdfast.profiles.workload import OperatorResource
 from holdfast.stores.postgres.restore.section import Restore
 
 
@@ -57,7 +57,7 @@ class ManagerSection(Section):
         return 0
 
     @property
-    def operated(self) -> Operated | None:
+    def operated(self) -> OperatorResource | None:
         """The custom resource that owns the pods, or None if the manager is not an operator."""
         return None
 
@@ -83,14 +83,14 @@ MANAGERS: Plugins[_SectionKind] = Plugins(
 
 def _manager_field(key: str) -> Any:
     """Return the pydantic type and field for a failover manager's optional key in the profile."""
-    section = Plugged.of(lambda: MANAGERS[key].section)
+    section = LazySection.of(lambda: MANAGERS[key].section)
     return section | None, Field(None, description="its failover manager; without any, no failover is promised")
 
 
 if TYPE_CHECKING:
-    _Managed = WaysSection
+    _Managed = EndpointsSection
 else:
-    _Managed = with_keys("Managed", WaysSection, {key: _manager_field(key) for key in MANAGERS})
+    _Managed = with_keys("Managed", EndpointsSection, {key: _manager_field(key) for key in MANAGERS})
 
 
 class PostgresSection(_Managed):
@@ -119,12 +119,12 @@ class PostgresSection(_Managed):
     tables: dict[str, str] = {}
     """each table that must exist -> the parent table that its foreign key refers to, or empty for none"""
 
-    _accept_boolean_tls = field_validator("tls", mode="before")(switched)
+    _accept_boolean_tls = field_validator("tls", mode="before")(section_from_boolean)
 
     @model_validator(mode="after")
     def _validate_restore_method(self) -> Self:
         """Reject a restore method that needs the database's pods if the database is external."""
-        if self.external and self.restore and not self.restore.way.outside:
+        if self.external and self.restore and not self.restore.method_section.outside:
             raise ValueError(
                 f"`restore.{self.restore.key}` needs the database's pods; with `external`, use `restore.manifest`"
             )
@@ -142,9 +142,9 @@ class PostgresSection(_Managed):
         return next((endpoint for endpoint in endpoints if "," in endpoint), "")
 
     @property
-    def primary_endpoint(self) -> Way:
+    def primary_endpoint(self) -> WriteEndpoint:
         """The endpoint through which holdfast finds the primary, and creates and removes its table."""
-        return self.way(self.host_list or self.way_in)
+        return self.parse_endpoint(self.host_list or self.way_in)
 
     @property
     def manager(self) -> str:
@@ -172,7 +172,7 @@ class PostgresSection(_Managed):
         return self.failover is not None and self.failover.hands_over
 
     @property
-    def operated(self) -> Operated | None:
+    def operated(self) -> OperatorResource | None:
         """The custom resource that owns the pods, or None if no operator runs the database."""
         return self.failover.operated if self.failover else None
 
@@ -197,18 +197,18 @@ class PostgresSection(_Managed):
         """Return the role label that a Service's pods must have: replica for `followers`, and otherwise primary."""
         if self.failover is None:
             return {}
-        if self.host_list and service != self.followers and self.way(service) not in self.ways:
+        if self.host_list and service != self.followers and self.parse_endpoint(service) not in self.ways:
             return {}  # it may only give the members their DNS names
         label, primary, replica = self.failover.roles
         return {label: replica if service == self.followers else primary} if label else {}
 
     def workspace_files(self) -> Sequence[str]:
         """Return the files in the workspace that the restore method reads."""
-        return self.restore.way.workspace_files() if self.restore else ()
+        return self.restore.method_section.workspace_files() if self.restore else ()
 
-    def restored_in(self) -> Mapping[str, Sequence[str]]:
+    def restore_namespaces(self) -> Mapping[str, Sequence[str]]:
         """Return the namespace for restored copies, mapped to the custom resource kinds that are created there."""
-        return {self.restore.namespace: self.restore.way.kinds()} if self.restore else {}
+        return {self.restore.namespace: self.restore.method_section.kinds()} if self.restore else {}
 
     def rbac(self) -> list[Rules]:
         """Return the RBAC permissions for the backup CronJob, the restore method and the failover manager."""
@@ -216,7 +216,7 @@ class PostgresSection(_Managed):
         if self.backup:
             permissions.append({"look": {"get": ["cronjobs"]}})
         if self.restore:
-            permissions.append(self.restore.way.rbac())
+            permissions.append(self.restore.method_section.rbac())
         if self.failover:
             permissions.append(self.failover.rbac())
         return permissions

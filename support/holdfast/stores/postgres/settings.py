@@ -6,13 +6,15 @@ from collections.abc import Mapping
 from dataclasses import dataclass
 from typing import Any
 
-from holdfast.scenario.platform.installation import Clients
+from holdfast.scenario.platform.installation import ClientTimeouts
 from holdfast.stores.postgres import budgets
 from holdfast.verdicts.recovery_budget import NOT_DERIVED, RecoveryBudget
 
 Figure = tuple[str, str]  # name and value
-MODE = "synchronous_mode"  # whether replication is synchronous; every manager's settings have it, and `pause`
-MODE_CALLED = "mode_called"  # the manager's own name for that setting, if it differs
+SYNCHRONOUS_MODE = (
+    "synchronous_mode"  # whether replication is synchronous; every manager's settings have it, and `pause`
+)
+SYNCHRONOUS_MODE_NAME = "mode_called"  # the manager's own name for that setting, if it differs
 _SMALLEST_TTL = 20.0  # seconds; Patroni silently raises anything smaller
 
 PAUSED = "no member may take over: the failover is paused"
@@ -64,7 +66,7 @@ class FailoverSettings:
         return [
             ("ttl", f"{self.ttl:g} s"),
             ("loop_wait", f"{self.loop_wait:g} s"),
-            (MODE, "on" if self.synchronous_mode else "off"),
+            (SYNCHRONOUS_MODE, "on" if self.synchronous_mode else "off"),
             *((name, f"{seconds:g} s") for name, seconds in clients.items() if seconds),
         ]
 
@@ -89,7 +91,7 @@ class UnknownTiming(FailoverSettings):
         return [("synchronous replication", "on" if self.synchronous_mode else "off")]
 
 
-def failover_settings(config: Mapping[str, Any], clients: Clients) -> FailoverSettings:
+def failover_settings(config: Mapping[str, Any], clients: ClientTimeouts) -> FailoverSettings:
     """Build the settings from Patroni's configuration and the clients' timeouts, using Patroni's defaults."""
     settings_class = FailoverSettings if config else UnknownTiming  # empty: it could not be read
     return settings_class(
@@ -104,4 +106,4 @@ def failover_settings(config: Mapping[str, Any], clients: Clients) -> FailoverSe
 
 def is_synchronous(settings: Mapping[str, Any]) -> bool:
     """Return whether the failover manager's settings require synchronous replication."""
-    return str(settings.get(MODE, False)).lower() not in ("false", "off", "0", "none")
+    return str(settings.get(SYNCHRONOUS_MODE, False)).lower() not in ("false", "off", "0", "none")

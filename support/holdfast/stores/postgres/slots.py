@@ -11,12 +11,12 @@ from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.clients.sql import SqlClient, SqlError
 from holdfast.findings.finding import Finding
 from holdfast.kube.quantities import amount
-from holdfast.kube.workloads import claims_of, mount_under
+from holdfast.kube.workloads import claims_of, mount_containing
 from holdfast.report.caveats import attach_caveat
 from holdfast.scenario.platform.mounts import mount_point
 from holdfast.scenario.platform.workloads import Pod
 from holdfast.stores.postgres import rules
-from holdfast.stores.postgres.accounts import AnyPostgres
+from holdfast.stores.postgres.accounts import PostgresBase
 from holdfast.stores.postgres.cluster import Postgres
 
 _SLOTS = "SELECT slot_name AS name, active FROM pg_replication_slots WHERE NOT temporary ORDER BY 1"
@@ -29,12 +29,12 @@ _MEGABYTE = 1024 * 1024  # the unit of both sizes
 
 
 @dataclass(frozen=True, slots=True)
-class KeptWal:
+class WalRetention:
     """How much WAL the primary would retain for a replica or subscriber that stays down. Sizes are in MB."""
 
     slots: Sequence[tuple[str, bool]]  # (name, is active) for each slot that is never dropped automatically
     limit: int  # max_slot_wal_keep_size; negative for no limit
-    always: int  # wal_keep_size
+    wal_keep_size: int  # wal_keep_size
     volume: int  # 0 if the WAL is not on a PersistentVolumeClaim
 
     def __str__(self) -> str:
@@ -42,12 +42,12 @@ class KeptWal:
         return f"{len(self.slots)} permanent slots, max_slot_wal_keep_size {self.limit}, on {volume}"
 
 
-def read(database: Postgres) -> KeptWal:
+def read_wal_retention(database: Postgres) -> WalRetention:
     """Read the primary's slots, WAL retention and volume size. Raises SqlError, or Unknown without a primary."""
-    database.demand_access()
+    database.require_access()
     if not database.entry.has_pods:
         retention = _read_external_retention(database)
-        if needed_mb := max(retention.always, retention.limit if retention.slots else 0):
+        if needed_mb := max(retention.wal_keep_size, retention.limit if retention.slots else 0):
             attach_caveat(
                 f"holdfast cannot read the disk size of {database.entry.name}: check that it has {needed_mb} MB free."
             )
@@ -64,41 +64,41 @@ def risks(database: Postgres) -> list[Finding]:
     findings = []
     with contextlib.suppress(SqlError, Unknown):
         findings += _check_slot_limit(_read_pod_retention(database, database.leading_pod()))
-        has_synchronous_replica = database.entry.least > 2 and bool(database.sync_follower())
+        has_synchronous_replica = database.entry.min_pods > 2 and bool(database.synchronous_replicas_csv())
         if has_synchronous_replica and not database.sql.value(database.leader_address, _BY_QUORUM):
-            findings += rules.detect_slow_replica_drop(database.seconds_of("wal_sender_timeout"))
+            findings += rules.detect_slow_replica_drop(database.read_setting_seconds("wal_sender_timeout"))
     return findings
 
 
-def unbounded(database: AnyPostgres) -> list[Finding]:
+def find_external_unbounded_slots(database: PostgresBase) -> list[Finding]:
     """Return a finding if an external server has a replication slot that can retain unlimited WAL."""
     with contextlib.suppress(SqlError):
         return _check_slot_limit(_read_external_retention(database))
     return []
 
 
-def _check_slot_limit(retention: KeptWal) -> list[Finding]:
+def _check_slot_limit(retention: WalRetention) -> list[Finding]:
     """Return a finding if a replication slot can retain unlimited WAL."""
     return list(rules.detect_unbounded_slots(len(retention.slots), retention.limit))
 
 
-def _read_pod_retention(database: Postgres, primary: Pod) -> KeptWal:
+def _read_pod_retention(database: Postgres, primary: Pod) -> WalRetention:
     """Read the WAL retention of a primary's pod, ignoring the slots that its failover manager would drop."""
     return _read_retention(database.sql, primary.ip, getattr(database.manager, "drops_slot", lambda _: False))
 
 
-def _read_external_retention(database: AnyPostgres) -> KeptWal:
+def _read_external_retention(database: PostgresBase) -> WalRetention:
     """Read the WAL retention of a server outside the cluster."""
     return _read_retention(database.sql, database.leader_address, lambda _: False)
 
 
-def _read_retention(sql: SqlClient, host: str, is_dropped_by_manager: Callable[[str], bool]) -> KeptWal:
+def _read_retention(sql: SqlClient, host: str, is_dropped_by_manager: Callable[[str], bool]) -> WalRetention:
     """Read a server's permanent replication slots and its WAL retention settings. The volume size is left at 0."""
     settings = {row["name"]: int(row["value"]) for row in sql.ask(host, _SETTINGS)}
     rows = [] if settings.get("idle_replication_slot_timeout") else sql.ask(host, _SLOTS)
     slots = [(str(row["name"]), bool(row["active"])) for row in rows if not is_dropped_by_manager(row["name"])]
     limit = settings.get("max_slot_wal_keep_size", -1)  # from PostgreSQL 13 on
-    return KeptWal(slots, limit, settings.get("wal_keep_size", 0), 0)
+    return WalRetention(slots, limit, settings.get("wal_keep_size", 0), 0)
 
 
 def _wal_volume_mb(database: Postgres, primary: Pod) -> int:
@@ -106,7 +106,7 @@ def _wal_volume_mb(database: Postgres, primary: Pod) -> int:
     system = database.system
     body = system.cluster.get("pods", primary.name, system.namespace)
     mount_path = mount_point(database, primary, database.data_folders(primary)[-1])
-    mount = mount_under(body, database.entry.container, mount_path)
+    mount = mount_containing(body, database.entry.container, mount_path)
     if not (claim := claims_of(body).get(mount["name"] if mount else "")):
         return 0
     size = system.cluster.get("persistentvolumeclaims", claim, system.namespace)["status"].get("capacity", {})
@@ -115,14 +115,14 @@ def _wal_volume_mb(database: Postgres, primary: Pod) -> int:
     return int(amount(size["storage"])) // _MEGABYTE
 
 
-def cannot_fill_the_volume() -> ComplaintMatcher[KeptWal]:
+def cannot_fill_the_volume() -> ComplaintMatcher[WalRetention]:
     """Return a matcher that requires the retained WAL to be limited to less than the volume's size."""
 
-    def complaints(retention: KeptWal) -> list[str]:
+    def complaints(retention: WalRetention) -> list[str]:
         volume_clause = f"and the volume has {retention.volume} MB"
         problems = (
-            [f"wal_keep_size is {retention.always} MB, {volume_clause}"]
-            if 0 < retention.volume <= retention.always
+            [f"wal_keep_size is {retention.wal_keep_size} MB, {volume_clause}"]
+            if 0 < retention.volume <= retention.wal_keep_size
             else []
         )
         names = ", ".join(name if active else f"{name} (inactive)" for name, active in retention.slots)

@@ -16,7 +16,7 @@ from holdfast.clients.sql import SqlClient, SqlError
 from holdfast.failover.access import access_denied
 from holdfast.profiles.model import Account
 from holdfast.stores.postgres import authentication
-from holdfast.stores.postgres.members import STARTED
+from holdfast.stores.postgres.members import START_TIME_SQL
 from holdfast.stores.postgres.ownership import (
     OWNS_ROW,
     OWNS_SCHEMA,
@@ -102,7 +102,7 @@ _USE_OWN_DATABASE = "Give holdfast a database of its own, and name it as `databa
 _FORBIDDEN = "42501"  # SQLSTATE insufficient_privilege
 
 
-def table_in(schema: str) -> str:
+def qualified_table_name(schema: str) -> str:
     """Return the schema-qualified name of the test table. An empty schema means `holdfast`."""
     return f"{schema or _DEFAULT_SCHEMA}.ledger"
 
@@ -121,19 +121,19 @@ def _foreign_table_error() -> NotOwned:
     return NotOwned("The table holdfast.ledger", _USE_OWN_DATABASE)
 
 
-class OwnTable:
+class PostgresLedgerTable:
     """Creates and cleans up the test table on the primary. With `schema`, it uses the team's existing table there."""
 
     def __init__(self, sql: SqlClient, leader: str, schema: str = "") -> None:
         self._sql, self._primary_address, self._schema = sql, leader, schema
 
-    def demand_right(self, store: str, account: Account) -> None:
+    def require_create_privilege(self, store: str, account: Account) -> None:
         """Check, without writing, that the account can create the test table.
 
         Raise AccessDenied if it lacks the privilege, and NotOwned if another table has that name.
         """
         if not (self._schema or self._sql.value(self._primary_address, _MAY_CREATE)):
-            remedy = authentication.filled("GRANT CREATE ON DATABASE {database} TO {user};", account)
+            remedy = authentication.format_remedy("GRANT CREATE ON DATABASE {database} TO {user};", account)
             raise access_denied(store, f"{account.user} may not create holdfast's test table", remedy)
         if not self._schema and self._sql.value(self._primary_address, f"SELECT {TABLE_IS_FOREIGN}"):
             raise _foreign_table_error()
@@ -145,11 +145,11 @@ class OwnTable:
             message = "The schema holdfast already exists, and the profile's account may not create a table in it."
             raise Refusal(message, _USE_OWN_DATABASE, ExitCode.MISSING_RIGHT)
 
-    def made_for(self) -> str:
+    def current_ledger(self) -> str:
         """Return the ledger id for which a run created the test table, or "" if no run did. Raises SqlError."""
         return "" if self._schema else str(self._sql.value(self._primary_address, _TABLE_LEDGER, within=_TIMEOUT_S))
 
-    def make(self, ledger: str, timeline: str = TIMELINE) -> None:
+    def create(self, ledger: str, timeline: str = TIMELINE) -> None:
         """Recreate the test table, unless the team provides one. `timeline` is the SQL for the server's timeline.
 
         Raise Refusal if the account lacks the privilege, if another table has that name, or if logical replication
@@ -158,7 +158,7 @@ class OwnTable:
         # In one transaction, the check sees whether an event trigger has published the table, and rolls back if so.
         create = _CREATE.format(
             ledger=ledger,
-            started=STARTED,
+            started=START_TIME_SQL,
             timeline=timeline,
             table_is_foreign=TABLE_IS_FOREIGN,
             code=_FOREIGN,
@@ -174,7 +174,7 @@ class OwnTable:
                 raise _foreign_table_error() from error
             if error.sqlstate == _PUBLISHED:
                 raise Refusal(
-                    f"The test table {table_in(self._schema)} would be replicated by {error.error.splitlines()[0]}, "
+                    f"The test table {qualified_table_name(self._schema)} would be replicated by {error.error.splitlines()[0]}, "
                     "and a subscriber without that table would stop.",
                     "Nothing was written. Give holdfast a database of its own: CREATE DATABASE holdfast OWNER <its "
                     "user>; and in the profile's `account`: `database: holdfast`, without `table_schema`.",
@@ -189,18 +189,18 @@ class OwnTable:
                 ExitCode.MISSING_RIGHT,
             ) from error
 
-    def forget(self, ledger: str) -> None:
+    def remove_ledger(self, ledger: str) -> None:
         """Delete the test rows with this ledger id, or drop the table that was created for them. Raises SqlError."""
         if self._schema:
             self._delete_rows(_DELETE_LEDGER, ledger)
             return
         self._sql.ask(self._primary_address, _drop_statement(ledger), within=_TIMEOUT_S)
 
-    def left(self, ledger: str) -> Sequence[str]:
+    def clean_up_statements(self, ledger: str) -> Sequence[str]:
         """Return the clean-up statements for this ledger id, which the observer runs if holdfast dies."""
         return [] if self._schema else [_drop_statement(ledger)]
 
-    def forget_left_overs(self, dead_runs: Collection[str]) -> int:
+    def remove_orphaned_rows(self, dead_runs: Collection[str]) -> int:
         """Delete the test rows of dead runs and those older than a day, and return how many. Raises SqlError."""
         return self._delete_rows(_DELETE_ORPHANED, sorted(dead_runs))
 
@@ -211,11 +211,11 @@ class OwnTable:
         """
         if self._schema:
             count = self._delete_rows(_DELETE_ALL_RUNS)
-            return f"{count} rows of {table_in(self._schema)}" if count else ""
-        if not (ledger := self.made_for()):
+            return f"{count} rows of {qualified_table_name(self._schema)}" if count else ""
+        if not (ledger := self.current_ledger()):
             return ""
-        self.forget(ledger)
-        return f"the table {table_in('')}"
+        self.remove_ledger(ledger)
+        return f"the table {qualified_table_name('')}"
 
     @property
     def _publication_check(self) -> str:
@@ -226,5 +226,5 @@ class OwnTable:
         """Run a DELETE template and return the row count. Delete nothing if logical replication streams the table."""
         if self._sql.code(self._primary_address, self._publication_check, within=_TIMEOUT_S) == _PUBLISHED:
             return 0
-        query = template.format(table=table_in(self._schema), owns_row=OWNS_ROW)
+        query = template.format(table=qualified_table_name(self._schema), owns_row=OWNS_ROW)
         return int(self._sql.value(self._primary_address, query, list(parameters), within=_TIMEOUT_S))

@@ -10,7 +10,7 @@ from holdfast.base.errors import Unknown
 from holdfast.base.waiting import SYSTEM_CLOCK
 from holdfast.scenario.inspections.results import Inspection, TimedResponses
 from holdfast.scenario.platform.installation import Installation
-from holdfast.stores.postgres.accounts import AnyPostgres
+from holdfast.stores.postgres.accounts import PostgresBase
 
 # Lists the required tables that exist, and the number of other users' sessions. For a table with a foreign key to its
 # parent, `orphans` is the statement that counts its orphaned rows. A name is looked up literally, and then as SQL would
@@ -43,25 +43,25 @@ WHERE child.id IS NOT NULL
 
 
 @dataclass(frozen=True, slots=True)
-class Tables(Inspection, TimedResponses):
+class TableCheck(Inspection, TimedResponses):
     """The result of checking every database whose profile entry lists `tables`."""
 
     mismatch_headline: ClassVar[str] = "A database does not match its description in the profile"
-    wrong: Sequence[str]
+    problems: Sequence[str]
     slowest: float  # the longest time that checking one database took, in seconds
 
     def differences(self) -> Sequence[str]:
         """Return a message for each way in which a database differs from the profile."""
-        return self.wrong
+        return self.problems
 
     def late_or_failed(self, limit: float) -> Sequence[str]:
         """Return a message if checking any database took more than `limit` seconds."""
         return [f"a database took {self.slowest:.1f} s"] if self.slowest > limit else []
 
 
-def look_up(system: Installation) -> Tables:
+def check_required_tables(system: Installation) -> TableCheck:
     """Check every database whose profile entry lists `tables`. Raises SqlError, or Unknown if none lists any."""
-    databases = [store for store in system.components if isinstance(store, AnyPostgres) and store.entry.tables]
+    databases = [store for store in system.components if isinstance(store, PostgresBase) and store.entry.tables]
     if not databases:
         raise Unknown("the profile lists no required tables for any database; set the key `tables`")
     problems: list[str] = []
@@ -70,10 +70,10 @@ def look_up(system: Installation) -> Tables:
         started = SYSTEM_CLOCK.now()
         problems += differences(database)
         durations.append(SYSTEM_CLOCK.now() - started)
-    return Tables(problems, max(durations))
+    return TableCheck(problems, max(durations))
 
 
-def differences(database: AnyPostgres) -> Iterator[str]:
+def differences(database: PostgresBase) -> Iterator[str]:
     """Yield messages about missing tables and foreign keys, orphaned rows, excess privileges and a lack of clients."""
     parent_by_table = database.entry.tables
     address = database.leader_address

@@ -9,7 +9,7 @@ from typing import Any
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.clients.sql import Row
 from holdfast.scenario.platform.workloads import Pod
-from holdfast.stores.postgres.settings import MODE, MODE_CALLED, is_synchronous
+from holdfast.stores.postgres.settings import SYNCHRONOUS_MODE, SYNCHRONOUS_MODE_NAME, is_synchronous
 
 _MAX_LAG_BYTES = 1_000_000
 _ROLES = {True: "replica", False: "primary", None: "without role"}  # by whether it is in recovery
@@ -17,14 +17,16 @@ _SYNCHRONOUS_STATES = ("sync", "quorum")  # values of sync_state for synchronous
 
 
 @dataclass(frozen=True, slots=True)
-class Member:
+class PostgresMember:
     """A database member and the state that it reports."""
 
     pod: Pod
     label: str  # the value of its role label
-    follows: bool | None  # whether it is in recovery; None if it did not respond
+    in_recovery: bool | None  # whether it is in recovery; None if it did not respond
     receiver: str  # the status in pg_stat_wal_receiver
-    names: Sequence[str] | None  # the primaries that it reports; None if members do not know the primary's name
+    reported_primaries: (
+        Sequence[str] | None
+    )  # the primaries that it reports; None if members do not know the primary's name
     timeline: int = 0  # 0 if it reported none
     error: str = ""
 
@@ -37,37 +39,37 @@ class Member:
 class ClusterView:
     """The cluster's state at one moment, according to its members, its failover manager and its write Service."""
 
-    members: Sequence[Member]
+    members: Sequence[PostgresMember]
     record_leader: str  # the primary according to the failover manager
-    record_address: str  # the address behind the primary Service
+    primary_ip: str  # the address behind the primary Service
     sync_follower: str  # the synchronous replicas according to the failover manager, or else to the primary
     replication: Sequence[Row]  # pg_stat_replication on the primary
     settings: Mapping[str, Any] = field(default_factory=dict)
     leader_label: str = "master"
     unsafe_durability: Sequence[str] = ()  # settings by which a write is confirmed before a second member has it
-    behind: Sequence[str] = ()  # every address behind the Service for writes
-    unanswered: str = ""  # why the query through a pooler or proxy failed
+    write_addresses: Sequence[str] = ()  # every address behind the Service for writes
+    proxy_error: str = ""  # why the query through a pooler or proxy failed
     replication_error: str = ""  # why pg_stat_replication could not be read
-    mode_name: str = MODE  # what messages call the manager's switch for synchronous replication
+    mode_name: str = SYNCHRONOUS_MODE  # what messages call the manager's switch for synchronous replication
 
     @property
     def knows_replication(self) -> bool:
         """Whether `replication` was read from a primary. Otherwise an empty list says nothing about the replicas."""
-        return self.leader is not None and self.leader.follows is False and not self.replication_error
+        return self.leader is not None and self.leader.in_recovery is False and not self.replication_error
 
     @property
-    def leader(self) -> Member | None:
+    def leader(self) -> PostgresMember | None:
         """The member that the write Service routes to, or None if there is none."""
-        return next((member for member in self.members if member.pod.ip == self.record_address), None)
+        return next((member for member in self.members if member.pod.ip == self.primary_ip), None)
 
     @property
     def timeline(self) -> int:
         """The timeline that the primary reports, 0 when it does not."""
         return self.leader.timeline if self.leader else 0
 
-    def lost_with(self, node: str) -> list[str]:
+    def node_loss_risks(self, node: str) -> list[str]:
         """Return a message if all synchronous replicas are on this node, because no other replica may be promoted."""
-        replicas = [member for member in self.members if member.name in synchronous_in(self.replication)]
+        replicas = [member for member in self.members if member.name in synchronous_replica_names(self.replication)]
         if not replicas or any(member.pod.node != node for member in replicas):
             return []
         names = ", ".join(member.name for member in replicas)
@@ -76,7 +78,7 @@ class ClusterView:
     def __str__(self) -> str:
         descriptions = []
         for member in self.members:
-            description = f"{member.name} {member.label or _ROLES[member.follows]}"
+            description = f"{member.name} {member.label or _ROLES[member.in_recovery]}"
             if member.error:
                 description += f" ({member.error})"
             descriptions.append(description)
@@ -91,7 +93,12 @@ def agrees_on_one_leader(followers: int) -> ComplaintMatcher[ClusterView]:
     """
 
     def complaints(view: ClusterView) -> list[str]:
-        return [*disputes_in(view), *gaps_in(view, followers), *asynchrony_in(view), *view.unsafe_durability]
+        return [
+            *find_primary_disagreements(view),
+            *find_replica_problems(view, followers),
+            *find_sync_problems(view),
+            *view.unsafe_durability,
+        ]
 
     return without_complaints(
         f"one agreed primary, {followers} streaming replicas on its timeline, one of them synchronous",
@@ -103,20 +110,20 @@ def follow_one_leader(followers: int) -> ComplaintMatcher[ClusterView]:
     """Return a matcher that requires one agreed primary and `followers` streaming replicas."""
     return without_complaints(
         f"one agreed primary, {followers} streaming replicas on its timeline",
-        lambda view: [*disputes_in(view), *gaps_in(view, followers)],
+        lambda view: [*find_primary_disagreements(view), *find_replica_problems(view, followers)],
     )
 
 
-def disputes_in(view: ClusterView) -> list[str]:
+def find_primary_disagreements(view: ClusterView) -> list[str]:
     """Return a message for each disagreement about the primary among the Service, manager, labels and members."""
     leader = view.leader
-    if leader is None and len(view.behind) > 1:
-        names = [member.name for member in view.members if member.pod.ip in view.behind and member.follows]
+    if leader is None and len(view.write_addresses) > 1:
+        names = [member.name for member in view.members if member.pod.ip in view.write_addresses and member.in_recovery]
         return [f"the address for writes leads to a replica, too: {', '.join(names) or 'its pod is unknown'}"]
-    if leader is None and view.unanswered:
-        return [view.unanswered]
+    if leader is None and view.proxy_error:
+        return [view.proxy_error]
     if leader is None:
-        return [f"no member has the IP address that writes are routed to ({view.record_address or 'none'})"]
+        return [f"no member has the IP address that writes are routed to ({view.primary_ip or 'none'})"]
     problems = []
     if view.record_leader != leader.name:
         problems.append(f"the leader record names {view.record_leader or 'nobody'}, but writes go to {leader.name}")
@@ -125,7 +132,7 @@ def disputes_in(view: ClusterView) -> list[str]:
         problems.append(f"{len(labelled)} members are labelled leader: {', '.join(labelled)}")
     elif labelled != [leader.name] and any(member.label for member in view.members):  # not every manager labels
         problems.append(f"{', '.join(labelled) or 'no member'} has the primary's label, but writes go to {leader.name}")
-    accepting = [member.name for member in view.members if member.follows is False]
+    accepting = [member.name for member in view.members if member.in_recovery is False]
     if not accepting:
         problems.append(f"writes go to {leader.name}, but no member reports that it accepts writes")
     elif accepting != [leader.name]:
@@ -133,12 +140,14 @@ def disputes_in(view: ClusterView) -> list[str]:
     for member in view.members:
         if member.error:
             problems.append(f"{member.name} {member.error}")
-        elif member.names is not None and list(member.names) != [leader.name]:
-            problems.append(f"{member.name} reports {', '.join(member.names) or 'no member'} as the primary")
+        elif member.reported_primaries is not None and list(member.reported_primaries) != [leader.name]:
+            problems.append(
+                f"{member.name} reports {', '.join(member.reported_primaries) or 'no member'} as the primary"
+            )
     return problems
 
 
-def gaps_in(view: ClusterView, followers: int) -> list[str]:
+def find_replica_problems(view: ClusterView, followers: int) -> list[str]:
     """Return messages about replicas that are missing, not streaming, lagging or on another timeline.
 
     `followers` is the expected number of replicas.
@@ -162,14 +171,14 @@ def gaps_in(view: ClusterView, followers: int) -> list[str]:
     return problems
 
 
-def asynchrony_in(view: ClusterView) -> list[str]:
+def find_sync_problems(view: ClusterView) -> list[str]:
     """Return a message if no replica is synchronous, or if the failover manager and the primary disagree on which.
 
     Return an empty list if no primary could be queried.
     """
     if not view.knows_replication:
         return []
-    synchronous = synchronous_in(view.replication)
+    synchronous = synchronous_replica_names(view.replication)
     if not synchronous:
         setting = _describe_synchronous_setting(view)
         if not view.replication and is_synchronous(view.settings):
@@ -189,10 +198,10 @@ def _describe_synchronous_setting(view: ClusterView) -> str:
     standby_names = view.settings.get("synchronous_standby_names")
     if standby_names is not None:
         return f"synchronous_standby_names is {standby_names!r}"
-    value = "not set" if view.settings.get(MODE) is None else str(view.settings[MODE]).lower()
-    return f"{view.settings.get(MODE_CALLED, view.mode_name)} is {value}"
+    value = "not set" if view.settings.get(SYNCHRONOUS_MODE) is None else str(view.settings[SYNCHRONOUS_MODE]).lower()
+    return f"{view.settings.get(SYNCHRONOUS_MODE_NAME, view.mode_name)} is {value}"
 
 
-def synchronous_in(replication: Sequence[Row]) -> list[str]:
+def synchronous_replica_names(replication: Sequence[Row]) -> list[str]:
     """Return the sorted names of the synchronous replicas in the rows of pg_stat_replication."""
     return sorted(str(row["name"]) for row in replication if row["sync_state"] in _SYNCHRONOUS_STATES)

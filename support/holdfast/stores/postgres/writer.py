@@ -7,16 +7,16 @@ from dataclasses import dataclass, field, replace
 from functools import partial
 
 from holdfast.base.waiting import Deadline
-from holdfast.clients.sql import SqlError, host_list_timeout, place_of
-from holdfast.failover.writers import WayWriters
+from holdfast.clients.sql import SqlError, host_list_timeout, split_host_port
+from holdfast.failover.writers import EndpointWriters
 from holdfast.kube.quantities import amount
-from holdfast.observer.plan import LONGEST_S, ProbePlan, Spec
-from holdfast.profiles.ways import Way
-from holdfast.scenario.guards.safety import LOOK_S, demand_room
+from holdfast.observer.plan import MAX_PROBE_RUN_S, ProbePlan, Spec
+from holdfast.profiles.endpoints import WriteEndpoint
+from holdfast.scenario.guards.safety import MEMBER_QUERY_TIMEOUT_S, require_free_space
 from holdfast.scenario.platform.installation import Installation
 from holdfast.scenario.platform.workloads import Pod
 from holdfast.scenario.traffic import DIRECT, MINORITY, Traffic, new_ledger
-from holdfast.stores.postgres import host_lists, ways
+from holdfast.stores.postgres import endpoints, host_lists
 from holdfast.stores.postgres.accounts import SLOW_RATE
 from holdfast.stores.postgres.cluster import Postgres, postgres_of
 
@@ -34,7 +34,7 @@ _CLEAN_UP_TIMEOUT_S = 3.0  # the janitor, which requests the clean-up, waits for
 
 
 @dataclass(frozen=True, slots=True)
-class DirectProbe:
+class DirectProbeSpec:
     """The configuration of a probe that inserts rows into the test table, by default each on a new connection."""
 
     name: str
@@ -59,18 +59,20 @@ class DirectProbe:
         """
         return {"kind": _PROBE, "own_process": True, **{name: getattr(self, name) for name in self.__slots__}}
 
-    def asking(self, statement: str) -> Spec:
+    def query_spec(self, statement: str) -> Spec:
         """Return an observer query that runs a statement with this probe's host and account."""
         connection = {name: getattr(self, name) for name in ("host", "port", "user", "password", "database", "tls")}
         return {"kind": "sql", **connection, "statement": statement, "within": _CLEAN_UP_TIMEOUT_S}
 
 
-def direct_probe(system: Installation, name: str, host: str, ledger: str, rate: float = _SECONDARY_RATE) -> DirectProbe:
+def direct_probe(
+    system: Installation, name: str, host: str, ledger: str, rate: float = _SECONDARY_RATE
+) -> DirectProbeSpec:
     """Return the configuration of a probe that inserts test rows at `host`, each on a new connection."""
     database = postgres_of(system)
-    account = database.login(database.account)
-    address, port = place_of(host, database.port)
-    probe = DirectProbe(
+    account = database.credentials_for(database.account)
+    address, port = split_host_port(host, database.port)
+    probe = DirectProbeSpec(
         name,
         rate,
         address,
@@ -90,39 +92,43 @@ def write(system: Installation) -> Traffic:
     database = postgres_of(system)
     ledger = new_ledger(system)
     host_lists.report_assumed_timeout(database.entry)
-    database.demand_access()
-    ways.wrong_with(database)  # raises if an endpoint is blocked or leads elsewhere; the writers measure the rest
-    demand_room(database)
+    database.require_access()
+    endpoints.check_write_endpoints(
+        database
+    )  # raises if an endpoint is blocked or leads elsewhere; the writers measure the rest
+    require_free_space(database)
     # Registered first, so that it runs after the writers have ended and the database has recovered.
-    system.clean_up("remove the rows of the writers", lambda: database.own_table.forget(ledger))
+    system.clean_up("remove the rows of the writers", lambda: database.ledger_table.remove_ledger(ledger))
     try:
-        database.own_table.make(ledger)
+        database.ledger_table.create(ledger)
     except SqlError:
-        database.view(Deadline(LOOK_S))  # raises a clearer error if a pooler rejects holdfast
+        database.view(Deadline(MEMBER_QUERY_TIMEOUT_S))  # raises a clearer error if a pooler rejects holdfast
         raise
     has_little_cpu = _has_little_cpu(database)
-    endpoints = database.entry.ways
+    write_endpoints = database.entry.ways
 
-    def probe(endpoint: Way, name: str, rate: float) -> DirectProbe:
-        return direct_probe(system, name, ways.address_of(database, endpoint), ledger, rate)
+    def probe(endpoint: WriteEndpoint, name: str, rate: float) -> DirectProbeSpec:
+        return direct_probe(system, name, endpoints.address_of(database, endpoint), ledger, rate)
 
     leader_probe = direct_probe(system, DIRECT, database.leader_address, ledger)
-    clean_up_queries = [leader_probe.asking(statement) for statement in database.own_table.left(ledger)]
-    start = partial(WayWriters.start, database, probe=probe, ledger=ledger, leading=DIRECT, left=clean_up_queries)
-    if database.slowly_for:
-        writers = start(endpoints[:1], rate=SLOW_RATE, seconds=database.slowly_for)
+    clean_up_queries = [
+        leader_probe.query_spec(statement) for statement in database.ledger_table.clean_up_statements(ledger)
+    ]
+    start = partial(EndpointWriters.start, database, probe=probe, ledger=ledger, leading=DIRECT, left=clean_up_queries)
+    if database.slow_write_seconds:
+        writers = start(write_endpoints[:1], rate=SLOW_RATE, seconds=database.slow_write_seconds)
         writers.specification = replace(writers.specification, max_rate=0.0)
     elif has_little_cpu:
-        writers = start(endpoints, rate=_GENTLE_RATE)
+        writers = start(write_endpoints, rate=_GENTLE_RATE)
         writers.specification = replace(writers.specification, max_rate=_GENTLE_MAX_RATE, dense_during_fault=False)
     else:
-        writers = start(endpoints, rate=max(_RATE, _SECONDARY_RATE * len(endpoints)))
+        writers = start(write_endpoints, rate=max(_RATE, _SECONDARY_RATE * len(write_endpoints)))
     return writers
 
 
 def _has_little_cpu(database: Postgres) -> bool:
     """Return whether any member's CPU limit is too low for the usual rate."""
-    for pod in database.system.parts.bodies(database.name):
+    for pod in database.system.parts.pod_objects(database.name):
         for container in pod["spec"]["containers"]:
             if container["name"] == database.entry.container:
                 cpu_limit = container.get("resources", {}).get("limits", {}).get("cpu", 1)
@@ -131,8 +137,8 @@ def _has_little_cpu(database: Postgres) -> bool:
     return False
 
 
-def write_beside(system: Installation, traffic: Traffic, pod: Pod, *, keeps: bool = False) -> None:
+def start_member_writer(system: Installation, traffic: Traffic, pod: Pod, *, keeps: bool = False) -> None:
     """Start a writer on a member's node that writes directly to that member. With `keeps`, it reuses its connection."""
     probe = replace(direct_probe(system, MINORITY, pod.ip, traffic.ledger), keeps=keeps)
     traffic.running_probes.required_writers.append(MINORITY)
-    traffic.running_probes.extra_runs.append(system.observer.start(ProbePlan([probe], LONGEST_S), node=pod.node))
+    traffic.running_probes.extra_runs.append(system.observer.start(ProbePlan([probe], MAX_PROBE_RUN_S), node=pod.node))

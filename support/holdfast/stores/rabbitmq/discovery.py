@@ -7,11 +7,11 @@ from collections.abc import Iterator, Mapping, Sequence
 from typing import Any
 
 from holdfast.plugin.discovery import (
-    Data,
     DeclaredWorkload,
-    Found,
+    DiscoveredComponent,
     Json,
     Namespace,
+    StoreData,
     program_of,
 )
 from holdfast.stores.rabbitmq import rules
@@ -28,20 +28,20 @@ _CREATE_USER_COMMENT = f"create it as {_RESTRICTED_USER}"
 _OPTIONAL_KEYS_COMMENT = "add `queues: [...]` to check only some, and `persistent: true` or `false` for classic queues"
 
 
-def runs(workload: DeclaredWorkload) -> Json | None:
+def find_rabbitmq_container(workload: DeclaredWorkload) -> Json | None:
     """Return the spec of the workload's RabbitMQ container, or None. Other AMQP brokers do not count."""
     server = workload.server(_AMQP_PORT, _IMAGE)
     return server if server and "rabbit" in program_of(server) else None
 
 
-def discover(_namespace: Namespace, workloads: Sequence[DeclaredWorkload]) -> Iterator[Found]:
+def discover(_namespace: Namespace, workloads: Sequence[DeclaredWorkload]) -> Iterator[DiscoveredComponent]:
     """Yield each RabbitMQ server or cluster among the workloads."""
     for workload in workloads:
-        if server := runs(workload):
+        if server := find_rabbitmq_container(workload):
             yield _describe_cluster(workload, server)
 
 
-def _describe_cluster(workload: DeclaredWorkload, server: Json) -> Found:
+def _describe_cluster(workload: DeclaredWorkload, server: Json) -> DiscoveredComponent:
     """Build the description, proposed profile entry and findings of one RabbitMQ. `server` is its container."""
     config = dict(re.findall(r"(?m)^[ \t]*([\w.]+)[ \t]*=[ \t]*(.*?)[ \t]*$", workload.text(server)))
     ports = {declared["containerPort"] for declared in server.get("ports", [])}
@@ -50,7 +50,7 @@ def _describe_cluster(workload: DeclaredWorkload, server: Json) -> Found:
         config.get("management.tcp.port", ""), ports, _MANAGEMENT_PORT, _MANAGEMENT_TLS_PORT
     )
     login = _find_default_user(workload, server, config)
-    service_keys = workload.reached(port)
+    service_keys = workload.service_entry(port)
     vhost = config.get("RABBITMQ_DEFAULT_VHOST") or config.get("RABBITMQ_VHOST") or config.get("default_vhost", "/")
     entry = {
         **workload.entry(server),
@@ -72,7 +72,7 @@ def _describe_cluster(workload: DeclaredWorkload, server: Json) -> Found:
         undetermined.append("whether the plugin rabbitmq_management is on, which holdfast needs")
     description = f"a RabbitMQ of {workload.size} servers" if workload.size > 1 else "a single RabbitMQ"
     user_comment = _ADMINISTRATOR_COMMENT if login else _CREATE_USER_COMMENT
-    return Found(
+    return DiscoveredComponent(
         "rabbitmq" if service_keys else "",
         workload.name,
         description if service_keys else f"{description} without a Service",
@@ -81,8 +81,8 @@ def _describe_cluster(workload: DeclaredWorkload, server: Json) -> Found:
         undetermined,
         {"user": user_comment, "user_from": user_comment, "password": _OPTIONAL_KEYS_COMMENT},
         [workload],
-        workload.shut_out(port, management_port),
-        data=Data(workload.has_lasting_volume(server), server["name"], suffix="", save="", restore=""),
+        workload.policy_warnings(port, management_port),
+        data=StoreData(workload.has_lasting_volume(server), server["name"], suffix="", save="", restore=""),
     )
 
 
@@ -99,10 +99,10 @@ def _choose_port(listener_setting: str, container_ports: set[int], plain_port: i
 def _find_default_user(workload: DeclaredWorkload, server: Json, config: Mapping[str, str]) -> dict[str, Any]:
     """Return the profile keys for RabbitMQ's default user, or an empty dict if its name or password is not found."""
     sources = workload.sources(server)
-    if secret := sources.file(_OPERATOR_USER_FILE).partition("/")[0]:
+    if secret := sources.secret_at_path(_OPERATOR_USER_FILE).partition("/")[0]:
         return {"user_from": f"{secret}/username", "password": f"{secret}/password"}
     password = sources.credential(["RABBITMQ_DEFAULT_PASS|RABBITMQ_PASSWORD"])[0]
-    password = password or sources.meant_by(config.get("default_pass", ""))
+    password = password or sources.resolve_credential(config.get("default_pass", ""))
     if not password:
         return {}
     user_source, variable = sources.credential(["RABBITMQ_DEFAULT_USER|RABBITMQ_USERNAME"])

@@ -8,30 +8,30 @@ from urllib.parse import quote
 
 from holdfast.plugin.store import Explanation, Leadership, Pod, Unknown
 from holdfast.stores.rabbitmq.queues import Queue
-from holdfast.stores.rabbitmq.servers import Servers, Silent, best_connected
+from holdfast.stores.rabbitmq.servers import RabbitMqRequestFailed, RabbitMqServers, best_connected_pod
 
 _MAX_LAG_ENTRIES = 1000  # Raft entries that a follower may lag while messages are sent
 _MAX_RAFT_QUERIES = 20  # for further quorum queues, only the list of online members is checked
 _RUNNING_STATES = ("running", "idle", "flow", "live")  # "live" is used before 3.13
 
 
-def leaderships(servers: Servers, test_queues: Sequence[str], expected_servers: int) -> dict[str, Leadership]:
+def leaderships(servers: RabbitMqServers, test_queues: Sequence[str], expected_servers: int) -> dict[str, Leadership]:
     """Return the leader and health of each queue by name, with holdfast's test queues first.
 
     Problems of the cluster as a whole are reported once, with the first queue.
     """
-    pods, views, errors = servers.look()
+    pods, views, errors = servers.fetch_nodes()
     silent = list(errors)
     gaps = [*errors.values(), *_cluster_problems(pods, views, expected_servers, all_responded=not errors)]
     try:
-        pod = best_connected(pods, views, errors)
-        application_queues, vanished = servers.teams(pod)
+        pod = best_connected_pod(pods, views, errors)
+        application_queues, vanished = servers.fetch_application_queues(pod)
         queues = servers.queues(pod, test_queues) if test_queues else []
         queues += application_queues
         quorum_queues = [queue.name for queue in queues if queue.type == "quorum"][:_MAX_RAFT_QUERIES]
         paths = (f"queues/quorum/{servers.vhost}/{quote(name, safe='')}/status" for name in quorum_queues)
         raft_statuses = dict(zip(quorum_queues, servers.get(pod, *paths), strict=True))
-    except Silent as error:
+    except RabbitMqRequestFailed as error:
         label = test_queues[0] if test_queues else "the servers"
         return {label: Leadership(str(error), [str(error)], 0, gaps if views else [], silent=silent)}
 
@@ -84,14 +84,14 @@ def _queue_leadership(
     leader_names = ", ".join(_display_name(node, pods) for node in leaders) or "no member"
     member_names = ", ".join(_display_name(node, pods) for node in queue.members)
     follower_count = len(queue.members) - 1
-    state = queue.told.get("state", "running")
+    state = queue.api_fields.get("state", "running")
     if len(leaders) != 1 or leaders[0] not in pods or state not in _RUNNING_STATES:
         condition = f"led by {leader_names}" if state in _RUNNING_STATES else state
         summary = f"the queue is {condition}; its members are {member_names}"
         return Leadership(summary, [summary], follower_count, cluster_problems, silent=silent)
 
     leader_status = raft_by_node.get(leaders[0], {})
-    online = queue.told.get("online", queue.members)
+    online = queue.api_fields.get("online", queue.members)
     gaps = list(cluster_problems)
     gaps += [
         f"its member on {_display_name(node, pods)} is not running" for node in queue.members if node not in online

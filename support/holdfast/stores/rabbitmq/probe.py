@@ -9,8 +9,8 @@ from abc import abstractmethod
 from collections.abc import Mapping
 from typing import Any
 
-from holdfast.plugin.probe import Consumed, LedgerProbe, Result, words_of
-from holdfast.stores.rabbitmq.queries import Line
+from holdfast.plugin.probe import Consumed, LedgerProbe, Result, describe_network_error
+from holdfast.stores.rabbitmq.queries import AmqpConnection
 
 _CONNECT_TIMEOUT_S = 3.0
 _CONFIRM_TIMEOUT_S = 3.0
@@ -25,15 +25,15 @@ class _AmqpProbe(LedgerProbe):
         super().__init__(spec, _CONNECT_TIMEOUT_S + _CONFIRM_TIMEOUT_S)
         self._spec = spec
         self._queue = str(spec["queue"])
-        self._connection: Line | None = None
-        self._connect_task: asyncio.Task[Line | str] | None = None
+        self._connection: AmqpConnection | None = None
+        self._connect_task: asyncio.Task[AmqpConnection | str] | None = None
         self._last_connect_at = -math.inf
 
     @abstractmethod
-    async def _prepare_connection(self, connection: Line) -> None:
+    async def _prepare_connection(self, connection: AmqpConnection) -> None:
         """Prepare a newly opened connection for publishing or consuming."""
 
-    def _start_connecting(self) -> asyncio.Task[Line | str] | None:
+    def _start_connecting(self) -> asyncio.Task[AmqpConnection | str] | None:
         """Return the connect task that concurrent attempts share, starting it if needed. None if it is too soon."""
         if self._connect_task is None or self._connect_task.done():
             if time.monotonic() < self._last_connect_at + _RECONNECT_INTERVAL_S:
@@ -42,17 +42,17 @@ class _AmqpProbe(LedgerProbe):
             self._connect_task = asyncio.create_task(self._open())
         return self._connect_task
 
-    async def _open(self) -> Line | str:
+    async def _open(self) -> AmqpConnection | str:
         """Open and prepare a new connection. Return it, or an error message."""
         try:
-            self._connection = await Line.opened(self._spec, _CONNECT_TIMEOUT_S, self._prepare_connection)
+            self._connection = await AmqpConnection.establish(self._spec, _CONNECT_TIMEOUT_S, self._prepare_connection)
         except OSError as error:
-            return f"not connected: {words_of(error)}"
+            return f"not connected: {describe_network_error(error)}"
         return self._connection
 
-    async def _get_connection(self) -> Line | Result:
+    async def _get_connection(self) -> AmqpConnection | Result:
         """Return an open connection, reconnecting if needed, or else the result to report for this attempt."""
-        if self._connection and not self._connection.ended:
+        if self._connection and not self._connection.close_reason:
             return self._connection
         if (opening := self._start_connecting()) is None:
             return Result("unsent")
@@ -66,12 +66,12 @@ class _AmqpProbe(LedgerProbe):
             self._connection.close()
 
 
-class Sender(_AmqpProbe):
+class AmqpPublisher(_AmqpProbe):
     """Publishes with `mandatory`, and waits for the confirm. It reconnects after a timeout, unless `keeps` is set."""
 
     _unroutable = False
 
-    async def _prepare_connection(self, connection: Line) -> None:
+    async def _prepare_connection(self, connection: AmqpConnection) -> None:
         """Declare the queue again if it was lost with a server, as an application would."""
         if self._unroutable:
             self._unroutable = False
@@ -82,16 +82,18 @@ class Sender(_AmqpProbe):
         connection = await self._get_connection()
         if isinstance(connection, Result):
             return connection
-        if connection.ended or connection.blocked:
-            return Result("fail", connection.ended or f"the server blocks publishers: {connection.blocked}")
+        if connection.close_reason or connection.blocked_reason:
+            return Result(
+                "fail", connection.close_reason or f"the server blocks publishers: {connection.blocked_reason}"
+            )
         sent = time.monotonic()
         try:
             async with asyncio.timeout(_CONFIRM_TIMEOUT_S):
                 confirmation = await connection.publish(str(self.note(seq)))
         except OSError as error:
-            if not (self._spec.get("keeps") or connection.blocked):
+            if not (self._spec.get("keeps") or connection.blocked_reason):
                 connection.close()
-            return Result("info", f"not confirmed: {words_of(error)}", sent=sent, key=self._queue)
+            return Result("info", f"not confirmed: {describe_network_error(error)}", sent=sent, key=self._queue)
         if confirmation == "ack":
             return Result("ok", sent=sent, key=self._queue)
         if confirmation == "nack":
@@ -101,12 +103,12 @@ class Sender(_AmqpProbe):
         return Result("fail", "the message was returned as unroutable", sent=sent, key=self._queue)
 
 
-class Reader(_AmqpProbe):
+class AmqpConsumer(_AmqpProbe):
     """Consumes the test queue. It acknowledges a message only when an attempt reports its delivery."""
 
     def __init__(self, spec: Mapping[str, Any]) -> None:
         super().__init__(spec)
-        self._arrived: list[tuple[Line, int, Consumed]] = []
+        self._arrived: list[tuple[AmqpConnection, int, Consumed]] = []
         self._delivery_count = 0
 
     def intent(self, seq: int) -> Mapping[str, Any]:
@@ -114,7 +116,7 @@ class Reader(_AmqpProbe):
         del seq
         return {}
 
-    async def _prepare_connection(self, connection: Line) -> None:
+    async def _prepare_connection(self, connection: AmqpConnection) -> None:
         """Subscribe to the test queue, and buffer its deliveries for the next attempt."""
 
         def on_message(tag: int, text: str, redelivered: bool) -> None:
@@ -144,4 +146,4 @@ class Reader(_AmqpProbe):
 
 def PROBE(spec: Mapping[str, Any]) -> LedgerProbe:  # noqa: N802 (the name that the observer looks for)
     """Return a consumer if the spec sets `consumes`, or else a publisher."""
-    return Reader(spec) if spec.get("consumes") else Sender(spec)
+    return AmqpConsumer(spec) if spec.get("consumes") else AmqpPublisher(spec)

@@ -15,9 +15,9 @@ from pika.adapters.asyncio_connection import AsyncioConnection
 from pika.adapters.utils.connection_workflow import AMQPConnectionWorkflowFailed, AMQPConnectorPhaseErrorBase
 from pika.spec import Basic
 
-from holdfast.plugin.probe import tls_context, words_of
+from holdfast.plugin.probe import describe_network_error, tls_context
 
-Told = Mapping[str, Any]  # host, port, user, password, vhost, tls; and queue, durable, arguments, persistent
+AmqpSettings = Mapping[str, Any]  # host, port, user, password, vhost, tls; and queue, durable, arguments, persistent
 _HEARTBEAT_S = 5  # pika then drops an unresponsive server after 10 to 20 seconds
 _PREFETCH = 400  # each is reported as delivered and as acknowledged, and a result holds 1000 entries
 _CONSUMER_POLL_INTERVAL_S = 0.5
@@ -25,10 +25,10 @@ _CONSUMER_POLL_INTERVAL_S = 0.5
 logging.getLogger("pika").setLevel(logging.CRITICAL)  # it logs every refused connection with a traceback
 
 
-class Line:
+class AmqpConnection:
     """A connection with one channel in confirm mode. It resends nothing, and every error is a ConnectionError."""
 
-    def __init__(self, settings: Told) -> None:
+    def __init__(self, settings: AmqpSettings) -> None:
         self._settings = settings
         self._loop = asyncio.get_running_loop()
         self._connection: Any = None
@@ -37,13 +37,13 @@ class Line:
         self._unconfirmed: dict[int, tuple[str, Callable[[Any], None]]] = {}
         self._returned: set[str] = set()
         self._published = 0
-        self.ended = ""  # why it can no longer be used
-        self.blocked = ""  # the alarm for which the server has stopped reading from it
+        self.close_reason = ""  # why it can no longer be used
+        self.blocked_reason = ""  # the alarm for which the server has stopped reading from it
 
     @classmethod
-    async def opened(
-        cls, settings: Told, within: float, prepare: Callable[[Line], Awaitable[object]] | None = None
-    ) -> Line:
+    async def establish(
+        cls, settings: AmqpSettings, within: float, prepare: Callable[[AmqpConnection], Awaitable[object]] | None = None
+    ) -> AmqpConnection:
         """Open a connection and run `prepare` on it, all in `within` seconds. Raise OSError if that fails."""
         connection = cls(settings)
         try:
@@ -119,12 +119,12 @@ class Line:
 
     def ack(self, tag: int) -> bool:
         """Acknowledge all deliveries up to `tag`. Return whether the ack was sent; AMQP does not confirm it."""
-        if self.ended or not self._channel.is_open:
+        if self.close_reason or not self._channel.is_open:
             return False
         self._channel.basic_ack(tag, multiple=True)
         return True
 
-    async def until(self, start: Callable[[Callable[[Any], None]], Awaitable[object]]) -> None:
+    async def run_until_done(self, start: Callable[[Callable[[Any], None]], Awaitable[object]]) -> None:
         """Run `start(done)`, and wait until `done` is called. Raise ConnectionError if the connection closes first."""
         callbacks: list[Callable[[Any], None]] = []
         waiting = self._as_future(callbacks.append)
@@ -139,24 +139,24 @@ class Line:
 
         If the server is unresponsive, its missing heartbeats end the connection.
         """
-        self.ended = self.ended or reason
+        self.close_reason = self.close_reason or reason
         for future in [*self._pending_futures]:
             if not future.done():
-                future.set_exception(ConnectionError(self.ended))
+                future.set_exception(ConnectionError(self.close_reason))
         with contextlib.suppress(pika.exceptions.AMQPError):
             if self._connection and not (self._connection.is_closing or self._connection.is_closed):
                 self._connection.close()
 
     def _as_future(self, start: Callable[[Callable[[Any], None]], object]) -> asyncio.Future[Any]:
         """Start a callback-style pika operation, and return a future for the value that its callback receives."""
-        if self.ended:
-            raise ConnectionError(self.ended)
+        if self.close_reason:
+            raise ConnectionError(self.close_reason)
         future = self._loop.create_future()
         try:
             start(lambda result: None if future.done() else future.set_result(result))
         except pika.exceptions.AMQPError as error:
             self._on_closed(None, error)
-            raise ConnectionError(self.ended) from error
+            raise ConnectionError(self.close_reason) from error
         self._pending_futures.add(future)
         future.add_done_callback(self._pending_futures.discard)
         return future
@@ -167,7 +167,7 @@ class Line:
 
     def _on_alarm(self, _: object, frame: Any) -> None:
         """Record the resource alarm for which the server blocks publishers, or clear it when they are unblocked."""
-        self.blocked = getattr(frame.method, "reason", "")
+        self.blocked_reason = getattr(frame.method, "reason", "")
 
     def _on_confirm(self, frame: Any) -> None:
         """Complete the publishes that a basic.ack or basic.nack frame covers."""
@@ -191,7 +191,7 @@ def _root_cause(error: BaseException) -> BaseException:
     return error
 
 
-async def _drain(connection: Line) -> dict[str, Any]:
+async def _drain(connection: AmqpConnection) -> dict[str, Any]:
     """Consume the whole test queue, and return (body, redelivered) pairs under "messages".
 
     An end marker is published to find the end, because the server's message count may be stale.
@@ -219,22 +219,22 @@ async def _drain(connection: Line) -> dict[str, Any]:
             raise ConnectionError("the test queue rejected the end marker that holdfast needs to read it back")
         await connection.consume(on_message)
 
-    await connection.until(consume_to_marker)
+    await connection.run_until_done(consume_to_marker)
     return {"messages": messages}
 
 
 def _with_new_connection(
-    operation: Callable[[Line], Awaitable[object]],
-) -> Callable[[Told, float], Awaitable[dict[str, Any]]]:
+    operation: Callable[[AmqpConnection], Awaitable[object]],
+) -> Callable[[AmqpSettings, float], Awaitable[dict[str, Any]]]:
     """Wrap an operation as a query that opens its own connection, and returns any failure under "error"."""
 
-    async def query(request: Told, within: float) -> dict[str, Any]:
+    async def query(request: AmqpSettings, within: float) -> dict[str, Any]:
         try:
             async with asyncio.timeout(within):
-                with contextlib.closing(await Line.opened(request, within)) as connection:
+                with contextlib.closing(await AmqpConnection.establish(request, within)) as connection:
                     result = await operation(connection)
         except OSError as error:
-            return {"error": words_of(error)}
+            return {"error": describe_network_error(error)}
         return result if isinstance(result, dict) else {}
 
     return query
@@ -242,7 +242,7 @@ def _with_new_connection(
 
 QUERIES = {
     "sign_in": _with_new_connection(lambda _: asyncio.sleep(0)),
-    "declare": _with_new_connection(Line.declare),
-    "delete": _with_new_connection(Line.delete),
+    "declare": _with_new_connection(AmqpConnection.declare),
+    "delete": _with_new_connection(AmqpConnection.delete),
     "drain": _with_new_connection(_drain),
 }

@@ -9,16 +9,16 @@ from importlib import import_module
 from types import ModuleType
 from typing import Any
 
-from holdfast.plugin.store import LONGEST_S, Finding
+from holdfast.plugin.store import MAX_PROBE_RUN_S, Finding
 
 PREFIX = "holdfast."
 POLICY = "effective_policy_definition"
-MOST_PER_S = 50.0  # limits the publishers, because their messages pile up while there is no consumer
-LIFE_S = 3600  # the server deletes a test queue that is unused for this long
+MAX_MESSAGES_PER_S = 50.0  # limits the publishers, because their messages pile up while there is no consumer
+TEST_QUEUE_EXPIRY_S = 3600  # the server deletes a test queue that is unused for this long
 _MAX_MESSAGES = int(
-    1.5 * MOST_PER_S * LONGEST_S
+    1.5 * MAX_MESSAGES_PER_S * MAX_PROBE_RUN_S
 )  # per scenario, including those of a publisher that is pinned to one server
-LONGEST_WAIT_MS = int(2000 * LONGEST_S)
+LONGEST_WAIT_MS = int(2000 * MAX_PROBE_RUN_S)
 # A policy with lower limits would drop messages from the test queue, and they would seem lost.
 _MIN_POLICY_LIMITS = {
     "max-length": _MAX_MESSAGES,
@@ -36,36 +36,36 @@ _COPIED_SETTINGS = ("max-priority", "single-active-consumer")
 class Queue:
     """One entry of /api/queues."""
 
-    told: Mapping[str, Any]
+    api_fields: Mapping[str, Any]
 
     @property
     def name(self) -> str:
-        return str(self.told["name"])
+        return str(self.api_fields["name"])
 
     @property
     def type(self) -> str:
         """The queue type, such as "classic" or "quorum"."""
-        return str(self.told.get("type", "classic"))
+        return str(self.api_fields.get("type", "classic"))
 
     @property
     def leader(self) -> str:
         """The RabbitMQ node that leads a quorum queue, or hosts a classic queue."""
-        return str(self.told.get("leader") or self.told.get("node", ""))
+        return str(self.api_fields.get("leader") or self.api_fields.get("node", ""))
 
     @property
     def members(self) -> Sequence[str]:
         """The RabbitMQ nodes that hold a replica of the queue."""
-        return self.told.get("members") or [self.leader]
+        return self.api_fields.get("members") or [self.leader]
 
     @property
     def policy(self) -> Mapping[str, Any]:
         """The effective policy definition, which is empty if no policy applies."""
-        return self.told.get(POLICY) or {}
+        return self.api_fields.get(POLICY) or {}
 
     @property
     def outlives_clients(self) -> bool:
         """Whether the queue remains after its clients disconnect: it is neither exclusive nor auto-delete."""
-        return not (self.told.get("exclusive") or self.told.get("auto_delete"))
+        return not (self.api_fields.get("exclusive") or self.api_fields.get("auto_delete"))
 
     @property
     def holds_transient(self) -> bool:
@@ -73,28 +73,28 @@ class Queue:
 
         Byte totals are compared because they are sampled together, which the message counts may not be.
         """
-        total, persistent = (self.told.get(key, 0) for key in ("message_bytes", "message_bytes_persistent"))
-        return bool(self.type == "classic" and self.told["durable"] and total > persistent)
+        total, persistent = (self.api_fields.get(key, 0) for key in ("message_bytes", "message_bytes_persistent"))
+        return bool(self.type == "classic" and self.api_fields["durable"] and total > persistent)
 
     @property
-    def strength(self) -> tuple[bool, bool, int, bool]:
+    def durability_rank(self) -> tuple[bool, bool, int, bool]:
         """A sort key by which the queue that is most likely to lose messages comes first."""
-        return self.told["durable"], self.type != "classic", len(self.members), not self.holds_transient
+        return self.api_fields["durable"], self.type != "classic", len(self.members), not self.holds_transient
 
     def setting(self, key: str) -> Any:
         """Return a setting's effective value from the queue's arguments or policy, or None if neither has it."""
-        from_argument = self.told["arguments"].get(f"x-{key}")
+        from_argument = self.api_fields["arguments"].get(f"x-{key}")
         from_policy = self.policy.get(key)
         if key == "overflow" and self.type == "quorum":  # only here does the policy take precedence
             return from_argument if from_policy is None else from_policy
         return from_policy if from_argument is None else from_argument
 
-    def arguments_of_copy(self, name: str) -> dict[str, Any]:
+    def arguments_for_test_queue(self, name: str) -> dict[str, Any]:
         """Return arguments for a test queue that is as durable as this one, but drops and forwards nothing."""
         is_quorum = self.type == "quorum"
         arguments: dict[str, Any] = {}
         for key in _COPIED_SETTINGS:
-            if is_quorum and f"x-{key}" not in self.told["arguments"]:
+            if is_quorum and f"x-{key}" not in self.api_fields["arguments"]:
                 continue
             value = self.setting(key)
             if value is not None:
@@ -105,7 +105,7 @@ class Queue:
         return {
             **arguments,
             "x-queue-type": self.type,
-            "x-expires": LIFE_S * 1000,
+            "x-expires": TEST_QUEUE_EXPIRY_S * 1000,
             # These override a policy's dead-letter settings, and route to no queue.
             "x-dead-letter-exchange": "",
             "x-dead-letter-routing-key": f"{name}.nowhere",
@@ -130,7 +130,7 @@ class Queue:
         yield from _rules().detect_dropped_messages(self, exchanges)
 
 
-def policy_of(queue_name: str, queue_type: str, *policy_lists: Sequence[Mapping[str, Any]]) -> dict[str, Any]:
+def effective_policy(queue_name: str, queue_type: str, *policy_lists: Sequence[Mapping[str, Any]]) -> dict[str, Any]:
     """Return the effective policy for a queue, given the lists of user policies and operator policies.
 
     The matching policy with the highest priority applies from each list. If both set a limit, the lower one wins.
@@ -156,7 +156,7 @@ def _policy_applies(policy: Mapping[str, Any], queue_name: str, queue_type: str)
         return False
 
 
-def unfit(policy: Mapping[str, Any]) -> list[str]:
+def unsuitable_policy_settings(policy: Mapping[str, Any]) -> list[str]:
     """Return the policy's settings that would make the test queue drop messages or use federation."""
     too_low = [
         f"{key} {policy[key]}" for key, minimum in _MIN_POLICY_LIMITS.items() if 0 <= policy.get(key, minimum) < minimum

@@ -41,7 +41,7 @@ def check_manifests(workload: DeclaredWorkload, server: Json, config: Mapping[st
 # --- A queue that stops when one server is down ---
 
 _ADD_MEMBERS_FIX = "Give it three members on three servers, with the command `add_member` of `rabbitmq-queues`."
-NO_COPY = Rule(
+NOT_REPLICATED = Rule(
     "rabbitmq-no-copy",
     summary="a classic queue in a cluster",
     fix=f"Declare the queue with `x-queue-type: quorum`. {_REDECLARE_ADVICE}",
@@ -67,9 +67,9 @@ def detect_too_few_copies(queue: Queue) -> Iterator[Finding]:
     """Check whether a queue in a cluster survives the loss of one server."""
     if queue.type == "classic" and queue.policy.get("ha-mode"):
         text = f"the messages are not safely replicated: {queue.name} is a mirrored queue, which a partition can empty"
-        yield NO_COPY.found(text, ("QU-101", "QU-103", "QU-105"))
+        yield NOT_REPLICATED.found(text, ("QU-101", "QU-103", "QU-105"))
     elif len(queue.members) == 1:
-        rule = NO_COPY if queue.type == "classic" else ONE_MEMBER
+        rule = NOT_REPLICATED if queue.type == "classic" else ONE_MEMBER
         text = f"the messages are not replicated: {queue.name} is a {queue.type} queue on {queue.leader} alone"
         yield rule.found(text)
     elif len(queue.members) == 2:
@@ -92,7 +92,7 @@ TRANSIENT_MESSAGES = Rule(
     promises=("QU-101", "QU-103"),
     stops=Stops.PRIMARY,
 )
-UNSEEN = Rule(
+HIDDEN_QUEUES = Rule(
     "rabbitmq-unseen-queues",
     summary="queues in virtual hosts that the user may not list",
     fix="Give holdfast's user permissions on those virtual hosts with patterns that match no name. It can then list "
@@ -103,7 +103,7 @@ UNSEEN = Rule(
 def detect_transient(queue: Queue, *, persistent: bool) -> Iterator[Finding]:
     """Check whether a restart empties a queue. A quorum queue writes every message to disk, however it is marked."""
     opening = f"messages are not written to disk: {queue.name}"
-    if not queue.told["durable"]:
+    if not queue.api_fields["durable"]:
         yield TRANSIENT_QUEUE.found(f"{opening} is not durable")
     elif queue.holds_transient:
         yield TRANSIENT_MESSAGES.found(f"{opening} is a classic queue that holds transient ones")
@@ -113,22 +113,24 @@ def detect_transient(queue: Queue, *, persistent: bool) -> Iterator[Finding]:
 
 def detect_transient_elsewhere(queue: Queue) -> Iterator[Finding]:
     """Check whether a fault would now lose messages of a queue that the profile does not name."""
-    opening = f'messages are not written to disk: {queue.name} in the virtual host "{queue.told["vhost"]}"'
+    opening = f'messages are not written to disk: {queue.name} in the virtual host "{queue.api_fields["vhost"]}"'
     if queue.holds_transient:
         yield TRANSIENT_MESSAGES.found(f"{opening} holds transient ones")
-    elif not queue.told["durable"] and queue.told.get("message_bytes"):
+    elif not queue.api_fields["durable"] and queue.api_fields.get("message_bytes"):
         yield TRANSIENT_QUEUE.found(f"{opening} holds messages, and is not durable")
 
 
 def detect_hidden_queues(count: int) -> Iterator[Finding]:
     """Report the queues that holdfast's user may not list."""
     if count:
-        yield UNSEEN.found(f"{count} queues in other virtual hosts could not be checked, but a fault hits them, too")
+        yield HIDDEN_QUEUES.found(
+            f"{count} queues in other virtual hosts could not be checked, but a fault hits them, too"
+        )
 
 
 # --- Messages that are dropped while the consumers are down ---
 
-VANISHES = Rule(
+QUEUE_EXPIRES = Rule(
     "rabbitmq-queue-expires",
     summary="`auto_delete`, or `expires` under 30 minutes",
     fix="Remove its `expires` or `auto_delete`, or leave it out of `queues`.",
@@ -142,7 +144,7 @@ DROPS_HEAD = Rule(
     promises=("QU-101",),
     stops=Stops.PRIMARY,
 )
-EXPIRES = Rule(
+MESSAGES_EXPIRE = Rule(
     "rabbitmq-messages-expire",
     summary="a TTL without a dead-letter exchange",
     fix="If expired messages must not be lost, set a `dead-letter-exchange` that exists.",
@@ -154,10 +156,10 @@ def detect_dropped_messages(queue: Queue, existing_exchanges: Container[str]) ->
     """Check whether a queue drops accepted messages while nobody reads it."""
     expires_ms = queue.setting("expires")
     if not queue.outlives_clients:
-        yield VANISHES.found(f"{queue.name} is deleted with its messages when its clients are gone")
+        yield QUEUE_EXPIRES.found(f"{queue.name} is deleted with its messages when its clients are gone")
     elif expires_ms is not None and expires_ms < LONGEST_WAIT_MS:
         text = f"{queue.name} is deleted with its messages after {expires_ms / 1000:g} s without a consumer"
-        yield VANISHES.found(text)
+        yield QUEUE_EXPIRES.found(text)
     if queue.setting("dead-letter-exchange") in existing_exchanges:
         return
     rejecting = ("reject-publish",) if queue.type == "quorum" else ("reject-publish", "reject-publish-dlx")
@@ -166,7 +168,7 @@ def detect_dropped_messages(queue: Queue, existing_exchanges: Container[str]) ->
         yield DROPS_HEAD.found(f"{queue.name} drops its oldest messages beyond {limits[0]} {queue.setting(limits[0])}")
     ttl_ms = queue.setting("message-ttl")
     if ttl_ms is not None:
-        yield EXPIRES.found(f"{queue.name} drops messages that wait for {ttl_ms / 1000:g} s")
+        yield MESSAGES_EXPIRE.found(f"{queue.name} drops messages that wait for {ttl_ms / 1000:g} s")
 
 
 # --- Partitions ---
@@ -238,7 +240,7 @@ NO_CLUSTER = Rule(
         "cloudpirates-rabbitmq": {"peerDiscoveryK8sPlugin": {"enabled": True}},
     },
 )
-IN_ORDER = Rule(
+ORDERED_START = Rule(
     "rabbitmq-ordered-start",
     summary="`podManagementPolicy: OrderedReady`",
     fix="Set `podManagementPolicy: Parallel`. The field is immutable, so delete the StatefulSet with "
@@ -293,7 +295,7 @@ def _detect_ordered_start(workload: DeclaredWorkload, server: Json) -> Iterator[
     commands = [" ".join(probe.get("exec", {}).get("command", [])) for probe in probes]
     if not all(re.search(r"\bping\b", command) for command in commands):  # only a ping passes without the other nodes
         text = "pods start one by one: after a total outage the first may wait for the others, which wait for it"
-        yield IN_ORDER.found(text)
+        yield ORDERED_START.found(text)
 
 
 def verify_guess(

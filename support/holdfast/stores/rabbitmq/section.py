@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from pydantic import Field, field_validator, model_validator
 
-from holdfast.plugin.store import ClientTls, Credential, SecretKeyOrEmpty, WaysSection, switched
+from holdfast.plugin.store import ClientTls, Credential, EndpointsSection, SecretKeyOrEmpty, section_from_boolean
 
 
-class RabbitMqSection(WaysSection):
+class RabbitMqSection(EndpointsSection):
     """A RabbitMQ with its management plugin. holdfast publishes to a test queue that copies your queues' settings."""
 
     recovers_from_outage = True
@@ -38,7 +38,7 @@ class RabbitMqSection(WaysSection):
     management_tls: ClientTls | None = None
     """TLS to `management_port`"""
 
-    _parse_tls_switches = field_validator("tls", "management_tls", mode="before")(switched)
+    _parse_tls_switches = field_validator("tls", "management_tls", mode="before")(section_from_boolean)
 
     @model_validator(mode="after")
     def _validate_keys(self) -> RabbitMqSection:

@@ -16,15 +16,15 @@ from holdfast.plugin.store import (
     Unknown,
     Workload,
     access_denied,
-    name_at,
     password_of,
+    read_unmasked_secret,
     tls_of,
     with_port,
 )
 from holdfast.stores.rabbitmq.queues import PREFIX, Queue
 from holdfast.stores.rabbitmq.section import RabbitMqSection
 
-PLAIN = "disable_stats=true"  # statistics are seconds old, and wait for every server
+WITHOUT_STATISTICS = "disable_stats=true"  # statistics are seconds old, and wait for every server
 _REQUEST_TIMEOUT_S = 5.0
 _MAX_CONCURRENT_REQUESTS = 8
 _MAX_ERROR_CHARS = 2000  # enough for any error of the server, but not for a whole page from a proxy
@@ -40,11 +40,11 @@ _PATH_REMEDY = (
 _QUEUES_REMEDY = "Set `queues` in the profile to your quorum or classic queues, and `vhost` to their virtual host."
 
 
-class Silent(Unknown):
+class RabbitMqRequestFailed(Unknown):
     """A server did not respond, or returned an error."""
 
 
-class Servers:
+class RabbitMqServers:
     """A client for the pods of one RabbitMQ cluster."""
 
     def __init__(self, store: Workload, entry: RabbitMqSection) -> None:
@@ -61,52 +61,56 @@ class Servers:
         """The credentials, port, virtual host and TLS settings for an AMQP connection."""
         store, entry = self._store, self._entry
         account = {
-            "user": entry.user or name_at(store, entry.user_from),
+            "user": entry.user or read_unmasked_secret(store, entry.user_from),
             "password": password_of(store, entry.password),
         }
         return {**account, "port": entry.port, "vhost": entry.vhost, "tls": tls_of(store, entry.tls)}
 
-    def look(self) -> tuple[dict[str, Pod], dict[str, Any], dict[str, str]]:
+    def fetch_nodes(self) -> tuple[dict[str, Pod], dict[str, Any], dict[str, str]]:
         """Query every pod for the cluster's nodes, and return three mappings.
 
         They are: RabbitMQ node name to pod; pod name to the nodes that it lists; and pod name to error, for the pods
         that did not respond.
         """
         pods = [pod for pod in self._store.pods() if not pod.leaving]
-        requests = [(pod, f"nodes?{PLAIN}") for pod in pods]
-        requests += [(pod, f"overview?columns=node&{PLAIN}") for pod in pods if pod.uid not in self._node_names_by_uid]
+        requests = [(pod, f"nodes?{WITHOUT_STATISTICS}") for pod in pods]
+        requests += [
+            (pod, f"overview?columns=node&{WITHOUT_STATISTICS}")
+            for pod in pods
+            if pod.uid not in self._node_names_by_uid
+        ]
         views: dict[str, Any] = {}
         errors: dict[str, str] = {}
         for (pod, path), response in zip(requests, self._get_concurrently(requests), strict=True):
             if response is None and pod.ready and not self._api_access.proven:
                 observation = f"{pod.name} has no management API at {self._entry.management_path}/api"
                 raise access_denied(self._store.name, observation, _PATH_REMEDY, certain=False)
-            if response is None or isinstance(response, Silent):
+            if response is None or isinstance(response, RabbitMqRequestFailed):
                 errors[pod.name] = str(response or f"the management API of {pod.name} has not started")
             elif path.startswith("nodes"):
                 views[pod.name] = response
             else:
                 self._node_names_by_uid[pod.uid] = response["node"]
-        self._api_access.judge(pods, errors)
+        self._api_access.raise_if_blocked(pods, errors)
         pods_by_node = {self._node_names_by_uid[pod.uid]: pod for pod in pods if pod.uid in self._node_names_by_uid}
         return pods_by_node, {name: view for name, view in views.items() if name not in errors}, errors
 
-    def answering(self) -> Pod:
-        """Return the responding pod that is connected to the most nodes. Raise `Silent` if none responds."""
-        return best_connected(*self.look())
+    def responding_pod(self) -> Pod:
+        """Return the responding pod that is connected to the most nodes. Raise `RabbitMqRequestFailed` if none responds."""
+        return best_connected_pod(*self.fetch_nodes())
 
     def get(self, pod: Pod, *paths: str) -> list[Any]:
         """Fetch these paths from a pod's management API. Return the JSON of each, or None if it does not exist.
 
-        Raise `Silent` if a request fails, and AccessDenied if the user is rejected.
+        Raise `RabbitMqRequestFailed` if a request fails, and AccessDenied if the user is rejected.
         """
         responses = self._get_concurrently([(pod, path) for path in paths])
         for response in responses:
-            if isinstance(response, Silent):
+            if isinstance(response, RabbitMqRequestFailed):
                 raise response
         return responses
 
-    def queues(self, pod: Pod, names: Sequence[str], query: str = PLAIN) -> list[Queue]:
+    def queues(self, pod: Pod, names: Sequence[str], query: str = WITHOUT_STATISTICS) -> list[Queue]:
         """Fetch those of the named queues that exist, or all queues of the virtual host if `names` is empty."""
         if names:
             paths = [f"queues/{self.vhost}/{quote(name, safe='')}?{query}" for name in names]
@@ -121,7 +125,7 @@ class Servers:
             policies or () for policies in self.get(pod, f"policies/{self.vhost}", f"operator-policies/{self.vhost}")
         ]
 
-    def teams(self, pod: Pod, query: str = PLAIN) -> tuple[list[Queue], list[str]]:
+    def fetch_application_queues(self, pod: Pod, query: str = WITHOUT_STATISTICS) -> tuple[list[Queue], list[str]]:
         """Return the application queues to check, and the names of the profile's queues that have since vanished.
 
         Raise Unknown if a queue in the profile has never been found, or if there has never been any queue.
@@ -140,25 +144,27 @@ class Servers:
         existing = {queue.name for queue in usable}
         return usable, [name for name in configured if name not in existing]
 
-    def others(self, pod: Pod, checked_names: Collection[str]) -> tuple[list[Queue], int]:
+    def fetch_other_queues(self, pod: Pod, checked_names: Collection[str]) -> tuple[list[Queue], int]:
         """Return the long-lived queues of all virtual hosts that are not yet checked, and how many more are hidden.
 
         A queue is hidden if holdfast's user may not list its virtual host.
         """
         columns = "name,vhost,type,durable,exclusive,auto_delete,message_bytes,message_bytes_persistent"
-        visible, overview = self.get(pod, f"queues?columns={columns}", f"overview?columns=object_totals&{PLAIN}")
+        visible, overview = self.get(
+            pod, f"queues?columns={columns}", f"overview?columns=object_totals&{WITHOUT_STATISTICS}"
+        )
         unchecked = [
             Queue(body) for body in visible if body["vhost"] != self._entry.vhost or body["name"] not in checked_names
         ]
         long_lived = [queue for queue in unchecked if queue.outlives_clients and not queue.name.startswith(PREFIX)]
         return long_lived, max(0, overview.get("object_totals", {}).get("queues", 0) - len(visible))
 
-    def amqp(
+    def run_amqp_query(
         self, pod: Pod, query: str, queue: Mapping[str, Any], within: float = 4 * _REQUEST_TIMEOUT_S
     ) -> Mapping[str, Any]:
         """Run one of the AMQP queries in queries.py on a pod, with the settings in `queue`, and return its result.
 
-        Raise `Silent` if it fails, and AccessDenied if the user is rejected.
+        Raise `RabbitMqRequestFailed` if it fails, and AccessDenied if the user is rejected.
         """
         request = {**self.login, **queue, "host": pod.ip}
         response = self._store.system.observer.ask_store("rabbitmq", query, request, within=within)
@@ -167,9 +173,9 @@ class Servers:
             raise access_denied(self._store.name, f"{pod.name} responded with {error}", self._permissions_remedy())
         if any(marker in error for marker in _NOT_AMQP):
             error = f"the connection was closed: {error}"
-        self._amqp_access.judge([pod], {pod.name: error} if error else {}, running=True)
+        self._amqp_access.raise_if_blocked([pod], {pod.name: error} if error else {}, running=True)
         if error:
-            raise Silent(f"AMQP to {pod.name} on port {self._entry.port} has failed: {error}")
+            raise RabbitMqRequestFailed(f"AMQP to {pod.name} on port {self._entry.port} has failed: {error}")
         return response
 
     def _permissions_remedy(self) -> str:
@@ -204,7 +210,7 @@ class Servers:
             if pod.ip:
                 results.append(self._parse_response(pod, path, next(responses)))
             else:
-                results.append(Silent(f"{pod} has no IP address"))
+                results.append(RabbitMqRequestFailed(f"{pod} has no IP address"))
         return results
 
     def _parse_response(self, pod: Pod, path: str, response: Mapping[str, Any]) -> Any:
@@ -222,15 +228,15 @@ class Servers:
         if status == 200 and text.startswith(("{", "[")):
             return json.loads(text)
         error = response["error"] or f"GET /api/{path} returned {status} {text[:_MAX_ERROR_CHARS]}".strip()
-        return Silent(f"a request to the management API of {pod.name} failed: {error}")
+        return RabbitMqRequestFailed(f"a request to the management API of {pod.name} failed: {error}")
 
 
-def best_connected(pods: Mapping[str, Pod], views: Mapping[str, Any], errors: Mapping[str, str]) -> Pod:
-    """Return the pod that sees the most running nodes. Raise `Silent` if no pod has responded.
+def best_connected_pod(pods: Mapping[str, Pod], views: Mapping[str, Any], errors: Mapping[str, str]) -> Pod:
+    """Return the pod that sees the most running nodes. Raise `RabbitMqRequestFailed` if no pod has responded.
 
-    The arguments are the three results of `Servers.look`.
+    The arguments are the three results of `RabbitMqServers.fetch_nodes`.
     """
     responding = [pod for pod in pods.values() if pod.name in views]
     if not responding:
-        raise Silent("; ".join(errors.values()) or "there is no pod")
+        raise RabbitMqRequestFailed("; ".join(errors.values()) or "there is no pod")
     return max(responding, key=lambda pod: sum(node["running"] for node in views[pod.name]))

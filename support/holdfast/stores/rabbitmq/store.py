@@ -13,8 +13,8 @@ from holdfast.plugin.faults import ApiError
 from holdfast.plugin.probe import read_note
 from holdfast.plugin.store import (
     DIRECT,
-    LONGEST_S,
-    LOOK_S,
+    MAX_PROBE_RUN_S,
+    MEMBER_QUERY_TIMEOUT_S,
     MINORITY,
     AccessDenied,
     AtLeastOnce,
@@ -23,6 +23,7 @@ from holdfast.plugin.store import (
     ConnectionLimit,
     ConsumesMessages,
     Deadline,
+    EndpointWriters,
     ExplainsDowntime,
     ExplainsLostWrites,
     Explanation,
@@ -50,9 +51,8 @@ from holdfast.plugin.store import (
     Traffic,
     Unknown,
     VerifiesGuesses,
-    Way,
-    WayWriters,
     World,
+    WriteEndpoint,
     WritesToMember,
     attach_caveat,
     eventually,
@@ -65,10 +65,18 @@ from holdfast.plugin.store import (
     without_complaints,
 )
 from holdfast.stores.rabbitmq import members, rules
-from holdfast.stores.rabbitmq.queues import LIFE_S, MOST_PER_S, POLICY, PREFIX, Queue, policy_of, unfit
-from holdfast.stores.rabbitmq.rules import IN_ORDER
+from holdfast.stores.rabbitmq.queues import (
+    MAX_MESSAGES_PER_S,
+    POLICY,
+    PREFIX,
+    TEST_QUEUE_EXPIRY_S,
+    Queue,
+    effective_policy,
+    unsuitable_policy_settings,
+)
+from holdfast.stores.rabbitmq.rules import ORDERED_START
 from holdfast.stores.rabbitmq.section import RabbitMqSection
-from holdfast.stores.rabbitmq.servers import PLAIN, Servers, Silent
+from holdfast.stores.rabbitmq.servers import WITHOUT_STATISTICS, RabbitMqRequestFailed, RabbitMqServers
 
 _PROBE_MODULE = f"{__package__}.probe"
 _WRITES_PER_S = 20.0
@@ -93,19 +101,19 @@ _PARTITION_HANDLING_PATTERN = r"cluster_partition_handling[ ,=]*[{a-z_]*"
 class _QueueFailover(Failover):
     """A failover of a queue's leader. Publisher confirms do not say which server is the leader."""
 
-    def succeeded(self) -> float:
+    def takeover_time(self) -> float:
         """Return when the first message sent after the fault took effect was confirmed, or infinity if none was.
 
         While the fault lasts, only a new leader can confirm a message.
         """
         attempts = self.traffic.run.attempts(self.traffic.leading)
         return min(
-            (attempt.end for attempt in attempts if attempt.ok and attempt.start > self.in_effect), default=math.inf
+            (attempt.end for attempt in attempts if attempt.ok and attempt.start > self.injected_at), default=math.inf
         )
 
-    def led_after(self) -> tuple[str, str]:
+    def final_primary(self) -> tuple[str, str]:
         """Return the name and Raft term of the queue's current leader, for the report."""
-        state = self.store.leadership(Deadline(LOOK_S))
+        state = self.store.leadership(Deadline(MEMBER_QUERY_TIMEOUT_S))
         return (state.leader.name, str(state.term)) if state.leader else ("an unknown server", "none")
 
 
@@ -131,7 +139,7 @@ class RabbitMq(
 
     def __init__(self, system: Installation, name: str) -> None:
         super().__init__(system, name)
-        self._servers = Servers(self, self.entry)
+        self._servers = RabbitMqServers(self, self.entry)
         self._test_queues: dict[str, Mapping[str, Any]] = {}  # queue name -> its declaration
         self._transient_findings: Sequence[Finding] = ()  # about the queue whose settings were copied
 
@@ -143,7 +151,7 @@ class RabbitMq(
     def leaderships(self, deadline: Deadline) -> Mapping[str, Leadership]:
         """Return the leader and health of each queue by name, starting with the test queue."""
         del deadline  # each request has its own short timeout
-        return members.leaderships(self._servers, [*self._test_queues], self.entry.least)
+        return members.leaderships(self._servers, [*self._test_queues], self.entry.min_pods)
 
     def incident(self, world: World) -> Failover:
         """Record the queue's leader just before a fault, and return the object that tracks the failover."""
@@ -158,17 +166,17 @@ class RabbitMq(
 
     def try_out(self) -> list[str]:
         """Log in by AMQP and to the management API, and report leadership problems for `holdfast profile check`."""
-        self._servers.amqp(self._servers.answering(), "sign_in", {})
+        self._servers.run_amqp_query(self._servers.responding_pod(), "sign_in", {})
         return super().try_out()
 
     def risks(self, deadline: Deadline) -> list[str]:
         """Return the queue and volume settings under which losing a server could lose a confirmed message."""
         del deadline
-        pod = self._servers.answering()
+        pod = self._servers.responding_pod()
         knows_folder = self._await_data_folder(pod)  # first, because any volume passes if the folder is unknown
         risks = [
             *(finding for finding in self._queue_findings() if finding.rule.stops is Stops.PRIMARY),
-            *self.not_persistent(),
+            *self.ephemeral_data_risks(),
         ]
         if not risks and not knows_folder:
             raise Unknown(
@@ -181,7 +189,7 @@ class RabbitMq(
 
     def verify_guess(self, guess: Finding) -> Sequence[Finding]:
         """Check a finding that was guessed from the manifests against the servers. Return the findings that hold."""
-        pods_by_node, nodes_seen_by_pod, _ = self._servers.look()
+        pods_by_node, nodes_seen_by_pod, _ = self._servers.fetch_nodes()
         return rules.verify_guess(guess, {node: pod.name for node, pod in pods_by_node.items()}, nodes_seen_by_pod)
 
     def other_risks(self) -> Sequence[str]:
@@ -190,7 +198,7 @@ class RabbitMq(
 
     def why_down(self) -> Sequence[str]:
         """Return a finding if the weakest queue of a cluster has too few replicas to work while a server is down."""
-        weakest = min(self._fetch_application_queues(), key=lambda queue: queue.strength)
+        weakest = min(self._fetch_application_queues(), key=lambda queue: queue.durability_rank)
         if not self.entry.copies:
             return []
         return [finding.of(self.name) for finding in rules.detect_too_few_copies(weakest)]
@@ -205,7 +213,7 @@ class RabbitMq(
         """Report a `cluster_partition_handling` that allows split brain, which affects Mnesia but not Khepri."""
         if not self.entry.copies:
             return ()
-        pod = self._servers.answering()
+        pod = self._servers.responding_pod()
         with contextlib.suppress(AccessDenied):  # versions before 3.13 show flags only to admins, and have no Khepri
             flags = self._servers.get(pod, "feature-flags")[0] or ()
             if any((flag["name"], flag["state"]) == ("khepri_db", "enabled") for flag in flags):
@@ -219,17 +227,17 @@ class RabbitMq(
 
     def connection_limits(self) -> Sequence[ConnectionLimit]:
         """Return the virtual host's connection limit and usage, if it has a limit."""
-        pod, vhost = self._servers.answering(), self._servers.vhost
+        pod, vhost = self._servers.responding_pod(), self._servers.vhost
         for entry in self._servers.get(pod, f"vhost-limits/{vhost}")[0] or ():
             if (limit := entry["value"].get("max-connections", -1)) >= 0:
                 used = len(self._servers.get(pod, f"vhosts/{vhost}/connections?columns=name")[0] or ())
                 return [ConnectionLimit(f'the virtual host "{self.entry.vhost}"', "max-connections", limit, used)]
         return []
 
-    def room(self) -> Sequence[str]:
+    def space_shortages(self) -> Sequence[str]:
         """Report the nodes where test messages could trigger a memory or disk alarm, which blocks all publishers."""
         columns = "name,running,mem_used,mem_limit,disk_free,disk_free_limit"
-        pod = self._servers.answering()
+        pod = self._servers.responding_pod()
         findings: list[str] = []
         for node in self._servers.get(pod, f"nodes?columns={columns}")[0]:
             if not node["running"]:
@@ -242,7 +250,7 @@ class RabbitMq(
         if not findings:
             try:
                 self._servers.get(pod, "health/checks/alarms")  # needs no statistics
-            except Silent as error:
+            except RabbitMqRequestFailed as error:
                 findings.append(rules.failed_alarm_check(error))
         return findings
 
@@ -251,7 +259,7 @@ class RabbitMq(
 
         Try the node's statistics, then its environment variables, then the default directories that are on a volume.
         """
-        pods_by_node, _, _ = self._servers.look()
+        pods_by_node, _, _ = self._servers.fetch_nodes()
         node_names = [name for name, node_pod in pods_by_node.items() if node_pod.uid == pod.uid]
         nodes = self._servers.get(pod, "nodes?columns=name,db_dir")[0] or ()
         containers = self.system.cluster.get("pods", pod.name, self.system.namespace)["spec"]["containers"]
@@ -274,8 +282,8 @@ class RabbitMq(
             return
         if all(body["spec"].get("podManagementPolicy") == "Parallel" for body in self.system.parts.objects(self.name)):
             return
-        for finding in self.findings(Deadline(LOOK_S), Stops.OUTAGE):
-            if finding.rule is IN_ORDER:
+        for finding in self.findings(Deadline(MEMBER_QUERY_TIMEOUT_S), Stops.OUTAGE):
+            if finding.rule is ORDERED_START:
                 raise Skipped(f"{finding.text}; set `podManagementPolicy: Parallel`, or `recovered_by` in the profile")
 
     def demand_evictable(self, pods: Sequence[Pod]) -> None:
@@ -287,12 +295,12 @@ class RabbitMq(
             spec = self.system.cluster.get("pods", pod.name, self.system.namespace)["spec"]
             has_pre_stop = any("preStop" in container.get("lifecycle", {}) for container in spec["containers"])
             grace = spec.get("terminationGracePeriodSeconds", 0)
-            if has_pre_stop and grace > LONGEST_S:
+            if has_pre_stop and grace > MAX_PROBE_RUN_S:
                 try:
                     self._servers.get(
                         pod, *(f"health/checks/node-is-{check}-critical" for check in _CRITICAL_NODE_CHECKS)
                     )
-                except Silent as error:
+                except RabbitMqRequestFailed as error:
                     raise unsafe_target(
                         f"{pod.name} was not evicted: it could stay in its preStop hook for {grace / 3600:.1f} hours, "
                         f"since it does not confirm that every replicated queue can do without it ({error}).",
@@ -301,30 +309,30 @@ class RabbitMq(
 
     def write(self) -> Traffic:
         """Declare a test queue with the settings and leader of the weakest application queue, and start publishing."""
-        if shortages := self.room():  # `allow.data_loss` does not cover an alarm
+        if shortages := self.space_shortages():  # `allow.data_loss` does not cover an alarm
             # A subclass may report plain texts.
             summary = "; ".join(shortage.text if isinstance(shortage, Finding) else shortage for shortage in shortages)
             problem = f"{the(self.name, 'The')} has too little free memory or disk space: {summary}."
             raise unsafe_target(problem, rules.NEAR_ALARM.fix)
         ledger = new_ledger(self.system)
-        template = min(self._fetch_application_queues(), key=lambda queue: queue.strength)
+        template = min(self._fetch_application_queues(), key=lambda queue: queue.durability_rank)
         self._declare_test_queue(PREFIX + ledger, template)
 
-        def publisher_spec(endpoint: Way, name: str, rate: float) -> StoreProbe:
+        def publisher_spec(endpoint: WriteEndpoint, name: str, rate: float) -> StoreProbe:
             return self._probe_spec(
                 name, rate, ledger, host=f"{endpoint.name}.{self.system.namespace}", port=endpoint.port
             )
 
-        writers = WayWriters.start(
+        writers = EndpointWriters.start(
             self, self.entry.ways, publisher_spec, ledger=ledger, leading=DIRECT, rate=_WRITES_PER_S
         )
-        writers.specification = replace(writers.specification, max_rate=MOST_PER_S)
+        writers.specification = replace(writers.specification, max_rate=MAX_MESSAGES_PER_S)
         return writers
 
     def write_beside(self, traffic: Traffic, pod: Pod) -> str:
         """Start a publisher that stays connected to this server, and return its probe's name."""
         probe = self._probe_spec(
-            MINORITY, self.system.capped(_MEMBER_WRITES_PER_S), traffic.ledger, host=pod.ip, keeps=True
+            MINORITY, self.system.cap_rate(_MEMBER_WRITES_PER_S), traffic.ledger, host=pod.ip, keeps=True
         )
         return start_member_writer(self, traffic, pod, probe)
 
@@ -344,15 +352,15 @@ class RabbitMq(
 
     def remove_own_data(self) -> str:
         """Delete the test queues that earlier runs left behind. Return a description of them, or "" if none."""
-        pod = self._servers.answering()
+        pod = self._servers.responding_pod()
         leftovers = [
             queue.name
             for queue in self._servers.queues(pod, ())
             if _TEST_QUEUE_NAME.fullmatch(queue.name) and _has_ownership_mark(queue)
         ]
         for name in leftovers:
-            self._servers.amqp(pod, "delete", {"queue": name})
-        self.system.left_data.swept(_LEFTOVER_KIND, 0.0)
+            self._servers.run_amqp_query(pod, "delete", {"queue": name})
+        self.system.left_data.forget_removed(_LEFTOVER_KIND, 0.0)
         return f"the queues {', '.join(leftovers)}" if leftovers else ""
 
     def _await_data_folder(self, pod: Pod) -> bool:
@@ -369,17 +377,17 @@ class RabbitMq(
 
         The statistics reveal transient messages.
         """
-        pod = self._servers.answering()
-        with_statistics, _ = self._servers.teams(pod, "")
-        statistics = {queue.name: queue.told for queue in with_statistics}
-        queues, _ = self._servers.teams(pod)
+        pod = self._servers.responding_pod()
+        with_statistics, _ = self._servers.fetch_application_queues(pod, "")
+        statistics = {queue.name: queue.api_fields for queue in with_statistics}
+        queues, _ = self._servers.fetch_application_queues(pod)
         if not queues:
             raise Unknown(f"the queues of {the(self.name)} are gone")
         policies = self._servers.policies(pod)  # before 4.0, a queue's effective policy is only in its statistics
         merged: list[Queue] = []
         for queue in queues:
-            policy = policy_of(queue.name, queue.type, *policies)
-            merged.append(Queue({**statistics.get(queue.name, {}), POLICY: policy, **queue.told}))
+            policy = effective_policy(queue.name, queue.type, *policies)
+            merged.append(Queue({**statistics.get(queue.name, {}), POLICY: policy, **queue.api_fields}))
         return merged
 
     def _queue_findings(self) -> list[Finding]:
@@ -387,11 +395,12 @@ class RabbitMq(
         servers = self._servers
         queues = self._fetch_application_queues()
         persistent = self.entry.persistent is not False
-        pod = servers.answering()
+        pod = servers.responding_pod()
         exchanges = {
-            exchange["name"] for exchange in servers.get(pod, f"exchanges/{servers.vhost}?columns=name&{PLAIN}")[0]
+            exchange["name"]
+            for exchange in servers.get(pod, f"exchanges/{servers.vhost}?columns=name&{WITHOUT_STATISTICS}")[0]
         }
-        other_queues, hidden_count = servers.others(pod, {queue.name for queue in queues})
+        other_queues, hidden_count = servers.fetch_other_queues(pod, {queue.name for queue in queues})
         findings: list[Finding] = []
         if self.entry.copies:
             for queue in queues:
@@ -412,7 +421,7 @@ class RabbitMq(
         """Return whether a queue's messages are persistent. Raise Unknown if that matters and the profile omits it."""
         if queue.holds_transient:
             return False
-        if self.entry.persistent is None and queue.type == "classic" and queue.told["durable"]:
+        if self.entry.persistent is None and queue.type == "classic" and queue.api_fields["durable"]:
             raise Unknown(
                 Explanation(
                     f"{queue.name} is a classic queue, which writes only persistent messages to disk",
@@ -428,32 +437,34 @@ class RabbitMq(
         """
         servers = self._servers
         persistent = self._is_persistent(template)
-        pods_by_node, _, _ = servers.look()
-        pod = pods_by_node.get(template.leader) or servers.answering()
+        pods_by_node, _, _ = servers.fetch_nodes()
+        pod = pods_by_node.get(template.leader) or servers.responding_pod()
         # Check the policy first, because federation would start as soon as the queue is declared.
-        policy = policy_of(name, template.type, *servers.policies(pod))
-        unsuitable = unfit(policy)
+        policy = effective_policy(name, template.type, *servers.policies(pod))
+        unsuitable = unsuitable_policy_settings(policy)
         if template.type == "classic" and template.policy.get("ha-mode") != policy.get("ha-mode"):
             unsuitable.append("a different ha-mode than your queues")
         self._reject_policy_settings(unsuitable)
         declaration = {
             "queue": name,
-            "durable": template.told["durable"],
-            "arguments": template.arguments_of_copy(name),
+            "durable": template.api_fields["durable"],
+            "arguments": template.arguments_for_test_queue(name),
         }
-        remedy = f"`holdfast uninstall` removes them, and so does the server after {LIFE_S // 60} minutes without use."
+        remedy = f"`holdfast uninstall` removes them, and so does the server after {TEST_QUEUE_EXPIRY_S // 60} minutes without use."
         leftover = Leftover(f'the store "{self.name}"', _LEFTOVER_KIND, name, remedy)
-        servers.amqp(pod, "sign_in", {})
-        self.system.left_data.removed_by("remove holdfast's queue", lambda: self._delete_test_queue(name), leftover)
+        servers.run_amqp_query(pod, "sign_in", {})
+        self.system.left_data.register_removal(
+            "remove holdfast's queue", lambda: self._delete_test_queue(name), leftover
+        )
         self._test_queues[name] = {**declaration, "persistent": persistent}
         self._transient_findings = list(rules.detect_transient(template, persistent=persistent))
         try:
-            servers.amqp(pod, "declare", declaration)
+            servers.run_amqp_query(pod, "declare", declaration)
         except AccessDenied:
             del self._test_queues[name]
             raise
         for declared in servers.queues(pod, [name]):
-            self._reject_policy_settings(unfit(declared.policy))
+            self._reject_policy_settings(unsuitable_policy_settings(declared.policy))
 
     def _reject_policy_settings(self, settings: Sequence[str]) -> None:
         """Raise Unknown to report these policy settings as unsuitable for the test queue, if there are any."""
@@ -471,7 +482,7 @@ class RabbitMq(
 
     def _delete_test_queue(self, name: str) -> None:
         if name in self._test_queues:
-            self._servers.amqp(self._servers.answering(), "delete", {"queue": name})
+            self._servers.run_amqp_query(self._servers.responding_pod(), "delete", {"queue": name})
             del self._test_queues[name]
 
     def _probe_spec(self, name: str, rate: float, ledger: str, **settings: object) -> StoreProbe:
@@ -486,8 +497,8 @@ class RabbitMq(
         A server may requeue a redelivered message anywhere, so each gets its own partition, which exempts it from the
         order check.
         """
-        drained = self._servers.amqp(
-            self._servers.answering(), "drain", self._test_queues[PREFIX + ledger], _DRAIN_TIMEOUT_S
+        drained = self._servers.run_amqp_query(
+            self._servers.responding_pod(), "drain", self._test_queues[PREFIX + ledger], _DRAIN_TIMEOUT_S
         )
         for index, (text, redelivered) in enumerate(drained["messages"]):
             note = read_note(text)
@@ -518,4 +529,4 @@ class RabbitMq(
 
 def _has_ownership_mark(queue: Queue) -> bool:
     """Return whether a queue has the dead-letter routing key that holdfast gives its test queues."""
-    return bool(queue.told["arguments"].get("x-dead-letter-routing-key") == f"{queue.name}.nowhere")
+    return bool(queue.api_fields["arguments"].get("x-dead-letter-routing-key") == f"{queue.name}.nowhere")

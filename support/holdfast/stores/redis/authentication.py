@@ -8,7 +8,7 @@ from holdfast.base.errors import AccessDenied
 from holdfast.failover.access import access_denied
 from holdfast.observer.observer import RespError
 
-PLAIN = (
+TLS_REMEDY = (
     "If the server uses TLS, set `{keys}tls: true` in the profile. "
     "If it requires a client certificate, set `certificate` and `key` under `{keys}tls`."
 )
@@ -53,19 +53,19 @@ _ACCESS_ERRORS = {
 }
 
 
-def demand(
-    store_name: str, server_name: str, profile_prefix: str, error: RespError, *, proven: bool, user: str = ""
+def raise_if_access_denied(
+    store_name: str, server_name: str, profile_prefix: str, error: RespError, *, has_responded: bool, user: str = ""
 ) -> None:
     """Raise AccessDenied if an error reply means that holdfast's login or permissions are wrong.
 
-    Nothing is raised if `proven`, which means that every server has accepted holdfast before. A server that rejects
+    Nothing is raised if `has_responded`, which means that every server has accepted holdfast before. A server that rejects
     it now has restarted with different settings, and that is the platform's failure.
     """
-    if not proven and (access_error := denial(store_name, server_name, error, user, profile_prefix)):
+    if not has_responded and (access_error := to_access_error(store_name, server_name, error, user, profile_prefix)):
         raise access_error from error
 
 
-def denial(
+def to_access_error(
     store_name: str, server_name: str, error: RespError, user: str, profile_prefix: str = ""
 ) -> AccessDenied | None:
     """Convert an error reply into an AccessDenied with a remedy. Return None if the error is not about access.

@@ -12,17 +12,17 @@ from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
 from pathlib import PurePosixPath
 
-from holdfast.discovery.workload import Data, DeclaredWorkload, port_of, workloads
+from holdfast.discovery.workload import DeclaredWorkload, StoreData, port_of, workloads
 from holdfast.findings.change import Change
 from holdfast.findings.commands import all_of, kubectl, patch
 from holdfast.findings.finding import Finding, Rule
-from holdfast.findings.keepers import change_at_source, find_keeper
+from holdfast.findings.keepers import change_at_source, find_managing_source
 from holdfast.findings.workload import kubectl_target, manual_rollout_warning, wait_for_rollout
 from holdfast.kube import Json
-from holdfast.stores.redis import start
-from holdfast.stores.redis.configuration import Configuration
+from holdfast.stores.redis import startup_directives
+from holdfast.stores.redis.configuration import RedisStartupConfig
 
-Changes = Mapping[Rule, Callable[[Finding], Sequence[Change]]]
+FixBuilders = Mapping[Rule, Callable[[Finding], Sequence[Change]]]
 
 _SAVE_SCRIPT = ("cli SAVE | grep -q OK", 'cat "$(get dbfilename)"')
 # With `appendonly yes` a server ignores its snapshot file, but it loads the same bytes from its append-only file.
@@ -41,7 +41,7 @@ _SERVER_COMMAND = re.compile(r"(?:redis|valkey)-server (?:-|[\w/.-]+\.conf)(?= |
 
 
 @dataclass(frozen=True, slots=True)
-class Servers:
+class RedisReconfigurer:
     """Builds the commands that reconfigure the Redis servers or Sentinels of one workload."""
 
     workload: DeclaredWorkload
@@ -50,19 +50,19 @@ class Servers:
     sentinel: bool = False
 
     @property
-    def configuration(self) -> Configuration:
+    def configuration(self) -> RedisStartupConfig:
         """The startup settings of the container, as read from the manifests."""
-        return Configuration(self.workload, self.container, sentinel=self.sentinel)
+        return RedisStartupConfig(self.workload, self.container, sentinel=self.sentinel)
 
     @property
     def on_volume(self) -> bool:
         """Whether Redis's `dir` is on a persistent volume. If `dir` is unknown, any such volume counts."""
         mounts = self.workload.lasting_paths(self.container)
-        folder = self.configuration.folder
+        folder = self.configuration.data_directory
         return any(not folder or PurePosixPath(folder).is_relative_to(mount) for mount in mounts)
 
     @property
-    def shared(self) -> set[str]:
+    def shared_config_maps(self) -> set[str]:
         """The names of this workload's ConfigMaps that another workload with a persistent volume also mounts."""
         mounted_by_others: set[str] = set()
         for other in workloads(self.workload.around):
@@ -71,19 +71,19 @@ class Servers:
                     mounted_by_others.update(other.sources(container).config_maps())
         return mounted_by_others & self.workload.sources(self.container).config_maps().keys()
 
-    def on_each(self, script: str) -> str:
+    def exec_in_pods_command(self, script: str) -> str:
         """Return a shell command that runs a script in every pod, or an empty string if the Redis login is unknown.
 
         The script can call the logged-in Redis client as `cli`.
         """
-        cli = self.configuration.client(port_of(self.container, self.port))
+        cli = self.configuration.cli_command(port_of(self.container, self.port))
         if not cli:
             return ""
         pods = sorted(pod["metadata"]["name"] for pod in self.workload.pods)
         exec_args = ("-c", self.container["name"], "--", "sh", "-c", f'cli() {{ {cli} "$@"; }}; {script}')
         return all_of(*(kubectl(self.workload.around.name, "exec", pod, *exec_args) for pod in pods))
 
-    def lasting(self, settings: Mapping[str, str], *, restart: bool) -> str | None:
+    def persist_settings_command(self, settings: Mapping[str, str], *, restart: bool) -> str | None:
         """Return a command that writes the settings into the startup configuration, so that they survive a restart.
 
         Return None if that configuration cannot be located or safely patched. `restart` says whether the command may
@@ -97,7 +97,7 @@ class Servers:
 
         Return an empty string if the setting is already there, and None if there is no safe command.
         """
-        if self.configuration.stated(name) == value:
+        if self.configuration.certain_value(name) == value:
             return ""
         workload = self.workload
         sources = workload.sources(self.container)
@@ -116,7 +116,9 @@ class Servers:
         has_flag = flag in self.container.get("args", []) or flag in self.container.get("command", [])
         if has_flag or (not occurrences and self._accepts_arguments()):
             return self._append_arguments_command(flag, value) if restart else None
-        if name == "appendonly" and self.shared:  # the other workloads' servers have no append-only file yet
+        if (
+            name == "appendonly" and self.shared_config_maps
+        ):  # the other workloads' servers have no append-only file yet
             return None
         if len(occurrences) == 1:
             target, line = occurrences.pop()
@@ -135,7 +137,10 @@ class Servers:
         """Return whether arguments that are added to the container are known to reach a Redis server."""
         if self.sentinel:
             return False
-        return start.directives(self.workload.sources(self.container)) is not None or self.configuration.is_stock
+        return (
+            startup_directives.directives(self.workload.sources(self.container)) is not None
+            or self.configuration.is_stock
+        )
 
     def _append_arguments_command(self, *arguments: str) -> str:
         """Return a command that appends to the container's arguments, and waits for the rollout.
@@ -163,26 +168,30 @@ class Servers:
         workload = self.workload
         in_template = target == kubectl_target(workload)
         body = workload.body if in_template else workload.around.index("configmaps").by_name[target.partition("/")[2]]
-        if (in_template and not restart) or find_keeper(body) or body.get("immutable"):
+        if (in_template and not restart) or find_managing_source(body) or body.get("immutable"):
             return None
         read = kubectl(workload.around.name, "get", target, "-o", "json")
         edit = shlex.join(["sed", f"s|{old}|{new}|g"])
         write = kubectl(workload.around.name, "replace", "-f", "-")
         return all_of(f"{read} | {edit} | {write}", wait_for_rollout(workload) if in_template else "")
 
-    def set(self, rule: Rule, text: str, script: str, settings: Mapping[str, str], *, restart: bool) -> list[Change]:
+    def build_setting_changes(
+        self, rule: Rule, text: str, script: str, settings: Mapping[str, str], *, restart: bool
+    ) -> list[Change]:
         """Return the changes that run `script` in each server, and then make the `settings` survive a restart."""
         prefix = "sentinel " if self.sentinel else ""
         lines = " and ".join(f"`{prefix}{name} {value}`" for name, value in settings.items())
         persist_advice = f"Then set {lines} in the startup configuration, or the next restart will undo the change."
-        if "appendonly" in settings and (shared := ", ".join(sorted(self.shared))):
+        if "appendonly" in settings and (shared := ", ".join(sorted(self.shared_config_maps))):
             persist_advice += (
                 f" Before that, make sure that every other server that uses the ConfigMap {shared} "
                 "has written its append-only file."
             )
-        live_command = self.on_each(script)
+        live_command = self.exec_in_pods_command(script)
         at_source = change_at_source(self.workload, rule, persist_advice)
-        persist_command = self.lasting(settings, restart=restart) if live_command and not at_source else None
+        persist_command = (
+            self.persist_settings_command(settings, restart=restart) if live_command and not at_source else None
+        )
         if persist_command is None:
             return [Change(text, live_command, recipe=f"{rule.code}-live"), at_source or Change(persist_advice)]
         full_advice = f"{text} {persist_advice}"
@@ -192,15 +201,15 @@ class Servers:
             Change(text, all_of(live_command, persist_command), recipe=f"{rule.code}-lasting", in_words=full_advice)
         ]
 
-    def data(self, need_volume: Sequence[Rule]) -> Data:
+    def backup_scripts(self, need_volume: Sequence[Rule]) -> StoreData:
         """Return the scripts that save and restore the data. They are empty if the client's login is unknown."""
         save = restore = ""
-        if cli := self.configuration.client(port_of(self.container, self.port)):
+        if cli := self.configuration.cli_command(port_of(self.container, self.port)):
             preamble = f'cli() {{ {cli} "$@"; }}; get() {{ cli CONFIG GET "$1" | tail -n 1; }}; cd "$(get dir)"'
             save = " && ".join([preamble, *_SAVE_SCRIPT])
             restore = " && ".join([preamble, *_RESTORE_SCRIPT])
         remark = ", and restarts its container (exit code 137 is fine)"
-        return Data(self.on_volume, self.container["name"], "rdb", save, restore, remark, need_volume)
+        return StoreData(self.on_volume, self.container["name"], "rdb", save, restore, remark, need_volume)
 
 
 def _find_matches(pattern: re.Pattern[str], texts: Mapping[str, str]) -> list[tuple[str, str]]:

@@ -10,20 +10,20 @@ from typing import Any, cast
 
 from holdfast.base.errors import Skipped, Unknown
 from holdfast.base.matchers import ComplaintMatcher
-from holdfast.base.waiting import Deadline, is_own_trouble
+from holdfast.base.waiting import Deadline, is_cluster_connection_error
 from holdfast.failover.access import access_denied
 from holdfast.failover.led_store import Leadership
 from holdfast.failover.primary_service import PrimaryService
 from holdfast.failover.store import Store
 from holdfast.faults.base import Fault
 from holdfast.faults.node_agent.fault import why_no_agent
-from holdfast.faults.processes import unstoppable
+from holdfast.faults.processes import why_cannot_freeze
 from holdfast.faults.scripts import Processes
 from holdfast.findings.finding import PromiseIds
 from holdfast.observer.agent.names import short_name
-from holdfast.observer.leftovers import Share
+from holdfast.observer.leftovers import LeftoverCounter
 from holdfast.observer.observer import ObserverError, RespError
-from holdfast.profiles.ways import Way
+from holdfast.profiles.endpoints import WriteEndpoint
 from holdfast.profiles.workload import WorkloadSection
 from holdfast.scenario.platform.installation import Installation
 from holdfast.scenario.platform.store_abilities import EstimatesTakeover, RemovesTestData
@@ -31,25 +31,25 @@ from holdfast.scenario.platform.workloads import Pod
 from holdfast.scenario.world import World
 from holdfast.stores.redis import authentication, shards
 from holdfast.stores.redis import keys as test_keys
-from holdfast.stores.redis.answering import ASK_S, Answering, pairs_of
-from holdfast.stores.redis.answering import facts_of as facts_of
 from holdfast.stores.redis.faults import ClientsPaused
+from holdfast.stores.redis.resp_workload import QUERY_TIMEOUT_S, RespWorkload, parse_pairs
+from holdfast.stores.redis.resp_workload import parse_info as parse_info
 from holdfast.stores.redis.section import RedisSection, SentinelSection
 from holdfast.stores.redis.sentinels import Sentinels
 from holdfast.stores.redis.view import (
     CacheView,
+    RedisServerState,
     SentinelView,
-    Server,
     agrees_on_one_master,
-    can_never_agree,
-    disputes_in,
-    gaps_in,
-    names_pod,
+    can_never_fail_over,
+    find_failover_obstacles,
+    find_master_disputes,
+    is_address_of_pod,
 )
 from holdfast.verdicts import recovery_budget
 
 _UNSUPPORTED_COMMAND = re.compile(r"(unknown|unsupported) command", re.IGNORECASE)
-SERVER = Processes(
+SERVER_PROCESSES = Processes(
     "cache",
     """cache() { first=$(listener); tree "${first:-$(root '(redis|valkey|keydb)-server|dragonfly')}"; }""",
 )
@@ -57,14 +57,14 @@ _REPLICA_FIELD = re.compile(r"slave\d+")
 _PAUSE_TIMEOUT_S = 1.0  # a paused server does not respond at all, and any other responds within milliseconds
 
 
-class Redis(Answering, Store, EstimatesTakeover, RemovesTestData):
+class Redis(RespWorkload, Store, EstimatesTakeover, RemovesTestData):
     """A Redis that runs in the Kubernetes cluster, as described by one entry of the profile."""
 
     entry: RedisSection
 
     def __init__(self, system: Installation, name: str) -> None:
         super().__init__(system, name)
-        self._ways = {
+        self._write_services = {
             endpoint: PrimaryService(self, endpoint.name, endpoint.word)
             for endpoint in self.entry.ways
             if endpoint.port
@@ -75,7 +75,7 @@ class Redis(Answering, Store, EstimatesTakeover, RemovesTestData):
     def processes_of(cls, entry: WorkloadSection) -> Sequence[Processes]:
         """Return the processes that faults send signals to: the server of Redis or one of its forks."""
         del entry
-        return (SERVER,)
+        return (SERVER_PROCESSES,)
 
     @property
     def sentinel(self) -> SentinelSection:
@@ -92,7 +92,7 @@ class Redis(Answering, Store, EstimatesTakeover, RemovesTestData):
 
     def key(self, name: str) -> str:
         """Return the full name of a test key: the profile's prefix, the hash tag in Cluster mode, and `name`."""
-        hash_tag = shards.TAG if self.entry.cluster else ""
+        hash_tag = shards.HASH_TAG if self.entry.cluster else ""
         return f"{self.entry.key_prefix}{hash_tag}{name}"
 
     def view(self) -> CacheView:
@@ -100,47 +100,49 @@ class Redis(Answering, Store, EstimatesTakeover, RemovesTestData):
         servers = [self._query_server(pod) for pod in self.pods() if not pod.leaving]
         if self.entry.sentinel:
             return self._view_with_sentinels(servers)
-        self.access.judge([server.pod for server in servers], _errors_by_pod(servers))
+        self.access.raise_if_blocked([server.pod for server in servers], _errors_by_pod(servers))
         if self.entry.cluster:
-            view = shards.view_of(servers, self._shard_pods, fails_over=bool(self.entry.failover))
-            if not view.gaps or not self._shard_pods:
+            view = shards.build_shard_view(servers, self._shard_pods, fails_over=bool(self.entry.failover))
+            if not view.replica_problems or not self._shard_pods:
                 self._shard_pods = frozenset(server.pod.name for server in view.servers)
             return view
         if not self.entry.way_in:
             master_name = next((server.pod.name for server in servers if server.role == "master"), "")
             return CacheView(servers, [], 0, master_name)
-        write_target, problems = self.reached(servers)
+        write_target, problems = self.resolve_endpoint(servers)
         return CacheView(servers, [], 0, write_target, problems)
 
-    def _view_with_sentinels(self, servers: Sequence[Server]) -> CacheView:
+    def _view_with_sentinels(self, servers: Sequence[RedisServerState]) -> CacheView:
         """Query the Sentinels, and combine their replies with the servers' states. May raise AccessDenied."""
         if sum(server.role == "master" for server in servers) > 1:  # breaks the promise, even if others are unreachable
             return CacheView(servers, self.sentinels.views(), self.sentinel.quorum)
-        sentinels = self.watchers()
-        without_master = [sentinel for sentinel in sentinels if sentinel.misses_master]
+        sentinels = self.query_sentinels()
+        without_master = [sentinel for sentinel in sentinels if sentinel.master_unreachable]
         aliases: dict[str, str] = {}
         down: list[str] = []
         for server in servers:
             for sentinel in sentinels:
-                if sentinel.names(server):
+                if sentinel.reports_as_master(server):
                     aliases[short_name(sentinel.master)] = server.pod.name
-            if any(names_pod(sentinel.master, server.pod) for sentinel in without_master):
+            if any(is_address_of_pod(sentinel.master, server.pod) for sentinel in without_master):
                 down.append(server.pod.name)
         self.aliases |= aliases
         # If no server responds and the Sentinels cannot reach the master either, Redis is down, not firewalled.
         if without_master and (not down or all(server.error for server in servers)):
             down = [server.pod.name for server in servers]
-        self.access.judge([server.pod for server in servers], _errors_by_pod(servers), down=down)
+        self.access.raise_if_blocked([server.pod for server in servers], _errors_by_pod(servers), down=down)
         return CacheView(servers, sentinels, self.sentinel.quorum)
 
-    def reached(self, servers: Sequence[Server], endpoint: Way | None = None) -> tuple[str, list[str]]:
+    def resolve_endpoint(
+        self, servers: Sequence[RedisServerState], endpoint: WriteEndpoint | None = None
+    ) -> tuple[str, list[str]]:
         """Return the name of the pod that a write endpoint routes to, and the problems with that endpoint.
 
         The name is empty if no single pod was identified. `endpoint` defaults to the first in the profile.
         """
-        endpoint = endpoint or next(iter(self._ways))
-        service = self._ways[endpoint]
-        backends = service.look()
+        endpoint = endpoint or next(iter(self._write_services))
+        service = self._write_services[endpoint]
+        backends = service.read_backends()
         if not backends.proxied:
             selected = [server for server in servers if server.pod.ip in backends.addresses]
             if len(selected) > 1:
@@ -149,54 +151,54 @@ class Redis(Answering, Store, EstimatesTakeover, RemovesTestData):
                 return "", [f"the Service {endpoint.name} also routes to {names}; {remedy}"]
             return selected[0].pod.name if selected else "", []
         try:
-            run_id = self.process_at(f"{endpoint.name}.{self.system.namespace}", endpoint.port)
+            run_id = self.run_id_at(f"{endpoint.name}.{self.system.namespace}", endpoint.port)
         except (ObserverError, RespError) as error:
-            if is_own_trouble(error):
+            if is_cluster_connection_error(error):
                 raise
-            service.demand_access(backends, str(error))
+            service.require_proxy_access(backends, str(error))
             if not (isinstance(error, RespError) and _UNSUPPORTED_COMMAND.search(str(error))):
                 return "", [f"no server responds through {endpoint.word}: {error}"]
             run_id = ""
-        if not run_id and any(server.process for server in servers):
+        if not run_id and any(server.run_id for server in servers):
             symptom = f"{endpoint.word} does not forward INFO, so holdfast cannot identify the server behind it"
             raise access_denied(self.name, symptom, "Remove this endpoint from `writes_to` in the profile.")
-        pod_name = next((server.pod.name for server in servers if server.process == run_id), "")
+        pod_name = next((server.pod.name for server in servers if server.run_id == run_id), "")
         if servers and not pod_name and not _errors_by_pod(servers):
-            service.refuse_stranger()
-        service.proven = True
+            service.reject_foreign_server()
+        service.has_responded = True
         return pod_name, []
 
-    def demand_own_ways(self, servers: Sequence[Server]) -> None:
+    def require_no_foreign_endpoints(self, servers: Sequence[RedisServerState]) -> None:
         """Raise AccessDenied if a write endpoint routes to a server that does not belong to this store."""
-        for endpoint, service in self._ways.items():
-            service.demand_no_neighbour()
-            self.reached(servers, endpoint)
+        for endpoint, service in self._write_services.items():
+            service.require_no_foreign_pods()
+            self.resolve_endpoint(servers, endpoint)
 
-    def watchers(self) -> list[SentinelView]:
+    def query_sentinels(self) -> list[SentinelView]:
         """Query the state of each Sentinel. Raise AccessDenied if they deny holdfast access."""
         sentinels = self.sentinels.views()
-        self.sentinels.access.judge([sentinel.pod for sentinel in sentinels], _errors_by_pod(sentinels))
+        self.sentinels.access.raise_if_blocked([sentinel.pod for sentinel in sentinels], _errors_by_pod(sentinels))
         return sentinels
 
-    def ask_server(
-        self, pod: Pod, *commands: Sequence[str], within: float = ASK_S, node: str | None = None
+    def send_to_server(
+        self, pod: Pod, *commands: Sequence[str], within: float = QUERY_TIMEOUT_S, node: str | None = None
     ) -> list[Any]:
         """Send commands to one server over one connection, and return their replies.
 
         Raise ObserverError if the server does not respond, and RespError for an error reply.
         """
         preamble = [["READONLY"]] if self.entry.cluster else []  # otherwise a replica redirects reads to its master
-        replies = self.ask(pod.ip, *preamble, *commands, within=within, node=node)
+        replies = self.send_commands(pod.ip, *preamble, *commands, within=within, node=node)
         return replies[len(preamble) :]
 
-    def ask_sentinel(self, pod: Pod, *commands: Sequence[str]) -> list[Any]:
+    def send_to_sentinel(self, pod: Pod, *commands: Sequence[str]) -> list[Any]:
         """Send commands to one Sentinel over one connection, and return their replies.
 
         Raise ObserverError if the Sentinel does not respond, and RespError for an error reply.
         """
-        return self.sentinels.ask(pod.ip, *commands)
+        return self.sentinels.send_commands(pod.ip, *commands)
 
-    def demand_rights(self, master: Pod) -> None:
+    def require_write_permissions(self, master: Pod) -> None:
         """Raise AccessDenied if the ACL user may not run the commands that the write probes need.
 
         Nothing is written, because SET XX has no effect on a key that does not exist.
@@ -204,54 +206,58 @@ class Redis(Answering, Store, EstimatesTakeover, RemovesTestData):
         wait_commands = [["WAIT", "0", "1"]] if self.entry.failover else []
         key = self.key(test_keys.unused_name())
         try:
-            self.ask(master.ip, ["SET", key, "", "XX"], ["MGET", key], *wait_commands)
+            self.send_commands(master.ip, ["SET", key, "", "XX"], ["MGET", key], *wait_commands)
         except (ObserverError, RespError) as error:  # the write probes will record any other failure
             if isinstance(error, RespError) and error.code == "NOPERM":
-                authentication.demand(self.name, master.name, "", error, proven=False, user=self.entry.user)
+                authentication.raise_if_access_denied(
+                    self.name, master.name, "", error, has_responded=False, user=self.entry.user
+                )
 
     def remove(self, keys: Sequence[str]) -> None:
         """Delete these test keys on the master. Raise Unknown if there is no master.
 
         ObserverError and RespError are passed on.
         """
-        test_keys.delete(partial(self.ask_server, self.leading_pod()), keys)
+        test_keys.delete(partial(self.send_to_server, self.leading_pod()), keys)
 
     def setting(self, pod: Pod, name: str) -> str | None:
         """Read a setting with CONFIG GET. Return None if CONFIG is renamed or forbidden, or there is no
         such setting.
         """
         with contextlib.suppress(RespError):
-            return pairs_of(self.ask_server(pod, ["CONFIG", "GET", name])[0]).get(name)
+            return parse_pairs(self.send_to_server(pod, ["CONFIG", "GET", name])[0]).get(name)
         return None
 
-    def process_at(self, host: str, port: int = 0) -> str:
+    def run_id_at(self, host: str, port: int = 0) -> str:
         """Return the `run_id` of the server that responds at an in-cluster address, or an empty string if
         it has none.
         """
-        return facts_of(self.ask(host, ["INFO", "server"], port=port)[0]).get("run_id", "")
+        return parse_info(self.send_commands(host, ["INFO", "server"], port=port)[0]).get("run_id", "")
 
-    def keys_of(self, pod: Pod, pattern: str) -> list[str]:
+    def scan_keys(self, pod: Pod, pattern: str) -> list[str]:
         """Return a server's keys that match a glob pattern. This uses SCAN, so that other clients are not blocked."""
-        return test_keys.matching(partial(self.ask_server, pod), pattern)
+        return test_keys.scan_keys(partial(self.send_to_server, pod), pattern)
 
-    def note_keys(self) -> Share:
+    def record_leftover_keys(self) -> LeftoverCounter:
         """Record that this run may leave test keys behind, and return that record. Call this before the
         first write.
         """
-        return test_keys.note(self.system, self.name, self.key(""))
+        return test_keys.record_leftover_keys(self.system, self.name, self.key(""))
 
     def remove_own_data(self) -> str:
         """Delete the test keys that earlier runs left behind. Return a summary, or an empty string if none were
         deleted.
         """
-        return test_keys.sweep(self.system, partial(self.ask_server, self.leading_pod()), self.key(""))
+        return test_keys.remove_leftover_keys(
+            self.system, partial(self.send_to_server, self.leading_pod()), self.key("")
+        )
 
     @property
-    def holding(self) -> int:
+    def data_member_count(self) -> int:
         """The number of servers that must have each write. In Cluster mode, only the test keys' shard counts."""
         if self.entry.cluster:
             return len(self._shard_pods or self.view().servers)
-        return self.entry.least
+        return self.entry.min_pods
 
     def holders(self) -> list[Pod]:
         """Return the pods that must have each write. In Cluster mode, these are the pods of the test keys' shard."""
@@ -268,21 +274,21 @@ class Redis(Answering, Store, EstimatesTakeover, RemovesTestData):
         member_uids = {pod.uid for pod in self.holders()}
         return [pod for pod in super().followers() if pod.uid in member_uids]
 
-    def whole(self) -> ComplaintMatcher[CacheView]:
+    def healthy_matcher(self) -> ComplaintMatcher[CacheView]:
         """Return a matcher for a healthy Redis: one master with all its replicas online, on which all
         Sentinels agree.
         """
-        return agrees_on_one_master(self.entry.least - 1, self._watching)
+        return agrees_on_one_master(self.entry.min_pods - 1, self._expected_sentinels)
 
     @property
-    def _watching(self) -> int:
+    def _expected_sentinels(self) -> int:
         """The number of Sentinels that the profile expects, or 0 if it describes none."""
-        return self.entry.sentinel.least if self.entry.sentinel else 0
+        return self.entry.sentinel.min_pods if self.entry.sentinel else 0
 
     def unsettled(self, deadline: Deadline) -> list[str]:
         """Describe any missing replicas or Sentinels, and any disagreement about the master or the members."""
         del deadline  # each query has its own timeout
-        return list(self.whole().complaints(self.view())) if self.is_watched else []
+        return list(self.healthy_matcher().complaints(self.view())) if self.roles_affect_health else []
 
     def leadership(self, deadline: Deadline) -> Leadership:
         """Query all servers and Sentinels, and return the master together with any problems.
@@ -291,22 +297,22 @@ class Redis(Answering, Store, EstimatesTakeover, RemovesTestData):
         """
         del deadline  # each query has its own timeout
         view = self.view()
-        gaps = gaps_in(view, self.entry.least - 1, self._watching)
+        gaps = find_failover_obstacles(view, self.entry.min_pods - 1, self._expected_sentinels)
         master = view.master.pod if view.master else None
         unresponsive = [server.pod.name for server in view.servers if server.error]
-        unresponsive += [sentinel.pod.name for sentinel in view.watchers if sentinel.error]
+        unresponsive += [sentinel.pod.name for sentinel in view.sentinels if sentinel.error]
         return Leadership(str(view), self.disputes(view), len(view.servers) - 1, gaps, master, silent=unresponsive)
 
     def disputes(self, view: CacheView) -> list[str]:
         """Describe every disagreement about who is master, including write endpoints that do not route to it."""
-        problems = disputes_in(view)
+        problems = find_master_disputes(view)
         if problems or view.master is None:
             return problems
-        endpoints = list(self._ways)
+        endpoints = list(self._write_services)
         if not self.entry.sentinel:
             endpoints = endpoints[1:]  # the view has already checked the first
         for endpoint in endpoints:
-            pod_name, endpoint_problems = self.reached(view.servers, endpoint)
+            pod_name, endpoint_problems = self.resolve_endpoint(view.servers, endpoint)
             if endpoint_problems:
                 problems.extend(endpoint_problems)
             elif pod_name != view.master.pod.name:
@@ -314,11 +320,11 @@ class Redis(Answering, Store, EstimatesTakeover, RemovesTestData):
         return problems
 
     @property
-    def lost_promises(self) -> PromiseIds:
+    def promises_broken_by_data_loss(self) -> PromiseIds:
         """The ids of the promises that a restart breaks if it loses data."""
         return ("RD-104", "RD-105") if self.entry.failover else ("RD-108",)
 
-    def frozen(self, pods: Sequence[Pod], seconds: float) -> Fault:
+    def freeze_fault(self, pods: Sequence[Pod], seconds: float) -> Fault:
         """Return a fault that makes these servers hang for `seconds`.
 
         If their processes cannot be frozen, fall back to CLIENT PAUSE. In Cluster mode, raise Skipped instead, because
@@ -326,24 +332,24 @@ class Redis(Answering, Store, EstimatesTakeover, RemovesTestData):
         """
         if why_no_agent(self.system.cluster, self.system.profile):
             for pod in pods:
-                if reason := unstoppable(self.system.cluster, self.place(pod), self.processes):
+                if reason := why_cannot_freeze(self.system.cluster, self.place(pod), self.processes):
                     if self.entry.cluster:
                         raise Skipped(reason)
                     return ClientsPaused([self.place(target) for target in pods], seconds, self._send_to_pod)
-        return super().frozen(pods, seconds)
+        return super().freeze_fault(pods, seconds)
 
     def _send_to_pod(self, pod_name: str, command: Sequence[str]) -> None:
         """Send one command to a pod with a short timeout. Raise ObserverError if the server does not respond."""
         pod = next(candidate for candidate in self.pods() if candidate.name == pod_name)
-        self.ask(pod.ip, command, within=_PAUSE_TIMEOUT_S)
+        self.send_commands(pod.ip, command, within=_PAUSE_TIMEOUT_S)
 
     def never_settles(self) -> bool:
         """Return whether waiting for recovery is pointless, because the Sentinels' settings rule out a failover."""
-        return bool(can_never_agree(self.view().watchers))
+        return bool(can_never_fail_over(self.view().sentinels))
 
     def await_rejoin(self, world: World, within: float) -> None:
         """Wait until the master has all its replicas and the Sentinels agree. Raise Broken after `within` seconds."""
-        world.eventually(lambda _: self.view(), self.whole(), within, "The cache has not fully recovered")
+        world.eventually(lambda _: self.view(), self.healthy_matcher(), within, "The cache has not fully recovered")
 
     def data_folders(self, pod: Pod) -> list[str]:
         """Return the server's `dir`, or the profile's volume path if CONFIG is disabled. Empty if neither is known."""
@@ -371,14 +377,14 @@ class Redis(Answering, Store, EstimatesTakeover, RemovesTestData):
         """Return the `down-after-milliseconds` of a running Sentinel, converted to seconds."""
         return self.sentinels.down_after()
 
-    def _query_server(self, pod: Pod) -> Server:
+    def _query_server(self, pod: Pod) -> RedisServerState:
         """Query a server's role and replication state. If it does not respond, the result holds the error."""
         cluster_commands = [["CLUSTER", "INFO"], ["CLUSTER", "NODES"]] if self.entry.cluster else []
         try:
-            replies = self.ask(pod.ip, ["INFO"], *cluster_commands)
+            replies = self.send_commands(pod.ip, ["INFO"], *cluster_commands)
         except (ObserverError, RespError) as error:
-            return Server(pod, "", (), "", self.why_silent(pod.name, pod.ip, error))
-        info = facts_of(replies[0])
+            return RedisServerState(pod, "", (), "", self.describe_query_error(pod.name, pod.ip, error))
+        info = parse_info(replies[0])
         if info.get("cluster_enabled") == "1" and not cluster_commands:
             raise access_denied(self.name, f"{pod.name} is in Cluster mode", "Set `cluster: true` in the profile.")
         # Dragonfly reports "replica" and "stable_sync" where Redis reports "slave" and "online".
@@ -390,13 +396,15 @@ class Redis(Answering, Store, EstimatesTakeover, RemovesTestData):
         ]
         cluster_state = cluster_nodes = ""
         if cluster_commands:
-            cluster_state = facts_of(replies[1]).get("cluster_state", "")
+            cluster_state = parse_info(replies[1]).get("cluster_state", "")
             cluster_nodes = str(replies[2])
         link_status = info.get("master_link_status", "")
-        return Server(pod, role, replicas, link_status, "", info.get("run_id", ""), cluster_state, cluster_nodes)
+        return RedisServerState(
+            pod, role, replicas, link_status, "", info.get("run_id", ""), cluster_state, cluster_nodes
+        )
 
 
-def _errors_by_pod(members: Sequence[Server | SentinelView]) -> dict[str, str]:
+def _errors_by_pod(members: Sequence[RedisServerState | SentinelView]) -> dict[str, str]:
     """Return the error of each server or Sentinel whose query failed, by pod name."""
     return {member.pod.name: member.error for member in members if member.error}
 

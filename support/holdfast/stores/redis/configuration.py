@@ -13,7 +13,7 @@ from holdfast.discovery.hints import hint, pattern
 from holdfast.discovery.workload import DeclaredWorkload
 from holdfast.findings.finding import Finding
 from holdfast.kube import Json
-from holdfast.stores.redis import start
+from holdfast.stores.redis import startup_directives
 
 _SPACE = r"""[\s"']+"""  # between a directive and its value, in a file, a command or a script
 _DEFAULT_DOWN_AFTER_MS = 30000
@@ -22,7 +22,7 @@ _CONFIG_SET_APPENDONLY = re.compile(r"(?i)\bconfig\s+set\s+appendonly\s+\S+")  #
 _STOCK_IMAGE = re.compile(r"(.*/)?(redis|valkey)([:@].*)?")  # images whose default command sets no options
 
 
-class Configuration:
+class RedisStartupConfig:
     """The startup settings of one Redis or Sentinel container, as far as the manifests show them.
 
     As in Redis, the last occurrence of a directive wins, and arguments override files.
@@ -35,16 +35,16 @@ class Configuration:
         ignored_files = pattern("redis.server_files" if sentinel else "redis.sentinel_files")
         self._sources = workload.sources(container)
         self._text = _CONFIG_SET_APPENDONLY.sub("", workload.text(container, ignored_files))
-        self._directives = start.directives(self._sources)
+        self._directives = startup_directives.directives(self._sources)
 
-    def said(self, regex: str) -> str:
+    def last_match(self, regex: str) -> str:
         """Search the manifests, and return the first non-empty group of the last match, or else an empty string."""
         matches = list(re.finditer(regex, self._text, re.MULTILINE))
         if not matches:
             return ""
         return next(filter(None, matches[-1].groups()), "")
 
-    def stated(self, directive: str, default: str = "") -> str:
+    def certain_value(self, directive: str, default: str = "") -> str:
         """Return a directive's value at startup, or an empty string if the manifests leave any doubt.
 
         `default` is Redis's built-in value. It applies if the whole configuration is readable and lacks the directive.
@@ -78,7 +78,7 @@ class Configuration:
         return set(re.findall(rf"(?:(?<![\w.]){directive}{_SPACE}{variable})([^\s\"']+)", self._text))
 
     @property
-    def may_append(self) -> bool:
+    def may_enable_aof(self) -> bool:
         """Whether anything in the manifests might enable the append-only file at startup."""
         return bool(self._mentioned_values("appendonly") - {"no"})
 
@@ -88,7 +88,7 @@ class Configuration:
         return not self._sources.command and bool(_STOCK_IMAGE.fullmatch(self._container.get("image", "")))
 
     @property
-    def folder(self) -> str:
+    def data_directory(self) -> str:
         """The absolute path of Redis's data directory (`dir`), or an empty string if the manifests do not show it."""
         default = self._container.get("workingDir") or ""
         is_stock_image = _STOCK_IMAGE.fullmatch(self._container.get("image", ""))
@@ -117,9 +117,11 @@ class Configuration:
         return bool(_OPTIONS_ONLY_COMMAND.match(command) and re.search(r"--(replicaof|slaveof)\b", command))
 
     @property
-    def appends(self) -> str:
+    def appendonly(self) -> str:
         """The `appendonly` setting at startup: "yes", "no", or an empty string if the manifests do not show it."""
-        if value := self.stated("appendonly", "no") or self.said(rf"(?:_AOF_ENABLED=|appendonly{_SPACE})(yes|no)\b"):
+        if value := self.certain_value("appendonly", "no") or self.last_match(
+            rf"(?:_AOF_ENABLED=|appendonly{_SPACE})(yes|no)\b"
+        ):
             return value
         return "no" if self._seems_complete and "appendonly" not in self._text else ""
 
@@ -132,7 +134,7 @@ class Configuration:
         return bool(has_config_file or _OPTIONS_ONLY_COMMAND.match(self._sources.command))
 
     @property
-    def is_exact(self) -> bool:
+    def is_fully_known(self) -> bool:
         """Whether every directive with which the server starts can be read from the manifests."""
         return self._directives is not None
 
@@ -148,23 +150,23 @@ class Configuration:
     @property
     def likely_eviction_settings(self) -> tuple[str, str]:
         """The last `maxmemory-policy` and `maxmemory` in the manifests. A script may choose others."""
-        return self.said(rf"maxmemory-policy{_SPACE}([\w-]+)"), self.said(rf"maxmemory{_SPACE}([^\s\"']+)")
+        return self.last_match(rf"maxmemory-policy{_SPACE}([\w-]+)"), self.last_match(rf"maxmemory{_SPACE}([^\s\"']+)")
 
     @property
-    def master(self) -> str:
+    def master_name(self) -> str:
         """The name under which this Sentinel monitors the master, or an empty string if the manifests do
         not show it.
         """
         directive = r"sentinel (?:monitor|down-after-milliseconds|failover-timeout|parallel-syncs) ([\w.-]+) "
-        return self.said(directive) or self.said(hint("redis.master_name"))
+        return self.last_match(directive) or self.last_match(hint("redis.master_name"))
 
     @property
     def quorum(self) -> int:
         """The number of Sentinels that must agree that the master is down, or 0 if the manifests do not show it."""
-        return int(self.said(r"sentinel monitor \S+ \S+ \S+ (\d+)") or self.said(r'QUORUM="?(\d+)') or 0)
+        return int(self.last_match(r"sentinel monitor \S+ \S+ \S+ (\d+)") or self.last_match(r'QUORUM="?(\d+)') or 0)
 
     @property
-    def silent_ms(self) -> int:
+    def down_after_ms(self) -> int:
         """The Sentinel's `down-after-milliseconds`, explicit or default, or 0 if the manifests do not show it."""
         if explicit_ms := self.stated_down_after_ms:
             return explicit_ms
@@ -173,10 +175,10 @@ class Configuration:
     @property
     def stated_down_after_ms(self) -> int:
         """The down-after-milliseconds that the manifests give as a number; 0 if they give none."""
-        return int(self.said(r"down-after-milliseconds \S+ (\d+)|DOWN_AFTER(?:_MS|_MILLISECONDS)?=(\d+)") or 0)
+        return int(self.last_match(r"down-after-milliseconds \S+ (\d+)|DOWN_AFTER(?:_MS|_MILLISECONDS)?=(\d+)") or 0)
 
     @property
-    def is_open(self) -> bool:
+    def allows_empty_password(self) -> bool:
         """Whether the manifests say explicitly that no password is required."""
         return bool(pattern("redis.without_password").search(self._text))
 
@@ -195,7 +197,7 @@ class Configuration:
         if self._is_sentinel and "auth-pass" in self._text and "requirepass" not in self._text:
             variable_patterns = variable_patterns[:1]  # the Sentinel has the servers' password only to log in to them
         requirepass = re.search(r"--requirepass[ =](\"?\$\(cat [^)]*|\S+)", sources.command)
-        reference = sources.meant_by(requirepass[1] if requirepass else "")
+        reference = sources.resolve_credential(requirepass[1] if requirepass else "")
         if not reference:
             reference = self._workload.password(self._container, variable_patterns)[0]
         if not reference and not self._is_sentinel:
@@ -209,7 +211,7 @@ class Configuration:
             return ""
         return users[0]
 
-    def client(self, port: int) -> str:
+    def cli_command(self, port: int) -> str:
         """Return the redis-cli or valkey-cli command that logs in from a shell inside the container.
 
         Return an empty string if a password is needed, but no variable or file in the container provides it.
@@ -219,12 +221,12 @@ class Configuration:
         if "password" in login and not password:
             return ""
         program = "valkey-cli" if "valkey" in self._text else "redis-cli"
-        command = [program, "-p", self.said(rf"tls-port{_SPACE}([1-9]\d*)") or str(port)]
+        command = [program, "-p", self.last_match(rf"tls-port{_SPACE}([1-9]\d*)") or str(port)]
         if "user" in login:
             command += ["--user", login["user"]]
         if "tls" in login:
             for kind, option in (("ca-cert", "--cacert"), ("cert", "--cert"), ("key", "--key")):
-                if file := self.said(rf"tls-{kind}-file{_SPACE}(/[^\s\"']+)"):
+                if file := self.last_match(rf"tls-{kind}-file{_SPACE}(/[^\s\"']+)"):
                     command += [option, file]
             command.append("--tls")
         environment = f'REDISCLI_AUTH="{password}" ' if password else ""
@@ -240,7 +242,7 @@ class Configuration:
         variables = variables or re.findall(r"^env:(\w+)", reference)
         for name in variables:
             for path in (sources.settings.get(f"{name}_FILE"), sources.settings.get(name)):
-                if path and sources.file(path):
+                if path and sources.secret_at_path(path):
                     return f"$(cat {shlex.quote(path)})"
         return f"${variables[0]}" if variables else ""
 
@@ -253,11 +255,11 @@ class Configuration:
         if not has_tls_arguments and not pattern("redis.tls").search(self._text):
             return False
         files = [
-            self.said(rf"tls-{kind}-file{_SPACE}(/[^\s\"']+)|TLS_{kind.upper()}(?:_FILE)?=(/\S+)")
+            self.last_match(rf"tls-{kind}-file{_SPACE}(/[^\s\"']+)|TLS_{kind.upper()}(?:_FILE)?=(/\S+)")
             for kind in ("cert", "key")
         ]
-        certificate, key = map(self._sources.file, files)
-        verifies_clients = self.said(rf"tls-auth-clients{_SPACE}(yes|no)|TLS_AUTH_CLIENTS=(yes|no)") != "no"
+        certificate, key = map(self._sources.secret_at_path, files)
+        verifies_clients = self.last_match(rf"tls-auth-clients{_SPACE}(yes|no)|TLS_AUTH_CLIENTS=(yes|no)") != "no"
         if certificate and key and verifies_clients:
             return {"certificate": certificate, "key": key}
         return True
@@ -271,7 +273,7 @@ class Configuration:
 
     def split_risks(self) -> Iterator[Finding]:
         """Yield a finding if a master would keep confirming writes during a network partition."""
-        yield from _import_rules().detect_writes_alone_in_manifests(self)
+        yield from _import_rules().detect_writes_without_replica_in_manifests(self)
 
 
 def _import_rules() -> ModuleType:

@@ -7,16 +7,16 @@ from dataclasses import replace
 from typing import Any
 
 from holdfast.discovery.addresses import Address
-from holdfast.discovery.hints import hint, named_in, pattern
+from holdfast.discovery.endpoints import Mentions, as_name_list, follows_a_label, services_for_writes, with_endpoints
+from holdfast.discovery.external_stores import NO_LOGIN, stores_outside
+from holdfast.discovery.hints import first_matching_name, hint, pattern
 from holdfast.discovery.namespace import Namespace
-from holdfast.discovery.outside import NO_LOGIN, stores_outside
-from holdfast.discovery.proxies import Proxy, by_store, proxies_in
-from holdfast.discovery.ways import Mentions, follows_a_label, listed, services_for_writes, with_ways
-from holdfast.discovery.workload import DeclaredWorkload, Found, merged, nearest, port_of
+from holdfast.discovery.proxies import Proxy, group_by_store, proxies_in
+from holdfast.discovery.workload import DeclaredWorkload, DiscoveredComponent, merge_workloads, most_related, port_of
 from holdfast.findings.guesses import as_guess
 from holdfast.kube import Json
 from holdfast.stores.redis import rules
-from holdfast.stores.redis.configuration import Configuration
+from holdfast.stores.redis.configuration import RedisStartupConfig
 from holdfast.stores.redis.section import SENTINELS, SentinelSection
 
 _PORT = 6379
@@ -29,7 +29,7 @@ def is_redis(workload: DeclaredWorkload) -> bool:
     return bool(_find_server_container(workload) or _find_sentinel_container(workload))
 
 
-def caches(namespace: Namespace, workloads: Sequence[DeclaredWorkload]) -> Iterator[Found]:
+def discover_redis(namespace: Namespace, workloads: Sequence[DeclaredWorkload]) -> Iterator[DiscoveredComponent]:
     """Yield a discovery result for each Redis in the namespace, and for each external one that its workloads use."""
     servers: dict[DeclaredWorkload, Json] = {}
     for workload in workloads:
@@ -37,7 +37,9 @@ def caches(namespace: Namespace, workloads: Sequence[DeclaredWorkload]) -> Itera
             servers[workload] = container
     stores, unmatched_replicas = _group_into_stores(servers)
     for replica in unmatched_replicas:
-        yield Found("", replica.name, "a Redis that is only a replica of another one", {}, covers=[replica])
+        yield DiscoveredComponent(
+            "", replica.name, "a Redis that is only a replica of another one", {}, covers=[replica]
+        )
 
     sentinels = _assign_sentinels(workloads, list(stores))
     ports = {_PORT, *(port_of(server, _PORT) for server in stores.values())}
@@ -45,7 +47,7 @@ def caches(namespace: Namespace, workloads: Sequence[DeclaredWorkload]) -> Itera
     for workload in workloads:
         if stores and workload not in servers:
             proxies.extend(proxies_in(workload, ports, "redis"))
-    proxies_by_store = by_store(proxies, list(stores))
+    proxies_by_store = group_by_store(proxies, list(stores))
     mentions = Mentions(workloads)
     for store, server in stores.items():
         if store in sentinels:
@@ -76,12 +78,12 @@ def _assign_sentinels(
         same_pods = [store for store in stores if workload.name in store.names and workload.kind == store.kind]
         if same_pods:
             sentinels.setdefault(same_pods[0], (same_pods[0], container))
-        elif related := nearest(workload, replicated or list(stores)):
+        elif related := most_related(workload, replicated or list(stores)):
             sentinels.setdefault(related, (workload, container))
     return sentinels
 
 
-def _add_application_login(result: Found, address: Address) -> Found:
+def _add_application_login(result: DiscoveredComponent, address: Address) -> DiscoveredComponent:
     """Return the discovery result of an external Redis, with the login that an application uses for it."""
     user = "" if address.user == "default" else address.user
     login = {"password": address.password, "user": user, "tls": address.tls}
@@ -119,7 +121,7 @@ def _group_into_stores(
     replicas: list[DeclaredWorkload] = []
     by_owner: dict[object, list[DeclaredWorkload]] = {}
     for workload, server in servers.items():
-        if workload.is_replica_only(server) or Configuration(workload, server).is_replica:
+        if workload.is_replica_only(server) or RedisStartupConfig(workload, server).is_replica:
             replicas.append(workload)
         else:
             release = workload.labels.get("app.kubernetes.io/instance") if _is_cluster_mode(workload, server) else ""
@@ -128,11 +130,11 @@ def _group_into_stores(
     groups = {group[0]: group for group in by_owner.values()}
     unmatched_replicas: list[DeclaredWorkload] = []
     for replica in replicas:
-        if master := nearest(replica, [first for first in groups if first.kind == replica.kind]):
+        if master := most_related(replica, [first for first in groups if first.kind == replica.kind]):
             groups[master].append(replica)
         else:
             unmatched_replicas.append(replica)
-    stores = {merged(group): servers[first] for first, group in groups.items()}
+    stores = {merge_workloads(group): servers[first] for first, group in groups.items()}
     return stores, unmatched_replicas
 
 
@@ -143,43 +145,45 @@ def _describe_size(workload: DeclaredWorkload) -> str:
 
 def _build_result(
     workload: DeclaredWorkload, server: Json, summary: str, topology: Mapping[str, Any], extra_risks: Sequence[str]
-) -> Found:
+) -> DiscoveredComponent:
     """Build the discovery result of an in-cluster Redis: its profile entry, findings and fixes.
 
     `topology` holds the profile keys that depend on how it fails over, such as `sentinel` or `cluster`.
     """
-    configuration = Configuration(workload, server)
+    configuration = RedisStartupConfig(workload, server)
     port = port_of(server, _PORT)
-    master_services = workload.services_for("leading") or replace(workload, others=()).leading_to(port)
-    services = sorted(workload.leading_to(port), key=lambda service: service not in master_services)
-    entry = {**workload.entry(server, _PORT), **workload.reached(port, services), **configuration.login()}
+    master_services = workload.services_for("leading") or replace(workload, others=()).services_to_port(port)
+    services = sorted(workload.services_to_port(port), key=lambda service: service not in master_services)
+    entry = {**workload.entry(server, _PORT), **workload.service_entry(port, services), **configuration.login()}
 
     fails_over = any(key in topology for key in ("sentinel", "cluster", "failover_by"))
     risks = [*rules.check_manifests(workload, server, fails_over=fails_over), *extra_risks]
     if fails_over and "cluster" not in topology:
-        risks += rules.detect_writes_alone_in_manifests(configuration)
+        risks += rules.detect_writes_without_replica_in_manifests(configuration)
 
     undetermined: list[str] = []
-    if "password" not in entry and not configuration.is_open:
+    if "password" not in entry and not configuration.allows_empty_password:
         undetermined.append("its password: add `password: <Secret>/<key>` if it requires one")
-    if not configuration.appends:
+    if not configuration.appendonly:
         undetermined.append("whether it keeps an append-only file, without which a crash loses data")
 
     entry = {**entry, **workload.volume(server), **topology}
     fixes = dict(rules.fixes_for_servers(workload, server, _PORT))
     if "cluster" in topology:  # in Cluster mode, `cluster-node-timeout` stops an isolated master instead
-        del fixes[rules.WRITES_ALONE]
-    blocked = workload.shut_out(port)
-    result = Found("redis", workload.name, summary, entry, risks, undetermined, {}, [workload], blocked, changes=fixes)
-    return replace(result, data=rules.data_of(workload, server, _PORT))
+        del fixes[rules.WRITES_WITHOUT_REPLICA]
+    blocked = workload.policy_warnings(port)
+    result = DiscoveredComponent(
+        "redis", workload.name, summary, entry, risks, undetermined, {}, [workload], blocked, changes=fixes
+    )
+    return replace(result, data=rules.build_backup_scripts(workload, server, _PORT))
 
 
-def _discover_without_sentinels(workload: DeclaredWorkload, server: Json) -> Found:
+def _discover_without_sentinels(workload: DeclaredWorkload, server: Json) -> DiscoveredComponent:
     """Build the discovery result of a Redis Cluster, an operator-managed Redis, or a Redis without failover."""
-    configuration = Configuration(workload, server)
+    configuration = RedisStartupConfig(workload, server)
     no_failover = rules.NO_FAILOVER_FINDING
     if _is_cluster_mode(workload, server):
-        if configuration.said(hint("redis.replicas_each")) == "0":
+        if configuration.last_match(hint("redis.replicas_each")) == "0":
             summary = f"a Redis Cluster of {workload.size} masters without replicas"
             return _build_result(workload, server, summary, {"cluster": {"shards": workload.size}}, [no_failover])
         summary = f"a Redis Cluster of {workload.size} servers, with built-in failover"
@@ -191,7 +195,7 @@ def _discover_without_sentinels(workload: DeclaredWorkload, server: Json) -> Fou
     selectors = [service["spec"]["selector"] for service in workload.services_for("leading")]
     selects_moving_label = any(not selector.items() <= workload.labels.items() for selector in selectors)
     if selects_moving_label or follows_a_label(workload):
-        operator = named_in("redis.operators", f"{workload.owner} {server.get('image')}") or "an operator"
+        operator = first_matching_name("redis.operators", f"{workload.owner} {server.get('image')}") or "an operator"
         summary = f"{_describe_size(workload)}, with failover by {operator}"
         return _build_result(workload, server, summary, {"failover_by": operator}, [])
 
@@ -209,13 +213,13 @@ def _discover_without_sentinels(workload: DeclaredWorkload, server: Json) -> Fou
 
 def _discover_with_sentinels(
     workload: DeclaredWorkload, server: Json, sentinels: DeclaredWorkload, sentinel_container: Json
-) -> Found:
+) -> DiscoveredComponent:
     """Build the discovery result of a Redis that Sentinels monitor, including the profile's `sentinel` section."""
-    configuration = Configuration(sentinels, sentinel_container, sentinel=True)
+    configuration = RedisStartupConfig(sentinels, sentinel_container, sentinel=True)
     port = port_of(sentinel_container, _SENTINEL_PORT)
-    section = {**sentinels.entry(sentinel_container, _SENTINEL_PORT), **sentinels.reached(port)}
-    if configuration.master not in ("", SentinelSection.model_fields["master"].default):
-        section["master"] = configuration.master
+    section = {**sentinels.entry(sentinel_container, _SENTINEL_PORT), **sentinels.service_entry(port)}
+    if configuration.master_name not in ("", SentinelSection.model_fields["master"].default):
+        section["master"] = configuration.master_name
     if configuration.quorum:
         section["quorum"] = configuration.quorum
     section |= configuration.login()
@@ -225,7 +229,7 @@ def _discover_with_sentinels(
     location = "the same pods" if sentinels is workload else sentinels.name
     summary = f"{_describe_size(workload)}, monitored by {sentinels.size} {noun} in {location}"
     if configuration.stated_down_after_ms:
-        summary += f"; an unresponsive master counts as down after {configuration.silent_ms / 1000:g} s"
+        summary += f"; an unresponsive master counts as down after {configuration.down_after_ms / 1000:g} s"
     result = _build_result(workload, server, summary, {"sentinel": section}, risks)
 
     undetermined = [*result.unseen, *_undetermined_sentinel_settings(configuration)]
@@ -233,26 +237,28 @@ def _discover_with_sentinels(
     if "password" not in section:
         comments["sentinel"] = "add their password (secret/key) if the Sentinels require one"
     if sentinels is workload:
-        blocked = list(workload.shut_out(port_of(server, _PORT), port))
+        blocked = list(workload.policy_warnings(port_of(server, _PORT), port))
     else:
-        blocked = [*result.shut_out, *sentinels.shut_out(port)]
+        blocked = [*result.shut_out, *sentinels.policy_warnings(port)]
     fixes = {**result.changes, **rules.fixes_for_sentinels(sentinels, sentinel_container, _SENTINEL_PORT)}
     return replace(
         result, changes=fixes, unseen=undetermined, comments=comments, covers=[workload, sentinels], shut_out=blocked
     )
 
 
-def _undetermined_sentinel_settings(configuration: Configuration) -> Iterator[str]:
+def _undetermined_sentinel_settings(configuration: RedisStartupConfig) -> Iterator[str]:
     """Yield a description of each Sentinel setting that the manifests do not show."""
-    if not configuration.master:
+    if not configuration.master_name:
         yield "the name of the master: if the Sentinels monitor only one, holdfast uses that"
     if not configuration.quorum:
         yield "how many Sentinels must agree that the master is down"
-    if not configuration.silent_ms:
+    if not configuration.down_after_ms:
         yield "how long the Sentinels wait before an unresponsive master counts as down"
 
 
-def _add_write_endpoints(result: Found, proxies: Sequence[Proxy], mentions: Mentions) -> Found:
+def _add_write_endpoints(
+    result: DiscoveredComponent, proxies: Sequence[Proxy], mentions: Mentions
+) -> DiscoveredComponent:
     """Return the discovery result with the endpoints through which applications can write.
 
     These are proxies, Services that select only the master, and either a Sentinel lookup or the first pod's DNS name.
@@ -265,20 +271,22 @@ def _add_write_endpoints(result: Found, proxies: Sequence[Proxy], mentions: Ment
         direct_endpoint = default_endpoint = SENTINELS
     else:
         direct_endpoint = entry.get("writes_to", "")
-        default_endpoint = next(iter(listed(entry.get("service"))), "")
+        default_endpoint = next(iter(as_name_list(entry.get("service"))), "")
 
     summaries = [result.what]
     risks = list(result.risks)
     proxy_by_workload = {proxy.workload: proxy for proxy in write_proxies}
     for proxy in proxy_by_workload.values():
-        summaries.append(proxy.told)
+        summaries.append(proxy.summary)
         risks.extend(proxy.risks(rules.PROXY_PROMISES))
     blocked = list(result.shut_out)
     for proxy in write_proxies:
-        blocked.extend(proxy.workload.shut_out(proxy.target))
+        blocked.extend(proxy.workload.policy_warnings(proxy.target))
     covered = [*result.covers, *dict.fromkeys(proxy.workload for proxy in proxies)]
     result = replace(result, what="; ".join(summaries), risks=risks, covers=covered, shut_out=blocked)
 
-    sentinel_services = [service.partition(":")[0] for service in listed(entry.get("sentinel", {}).get("service"))]
+    sentinel_services = [
+        service.partition(":")[0] for service in as_name_list(entry.get("sentinel", {}).get("service"))
+    ]
     endpoints = [*(proxy.address(port) for proxy in write_proxies), *services, direct_endpoint]
-    return with_ways(result, endpoints, default_endpoint, mentions, sentinel_services)
+    return with_endpoints(result, endpoints, default_endpoint, mentions, sentinel_services)

@@ -9,11 +9,11 @@ from typing import Protocol
 
 from holdfast.base.errors import Broken, Unknown
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
-from holdfast.base.waiting import SYSTEM_CLOCK, is_own_trouble
-from holdfast.failover.health_checks import refuse_loss
+from holdfast.base.waiting import SYSTEM_CLOCK, is_cluster_connection_error
+from holdfast.failover.health_checks import reject_data_loss_risk
 from holdfast.observer.observer import ObserverError, RespError
 from holdfast.report.attach import attach_table
-from holdfast.scenario.guards.safety import demand_room
+from holdfast.scenario.guards.safety import require_free_space
 from holdfast.scenario.injection.injector import injector
 from holdfast.scenario.inspections.comparison import Comparison
 from holdfast.scenario.platform.installation import Installation
@@ -30,7 +30,7 @@ _TTL_TOLERANCE_S = 3.0  # TTLs are reported in whole seconds, and node clocks di
 
 
 @dataclass(frozen=True, slots=True)
-class Value:
+class CacheValue:
     """A test value, and the name that it is stored under."""
 
     name: str
@@ -49,10 +49,10 @@ class ValueClient(Protocol):
     def place(self) -> str:
         """The phrase that messages use for where the value is read back, such as "the master"."""
 
-    def put(self, world: World, value: Value, seconds: int) -> None:
+    def put(self, world: World, value: CacheValue, seconds: int) -> None:
         """Store the value with a TTL of `seconds`. Raise Broken with the cause if the write is rejected."""
 
-    def show(self, world: World, value: Value) -> ValueReading:
+    def show(self, world: World, value: CacheValue) -> ValueReading:
         """Read the value and its remaining TTL, as a user of this client would see them."""
 
     def plain(self, stored: str) -> str:
@@ -66,12 +66,12 @@ class DirectValueClient:
     word: str = "value"
     place: str = "the master"
 
-    def put(self, world: World, value: Value, seconds: int) -> None:
+    def put(self, world: World, value: CacheValue, seconds: int) -> None:
         """Write the value to the master, with a TTL of `seconds`."""
         cache = redis_of(world.installation)
-        cache.ask_server(master_of(cache.view()), ["SET", value.name, value.content, "EX", str(seconds)])
+        cache.send_to_server(master_of(cache.view()), ["SET", value.name, value.content, "EX", str(seconds)])
 
-    def show(self, world: World, value: Value) -> ValueReading:
+    def show(self, world: World, value: CacheValue) -> ValueReading:
         """Read the value and its remaining TTL from the current master."""
         master = master_of(redis_of(world.installation).view())
         return replace(_read_from_server(world.installation, self, master, value), place=self.place)
@@ -82,12 +82,12 @@ class DirectValueClient:
 
 
 @dataclass(frozen=True, slots=True)
-class KeptValue:
-    """A test value that was stored with a TTL of `seconds`, at some time between `before` and `after`."""
+class StoredValue:
+    """A test value that was stored with a TTL of `ttl_s`, at some time between `before` and `after`."""
 
-    keeper: ValueClient
-    value: Value
-    seconds: float
+    client: ValueClient
+    value: CacheValue
+    ttl_s: float
     before: float  # on holdfast's clock
     after: float
 
@@ -98,28 +98,28 @@ class ValueReading:
 
     place: str  # the client's `place`, or the name of a server
     content: str | None  # None if the value is missing
-    left: float  # the remaining TTL in seconds; negative if the key never expires
+    ttl_s: float  # the remaining TTL in seconds; negative if the key never expires
     before: float
     after: float
-    trouble: str = ""  # why the read failed
+    error: str = ""  # why the read failed
 
-    def wrong(self, stored: KeptValue) -> list[str]:
+    def differences_from(self, stored: StoredValue) -> list[str]:
         """Describe how this reading differs from what was stored: unreadable, missing, changed, or with a wrong TTL."""
-        noun = stored.keeper.word
-        if self.trouble:
-            return [f"{self.place} {self.trouble}"]
+        noun = stored.client.word
+        if self.error:
+            return [f"{self.place} {self.error}"]
         if self.content is None:
             return [f"{self.place} does not have the {noun} any more"]
         problems: list[str] = []
         if self.content != stored.value.content:
             problems.append(f"{self.place} has different content than was stored: {self.content!r}")
-        if self.left < 0:
+        if self.ttl_s < 0:
             return [*problems, f"{self.place} has no TTL for the {noun}, so it never expires"]
-        max_ttl = stored.after + stored.seconds + _TTL_TOLERANCE_S - self.before
-        min_ttl = stored.before + stored.seconds - _TTL_TOLERANCE_S - self.after
-        if not min_ttl <= self.left <= max_ttl:
+        max_ttl = stored.after + stored.ttl_s + _TTL_TOLERANCE_S - self.before
+        min_ttl = stored.before + stored.ttl_s - _TTL_TOLERANCE_S - self.after
+        if not min_ttl <= self.ttl_s <= max_ttl:
             problems.append(
-                f"{self.place} reports a TTL of {self.left:.0f} s instead of {min_ttl:.0f} to {max_ttl:.0f} s"
+                f"{self.place} reports a TTL of {self.ttl_s:.0f} s instead of {min_ttl:.0f} to {max_ttl:.0f} s"
             )
         return problems
 
@@ -129,22 +129,22 @@ class ServerLoss:
     """The crash or kill of one server, and the readings of the test value after it."""
 
     server: str
-    how: str
+    loss_kind: str
     was_master: bool
-    back: float | None  # seconds until the server had rejoined and Redis was healthy; None if the wait timed out
-    trouble: str  # what was still wrong at the timeout
-    on_servers: Sequence[ValueReading]
-    shown: ValueReading  # read through the client that stored the value
+    recovery_s: float | None  # seconds until the server had rejoined and Redis was healthy; None if the wait timed out
+    recovery_problem: str  # what was still wrong at the timeout
+    server_readings: Sequence[ValueReading]
+    client_reading: ValueReading  # read through the client that stored the value
 
     def __str__(self) -> str:
         role = "master" if self.was_master else "replica"
-        recovery = f"back after {self.back:.1f} s" if self.back else "not back"
-        return f"{role} {self.server} {self.how}, {recovery}"
+        recovery = f"back after {self.recovery_s:.1f} s" if self.recovery_s else "not back"
+        return f"{role} {self.server} {self.loss_kind}, {recovery}"
 
     @property
-    def emptied(self) -> bool:
+    def value_is_gone(self) -> bool:
         """Whether at least one server responded, and none of those that did still has the test value."""
-        successful = [reading for reading in self.on_servers if not reading.trouble]
+        successful = [reading for reading in self.server_readings if not reading.error]
         return bool(successful) and all(reading.content is None for reading in successful)
 
 
@@ -152,36 +152,36 @@ class ServerLoss:
 class ServerLosses:
     """The server losses of one scenario, in order. The sequence stops early if the test value is gone."""
 
-    kept: KeptValue
-    servers: int
+    stored: StoredValue
+    server_count: int
     losses: Sequence[ServerLoss]
 
     def __str__(self) -> str:
         return "; ".join(map(str, self.losses)) or "no server was lost"
 
 
-def keep_value(world: World) -> KeptValue:
+def store_test_value(world: World) -> StoredValue:
     """Write a test value to the master, and wait until every server has it. Raise Broken on timeout."""
     redis = redis_of(world.installation)
-    demand_room(redis)
+    require_free_space(redis)
     name = redis.key(f"{new_ledger(redis.system)}:kept:000000")  # in the format that `holdfast uninstall` looks for
-    leftover_record = redis.note_keys()
+    leftover_record = redis.record_leftover_keys()
     world.register("remove the value", lambda: remove(redis, [name], leftover_record), keepable=True)
-    return store_everywhere(world, DirectValueClient(), Value(name, f"kept {name}", name), _VALUE_TTL_S)
+    return store_everywhere(world, DirectValueClient(), CacheValue(name, f"kept {name}", name), _VALUE_TTL_S)
 
 
-def kept_value(world: World) -> Comparison:
+def compare_stored_value(world: World) -> Comparison:
     """Compare the stored test value with what the master returned after each server loss."""
-    return Comparison("value", show_the_value().complaints(world.things.get(ServerLosses)))
+    return Comparison("value", preserve_value_for_client().complaints(world.things.get(ServerLosses)))
 
 
-def store_everywhere(world: World, client: ValueClient, value: Value, seconds: float) -> KeptValue:
+def store_everywhere(world: World, client: ValueClient, value: CacheValue, seconds: float) -> StoredValue:
     """Store a value with a TTL of `seconds`, and wait until every server has it. Raise Broken on timeout."""
     system = world.installation
     started_at = SYSTEM_CLOCK.now()
     client.put(world, value, int(seconds))
-    stored = KeptValue(client, value, seconds, started_at, SYSTEM_CLOCK.now())
-    on_all_servers = lies_on(redis_of(system).holding, stored)
+    stored = StoredValue(client, value, seconds, started_at, SYSTEM_CLOCK.now())
+    on_all_servers = is_stored_on_servers(redis_of(system).data_member_count, stored)
     headline = f"A {client.word} was not replicated to every server of the {redis_of(system).name}"
     world.eventually(
         lambda _: _read_from_all_servers(system, stored), on_all_servers, world.suite.limits.at_rest, headline
@@ -189,7 +189,7 @@ def store_everywhere(world: World, client: ValueClient, value: Value, seconds: f
     return stored
 
 
-def lies_on(server_count: int, stored: KeptValue) -> ComplaintMatcher[Sequence[ValueReading]]:
+def is_stored_on_servers(server_count: int, stored: StoredValue) -> ComplaintMatcher[Sequence[ValueReading]]:
     """Match if at least `server_count` servers were read, and each has the stored value with the right TTL."""
 
     def complaints(readings: Sequence[ValueReading]) -> list[str]:
@@ -197,33 +197,33 @@ def lies_on(server_count: int, stored: KeptValue) -> ComplaintMatcher[Sequence[V
         if len(readings) < server_count:
             problems.append(f"found {len(readings)} servers instead of {server_count}")
         for reading in readings:
-            problems.extend(reading.wrong(stored))
+            problems.extend(reading.differences_from(stored))
         return problems
 
-    return without_complaints(f"the {stored.keeper.word} on {server_count} servers", complaints)
+    return without_complaints(f"the {stored.client.word} on {server_count} servers", complaints)
 
 
 def lose_every_server(world: World) -> ServerLosses:
     """Crash the master, then force-delete each server in turn. After each loss, wait for recovery and read the test
     value.
     """
-    refuse_loss(world, redis_of(world.installation))
-    stored = world.things.get(KeptValue)
+    reject_data_loss_risk(world, redis_of(world.installation))
+    stored = world.things.get(StoredValue)
     view = redis_of(world.installation).view()
     losses = [_lose_server(world, stored, master_of(view).name, PodLoss.CRASH)]
     for name in sorted(server.pod.name for server in view.servers):
-        if losses[-1].back is None or losses[-1].emptied:
+        if losses[-1].recovery_s is None or losses[-1].value_is_gone:
             break  # the promise is already broken, and another loss would hide the cause
         losses.append(_lose_server(world, stored, name, PodLoss.KILL))
     rows: list[tuple[str, str]] = []
     for loss in losses:
-        ttls = [f"{reading.place} {reading.left:.0f} s" for reading in [*loss.on_servers, loss.shown]]
+        ttls = [f"{reading.place} {reading.ttl_s:.0f} s" for reading in [*loss.server_readings, loss.client_reading]]
         rows.append((str(loss), "; ".join(ttls)))
-    attach_table(f"TTL of the {stored.keeper.word} after each server loss", ["loss", "remaining TTL"], rows)
+    attach_table(f"TTL of the {stored.client.word} after each server loss", ["loss", "remaining TTL"], rows)
     return ServerLosses(stored, len(view.servers), losses)
 
 
-def _lose_server(world: World, stored: KeptValue, name: str, pod_loss: PodLoss) -> ServerLoss:
+def _lose_server(world: World, stored: StoredValue, name: str, pod_loss: PodLoss) -> ServerLoss:
     """Crash or kill the named server, wait for it to rejoin, and read the test value from every server."""
     system = world.installation
     fault_injector = injector(world)
@@ -241,7 +241,7 @@ def _lose_server(world: World, stored: KeptValue, name: str, pod_loss: PodLoss) 
     problem = _wait_for_recovery(world, name)
     recovery_s = None if problem else SYSTEM_CLOCK.now() - started_at
     server_readings = _read_from_all_servers(system, stored)
-    client_reading = stored.keeper.show(world, stored.value)
+    client_reading = stored.client.show(world, stored.value)
     return ServerLoss(name, loss_kind, was_master, recovery_s, problem, server_readings, client_reading)
 
 
@@ -251,7 +251,7 @@ def _wait_for_recovery(world: World, name: str) -> str:
     Return an empty string on success, or a description of what was still wrong at the timeout.
     """
     system = world.installation
-    is_healthy = redis_of(system).whole()
+    is_healthy = redis_of(system).healthy_matcher()
 
     def complaints(state: tuple[CacheView, Sequence[Pod]]) -> list[str]:
         view, ready_pods = state
@@ -269,21 +269,21 @@ def _wait_for_recovery(world: World, name: str) -> str:
     return ""
 
 
-def _read_from_all_servers(system: Installation, stored: KeptValue) -> list[ValueReading]:
+def _read_from_all_servers(system: Installation, stored: StoredValue) -> list[ValueReading]:
     """Read the test value and its TTL from every server that should have it."""
-    return [_read_from_server(system, stored.keeper, pod, stored.value) for pod in redis_of(system).holders()]
+    return [_read_from_server(system, stored.client, pod, stored.value) for pod in redis_of(system).holders()]
 
 
-def _read_from_server(system: Installation, client: ValueClient, pod: Pod, value: Value) -> ValueReading:
+def _read_from_server(system: Installation, client: ValueClient, pod: Pod, value: CacheValue) -> ValueReading:
     """Read the test value and its TTL from one server. If the server fails, the reading holds the error."""
     started_at = SYSTEM_CLOCK.now()
     try:
-        keys = [value.key] if value.key else redis_of(system).keys_of(pod, f"*{value.name}*")
+        keys = [value.key] if value.key else redis_of(system).scan_keys(pod, f"*{value.name}*")
         if not keys:
             return ValueReading(pod.name, None, 0.0, started_at, SYSTEM_CLOCK.now())
-        text, ttl_ms = redis_of(system).ask_server(pod, ["GET", keys[0]], ["PTTL", keys[0]])
+        text, ttl_ms = redis_of(system).send_to_server(pod, ["GET", keys[0]], ["PTTL", keys[0]])
     except (ObserverError, RespError) as error:
-        if is_own_trouble(error):
+        if is_cluster_connection_error(error):
             raise
         return ValueReading(pod.name, None, 0.0, started_at, SYSTEM_CLOCK.now(), f"does not respond: {error}")
     content = None if text is None else client.plain(str(text))
@@ -297,7 +297,7 @@ def master_of(view: CacheView) -> Pod:
     return view.master.pod
 
 
-def come_back_with_the_value(limit: float) -> ComplaintMatcher[ServerLosses]:
+def recover_with_value(limit: float) -> ComplaintMatcher[ServerLosses]:
     """Match if every lost server recovered within `limit` seconds, and all servers still had the test value each time.
 
     The matcher raises Unknown if the evidence is incomplete. For example, losing only replicas proves nothing.
@@ -306,7 +306,7 @@ def come_back_with_the_value(limit: float) -> ComplaintMatcher[ServerLosses]:
     def complaints(result: ServerLosses) -> list[str]:
         problems: list[str] = []
         for loss in result.losses:
-            problems.extend(_problems_after_loss(result.kept, loss, limit))
+            problems.extend(_problems_after_loss(result.stored, loss, limit))
         if not problems:
             _require_complete_evidence(result)
         return problems
@@ -314,20 +314,20 @@ def come_back_with_the_value(limit: float) -> ComplaintMatcher[ServerLosses]:
     return without_complaints(f"every server recovers within {limit:g} s, with its data", complaints)
 
 
-def _problems_after_loss(stored: KeptValue, loss: ServerLoss, limit: float) -> list[str]:
+def _problems_after_loss(stored: StoredValue, loss: ServerLoss, limit: float) -> list[str]:
     """Describe what went wrong after one server loss: a late recovery, or a missing or changed test value."""
     problems: list[str] = []
-    if loss.emptied:
+    if loss.value_is_gone:
         server = f"the master {loss.server}" if loss.was_master else loss.server
         problems.append(
-            f"the {stored.keeper.word} is gone from the cache: no server has it after {server} was {loss.how}"
+            f"the {stored.client.word} is gone from the cache: no server has it after {server} was {loss.loss_kind}"
         )
-    if loss.back is None:
-        problems.append(f"{loss.server} had not recovered after {_RECOVERY_TIMEOUT_S:g} s: {loss.trouble}")
-    elif loss.back > limit:
-        problems.append(f"{loss.server} took {loss.back:.1f} s to recover, but the limit is {limit:g} s")
-    for reading in loss.on_servers:
-        problems.extend(reading.wrong(stored))
+    if loss.recovery_s is None:
+        problems.append(f"{loss.server} had not recovered after {_RECOVERY_TIMEOUT_S:g} s: {loss.recovery_problem}")
+    elif loss.recovery_s > limit:
+        problems.append(f"{loss.server} took {loss.recovery_s:.1f} s to recover, but the limit is {limit:g} s")
+    for reading in loss.server_readings:
+        problems.extend(reading.differences_from(stored))
     return problems
 
 
@@ -335,29 +335,29 @@ def _require_complete_evidence(result: ServerLosses) -> None:
     """Raise Unknown unless every server, including a master, was killed and read before the test value expired."""
     if not any(loss.was_master for loss in result.losses):
         raise Unknown("the faults hit only replicas, so they do not show whether the master keeps its data")
-    killed = {loss.server for loss in result.losses if PodLoss.parse(loss.how) is PodLoss.KILL}
-    if len(killed) < result.servers:
+    killed = {loss.server for loss in result.losses if PodLoss.parse(loss.loss_kind) is PodLoss.KILL}
+    if len(killed) < result.server_count:
         raise Unknown(f"not every server was killed, so the test is incomplete: {result}")
-    if any(len(loss.on_servers) != result.servers for loss in result.losses):
+    if any(len(loss.server_readings) != result.server_count for loss in result.losses):
         raise Unknown(f"not every server was read after each loss, so the test is incomplete: {result}")
-    stored = result.kept
-    expires_at = stored.before + stored.seconds
+    stored = result.stored
+    expires_at = stored.before + stored.ttl_s
     for loss in result.losses:
-        if any(reading.after > expires_at for reading in [*loss.on_servers, loss.shown]):
-            raise Unknown(f"the test took longer than the TTL of the {stored.keeper.word} ({stored.seconds:g} s)")
+        if any(reading.after > expires_at for reading in [*loss.server_readings, loss.client_reading]):
+            raise Unknown(f"the test took longer than the TTL of the {stored.client.word} ({stored.ttl_s:g} s)")
 
 
-def show_the_value() -> ComplaintMatcher[ServerLosses]:
+def preserve_value_for_client() -> ComplaintMatcher[ServerLosses]:
     """Match if the client read the test value unchanged after each server loss, and its TTL never increased."""
 
     def complaints(result: ServerLosses) -> list[str]:
-        readings = [loss.shown for loss in result.losses]
+        readings = [loss.client_reading for loss in result.losses]
         if not readings:
-            raise Unknown(f"the {result.kept.keeper.word} was never read back from {result.kept.keeper.place}")
+            raise Unknown(f"the {result.stored.client.word} was never read back from {result.stored.client.place}")
         problems: list[str] = []
         for reading in readings:
-            problems.extend(reading.wrong(result.kept))
-        ttls = [reading.left for reading in readings if not reading.trouble and reading.content is not None]
+            problems.extend(reading.differences_from(result.stored))
+        ttls = [reading.ttl_s for reading in readings if not reading.error and reading.content is not None]
         for earlier, later in pairwise(ttls):
             if later > earlier:
                 problems.append(f"the remaining TTL rose from {earlier:.0f} s to {later:.0f} s")

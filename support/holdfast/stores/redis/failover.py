@@ -12,13 +12,13 @@ from holdfast.base.errors import Unknown
 from holdfast.base.expect import expect
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import Deadline
-from holdfast.failover.failover import Failover, demand_writes
+from holdfast.failover.failover import Failover, require_write_downtime_within
 from holdfast.profiles.stores import CACHE
 from holdfast.report.attach import attach_table, attach_text
-from holdfast.scenario.guards.safety import LOOK_S
+from holdfast.scenario.guards.safety import MEMBER_QUERY_TIMEOUT_S
 from holdfast.scenario.incident import Incident
-from holdfast.scenario.judging.blame import about, blamed
-from holdfast.scenario.judging.judgement import Figure
+from holdfast.scenario.judging.blame import attribute_to, record_causes
+from holdfast.scenario.judging.judgement import ReportRow
 from holdfast.scenario.world import World
 from holdfast.stores.redis import rules
 from holdfast.stores.redis.cluster import redis_of
@@ -26,11 +26,11 @@ from holdfast.stores.redis.view import (
     CacheView,
     SentinelView,
     SentinelViews,
-    alone,
     describe_reported_masters,
+    sentinels_without_quorum,
     sentinels_without_replicas,
 )
-from holdfast.stores.redis.writer import read_at
+from holdfast.stores.redis.writer import compare_writes_with_pod
 from holdfast.verdicts.attempts import Attempt
 from holdfast.verdicts.ledger import LedgerVerdict
 from holdfast.verdicts.verdict import Measurement
@@ -55,20 +55,20 @@ class MasterFailover(Failover):
         """The master's host name or address before the fault, as the Sentinels reported it. Empty without
         Sentinels.
         """
-        return next((sentinel.master for sentinel in self.before.watchers if not sentinel.error), "")
+        return next((sentinel.master for sentinel in self.before.sentinels if not sentinel.error), "")
 
     @property
     def term(self) -> int:
         """Always 0, because Redis has no election term for holdfast to compare."""
         return 0
 
-    def blame(self, limit: float) -> list[str]:
+    def downtime_causes(self, limit: float) -> list[str]:
         """Return the findings that may explain a slow failover, including dead members that the Sentinels still listed
         before the fault.
         """
         redis = redis_of(self.system)
-        dead_members = about(redis.name, rules.detect_dead_members(self.before, redis.entry))
-        return [*Failover.blame(self, limit), *blamed(self.world, dead_members)]
+        dead_members = attribute_to(redis.name, rules.detect_dead_members(self.before, redis.entry))
+        return [*Failover.downtime_causes(self, limit), *record_causes(self.world, dead_members)]
 
     def explain(self, seen: Measurement, limit: float) -> Sequence[str]:
         """Return the likely causes of the downtime that was measured in `seen`.
@@ -77,46 +77,53 @@ class MasterFailover(Failover):
         replica.
         """
         causes = [] if seen.bounds.recovered else rules.detect_several_masters(redis_of(self.system).view())
-        causes = causes or rules.detect_refusals_without_replica(self.traffic.attempts(seen.probe), self.fault)
-        return [*Failover.explain(self, seen, limit), *blamed(self.world, about(self.store.name, causes))]
+        causes = causes or rules.detect_refusals_without_replica(
+            self.traffic.attempts(seen.probe), self.fault_started_at
+        )
+        return [*Failover.explain(self, seen, limit), *record_causes(self.world, attribute_to(self.store.name, causes))]
 
-    def demand_promotion(self, limit: float | None, reason: str) -> None:
+    def require_promotion(self, limit: float | None, reason: str) -> None:
         """Wait until a replica is promoted. On timeout, raise Broken with `reason` as the headline.
 
         With Sentinels, all must report the same new master. The servers are not queried, because a frozen one would
         delay the check.
         """
-        if not self.before.watchers:
-            Failover.demand_promotion(self, limit, reason)
+        if not self.before.sentinels:
+            Failover.require_promotion(self, limit, reason)
             self.replaced = True
             return
-        old_addresses = {(sentinel.master, sentinel.port) for sentinel in self.before.watchers}
+        old_addresses = {(sentinel.master, sentinel.port) for sentinel in self.before.sentinels}
 
         def complaints(sentinels: Sequence[SentinelView]) -> list[str]:
             addresses = {(sentinel.master, sentinel.port) for sentinel in sentinels if not sentinel.error}
             if len(addresses) == 1 and addresses.isdisjoint(old_addresses):
                 return []
             reported = describe_reported_masters(host for host, _ in addresses)
-            return [*sentinels_without_replicas(sentinels), *alone(sentinels), *self.blame(limit or math.inf), reported]
+            return [
+                *sentinels_without_replicas(sentinels),
+                *sentinels_without_quorum(sentinels),
+                *self.downtime_causes(limit or math.inf),
+                reported,
+            ]
 
         matcher = without_complaints("all Sentinels report the same new master", complaints)
         within = self.promotion_time(limit)
-        self.world.eventually(lambda _: SentinelViews(redis_of(self.system).watchers()), matcher, within, reason)
-        if not _that_switched(self):
+        self.world.eventually(lambda _: SentinelViews(redis_of(self.system).query_sentinels()), matcher, within, reason)
+        if not _sentinels_that_logged_switch(self):
             raise Unknown("all Sentinels report a new master, but none of their logs confirms it with +switch-master")
         self.replaced = True
 
-    def demand_writes_again(self, limit: float) -> None:
+    def require_writes_resume(self, limit: float) -> None:
         """Raise Broken unless writes succeed again within `limit` seconds.
 
         If the fault froze all replicas, so that no write could be replicated, the time counts from when they resumed.
         """
-        if refused := self.world.things.find(RefusedWrites):  # the write probe has already stopped
-            expect(refused, accepts_again(limit), f"The cache did not accept new data again within {limit:g} s")
+        if refused := self.world.things.find(WritesWithoutReplica):  # the write probe has already stopped
+            expect(refused, accepts_writes_again(limit), f"The cache did not accept new data again within {limit:g} s")
         else:
-            demand_writes(self, self.noun, limit)
+            require_write_downtime_within(self, self.noun, limit)
 
-    def figures(self, limit: float) -> Sequence[Figure]:
+    def figures(self, limit: float) -> Sequence[ReportRow]:
         """Return report rows with the master before and after the fault, and the number of unreplicated writes."""
         del limit
         master = redis_of(self.system).view().master
@@ -128,19 +135,19 @@ class MasterFailover(Failover):
             ("written without a replica", str(unreplicated)),
         ]
 
-    def tolerated(self, verdict: LedgerVerdict) -> LedgerVerdict:
+    def without_tolerated_losses(self, verdict: LedgerVerdict) -> LedgerVerdict:
         """Return the verdict without its lost writes, if `appendfsync` allows all of them to be lost.
 
         A Redis without failover may lose the writes of the last two seconds before a crash, which were not yet on disk.
         """
         redis = redis_of(self.system)
-        if redis.entry.failover or not verdict.lost or redis.risks(Deadline(LOOK_S)):
+        if redis.entry.failover or not verdict.lost or redis.risks(Deadline(MEMBER_QUERY_TIMEOUT_S)):
             return verdict
         policy = redis.setting(redis.leading_pod(), "appendfsync") or "everysec"
-        window_start = self.fault - _FSYNC_DELAY_S
+        window_start = self.fault_started_at - _FSYNC_DELAY_S
         unsynced_ids: set[str] = set()
         for attempt in self.traffic.attempts(*self.traffic.writers):
-            if window_start <= attempt.end and attempt.start <= self.in_effect:
+            if window_start <= attempt.end and attempt.start <= self.injected_at:
                 unsynced_ids.add(f"{attempt.probe}-{attempt.seq:06d}")
         if policy == "always" or not unsynced_ids.issuperset(verdict.lost):
             return verdict
@@ -152,7 +159,7 @@ class MasterFailover(Failover):
         return replace(verdict, lost=[])
 
 
-def _that_switched(incident: Incident) -> list[str]:
+def _sentinels_that_logged_switch(incident: Incident) -> list[str]:
     """Return the names of the Sentinel pods that logged +switch-master. A pod with an empty log counts too."""
     system = incident.system
     names: list[str] = []
@@ -164,10 +171,10 @@ def _that_switched(incident: Incident) -> list[str]:
     return names
 
 
-def demand_former_master_follows(world: World, limit: float) -> None:
+def require_former_master_rejoins(world: World, limit: float) -> None:
     """Raise Broken unless all replicas, including the old master, are online `limit` seconds after the fault ends."""
     incident = MasterFailover.of(world)
-    expected_replicas = redis_of(world.installation).holding - 1
+    expected_replicas = redis_of(world.installation).data_member_count - 1
 
     def complaints(view: CacheView) -> list[str]:
         problems: list[str] = []
@@ -176,7 +183,7 @@ def demand_former_master_follows(world: World, limit: float) -> None:
         role = former.role if former else "gone"
         if role != "slave":
             problems.append(f"the former master {name} is {role or 'unresponsive'}")
-        replicas = view.master.followers if view.master else ()
+        replicas = view.master.replicas if view.master else ()
         online = sum("state=online" in replica for replica in replicas)
         if online != expected_replicas:
             problems.append(f"{online} replicas are online instead of {expected_replicas}")
@@ -185,38 +192,38 @@ def demand_former_master_follows(world: World, limit: float) -> None:
     matcher: ComplaintMatcher[CacheView] = without_complaints(
         f"{expected_replicas} online replicas, including the former master", complaints
     )
-    within = incident.left(incident.injection.fault.seconds) + limit
+    within = incident.seconds_left(incident.injection.fault.seconds) + limit
     headline = "The former cache master has not rejoined as a replica"
     world.eventually(lambda _: redis_of(world.installation).view(), matcher, within, headline)
 
 
 @dataclass(frozen=True, slots=True)
-class RefusedWrites:
+class WritesWithoutReplica:
     """The outcomes of writes while all replicas were frozen, and afterwards."""
 
     limit: float
-    tried: Sequence[Attempt]  # from `limit` seconds after the fault until its end
+    attempts: Sequence[Attempt]  # from `limit` seconds after the fault until its end
     stored: LedgerVerdict  # all writes, compared with what the master has stored
     settings: Mapping[str, str]  # the master's min-replicas settings
-    back: float | None  # seconds from the end of the fault until writes were steadily replicated; None if never
+    recovery_s: float | None  # seconds from the end of the fault until writes were steadily replicated; None if never
 
     def __str__(self) -> str:
-        outcomes = Counter(attempt.outcome for attempt in self.tried)
-        return f"{len(self.tried)} writes: {format_value(outcomes)}"
+        outcomes = Counter(attempt.outcome for attempt in self.attempts)
+        return f"{len(self.attempts)} writes: {format_value(outcomes)}"
 
 
-def refused_writes(world: World, limit: float) -> RefusedWrites:
+def collect_writes_without_replica(world: World, limit: float) -> WritesWithoutReplica:
     """Return what happened to the writes while the replicas were frozen, from `limit` seconds into the fault.
 
     This waits for the fault to end and for writes to recover or time out, and then stops the write probe.
     """
-    cached = world.things.find(RefusedWrites)
+    cached = world.things.find(WritesWithoutReplica)
     if cached and limit == cached.limit:  # the write probe has already stopped
         return cached
     incident = MasterFailover.of(world)
     traffic = world.incident.traffic
     # The replicas resume by themselves. The fault's duration counts from the first SIGSTOP.
-    fault_end = incident.fault + incident.injection.fault.seconds
+    fault_end = incident.fault_started_at + incident.injection.fault.seconds
     incident.await_end()
     traffic.settle(fault_end, world.suite.limits.settle)
     settings: dict[str, str] = {}
@@ -235,11 +242,11 @@ def refused_writes(world: World, limit: float) -> RefusedWrites:
     during_fault = [
         attempt
         for attempt in attempts_per_endpoint[0]
-        if incident.in_effect + limit <= attempt.start and attempt.end <= fault_end
+        if incident.injected_at + limit <= attempt.start and attempt.end <= fault_end
     ]
-    stored = read_at(incident, incident.leader, incident.leader.name)
+    stored = compare_writes_with_pod(incident, incident.leader, incident.leader.name)
     slowest = max(recovery_times, key=lambda seconds: math.inf if seconds is None else seconds)
-    writes = RefusedWrites(limit, during_fault, stored, settings, slowest)
+    writes = WritesWithoutReplica(limit, during_fault, stored, settings, slowest)
     if journal.interrupted:
         raise Unknown(f"the write probe was interrupted: {journal.end_reason}")
 
@@ -261,16 +268,16 @@ def _seconds_until_recovery(attempts: Sequence[Attempt], fault_end: float) -> fl
     return max(0.0, min(success_times) - fault_end) if success_times else None
 
 
-def refuses_uncopied() -> ComplaintMatcher[RefusedWrites]:
+def rejects_unreplicated_writes() -> ComplaintMatcher[WritesWithoutReplica]:
     """Match if the master rejected every write while it had no replica, and stored none of the rejected writes."""
 
-    def complaints(writes: RefusedWrites) -> list[str]:
-        accepted = [attempt for attempt in writes.tried if attempt.outcome in ("ok", "uncopied")]
+    def complaints(writes: WritesWithoutReplica) -> list[str]:
+        accepted = [attempt for attempt in writes.attempts if attempt.outcome in ("ok", "uncopied")]
         problems: list[str] = []
         if accepted:
             settings = ", ".join(f"{name} {value}" for name, value in writes.settings.items())
             problems.append(
-                f"the cache accepts writes that no replica has: {len(accepted)} of {len(writes.tried)} were accepted "
+                f"the cache accepts writes that no replica has: {len(accepted)} of {len(writes.attempts)} were accepted "
                 f"although the replicas had been frozen for {writes.limit:g} s or more ({settings})"
             )
         if writes.stored.phantom:
@@ -282,12 +289,12 @@ def refuses_uncopied() -> ComplaintMatcher[RefusedWrites]:
     return without_complaints("every write is rejected while no replica is connected", complaints)
 
 
-def _require_noreplicas_errors(writes: RefusedWrites) -> None:
+def _require_noreplicas_errors(writes: WritesWithoutReplica) -> None:
     """Raise Unknown unless there were enough writes to judge, and all of them failed with NOREPLICAS."""
     others = [
-        attempt for attempt in writes.tried if attempt.outcome != "fail" or rules.NO_REPLICAS not in attempt.error
+        attempt for attempt in writes.attempts if attempt.outcome != "fail" or rules.NO_REPLICAS not in attempt.error
     ]
-    rejected = len(writes.tried) - len(others)
+    rejected = len(writes.attempts) - len(others)
     if rejected < _MIN_REJECTED_WRITES:
         raise Unknown(
             f"only {rejected} writes were rejected with NOREPLICAS, "
@@ -301,14 +308,14 @@ def _require_noreplicas_errors(writes: RefusedWrites) -> None:
         )
 
 
-def accepts_again(limit: float) -> ComplaintMatcher[RefusedWrites]:
+def accepts_writes_again(limit: float) -> ComplaintMatcher[WritesWithoutReplica]:
     """Match if writes were accepted and replicated again within `limit` seconds after the replicas resumed."""
 
-    def complaints(writes: RefusedWrites) -> list[str]:
-        if writes.back is None:
+    def complaints(writes: WritesWithoutReplica) -> list[str]:
+        if writes.recovery_s is None:
             return ["writes were still not being replicated after the replicas resumed"]
-        if writes.back <= limit:
+        if writes.recovery_s <= limit:
             return []
-        return [f"writes took {writes.back:.1f} s to recover after the replicas resumed"]
+        return [f"writes took {writes.recovery_s:.1f} s to recover after the replicas resumed"]
 
     return without_complaints(f"writes are replicated again within {limit:g} s, without intervention", complaints)

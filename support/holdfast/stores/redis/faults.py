@@ -9,23 +9,23 @@ from hamcrest import equal_to
 
 from holdfast.base.waiting import Deadline
 from holdfast.faults.intents import ByItself, Remedy
-from holdfast.faults.processes import Place, container_state
-from holdfast.faults.proof import FaultFailed, seen
+from holdfast.faults.processes import ContainerRef, container_state
+from holdfast.faults.proof import FaultFailed, wait_for_evidence
 from holdfast.kube.client import Cluster
 from holdfast.kube.rbac import Permission
 from holdfast.observer.run import ObserverError
 
 # Sends a command to the named pod. Raises ObserverError if the server does not respond.
-Tell = Callable[[str, Sequence[str]], None]
+SendToPod = Callable[[str, Sequence[str]], None]
 
 
 @dataclass(slots=True)
 class ClientsPaused:
     """Makes Redis ignore all clients, including its Sentinels, for `seconds`. It then resumes by itself."""
 
-    places: Sequence[Place]
+    places: Sequence[ContainerRef]
     seconds: float
-    tell: Tell
+    send_command: SendToPod
     kind: str = field(default="clients-held", init=False)
     unstoppable = "the Redis process cannot be frozen here, so holdfast uses CLIENT PAUSE, which cannot be ended early"
 
@@ -56,7 +56,7 @@ class ClientsPaused:
         """Send CLIENT PAUSE to every target server."""
         del cluster
         for place in self.places:
-            self.tell(place.pod, ["CLIENT", "PAUSE", str(int(self.seconds * 1000)), "ALL"])  # milliseconds
+            self.send_command(place.pod, ["CLIENT", "PAUSE", str(int(self.seconds * 1000)), "ALL"])  # milliseconds
 
     def verify_injected(self, cluster: Cluster, within: float) -> str:
         """Raise FaultFailed if any server still responds to PING. Otherwise return a description of the effect."""
@@ -76,12 +76,12 @@ class ClientsPaused:
         def list_paused_servers(_: Deadline) -> list[str]:
             return [str(place) for place in self.places if not self._responds_to_ping(place)]
 
-        seen(list_paused_servers, equal_to([]), self.seconds + within, "Every server must respond again")
+        wait_for_evidence(list_paused_servers, equal_to([]), self.seconds + within, "Every server must respond again")
         return "every server responds again"
 
-    def _responds_to_ping(self, place: Place) -> bool:
+    def _responds_to_ping(self, place: ContainerRef) -> bool:
         try:
-            self.tell(place.pod, ["PING"])
+            self.send_command(place.pod, ["PING"])
         except ObserverError:
             return False
         return True

@@ -12,24 +12,24 @@ from holdfast.base.errors import Unknown, explanation_of
 from holdfast.base.ownership import owns_value, run_of
 from holdfast.failover.writers import PEER_PROBE_PATTERN
 from holdfast.kube import ApiError
-from holdfast.observer.agent.ledger_ids import KEY_LIFE_S
-from holdfast.observer.leftovers import Leftover, Share
+from holdfast.observer.agent.ledger_ids import KEY_TTL_S
+from holdfast.observer.leftovers import Leftover, LeftoverCounter
 from holdfast.observer.observer import ObserverError, RespError
-from holdfast.observer.plan import LONGEST_S
+from holdfast.observer.plan import MAX_PROBE_RUN_S
 from holdfast.report.caveats import attach_caveat
-from holdfast.scenario.guards.safety import LOOK_S
+from holdfast.scenario.guards.safety import MEMBER_QUERY_TIMEOUT_S
 from holdfast.scenario.platform.installation import Installation
 from holdfast.scenario.traffic import DIRECT
 from holdfast.verdicts.attempts import Attempt
 from holdfast.verdicts.ledger import StoredRow, row_of_note
 
 # Sends commands to one server over one connection, and returns their replies. It accepts a timeout as `within`.
-Ask = Callable[..., list[Any]]
+SendCommands = Callable[..., list[Any]]
 
 _LEFTOVER_KIND = "keys of holdfast's writers"
 # A test key ends with the ledger's id, the probe's name and a sequence number.
 _TEST_KEY = re.compile(rf"-[0-9a-f]{{6}}:(copied|beside|kept|{DIRECT}|{PEER_PROBE_PATTERN}):\d{{6}}$")
-_IN_USE_S = LONGEST_S + 300  # how long after a write its scenario may still read the key back
+_IN_USE_S = MAX_PROBE_RUN_S + 300  # how long after a write its scenario may still read the key back
 _SCAN_COUNT = 10_000  # one SCAN of this many keys takes the server a few milliseconds
 _BATCH_SIZE = 500  # keys per MGET or DEL
 
@@ -44,16 +44,16 @@ def unused_name() -> str:
     return f"tried-{secrets.token_hex(16)}"
 
 
-def note(system: Installation, store: str, prefix: str) -> Share:
+def record_leftover_keys(system: Installation, store: str, prefix: str) -> LeftoverCounter:
     """Record that this run may leave test keys behind, and return that record. Call this before the first write."""
     remedy = "They expire within an hour; `holdfast uninstall` removes them at once."
     keys = Leftover(
-        f'the store "{store}"', _LEFTOVER_KIND, f"{prefix}{system.run}-", remedy, expires_s=LONGEST_S + KEY_LIFE_S
+        f'the store "{store}"', _LEFTOVER_KIND, f"{prefix}{system.run}-", remedy, expires_s=MAX_PROBE_RUN_S + KEY_TTL_S
     )
-    return system.left_data.expect(keys, counted=False)
+    return system.left_data.track(keys, counted=False)
 
 
-def read(send: Ask, prefix: str, ledger: str, attempts: Sequence[Attempt]) -> list[StoredRow]:
+def read(send: SendCommands, prefix: str, ledger: str, attempts: Sequence[Attempt]) -> list[StoredRow]:
     """Read back the keys of these write attempts, and return a row for each key that exists.
 
     The keys are fetched by name, because a SCAN would have to go through an unknown number of other keys.
@@ -68,7 +68,7 @@ def read(send: Ask, prefix: str, ledger: str, attempts: Sequence[Attempt]) -> li
     return rows
 
 
-def matching(send: Ask, pattern: str) -> list[str]:
+def scan_keys(send: SendCommands, pattern: str) -> list[str]:
     """Return the keys that match a glob pattern. This uses SCAN, so that other clients are not blocked."""
     cursor = "0"
     matches: list[str] = []
@@ -79,24 +79,24 @@ def matching(send: Ask, pattern: str) -> list[str]:
             return list(dict.fromkeys(matches))
 
 
-def delete(send: Ask, keys: Sequence[str]) -> None:
+def delete(send: SendCommands, keys: Sequence[str]) -> None:
     """Delete keys in batches. If the user may not run DEL, use SET to make them expire after a millisecond."""
     for start in range(0, len(keys), _BATCH_SIZE):
         batch = keys[start : start + _BATCH_SIZE]
         try:
             send(["DEL", *batch])
         except RespError:
-            send(*(["SET", key, "", "XX", "PX", "1"] for key in batch), within=LOOK_S)
+            send(*(["SET", key, "", "XX", "PX", "1"] for key in batch), within=MEMBER_QUERY_TIMEOUT_S)
 
 
-def clean_up(remove: Callable[[], None], store: str, prefix: str, leftover_record: Share) -> None:
+def clean_up(remove: Callable[[], None], store: str, prefix: str, leftover_record: LeftoverCounter) -> None:
     """Call `remove` to delete the test keys, and record that none are left.
 
     A failure only adds a note to the report. It changes no verdict, because the keys expire by themselves.
     """
     try:
         remove()
-        leftover_record.stays(0)
+        leftover_record.set_remaining(0)
     except (ApiError, ObserverError, RespError, Unknown) as error:
         reason = explanation_of(error).headline
         attach_caveat(
@@ -105,7 +105,7 @@ def clean_up(remove: Callable[[], None], store: str, prefix: str, leftover_recor
         )
 
 
-def sweep(system: Installation, send: Ask, prefix: str) -> str:
+def remove_leftover_keys(system: Installation, send: SendCommands, prefix: str) -> str:
     """Delete the test keys of runs that have ended. Return a summary, or an empty string if none were deleted.
 
     Two clusters may share a Redis. A run in the other one would report the removal of its keys as lost writes,
@@ -119,14 +119,14 @@ def sweep(system: Installation, send: Ask, prefix: str) -> str:
             removed += len(keys)
         else:
             reason = "a run in another cluster may be using them. They expire within an hour"
-            system.left_data.spare(f"{len(keys)} keys {prefix}{ledger}:*", reason)
-    system.left_data.swept(_LEFTOVER_KIND, 0.0, prefix=prefix)
+            system.left_data.record_kept(f"{len(keys)} keys {prefix}{ledger}:*", reason)
+    system.left_data.forget_removed(_LEFTOVER_KIND, 0.0, prefix=prefix)
     return f"{removed} keys {prefix}*" if removed else ""
 
 
-def _find_test_keys(send: Ask, prefix: str) -> dict[str, list[str]]:
+def _find_test_keys(send: SendCommands, prefix: str) -> dict[str, list[str]]:
     """Return, by ledger, the keys whose values prove that holdfast wrote them."""
-    candidates = list(filter(_TEST_KEY.search, matching(send, f"{prefix}*-*:*:*")))
+    candidates = list(filter(_TEST_KEY.search, scan_keys(send, f"{prefix}*-*:*:*")))
     by_ledger: dict[str, list[str]] = {}
     for start in range(0, len(candidates), _BATCH_SIZE):
         batch = candidates[start : start + _BATCH_SIZE]
@@ -137,7 +137,7 @@ def _find_test_keys(send: Ask, prefix: str) -> dict[str, list[str]]:
     return by_ledger
 
 
-def _are_abandoned(send: Ask, keys: Sequence[str]) -> bool:
+def _are_abandoned(send: SendCommands, keys: Sequence[str]) -> bool:
     """Return whether these test keys are so old that their scenario must have ended, judging by their TTL."""
     if ":kept:" in keys[0]:  # the durability check's key starts with a different TTL, so its age is unknown
         return False
@@ -145,4 +145,4 @@ def _are_abandoned(send: Ask, keys: Sequence[str]) -> bool:
         seconds_left = int(send(["TTL", max(keys)])[0])
     except RespError:  # holdfast does not require permission to run TTL
         return False
-    return 0 <= seconds_left < KEY_LIFE_S - _IN_USE_S
+    return 0 <= seconds_left < KEY_TTL_S - _IN_USE_S

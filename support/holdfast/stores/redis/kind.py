@@ -6,18 +6,18 @@ from collections.abc import Iterable, Sequence
 
 from holdfast.base.errors import AccessDenied, Unknown
 from holdfast.base.expect import expect
-from holdfast.base.waiting import Deadline, is_own_trouble
-from holdfast.failover.access import all_obstacles, merge_denials
+from holdfast.base.waiting import Deadline, is_cluster_connection_error
+from holdfast.failover.access import collect_all_problems, merge_denials
 from holdfast.failover.store import Kind
 from holdfast.faults.node_agent.fault import why_no_agent
-from holdfast.faults.processes import Place, unstoppable
+from holdfast.faults.processes import ContainerRef, why_cannot_freeze
 from holdfast.findings.finding import Finding
 from holdfast.kube import Cluster
-from holdfast.kube.workloads import instances, is_ready
+from holdfast.kube.workloads import is_ready, list_owned_pods
 from holdfast.observer.observer import ObserverError, RespError
 from holdfast.profiles import Profile
 from holdfast.profiles.stores import CACHE
-from holdfast.scenario.guards.safety import demand_room
+from holdfast.scenario.guards.safety import require_free_space
 from holdfast.scenario.platform.store_abilities import (
     ConnectionLimit,
     ExplainsLostWrites,
@@ -44,11 +44,11 @@ from holdfast.stores.redis import (
     sentinels,
     writer,
 )
-from holdfast.stores.redis.answering import facts_of
-from holdfast.stores.redis.cluster import SERVER, Redis
+from holdfast.stores.redis.cluster import SERVER_PROCESSES, Redis
 from holdfast.stores.redis.connections import limits_from_info
+from holdfast.stores.redis.external import ExternalRedis
 from holdfast.stores.redis.keys import unused_name
-from holdfast.stores.redis.outside import OutsideRedis
+from holdfast.stores.redis.resp_workload import parse_info
 from holdfast.stores.redis.section import RedisSection, SentinelSection
 from holdfast.stores.redis.sentinels import Sentinels
 from holdfast.stores.redis.victims import VICTIMS
@@ -67,7 +67,7 @@ class RedisStore(
 ):
     """An in-cluster Redis as scenarios use it: it writes test data, reads it back, and reports risky settings."""
 
-    answers = (*Redis.answers, rules.NO_AOF, rules.WRITES_ALONE)
+    answers = (*Redis.answers, rules.NO_AOF, rules.WRITES_WITHOUT_REPLICA)
 
     def risks(self, deadline: Deadline) -> list[str]:
         """Return the persistence settings under which a restart could lose confirmed writes."""
@@ -80,34 +80,34 @@ class RedisStore(
 
     def split_risks(self) -> Sequence[str]:
         """Return the settings under which a network partition could lose confirmed writes."""
-        return persistence.split_risks(self)
+        return persistence.partition_risks(self)
 
     def connection_limits(self) -> Sequence[ConnectionLimit]:
         """Return the `maxclients` limit and current usage of each ready server that holds the test keys."""
         limits: list[ConnectionLimit] = []
         for pod in self.holders():
             if pod.ready:
-                limits += limits_from_info(pod.name, facts_of(self.ask_server(pod, ["INFO"])[0]))
+                limits += limits_from_info(pod.name, parse_info(self.send_to_server(pod, ["INFO"])[0]))
         return limits
 
     def other_risks(self) -> Sequence[str]:
         """Return findings about Sentinels that still list peers or replicas which no longer exist."""
         return rules.detect_dead_members(self.view(), self.entry) if self.entry.sentinel else ()
 
-    def room(self) -> Sequence[str]:
+    def space_shortages(self) -> Sequence[str]:
         """Report the servers that have too little free memory or disk space for holdfast's test data."""
-        return [*memory.too_little(self), *super().room()]
+        return [*memory.find_memory_shortages(self), *super().space_shortages()]
 
     def write(self) -> Traffic:
         """Check that there is space for test data, then start a write probe on each endpoint."""
-        demand_room(self)
-        return writer.write_copied(self.system)
+        require_free_space(self)
+        return writer.start_write_probes(self.system)
 
     def write_beside(self, traffic: Traffic, leader: Pod) -> str:
         """Start a write probe on the master's node that stays connected to it, and return the probe's name."""
-        return writer.write_beside(self, traffic, leader)
+        return writer.start_node_local_probe(self, traffic, leader)
 
-    def confirms_alone(self, leader: Pod) -> Sequence[str]:
+    def isolated_write_risks(self, leader: Pod) -> Sequence[str]:
         """Explain why an isolated master kept confirming writes, with its min-replicas settings if readable."""
         min_replicas = self.setting(leader, "min-replicas-to-write")
         max_lag = self.setting(leader, "min-replicas-max-lag")
@@ -121,7 +121,9 @@ class RedisStore(
 
         This serves `holdfast profile check`. It raises AccessDenied if denied access is the only problem.
         """
-        return all_obstacles(self._check_master_access, self._require_acl_permissions, self._require_sentinel_access)
+        return collect_all_problems(
+            self._check_master_access, self._require_acl_permissions, self._require_sentinel_access
+        )
 
     def _require_acl_permissions(self) -> None:
         """Raise AccessDenied, with every missing permission, if the ACL user may not run holdfast's commands.
@@ -140,11 +142,11 @@ class RedisStore(
         denials: list[AccessDenied] = []
         for command in commands:
             try:
-                self.ask(pod.ip, command)
+                self.send_commands(pod.ip, command)
             except RespError as error:
                 if error.code != "NOPERM":
                     continue
-                if denial := authentication.denial(self.name, pod.name, error, self.entry.user):
+                if denial := authentication.to_access_error(self.name, pod.name, error, self.entry.user):
                     denials.append(denial)
             except ObserverError:  # `_check_master_access` has already reported that
                 break
@@ -154,7 +156,7 @@ class RedisStore(
     def _require_sentinel_access(self) -> None:
         """Raise AccessDenied if this Redis has Sentinels and they deny holdfast access."""
         if self.entry.sentinel:
-            self.watchers()
+            self.query_sentinels()
 
     def _check_master_access(self) -> list[str]:
         """Read a key from the master, at its pod IP and at the address that the Sentinels announce. Return any
@@ -164,19 +166,21 @@ class RedisStore(
         problems = self.disputes(view)
         if problems or view.master is None:
             return problems
-        self.demand_own_ways(view.servers)
+        self.require_no_foreign_endpoints(view.servers)
         addresses = [(view.master.pod.ip, 0)]
-        if view.watchers and self.entry.asks_for_master:
-            sentinel = view.watchers[0]
+        if view.sentinels and self.entry.looks_up_master:
+            sentinel = view.sentinels[0]
             addresses.append((sentinel.master, int(sentinel.port)))
         for host, port in addresses:
             try:
-                self.ask(host, ["GET", self.key(unused_name())], port=port)
+                self.send_commands(host, ["GET", self.key(unused_name())], port=port)
             except RespError as error:
-                authentication.demand(self.name, host, "", error, proven=False, user=self.entry.user)
+                authentication.raise_if_access_denied(
+                    self.name, host, "", error, has_responded=False, user=self.entry.user
+                )
                 problems.append(f"the master at {host} rejects GET: {error}")
             except ObserverError as error:
-                if is_own_trouble(error):
+                if is_cluster_connection_error(error):
                     raise
                 problems.append(f"the master does not respond at the address that the Sentinels announce: {error}")
         return problems
@@ -184,7 +188,7 @@ class RedisStore(
     def stored(self, pod: Pod, traffic: Traffic) -> Iterable[StoredRow]:
         """Read the scenario's test writes back from one server."""
         attempts = traffic.attempts(traffic.leading, *traffic.specification.peer_probes)
-        return writer.stored(self, pod, traffic.ledger, attempts)
+        return writer.read_stored_rows(self, pod, traffic.ledger, attempts)
 
     def why_lost(self, verdicts: Sequence[LedgerVerdict]) -> Sequence[str]:
         """Report the first server, if any, that has lost every write that was confirmed before the fault."""
@@ -200,23 +204,23 @@ class RedisStore(
             raise Unknown(f"the cache has no master before the fault: {view}")
         return failover.MasterFailover(world, world.traffic, view.master.pod, view)
 
-    def demand_complete(self, world: World, within: float) -> None:
+    def require_all_rejoined(self, world: World, within: float) -> None:
         """Raise Broken unless all servers rejoin in `within` seconds.
 
         A server that was restarted or replaced must also have its correct role, and still have its data.
         """
         if losses := world.things.find(durability.ServerLosses):
             reason = "A cache server did not come back in time with its data"
-            expect(losses, durability.come_back_with_the_value(within), reason)
+            expect(losses, durability.recover_with_value(within), reason)
         if world.things.find(roles.RestartedServer):
-            roles.demand_its_place(world)
+            roles.require_rejoined_as_replica(world)
         if incident := world.find_incident(failover.MasterFailover):
             incident.await_end()
             if incident.replaced:
-                failover.demand_former_master_follows(world, within)
+                failover.require_former_master_rejoins(world, within)
         self.await_rejoin(world, within)
 
-    def second_leaders(self, world: World) -> Sequence[str]:
+    def split_brain_evidence(self, world: World) -> Sequence[str]:
         """Return any evidence of two masters at once, from the roles that were sampled while a server restarted."""
         return roles.never_two_masters().complaints(world.things.get(roles.RestartedServer))
 
@@ -232,10 +236,10 @@ def _why_servers_cannot_freeze(cluster: Cluster, profile: Profile) -> str:
     for entry in profile.section(CACHE).values():
         if not getattr(entry, "cluster", None):
             continue
-        for pod in instances(cluster, namespace, entry):
+        for pod in list_owned_pods(cluster, namespace, entry):
             if is_ready(pod):
-                place = Place(namespace, pod["metadata"]["name"], entry.container, entry.port)
-                return profile.lacking("exec") or unstoppable(cluster, place, [SERVER])
+                place = ContainerRef(namespace, pod["metadata"]["name"], entry.container, entry.port)
+                return profile.unmet_need("exec") or why_cannot_freeze(cluster, place, [SERVER_PROCESSES])
     return ""
 
 
@@ -244,7 +248,7 @@ KIND = Kind(
     RedisSection,
     RedisStore,
     runs=discovery.is_redis,
-    discover=discovery.caches,
+    discover=discovery.discover_redis,
     promises="redis",
     requires=("redis",),
     companions={SentinelSection: Sentinels},
@@ -259,8 +263,8 @@ KIND = Kind(
         "watcher_apart": "a Sentinel that can be stopped without stopping a Redis server",
         "freezing": "a Redis that can be made to hang",
     },
-    asks={"watcher_apart": sentinels.why_none_can_stop, "freezing": _why_servers_cannot_freeze},
+    asks={"watcher_apart": sentinels.why_no_sentinel_can_stop, "freezing": _why_servers_cannot_freeze},
     victims=VICTIMS,
-    outside=OutsideRedis,
-    words={"Keepsake": {"value": durability.kept_value}},
+    outside=ExternalRedis,
+    words={"Keepsake": {"value": durability.compare_stored_value}},
 )

@@ -14,10 +14,10 @@ from holdfast.kube import ApiError
 from holdfast.kube.workloads import outlives_pod
 from holdfast.observer.observer import ObserverError, RespError
 from holdfast.scenario.platform.workloads import Pod
-from holdfast.stores.redis import rules, start
-from holdfast.stores.redis.answering import facts_of
+from holdfast.stores.redis import rules, startup_directives
 from holdfast.stores.redis.cluster import Redis
-from holdfast.stores.redis.configuration import Configuration
+from holdfast.stores.redis.configuration import RedisStartupConfig
+from holdfast.stores.redis.resp_workload import parse_info
 
 # The INFO commandstats fields that show that the settings may have been changed. Before Redis 7, any CONFIG counts.
 _CONFIG_COMMAND_STAT = re.compile(r"cmdstat_config(\|set|\|resetstat)?")
@@ -38,12 +38,12 @@ def restart_risks(redis: Redis) -> list[Finding]:
         try:
             findings.extend(_check_server(redis, pod))
         except (ObserverError, RespError) as error:
-            redis.access.judge([pod], {pod.name: redis.why_silent(pod.name, pod.ip, error)})
+            redis.access.raise_if_blocked([pod], {pod.name: redis.describe_query_error(pod.name, pod.ip, error)})
             raise
     return findings
 
 
-def split_risks(redis: Redis) -> list[Finding]:
+def partition_risks(redis: Redis) -> list[Finding]:
     """Return a finding if the master would keep confirming writes for too long during a network partition.
 
     Those writes are discarded when it learns that another server has been promoted.
@@ -52,26 +52,30 @@ def split_risks(redis: Redis) -> list[Finding]:
         return []
     master = redis.leading_pod()
     # If the profile overrides this promise's limit, any finite time may be acceptable.
-    bounded = rules.CUT_OFF not in redis.system.profile.limits
+    bounded = rules.PARTITION_PROMISE not in redis.system.profile.limits
     if redis.entry.cluster:  # an isolated master stops accepting writes by itself after this timeout
         timeout_ms = int(redis.setting(master, "cluster-node-timeout") or 0)
-        if timeout_ms <= rules.CUT_OFF_S * 1000 or not bounded:
+        if timeout_ms <= rules.PARTITION_LIMIT_S * 1000 or not bounded:
             return []
     min_replicas = redis.setting(master, "min-replicas-to-write")
     max_lag = redis.setting(master, "min-replicas-max-lag")
     if min_replicas is None or max_lag is None:
         # CONFIG is unavailable, but INFO has this field only if both settings are enabled.
-        requires_replica = "min_slaves_good_slaves" in facts_of(redis.ask_server(master, ["INFO", "replication"])[0])
+        requires_replica = "min_slaves_good_slaves" in parse_info(
+            redis.send_to_server(master, ["INFO", "replication"])[0]
+        )
         min_replicas = "" if requires_replica else "0"
         max_lag = ""
-    return rules.detect_writes_alone(min_replicas, max_lag, _find_startup_configuration(redis, master), bounded=bounded)
+    return rules.detect_writes_without_replica(
+        min_replicas, max_lag, _find_startup_configuration(redis, master), bounded=bounded
+    )
 
 
 def _check_server(redis: Redis, pod: Pod) -> Iterator[Finding]:
     """Yield the findings under which a restart of this server would lose or evict data."""
-    info = facts_of("\n".join(redis.ask_server(pod, ["INFO"], ["INFO", "commandstats"])))
+    info = parse_info("\n".join(redis.send_to_server(pod, ["INFO"], ["INFO", "commandstats"])))
     at_start = _find_startup_configuration(redis, pod)
-    promises = redis.lost_promises
+    promises = redis.promises_broken_by_data_loss
     if info.get("aof_enabled") == "1":
         off_at_start = _starts_without_aof(redis, pod, info, at_start)
         body = redis.system.cluster.get("pods", pod.name, redis.system.namespace)
@@ -83,21 +87,23 @@ def _check_server(redis: Redis, pod: Pod) -> Iterator[Finding]:
         yield from rules.detect_eviction_at_start(pod.name, info, at_start, promises)
 
 
-def _starts_without_aof(redis: Redis, pod: Pod, info: Mapping[str, str], at_start: Configuration | None) -> bool:
+def _starts_without_aof(redis: Redis, pod: Pod, info: Mapping[str, str], at_start: RedisStartupConfig | None) -> bool:
     """Return whether a server that now has `appendonly yes` would restart with `appendonly no`.
 
     If the manifests leave doubt, the server is suspected only if the setting may have been changed at run time.
     """
-    if at_start and (appendonly := at_start.stated("appendonly", "no")):
+    if at_start and (appendonly := at_start.certain_value("appendonly", "no")):
         return appendonly == "no"
     if not _may_have_enabled_aof_at_runtime(info):
         return False
-    if at_start and (at_start.may_append or at_start.appends):
-        return not at_start.may_append
+    if at_start and (at_start.may_enable_aof or at_start.appendonly):
+        return not at_start.may_enable_aof
     config_file = info.get("config_file", "").strip()
     if not config_file:
         return bool(at_start and at_start.is_stock)
-    directives = start.in_lines([f"include {config_file}"], lambda path: _read_container_file(redis, pod, path))
+    directives = startup_directives.parse_config_lines(
+        [f"include {config_file}"], lambda path: _read_container_file(redis, pod, path)
+    )
     if directives is None:
         return False
     # Unless the manifests show the command line, a script in the image may add arguments. Then only a file that
@@ -116,16 +122,16 @@ def _may_have_enabled_aof_at_runtime(info: Mapping[str, str]) -> bool:
     return was_rewritten and any(_CONFIG_COMMAND_STAT.fullmatch(field) for field in info)
 
 
-def _find_startup_configuration(redis: Redis, pod: Pod) -> Configuration | None:
+def _find_startup_configuration(redis: Redis, pod: Pod) -> RedisStartupConfig | None:
     """Return a pod's startup settings from its workload's template, or None if the template is not found.
 
     A master and its replicas may belong to different workloads.
     """
-    for workload in workloads(redis.around):
+    for workload in workloads(redis.namespace_objects):
         if workload.name in redis.entry.names and any(body["metadata"]["name"] == pod.name for body in workload.pods):
             for container in workload.containers:
                 if container["name"] == redis.entry.container:
-                    return Configuration(workload, container)
+                    return RedisStartupConfig(workload, container)
             return None
     return None
 

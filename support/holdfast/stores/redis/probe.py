@@ -10,14 +10,14 @@ from collections.abc import Awaitable, Callable, Mapping, Sequence
 from dataclasses import replace
 from typing import Any
 
-from holdfast.observer.agent.failure import words_of
-from holdfast.observer.agent.ledger_ids import KEY_LIFE_S, NO_ROOM
+from holdfast.observer.agent.failure import describe_network_error
+from holdfast.observer.agent.ledger_ids import KEY_TTL_S, STORE_FULL_STATUS
 from holdfast.observer.agent.names import short_name
 from holdfast.observer.agent.probes import LedgerProbe
 from holdfast.observer.agent.result import Result
 from holdfast.stores.redis.queries import ErrorReply, Login, RedisConnection
 
-Place = tuple[str, int]  # host and port
+HostPort = tuple[str, int]  # host and port
 
 _HEAD_START_S = 0.1  # the wait before the next server is queried in parallel; a healthy one responds from memory
 _LOOKUP_TIMEOUT_S = 1.0
@@ -36,14 +36,14 @@ class CacheProbe(LedgerProbe):
 
     def __init__(self, spec: Mapping[str, Any]) -> None:
         super().__init__(spec, 3.0)  # the timeout allows 1 s to find the master, 0.5 s for WAIT, and time to connect
-        self._host = address_of(spec["host"], 6379) if spec.get("host") else None
-        self._lookup_pods = [address_of(address, 26379) for address in spec.get("watchers", ())]
+        self._host = parse_host_port(spec["host"], 6379) if spec.get("host") else None
+        self._lookup_pods = [parse_host_port(address, 26379) for address in spec.get("watchers", ())]
         # The Services are a fallback for when all the pods have new addresses.
-        self._lookup_services = [address_of(address, 26379) for address in spec.get("services", ())]
+        self._lookup_services = [parse_host_port(address, 26379) for address in spec.get("services", ())]
         self._master_name = str(spec.get("master", ""))
         self._slot = spec.get("slot")
-        self._login = Login.of(spec)
-        self._lookup_login = self._login if self._slot is not None else Login.of(spec.get("watcher_login", {}))
+        self._login = Login.from_spec(spec)
+        self._lookup_login = self._login if self._slot is not None else Login.from_spec(spec.get("watcher_login", {}))
         self._prefix = str(spec.get("prefix", "hf:"))
         self._waits_for_replica = bool(spec.get("waits", True))
         self._reuses_connections = bool(spec.get("keeps"))
@@ -64,7 +64,7 @@ class CacheProbe(LedgerProbe):
                 host, port = await self._find_master(seq)
                 connection = self._idle.pop() if self._idle else await RedisConnection.connect(host, port, self._login)
         except (OSError, EOFError, ErrorReply) as error:
-            return Result("fail", f"not connected: {words_of(error)}")
+            return Result("fail", f"not connected: {describe_network_error(error)}")
         reusable = full = False
         try:
             result = await self._write(connection, seq, deadline, "" if self._host else short_name(host))
@@ -81,37 +81,37 @@ class CacheProbe(LedgerProbe):
                 self._idle.append(connection)
             else:
                 connection.close()
-        return replace(result, status=NO_ROOM) if full else result
+        return replace(result, status=STORE_FULL_STATUS) if full else result
 
     def close(self) -> None:
         """Close the connections that were kept open for reuse."""
         while self._idle:
             self._idle.pop().close()
 
-    async def _find_master(self, seq: int) -> Place:
+    async def _find_master(self, seq: int) -> HostPort:
         """Return the master's host and port. `seq` rotates which Sentinel or cluster node is queried first."""
         if self._host:
             return self._host if self._is_external else (self.names.address(self._host[0]), self._host[1])
         first = seq % len(self._lookup_pods)
         servers = [*self._lookup_pods[first:], *self._lookup_pods[:first], *self._lookup_services]
         if self._slot is None:
-            return await first_to_name(
+            return await look_up_master(
                 servers, self._lookup_login, self._query_sentinel, "no Sentinel reports a master"
             )
-        return await first_to_name(servers, self._lookup_login, self._query_slot_owner, "no server reports a master")
+        return await look_up_master(servers, self._lookup_login, self._query_slot_owner, "no server reports a master")
 
-    async def _query_sentinel(self, connection: RedisConnection, _: str) -> Place:
+    async def _query_sentinel(self, connection: RedisConnection, _: str) -> HostPort:
         """Return the master's host and port as a Sentinel reports them. Raise OSError if it does not monitor it."""
-        reply = await connection.ask("SENTINEL", "get-master-addr-by-name", self._master_name)
+        reply = await connection.execute("SENTINEL", "get-master-addr-by-name", self._master_name)
         if not reply:
             raise OSError(f"does not monitor a master named {self._master_name}")
         return str(reply[0]), int(reply[1])
 
-    async def _query_slot_owner(self, connection: RedisConnection, queried_host: str) -> Place:
+    async def _query_slot_owner(self, connection: RedisConnection, queried_host: str) -> HostPort:
         """Return the host and port of the master that owns the test keys' hash slot. Raise OSError if there
         is none.
         """
-        for first, last, (host, port, *_), *_ in await connection.ask("CLUSTER", "SLOTS"):
+        for first, last, (host, port, *_), *_ in await connection.execute("CLUSTER", "SLOTS"):
             if first <= self._slot <= last:
                 return str(host or queried_host), int(port)
         raise OSError(f"reports no master for slot {self._slot}")
@@ -126,7 +126,7 @@ class CacheProbe(LedgerProbe):
         accepted_at = 0.0
         try:
             async with asyncio.timeout_at(deadline):
-                await connection.ask("SET", key, str(self.note(seq)), "EX", str(KEY_LIFE_S))
+                await connection.execute("SET", key, str(self.note(seq)), "EX", str(KEY_TTL_S))
                 accepted_at = time.monotonic()
                 if not master:
                     identify_server = _read_run_id if self._is_external else _read_server_address
@@ -135,7 +135,7 @@ class CacheProbe(LedgerProbe):
         except ErrorReply as error:
             return Result("info" if accepted_at else "fail", str(error), answered_by=master)
         except (OSError, EOFError) as error:
-            return Result("info", words_of(error), answered_by=master)
+            return Result("info", describe_network_error(error), answered_by=master)
         if replicated:
             return Result("ok", answered_by=master)
         return Result("uncopied", answered_by=master, end=accepted_at)
@@ -143,13 +143,13 @@ class CacheProbe(LedgerProbe):
     async def _is_memory_nearly_full(self, connection: RedisConnection, deadline: float) -> bool:
         """Return whether less than the reserve is left of `maxmemory`. Other clients may have used up the space."""
         async with asyncio.timeout_at(deadline):
-            info = dict(re.findall(r"(\w+):(\d+)", str(await connection.ask("INFO", "memory"))))
+            info = dict(re.findall(r"(\w+):(\d+)", str(await connection.execute("INFO", "memory"))))
         return 0 < int(info.get("maxmemory", 0)) < int(info.get("used_memory", 0)) + self._reserve_bytes
 
     async def _wait_for_replica(self, connection: RedisConnection) -> bool:
         """Wait up to 500 ms for one replica to acknowledge this connection's writes, and return whether one did."""
         try:
-            return int(await connection.ask("WAIT", "1", "500")) > 0
+            return int(await connection.execute("WAIT", "1", "500")) > 0
         except ErrorReply as error:
             if "unknown command" not in str(error):
                 raise
@@ -161,7 +161,7 @@ async def _read_server_address(connection: RedisConnection) -> str:
     usable one.
     """
     try:
-        match = re.search(r"\bladdr=\[?([^\s\]]+)\]?:\d+", str(await connection.ask("CLIENT", "INFO")))
+        match = re.search(r"\bladdr=\[?([^\s\]]+)\]?:\d+", str(await connection.execute("CLIENT", "INFO")))
     except ErrorReply:
         return ""
     return match[1] if match and not match[1].startswith(("127.0.0.", "::1")) else ""
@@ -173,13 +173,13 @@ async def _read_run_id(connection: RedisConnection) -> str:
     This identifies an external server, whose address may be that of a load balancer.
     """
     try:
-        match = re.search(r"\brun_id:(\w+)", str(await connection.ask("INFO", "server")))
+        match = re.search(r"\brun_id:(\w+)", str(await connection.execute("INFO", "server")))
     except ErrorReply:
         return ""
     return match[1] if match else ""
 
 
-def address_of(text: str, default_port: int) -> tuple[str, int]:
+def parse_host_port(text: str, default_port: int) -> tuple[str, int]:
     """Split `host` or `host:port` into host and port. An IPv6 address must be in brackets."""
     host, colon, port = text.rpartition(":")
     if not colon or "]" in port or not port.isdigit():
@@ -187,16 +187,19 @@ def address_of(text: str, default_port: int) -> tuple[str, int]:
     return host.strip("[]"), int(port)
 
 
-async def first_to_name(
-    servers: Sequence[Place], login: Login, query: Callable[[RedisConnection, str], Awaitable[Place]], error_prefix: str
-) -> Place:
+async def look_up_master(
+    servers: Sequence[HostPort],
+    login: Login,
+    query: Callable[[RedisConnection, str], Awaitable[HostPort]],
+    error_prefix: str,
+) -> HostPort:
     """Run `query` on these servers in order, and return the first master address that any of them reports.
 
     If all fail, raise an OSError that starts with `error_prefix`. An unresponsive server delays the next query only
     briefly, so that a client's timeout is not counted as the platform's downtime.
     """
 
-    async def query_server(host: str, port: int) -> Place:
+    async def query_server(host: str, port: int) -> HostPort:
         async with asyncio.timeout(_LOOKUP_TIMEOUT_S):
             connection = await RedisConnection.connect(host, port, login)
             try:
@@ -206,7 +209,7 @@ async def first_to_name(
 
     remaining = list(servers)
     errors: list[str] = []
-    pending: dict[asyncio.Task[Place], str] = {}
+    pending: dict[asyncio.Task[HostPort], str] = {}
     try:
         while remaining or pending:
             if remaining:
@@ -219,7 +222,7 @@ async def first_to_name(
                 try:
                     return task.result()
                 except (OSError, EOFError, ErrorReply) as error:
-                    errors.append(f"{host}: {words_of(error)}")
+                    errors.append(f"{host}: {describe_network_error(error)}")
     finally:
         for task in pending:
             if not task.cancel():

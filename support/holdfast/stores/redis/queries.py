@@ -16,8 +16,8 @@ from redis.asyncio.connection import AbstractConnection
 from redis.asyncio.retry import Retry
 from redis.backoff import NoBackoff
 
-from holdfast.observer.agent.failure import words_of
-from holdfast.observer.agent.tls import Tls, calling
+from holdfast.observer.agent.failure import describe_network_error
+from holdfast.observer.agent.tls import Tls, client_tls_context
 
 _NO_PASSWORD_ERRORS = ("without any password configured", "no password is set")
 
@@ -39,7 +39,7 @@ class Login:
     optional: bool = False  # whether to continue if the server turns out to have no password
 
     @classmethod
-    def of(cls, spec: Mapping[str, Any]) -> Login:
+    def from_spec(cls, spec: Mapping[str, Any]) -> Login:
         """Read the login from the settings of a probe or query."""
         return cls(spec.get("password", ""), spec.get("user", ""), spec.get("tls"), bool(spec.get("optional")))
 
@@ -92,7 +92,7 @@ class _SingleConnection(Connection):
         """Open the socket with a shared TLS context. redis-py would create one each time, which is slower
         than a write.
         """
-        tls_context = None if self._tls is None else calling(self._tls)
+        tls_context = None if self._tls is None else client_tls_context(self._tls)
         self._reader, self._writer = await asyncio.open_connection(self.host, self.port, ssl=tls_context)
 
     async def send(self, *command: str) -> None:
@@ -131,16 +131,16 @@ class RedisConnection:
             with _translate_errors():
                 await connection._connection.connect()  # type: ignore[no-untyped-call]
             if login.user:
-                await connection.ask("AUTH", login.user, login.password)
+                await connection.execute("AUTH", login.user, login.password)
             elif login.password:
-                await connection.ask("AUTH", login.password)
+                await connection.execute("AUTH", login.password)
         except BaseException as error:
             if not (login.optional and any(phrase in str(error) for phrase in _NO_PASSWORD_ERRORS)):
                 connection.close()
                 raise
         return connection
 
-    async def ask(self, *command: str) -> Any:
+    async def execute(self, *command: str) -> Any:
         """Send one command, and return its reply: text, a number, a list or None. Raise ErrorReply for an error."""
         with _translate_errors():
             await self._connection.send(*command)
@@ -177,15 +177,15 @@ async def redis(request: Mapping[str, Any], within: float) -> dict[str, Any]:
     replies: list[Any] = []
     try:
         async with asyncio.timeout(within):
-            connection = await RedisConnection.connect(request["host"], int(request["port"]), Login.of(request))
+            connection = await RedisConnection.connect(request["host"], int(request["port"]), Login.from_spec(request))
             with contextlib.closing(connection):
                 for command in request["commands"]:
                     try:
-                        replies.append(await connection.ask(*map(str, command)))
+                        replies.append(await connection.execute(*map(str, command)))
                     except ErrorReply as error:
                         replies.append({"refused": str(error)})
     except (OSError, EOFError, ErrorReply) as error:
-        return {"error": words_of(error), "refused": isinstance(error, ErrorReply), "answers": replies}
+        return {"error": describe_network_error(error), "refused": isinstance(error, ErrorReply), "answers": replies}
     return {"answers": replies}
 
 

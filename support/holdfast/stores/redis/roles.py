@@ -19,7 +19,7 @@ from holdfast.scenario.injection.injector import injector
 from holdfast.scenario.platform.installation import Installation
 from holdfast.scenario.platform.workloads import Pod, PodLoss
 from holdfast.scenario.world import World
-from holdfast.stores.redis.cluster import facts_of, redis_of
+from holdfast.stores.redis.cluster import parse_info, redis_of
 from holdfast.stores.redis.switchover import SentinelFailover
 from holdfast.stores.redis.view import CacheView
 
@@ -41,12 +41,12 @@ class RoleReply:
     """One server's reply to ROLE and INFO."""
 
     role: str  # empty if the server did not respond
-    process: str = ""  # its run_id
-    age: float = 0.0  # its uptime in seconds
+    run_id: str = ""  # its run_id
+    uptime_s: float = 0.0  # its uptime in seconds
 
 
 @dataclass(frozen=True, slots=True)
-class Sample:
+class RoleSample:
     """The roles of all servers at one moment."""
 
     at: float  # on holdfast's clock
@@ -59,11 +59,11 @@ class Sample:
 
 
 @dataclass(slots=True)
-class RoleWatch:
+class RoleSampler:
     """Samples every server's role in the background at a fixed rate, however slowly the servers respond."""
 
     system: Installation
-    samples: list[Sample] = field(default_factory=list)
+    samples: list[RoleSample] = field(default_factory=list)
     _stop: Event = field(default_factory=Event)
     _pool: ThreadPoolExecutor = field(default_factory=lambda: ThreadPoolExecutor(max_workers=_THREADS + 1))
     _running: Future[None] | None = None
@@ -95,20 +95,20 @@ class RoleWatch:
                 continue
             futures = {pod.name: self._pool.submit(self._query_role, pod, node) for pod in pods}
             pending.append((SYSTEM_CLOCK.now(), futures))
-        samples: list[Sample] = []
+        samples: list[RoleSample] = []
         for sampled_at, futures in pending:
-            samples.append(Sample(sampled_at, {name: future.result() for name, future in futures.items()}))
+            samples.append(RoleSample(sampled_at, {name: future.result() for name, future in futures.items()}))
         self.samples = samples
 
     def _query_role(self, pod: Pod, node: str) -> RoleReply:
         """Return a server's role, `run_id` and uptime. The role is empty if the query fails."""
         try:
-            role, info = redis_of(self.system).ask_server(
+            role, info = redis_of(self.system).send_to_server(
                 pod, ["ROLE"], ["INFO", "server"], within=_QUERY_TIMEOUT_S, node=node
             )
         except (ObserverError, RespError):
             return RoleReply("")
-        fields = facts_of(info)
+        fields = parse_info(info)
         return RoleReply(str(role[0]), fields.get("run_id", ""), float(fields.get("uptime_in_seconds", 0)))
 
 
@@ -117,36 +117,40 @@ class RestartedServer:
     """The restart of one replica, with the roles that all servers reported during it."""
 
     server: str
-    process: str  # its run_id before the restart
+    old_run_id: str  # its run_id before the restart
     master: str  # the master before the restart
     begin: float
     end: float
-    samples: Sequence[Sample]
+    samples: Sequence[RoleSample]
 
     @property
-    def life(self) -> list[Sample]:
+    def samples_after_restart(self) -> list[RoleSample]:
         """The samples in which the server responded after its restart."""
-        samples: list[Sample] = []
+        samples: list[RoleSample] = []
         for sample in self.samples:
             reply = sample.servers.get(self.server)
-            if reply and reply.process and reply.process != self.process:
+            if reply and reply.run_id and reply.run_id != self.old_run_id:
                 samples.append(sample)
         return samples
 
-    def figures(self) -> list[tuple[str, str]]:
+    def report_rows(self) -> list[tuple[str, str]]:
         """Return (label, value) rows that summarise the samples for the report."""
-        uptime = f"{self.life[0].servers[self.server].age:.0f} s" if self.life else "it never responded"
+        uptime = (
+            f"{self.samples_after_restart[0].servers[self.server].uptime_s:.0f} s"
+            if self.samples_after_restart
+            else "it never responded"
+        )
         return [
             ("samples", f"{len(self.samples)} in {self.end - self.begin:.1f} s"),
             ("samples with two masters", str(sum(len(sample.masters) > 1 for sample in self.samples))),
-            ("samples with a reply from the restarted server", str(len(self.life))),
+            ("samples with a reply from the restarted server", str(len(self.samples_after_restart))),
             ("its uptime at the first reply", uptime),
         ]
 
     def __str__(self) -> str:
         return (
             f"{self.server} restarted while {self.master} was master: {len(self.samples)} samples, "
-            f"{len(self.life)} with a reply from the restarted server"
+            f"{len(self.samples_after_restart)} with a reply from the restarted server"
         )
 
 
@@ -159,17 +163,17 @@ def _ensure_first_pod_is_replica(world: World) -> None:
     first = min(server.pod.name for server in view.servers)
     if view.master.pod.name == first:
         cache = redis_of(system)
-        sentinel = view.watchers[0].pod
+        sentinel = view.sentinels[0].pod
         switchover = SentinelFailover(
             cache.sentinels.place(sentinel),
             cache.sentinels.master,
-            lambda command: cache.ask_sentinel(sentinel, command)[0],
+            lambda command: cache.send_to_sentinel(sentinel, command)[0],
         )
-        injector(world).once(switchover, [])
+        injector(world).inject_once(switchover, [])
         redis_of(world.installation).await_rejoin(world, world.suite.limits.rejoin)
 
 
-def lose_first_follower(world: World) -> RestartedServer:
+def restart_first_pod_as_replica(world: World) -> RestartedServer:
     """Force-delete a replica, and sample every server's role until shortly after its replacement is ready.
 
     The target is the first pod by name, because a faulty configuration always starts that one as a master.
@@ -180,12 +184,12 @@ def lose_first_follower(world: World) -> RestartedServer:
     first = min(view.servers, key=lambda server: server.pod.name)
     if view.master is None or view.master.pod.name == first.pod.name:
         raise Unknown(f"this test restarts {first.pod.name} as a replica, but no other server is the master: {view}")
-    run_id = redis_of(system).process_at(first.pod.ip)
-    sampler = RoleWatch(system)
+    run_id = redis_of(system).run_id_at(first.pod.ip)
+    sampler = RoleSampler(system)
     world.clean_ups.add("stop sampling the servers' roles", sampler.stop)
     started_at = SYSTEM_CLOCK.now()
     sampler.start()
-    injector(world).once(redis_of(system).lost(first.pod, PodLoss.KILL), [first.pod])
+    injector(world).inject_once(redis_of(system).lost(first.pod, PodLoss.KILL), [first.pod])
     _wait_for_replacement(world, first.pod)
     sampler.stop()
     if sampler.error:
@@ -193,7 +197,7 @@ def lose_first_follower(world: World) -> RestartedServer:
     restart = RestartedServer(
         first.pod.name, run_id, view.master.pod.name, started_at, SYSTEM_CLOCK.now(), sampler.samples
     )
-    attach_table("Server roles during the restart", ["figure", "value"], restart.figures())
+    attach_table("Server roles during the restart", ["figure", "value"], restart.report_rows())
     return restart
 
 
@@ -237,10 +241,10 @@ def _require_enough_samples(restart: RestartedServer) -> None:
     planned = (restart.end - restart.begin) * _SAMPLES_PER_S
     if len(restart.samples) < planned * _MIN_SAMPLE_SHARE:
         raise Unknown(f"only {len(restart.samples)} of {planned:.0f} planned samples of the servers' roles were taken")
-    after_restart = restart.life
+    after_restart = restart.samples_after_restart
     if not after_restart:
         raise Unknown(f"{restart.server} never responded after its restart, so its role is unknown")
-    uptime = after_restart[0].servers[restart.server].age
+    uptime = after_restart[0].servers[restart.server].uptime_s
     if uptime > _MAX_UNSAMPLED_UPTIME_S:
         raise Unknown(
             f"{restart.server} first responded {uptime:.0f} s after it started, so its initial role is unknown"
@@ -253,7 +257,7 @@ def _require_enough_samples(restart: RestartedServer) -> None:
         )
 
 
-def takes_its_place(restart: RestartedServer) -> ComplaintMatcher[CacheView]:
+def rejoined_as_replica(restart: RestartedServer) -> ComplaintMatcher[CacheView]:
     """Match if the master is unchanged, and the restarted server is a replica with a working link to it."""
 
     def complaints(view: CacheView) -> list[str]:
@@ -267,15 +271,15 @@ def takes_its_place(restart: RestartedServer) -> ComplaintMatcher[CacheView]:
             problems.append(f"{restart.server} is unresponsive")
         elif restarted.role != "slave":
             problems.append(f"{restart.server} is {restarted.role} instead of a replica")
-        elif restarted.link != "up":  # such a replica receives no writes
+        elif restarted.master_link_status != "up":  # such a replica receives no writes
             problems.append(f"{restart.server} has no link to its master")
         return problems
 
     return without_complaints(f"{restart.server} is a replica of {restart.master}", complaints)
 
 
-def demand_its_place(world: World) -> None:
+def require_rejoined_as_replica(world: World) -> None:
     """Raise Broken unless the restarted server rejoins as a replica of the same master."""
     headline = "A restarted cache server did not rejoin as a replica of the same master"
-    matcher = takes_its_place(world.things.get(RestartedServer))
+    matcher = rejoined_as_replica(world.things.get(RestartedServer))
     world.eventually(lambda _: redis_of(world.installation).view(), matcher, world.suite.limits.at_rest, headline)

@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping, Sequence
 from functools import partial
 
-from holdfast.discovery.workload import Data, DeclaredWorkload
+from holdfast.discovery.workload import DeclaredWorkload, StoreData
 from holdfast.findings import rules as general
 from holdfast.findings.change import Change
 from holdfast.findings.finding import Finding, PromiseIds, Rule, Stops
@@ -19,9 +19,9 @@ from holdfast.findings.rules import COPY_FIRST
 from holdfast.findings.scope import PromisesAtRisk
 from holdfast.findings.workload import new_claim_warning
 from holdfast.kube import Json
-from holdfast.stores.redis import start
-from holdfast.stores.redis.changes import Changes, Servers
-from holdfast.stores.redis.configuration import Configuration
+from holdfast.stores.redis import startup_directives
+from holdfast.stores.redis.changes import FixBuilders, RedisReconfigurer
+from holdfast.stores.redis.configuration import RedisStartupConfig
 from holdfast.stores.redis.section import RedisSection
 from holdfast.stores.redis.view import CacheView
 from holdfast.verdicts.attempts import Attempt
@@ -42,7 +42,7 @@ NO_FAILOVER_FINDING = general.NO_FAILOVER.found(
 
 def check_manifests(workload: DeclaredWorkload, server: Json, *, fails_over: bool) -> Iterator[Finding]:
     """Yield the findings in a Redis server's manifests: general workload risks, missing persistence, and eviction."""
-    configuration = Configuration(workload, server)
+    configuration = RedisStartupConfig(workload, server)
     yield from workload.risks(server, _WITH_FAILOVER if fails_over else _WITHOUT_FAILOVER)
     yield from detect_no_aof_in_manifests(configuration, ("RD-104", "RD-105") if fails_over else ("RD-108",))
     yield from detect_eviction_in_manifests(configuration)
@@ -91,15 +91,15 @@ AOF_UNWRITABLE = Rule(
 _AOF_IS_WRITTEN = "aof_enabled:1|aof_rewrite_in_progress:0|aof_rewrite_scheduled:0|aof_last_bgrewrite_status:ok"
 
 
-def detect_no_aof_in_manifests(configuration: Configuration, promises: PromiseIds) -> Iterator[Finding]:
+def detect_no_aof_in_manifests(configuration: RedisStartupConfig, promises: PromiseIds) -> Iterator[Finding]:
     """Yield a finding if the manifests start the server without an append-only file."""
-    if configuration.appends != "no":
+    if configuration.appendonly != "no":
         return
     if configuration.disables_snapshots:
         text = "nothing is kept on disk: a master restarts empty, and its replicas then drop their data too"
     else:
         text = "there is no append-only file: a crash loses every write since the last snapshot"
-    is_certain = bool(configuration.stated("appendonly", "no"))
+    is_certain = bool(configuration.certain_value("appendonly", "no"))
     yield as_guess(NO_AOF.found(text, promises), unless=is_certain)
 
 
@@ -134,7 +134,7 @@ def detect_unreliable_aof(
         yield AOF_UNWRITABLE.found(f"{pod} cannot write its append-only file", promises, passing=True)
 
 
-def _enable_aof(servers: Servers, _finding: Finding) -> list[Change]:
+def _enable_aof(servers: RedisReconfigurer, _finding: Finding) -> list[Change]:
     """Return the changes that enable the append-only file, first on the running servers and then at startup."""
     if not servers.on_volume:
         return _enable_aof_on_new_volume(servers.workload)
@@ -144,7 +144,7 @@ def _enable_aof(servers: Servers, _finding: Finding) -> list[Change]:
     )
     wait = f'until [ "$(cli INFO persistence | grep -cE "{_AOF_IS_WRITTEN}")" = 4 ]; do sleep 1; done'
     script = f"cli CONFIG SET appendonly yes | grep OK && {wait}"
-    return servers.set(NO_AOF, text, script, {"appendonly": "yes"}, restart=True)
+    return servers.build_setting_changes(NO_AOF, text, script, {"appendonly": "yes"}, restart=True)
 
 
 def _enable_aof_on_new_volume(workload: DeclaredWorkload) -> list[Change]:
@@ -190,18 +190,22 @@ def detect_eviction(policy: str, maxmemory: str) -> list[Finding]:
     return []
 
 
-def detect_eviction_in_manifests(configuration: Configuration) -> Iterator[Finding]:
+def detect_eviction_in_manifests(configuration: RedisStartupConfig) -> Iterator[Finding]:
     """Yield a finding if the manifests start the server with settings that evict keys."""
     policy, maxmemory = configuration.likely_eviction_settings
-    is_certain = policy == configuration.stated("maxmemory-policy") and maxmemory == configuration.stated("maxmemory")
+    is_certain = policy == configuration.certain_value("maxmemory-policy") and maxmemory == configuration.certain_value(
+        "maxmemory"
+    )
     for finding in detect_eviction(policy, maxmemory):
         yield as_guess(finding, unless=is_certain)
 
 
-def detect_eviction_at_start(pod: str, info: Info, at_start: Configuration, promises: PromiseIds) -> Iterator[Finding]:
+def detect_eviction_at_start(
+    pod: str, info: Info, at_start: RedisStartupConfig, promises: PromiseIds
+) -> Iterator[Finding]:
     """Yield a finding if a restart would evict keys, because the server holds more than its startup `maxmemory`."""
-    limit = start.size_of(at_start.stated("maxmemory"))
-    policy = at_start.stated("maxmemory-policy")
+    limit = startup_directives.parse_size(at_start.certain_value("maxmemory"))
+    policy = at_start.certain_value("maxmemory-policy")
     used = int(info.get("used_memory", 0))
     changed_since_start = str(limit) != info.get("maxmemory") or policy != info.get("maxmemory_policy")
     if limit and limit < used and changed_since_start and policy.startswith(_EVICTING_POLICIES):
@@ -227,15 +231,15 @@ def detect_full_container(pod: str, *, used: int, limit: int, needed: int) -> li
 
 # --- A master without a replica ---
 
-CUT_OFF = "RD-110"  # the promise about a master that is cut off
-CUT_OFF_S = 15  # how long that promise allows the master to keep confirming writes
+PARTITION_PROMISE = "RD-110"  # the promise about a master that is cut off
+PARTITION_LIMIT_S = 15  # how long that promise allows the master to keep confirming writes
 NO_REPLICAS = "NOREPLICAS"  # the error when min-replicas-to-write is not met
-WRITES_ALONE = Rule(
+WRITES_WITHOUT_REPLICA = Rule(
     "redis-writes-without-replica",
     summary="a master that is cut off would confirm writes for more than 15 s",
     fix="Set `min-replicas-to-write 1` and `min-replicas-max-lag 10`. This costs availability: without a replica,"
     " a master refuses writes (NOREPLICAS), so every failover lasts until a replica follows the new master.",
-    promises=(CUT_OFF,),
+    promises=(PARTITION_PROMISE,),
     stops=Stops.PARTITION,
     chart_values={
         "bitnami-redis": {
@@ -259,14 +263,14 @@ WAITS_FOR_REPLICA = Rule(
 )
 
 
-def writes_alone(min_replicas: str, max_lag: str, *, bounded: bool = True) -> str:
+def describe_unsafe_min_replicas(min_replicas: str, max_lag: str, *, bounded: bool = True) -> str:
     """Return a message if these min-replicas settings let an isolated master confirm writes, or else an empty string.
 
     The arguments are the values of `min-replicas-to-write` and `min-replicas-max-lag`, and are empty if unknown. If
     `bounded`, a lag above the promised 15 seconds is reported too.
     """
     is_disabled = "0" in (min_replicas, max_lag)
-    is_too_slow = bounded and max_lag.isdigit() and int(max_lag) > CUT_OFF_S
+    is_too_slow = bounded and max_lag.isdigit() and int(max_lag) > PARTITION_LIMIT_S
     if not is_disabled and not is_too_slow:
         return ""
     settings = {"min-replicas-to-write": min_replicas, "min-replicas-max-lag": max_lag}
@@ -274,29 +278,29 @@ def writes_alone(min_replicas: str, max_lag: str, *, bounded: bool = True) -> st
     return f"the master confirms writes without any replica ({known})"
 
 
-def detect_writes_alone(
-    min_replicas: str, max_lag: str, at_start: Configuration | None, *, bounded: bool
+def detect_writes_without_replica(
+    min_replicas: str, max_lag: str, at_start: RedisStartupConfig | None, *, bounded: bool
 ) -> list[Finding]:
     """Return a finding if the master's live or startup settings let it confirm writes without any replica.
 
     If `bounded`, a `min-replicas-max-lag` above the promised 15 seconds is reported too.
     """
-    if text := writes_alone(min_replicas, max_lag, bounded=bounded):
-        return [WRITES_ALONE.found(text)]
-    if at_start and at_start.stated("min-replicas-to-write", "0") == "0":
-        return [WRITES_ALONE.found(f"after a restart {writes_alone('0', '')}")]
+    if text := describe_unsafe_min_replicas(min_replicas, max_lag, bounded=bounded):
+        return [WRITES_WITHOUT_REPLICA.found(text)]
+    if at_start and at_start.certain_value("min-replicas-to-write", "0") == "0":
+        return [WRITES_WITHOUT_REPLICA.found(f"after a restart {describe_unsafe_min_replicas('0', '')}")]
     return []
 
 
-def detect_writes_alone_in_manifests(configuration: Configuration) -> Iterator[Finding]:
+def detect_writes_without_replica_in_manifests(configuration: RedisStartupConfig) -> Iterator[Finding]:
     """Yield a finding if the manifests let a master confirm writes without any replica."""
     has_default = configuration.leaves_default("min-(replicas|slaves)-to-write")
-    min_replicas = configuration.stated("min-replicas-to-write")
+    min_replicas = configuration.certain_value("min-replicas-to-write")
     if not min_replicas and has_default:
         min_replicas = "0"
-    if text := writes_alone(min_replicas, configuration.stated("min-replicas-max-lag")):
-        is_certain = not has_default or configuration.is_exact
-        yield as_guess(WRITES_ALONE.found(text), unless=is_certain)
+    if text := describe_unsafe_min_replicas(min_replicas, configuration.certain_value("min-replicas-max-lag")):
+        is_certain = not has_default or configuration.is_fully_known
+        yield as_guess(WRITES_WITHOUT_REPLICA.found(text), unless=is_certain)
 
 
 def detect_refusals_without_replica(attempts: Sequence[Attempt], since: float) -> list[Finding]:
@@ -313,16 +317,18 @@ def detect_refusals_without_replica(attempts: Sequence[Attempt], since: float) -
     return [WAITS_FOR_REPLICA.found(message)]
 
 
-def _enable_min_replicas(servers: Servers, _finding: Finding) -> list[Change]:
+def _enable_min_replicas(servers: RedisReconfigurer, _finding: Finding) -> list[Change]:
     """Return the changes that make a master reject writes while it has no replica."""
     if servers.workload.size < 3:  # after a failover, the only other server would be down
-        return [Change(f"Run three servers or more first. {WRITES_ALONE.fix}")]
+        return [Change(f"Run three servers or more first. {WRITES_WITHOUT_REPLICA.fix}")]
     settings = {"min-replicas-to-write": "1"}
-    if servers.configuration.stated("min-replicas-max-lag") not in ("", "10"):
+    if servers.configuration.certain_value("min-replicas-max-lag") not in ("", "10"):
         settings["min-replicas-max-lag"] = "10"
     script = "cli CONFIG SET min-replicas-to-write 1 | grep OK && cli CONFIG SET min-replicas-max-lag 10 | grep OK"
-    survives_restart = servers.configuration.appends == "yes" and servers.on_volume
-    return servers.set(WRITES_ALONE, WRITES_ALONE.fix, script, settings, restart=survives_restart)
+    survives_restart = servers.configuration.appendonly == "yes" and servers.on_volume
+    return servers.build_setting_changes(
+        WRITES_WITHOUT_REPLICA, WRITES_WITHOUT_REPLICA.fix, script, settings, restart=survives_restart
+    )
 
 
 # --- Sentinels ---
@@ -353,10 +359,10 @@ _FAILOVER_LIMIT_S = 30.0  # what RD-102 and RD-103 promise
 _DOWN_AFTER_MS = 5000
 
 
-def check_sentinel_manifests(sentinels: DeclaredWorkload, configuration: Configuration) -> Iterator[Finding]:
+def check_sentinel_manifests(sentinels: DeclaredWorkload, configuration: RedisStartupConfig) -> Iterator[Finding]:
     """Yield the findings in the manifests of the Sentinels."""
     yield from _detect_weak_quorum(sentinels, configuration.quorum)
-    for finding in detect_slow_failover(configuration.silent_ms / 1000):
+    for finding in detect_slow_failover(configuration.down_after_ms / 1000):
         yield as_guess(finding, unless=bool(configuration.stated_down_after_ms))
 
 
@@ -380,17 +386,19 @@ def detect_dead_members(view: CacheView, entry: RedisSection) -> list[Finding]:
     """
     if entry.sentinel is None:
         return []
-    connected = len(view.master.followers) if view.master else 0
-    replicas = max(entry.least - 1, len(view.servers) - 1, connected)
+    connected = len(view.master.replicas) if view.master else 0
+    replicas = max(entry.min_pods - 1, len(view.servers) - 1, connected)
     with_dead_peers: list[str] = []
     with_dead_replicas: list[str] = []
-    for sentinel in view.watchers:
-        sentinels = max(entry.sentinel.least, len(view.watchers), sentinel.usable_sentinels)
-        if sentinel.others + 1 > sentinels:
-            with_dead_peers.append(f"{sentinel.pod.name} counts {sentinel.others + 1} instead of {sentinels}")
+    for sentinel in view.sentinels:
+        sentinels = max(entry.sentinel.min_pods, len(view.sentinels), sentinel.usable_sentinels)
+        if sentinel.other_sentinel_count + 1 > sentinels:
+            with_dead_peers.append(
+                f"{sentinel.pod.name} counts {sentinel.other_sentinel_count + 1} instead of {sentinels}"
+            )
         # Dead replicas delay the live ones only if they can take every slot of parallel-syncs.
-        if sentinel.followers - replicas >= sentinel.parallel_syncs:
-            with_dead_replicas.append(f"{sentinel.pod.name} counts {sentinel.followers} instead of {replicas}")
+        if sentinel.replica_count - replicas >= sentinel.parallel_syncs:
+            with_dead_replicas.append(f"{sentinel.pod.name} counts {sentinel.replica_count} instead of {replicas}")
     problems = []
     if with_dead_peers:
         problems.append(
@@ -404,7 +412,7 @@ def detect_dead_members(view: CacheView, entry: RedisSection) -> list[Finding]:
 def detect_several_masters(view: CacheView) -> list[Finding]:
     """Report a failover by Sentinels that has left more than one master."""
     masters = [server for server in view.servers if server.role == "master"]
-    if not view.watchers or len(masters) <= 1:
+    if not view.sentinels or len(masters) <= 1:
         return []
     chosen = view.master.pod.name if view.master else "none of them"
     text = f"the fault has left {len(masters)} masters, and most Sentinels report {chosen} as the master"
@@ -419,19 +427,19 @@ def detect_slow_failover(down_after_s: float) -> list[Finding]:
     return [general.SLOW_FAILOVER.found(text, ("RD-102", "RD-103"))]
 
 
-def _lower_down_after(sentinels: Servers, finding: Finding) -> list[Change]:
+def _lower_down_after(sentinels: RedisReconfigurer, finding: Finding) -> list[Change]:
     """Return the changes that lower the Sentinels' `down-after-milliseconds` to 5 s, or none if it is that
     low already.
     """
-    if 0 < sentinels.configuration.silent_ms <= _DOWN_AFTER_MS:
+    if 0 < sentinels.configuration.down_after_ms <= _DOWN_AFTER_MS:
         return []
     text = f"Make every Sentinel detect an unresponsive master after 5 s (`down-after-milliseconds {_DOWN_AFTER_MS}`)."
-    master = sentinels.configuration.master
+    master = sentinels.configuration.master_name
     if not master:
         return [change_in_words(sentinels.workload, finding.rule, text)]
     script = f"cli SENTINEL SET {master} down-after-milliseconds {_DOWN_AFTER_MS} | grep OK"
     settings = {f"down-after-milliseconds {master}": str(_DOWN_AFTER_MS)}
-    return sentinels.set(finding.rule, text, script, settings, restart=False)
+    return sentinels.build_setting_changes(finding.rule, text, script, settings, restart=False)
 
 
 # --- A Redis outside the cluster ---
@@ -458,21 +466,23 @@ def detect_no_second_copy(address: str, info: Info, promises: PromiseIds) -> lis
 # --- The fixes, by rule ---
 
 
-def fixes_for_servers(workload: DeclaredWorkload, server: Json, port: int) -> Changes:
+def fixes_for_servers(workload: DeclaredWorkload, server: Json, port: int) -> FixBuilders:
     """Map each rule that is fixed on the Redis servers to the function that builds its changes."""
-    servers = Servers(workload, server, port)
+    servers = RedisReconfigurer(workload, server, port)
     return {
         NO_AOF: partial(_enable_aof, servers),
         AOF_OFF_AT_START: partial(_enable_aof, servers),
-        WRITES_ALONE: partial(_enable_min_replicas, servers),
+        WRITES_WITHOUT_REPLICA: partial(_enable_min_replicas, servers),
     }
 
 
-def fixes_for_sentinels(workload: DeclaredWorkload, container: Json, port: int) -> Changes:
+def fixes_for_sentinels(workload: DeclaredWorkload, container: Json, port: int) -> FixBuilders:
     """Map each rule that is fixed on the Sentinels to the function that builds its changes."""
-    return {general.SLOW_FAILOVER: partial(_lower_down_after, Servers(workload, container, port, sentinel=True))}
+    return {
+        general.SLOW_FAILOVER: partial(_lower_down_after, RedisReconfigurer(workload, container, port, sentinel=True))
+    }
 
 
-def data_of(workload: DeclaredWorkload, server: Json, port: int) -> Data:
+def build_backup_scripts(workload: DeclaredWorkload, server: Json, port: int) -> StoreData:
     """Return the scripts that save the data before a fix adds a new, empty volume, and restore it afterwards."""
-    return Servers(workload, server, port).data(need_volume=(NO_AOF, AOF_OFF_AT_START))
+    return RedisReconfigurer(workload, server, port).backup_scripts(need_volume=(NO_AOF, AOF_OFF_AT_START))

@@ -4,11 +4,11 @@ from __future__ import annotations
 
 from pydantic import Field, field_validator, model_validator
 
+from holdfast.profiles.endpoints import EndpointsSection
 from holdfast.profiles.section import Section
 from holdfast.profiles.stores import CACHE, Server
-from holdfast.profiles.tls import ClientTls, switched
+from holdfast.profiles.tls import ClientTls, section_from_boolean
 from holdfast.profiles.values import Credential
-from holdfast.profiles.ways import WaysSection
 
 SENTINELS = "Sentinels"  # a keyword in `writes_to`; it is not a valid Service name, so it cannot clash with one
 
@@ -32,7 +32,7 @@ class SentinelSection(Server):
     tls: ClientTls | None = None
     """TLS settings for connections to the Sentinels"""
 
-    _accept_boolean = field_validator("tls", mode="before")(switched)
+    _accept_boolean = field_validator("tls", mode="before")(section_from_boolean)
 
 
 class ClusterSection(Section):
@@ -42,7 +42,7 @@ class ClusterSection(Section):
     """the number of masters; if it equals the number of servers, there are no replicas and no failover"""
 
 
-class RedisSection(WaysSection):
+class RedisSection(EndpointsSection):
     """A Redis or a Valkey. Without `sentinel`, `cluster` or `failover_by`, no failover is promised."""
 
     noun = CACHE
@@ -74,7 +74,7 @@ class RedisSection(WaysSection):
     `<name>` or `<name>:<port>`, a pod as <pod>.<Service>, or `Sentinels` to look the master up there. If empty,
     holdfast asks the Sentinels or the cluster for the master, or else uses the first `service`"""
 
-    _accept_booleans = field_validator("tls", "cluster", mode="before")(switched)
+    _accept_booleans = field_validator("tls", "cluster", mode="before")(section_from_boolean)
 
     @model_validator(mode="after")
     def _validate_failover_settings(self) -> RedisSection:
@@ -83,7 +83,7 @@ class RedisSection(WaysSection):
             raise ValueError("set only one of sentinel, cluster, failover_by")
         if self.cluster and self.writes_to:
             raise ValueError("remove writes_to: in Cluster mode, clients ask the servers which of them owns a key")
-        if not self.sentinel and self.way(SENTINELS) in self.ways:
+        if not self.sentinel and self.parse_endpoint(SENTINELS) in self.ways:
             raise ValueError("writes_to includes Sentinels, so add a `sentinel` section that says where they run")
         if self.failover_by and not self.way_in:
             raise ValueError("with failover_by, set `service` to the Service that the operator points at the master")
@@ -103,21 +103,21 @@ class RedisSection(WaysSection):
     @property
     def failover(self) -> object:
         """A truthy value if failover is automatic: by Sentinel, by an operator, or in Cluster mode with replicas."""
-        return self.sentinel or self.failover_by or (self.cluster and self.least > max(self.cluster.shards, 1))
+        return self.sentinel or self.failover_by or (self.cluster and self.min_pods > max(self.cluster.shards, 1))
 
     @property
-    def usual_way(self) -> str:
+    def default_endpoint(self) -> str:
         """The write endpoint that applies if `writes_to` is not set. It is empty in Cluster mode."""
         if self.sentinel:
             return SENTINELS
         if self.cluster:
             return ""
-        return super().usual_way
+        return super().default_endpoint
 
     @property
-    def asks_for_master(self) -> bool:
+    def looks_up_master(self) -> bool:
         """Whether a write probe looks the master's address up from the Sentinels or the servers."""
-        return not self.ways or self.way(SENTINELS) in self.ways
+        return not self.ways or self.parse_endpoint(SENTINELS) in self.ways
 
     @property
     def way_in(self) -> str:

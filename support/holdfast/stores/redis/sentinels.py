@@ -10,18 +10,18 @@ from functools import cached_property
 from typing import Any, cast
 
 from holdfast.base.errors import Skipped, Unknown
-from holdfast.base.hosts import is_address
+from holdfast.base.hosts import is_ip_address
 from holdfast.faults.base import Fault
 from holdfast.faults.node_agent.fault import why_no_agent
-from holdfast.faults.processes import Place, unstoppable
+from holdfast.faults.processes import ContainerRef, why_cannot_freeze
 from holdfast.faults.scripts import Processes
 from holdfast.kube import ApiError, Cluster, NotFound
-from holdfast.kube.workloads import instances, is_ready, objects_of
+from holdfast.kube.workloads import is_ready, list_owned_pods, objects_of
 from holdfast.observer.observer import ObserverError, RespError
 from holdfast.profiles import Profile
 from holdfast.profiles.stores import CACHE
 from holdfast.scenario.platform.workloads import Pod
-from holdfast.stores.redis.answering import Answering, facts_of, pairs_of
+from holdfast.stores.redis.resp_workload import RespWorkload, parse_info, parse_pairs
 from holdfast.stores.redis.section import RedisSection, SentinelSection
 from holdfast.stores.redis.view import SentinelView
 
@@ -29,15 +29,15 @@ _REPLICA_HOST = re.compile(r"^slave\d+:ip=([^,]+)", re.MULTILINE)  # a replica i
 _LOG_LINES = 200
 
 
-class OtherMaster(RespError):
+class MasterNameMismatch(RespError):
     """Raised if a Sentinel does not monitor the same master name as the others. The message gives both names."""
 
 
-class Sentinels(Answering):
+class Sentinels(RespWorkload):
     """The workload of a Redis's Sentinels. Whether they agree with each other is checked by `Redis`."""
 
     entry: SentinelSection
-    keys = "sentinel."
+    profile_key_prefix = "sentinel."
     _detected_master_name = ""  # if the profile gives no master name: the only one that most Sentinels monitor
 
     @cached_property
@@ -57,7 +57,7 @@ class Sentinels(Answering):
         """Return the directory of the Sentinel's configuration file, where it stores its state. Empty if it has no
         file.
         """
-        file = facts_of(self.ask(pod.ip, ["INFO", "server"])[0]).get("config_file", "").strip()
+        file = parse_info(self.send_commands(pod.ip, ["INFO", "server"])[0]).get("config_file", "").strip()
         return [file.rpartition("/")[0]] if file else []
 
     def views(self) -> list[SentinelView]:
@@ -72,12 +72,12 @@ class Sentinels(Answering):
     def down_after(self) -> float:
         """Return the `down-after-milliseconds` of the first Sentinel that responds, converted to seconds."""
         for pod in self.ready_pods():
-            with contextlib.suppress(ObserverError, OtherMaster):
+            with contextlib.suppress(ObserverError, MasterNameMismatch):
                 master_state, _ = self._query_master_state(pod)
                 return float(master_state["down-after-milliseconds"]) / 1000
         raise Unknown("no Sentinel is ready and responding, so down-after-milliseconds cannot be read")
 
-    def one_stopped(self, seconds: float) -> tuple[Fault, Pod]:
+    def scale_down_by_one_fault(self, seconds: float) -> tuple[Fault, Pod]:
         """Return a fault that stops one Sentinel for `seconds`, and the pod that it hits.
 
         The fault scales the Sentinels down. If that would also stop a server, or be undone by an operator, it freezes
@@ -86,15 +86,15 @@ class Sentinels(Answering):
         system = self.system
         cache = system.cache
         if _can_be_scaled(system.cluster, system.namespace, cast(RedisSection, cache.entry)):
-            return super().one_stopped(seconds)
+            return super().scale_down_by_one_fault(seconds)
         master = cache.leading_pod()
         pod = next((candidate for candidate in reversed(self.ready_pods()) if candidate.uid != master.uid), None)
         if pod is None:
             raise Unknown("there is no Sentinel to stop, because none is ready outside the master's pod")
         lacks_node_agent = why_no_agent(system.cluster, system.profile)
-        if lacks_node_agent and (reason := unstoppable(system.cluster, self.place(pod), self.processes)):
+        if lacks_node_agent and (reason := why_cannot_freeze(system.cluster, self.place(pod), self.processes)):
             raise Skipped(f"a single Sentinel cannot be stopped: {reason}")
-        return self.frozen([pod], seconds), pod
+        return self.freeze_fault([pod], seconds), pod
 
     def _query_master_state(self, pod: Pod) -> tuple[dict[str, str], dict[str, str]]:
         """Return the fields of a Sentinel's replies to SENTINEL MASTER and to INFO.
@@ -103,7 +103,7 @@ class Sentinels(Answering):
         if other Sentinels monitor the master but this one does not.
         """
         try:
-            master, info = self.ask(pod.ip, ["SENTINEL", "MASTER", self.master], ["INFO", "sentinel"])
+            master, info = self.send_commands(pod.ip, ["SENTINEL", "MASTER", self.master], ["INFO", "sentinel"])
         except RespError as error:
             if "No such master" not in str(error):
                 raise
@@ -113,8 +113,8 @@ class Sentinels(Answering):
             if pod.name not in monitored or not any(self.master in names for names in monitored.values()):
                 raise
             other_names = ", ".join(monitored[pod.name]) or "no master"
-            raise OtherMaster(f"monitors {other_names} instead of {self.master}") from error
-        return pairs_of(master), facts_of(info)
+            raise MasterNameMismatch(f"monitors {other_names} instead of {self.master}") from error
+        return parse_pairs(master), parse_info(info)
 
     def _list_monitored_masters(self) -> dict[str, list[str]]:
         """Return the names of the masters that each responding Sentinel monitors, by pod name."""
@@ -122,8 +122,8 @@ class Sentinels(Answering):
         for pod in self.pods():
             if pod.ip and not pod.leaving:
                 with contextlib.suppress(ObserverError, RespError):
-                    masters = self.ask(pod.ip, ["SENTINEL", "MASTERS"])[0]
-                    monitored[pod.name] = [pairs_of(master)["name"] for master in masters]
+                    masters = self.send_commands(pod.ip, ["SENTINEL", "MASTERS"])[0]
+                    monitored[pod.name] = [parse_pairs(master)["name"] for master in masters]
         return monitored
 
     def _adopt_master_name(self, names_per_sentinel: list[list[str]]) -> bool:
@@ -146,26 +146,26 @@ class Sentinels(Answering):
             replica_count = int(master_state.get("num-slaves", 0))
             quorum_reply = self._check_quorum(pod)
             unresolved = () if replica_count else self._find_unresolved_replica_hosts(pod)
-        except OtherMaster as error:
+        except MasterNameMismatch as error:
             return SentinelView(pod, "", 0, 0, 0, False, False, (), str(error))
         except (ObserverError, RespError) as error:
-            return SentinelView(pod, "", 0, 0, 0, False, False, (), self.why_silent(pod.name, pod.ip, error))
+            return SentinelView(pod, "", 0, 0, 0, False, False, (), self.describe_query_error(pod.name, pod.ip, error))
         flags = master_state.get("flags", "").split(",")
         master_unreachable = "s_down" in flags or "disconnected" in flags
         usable = re.search(r"(\d+) usable", quorum_reply)
         return SentinelView(
             pod=pod,
             master=master_state.get("ip", ""),
-            followers=replica_count,
-            others=int(master_state.get("num-other-sentinels", 0)),
+            replica_count=replica_count,
+            other_sentinel_count=int(master_state.get("num-other-sentinels", 0)),
             quorum=int(master_state.get("quorum", 0)),
             quorum_ok=quorum_reply.startswith("OK"),
             tilted=info.get("sentinel_tilt", "0") != "0",
-            unresolved=unresolved,
+            unresolved_hosts=unresolved,
             reconfiguring=master_state.get("failover-state") == "reconf_slaves",
-            misses_master=master_unreachable,
+            master_unreachable=master_unreachable,
             port=master_state.get("port", ""),
-            process="" if master_unreachable else master_state.get("runid", ""),
+            master_run_id="" if master_unreachable else master_state.get("runid", ""),
             # After a reset, a Sentinel can rediscover the replicas only through the master.
             was_reset=master_unreachable and not replica_count and self._was_reset(pod),
             parallel_syncs=int(master_state.get("parallel-syncs", 1)),
@@ -179,7 +179,7 @@ class Sentinels(Answering):
         """
         commands = (["SENTINEL", "CONFIG", "GET", "resolve-hostnames"], ["SENTINEL", "INFO-CACHE", self.master])
         try:
-            setting, info_cache = self.ask(pod.ip, *commands)
+            setting, info_cache = self.send_commands(pod.ip, *commands)
             _master_name, cached_replies = info_cache
             (_age, info), *_ = cached_replies  # the master's comes first
         except (
@@ -187,8 +187,8 @@ class Sentinels(Answering):
             ValueError,
         ):  # forbidden, or older than Redis 6.2; the result only helps to explain a failure
             return []
-        hosts = _REPLICA_HOST.findall(str(info)) if pairs_of(setting).get("resolve-hostnames") == "no" else []
-        return [host for host in hosts if not is_address(host)]
+        hosts = _REPLICA_HOST.findall(str(info)) if parse_pairs(setting).get("resolve-hostnames") == "no" else []
+        return [host for host in hosts if not is_ip_address(host)]
 
     def _was_reset(self, pod: Pod) -> bool:
         """Return whether the Sentinel's recent log shows a SENTINEL RESET, with no replica discovered since."""
@@ -202,7 +202,7 @@ class Sentinels(Answering):
     def _check_quorum(self, pod: Pod) -> str:
         """Return the Sentinel's reply to CKQUORUM, or an empty string if it cannot reach a quorum."""
         try:
-            return str(self.ask(pod.ip, ["SENTINEL", "CKQUORUM", self.master])[0])
+            return str(self.send_commands(pod.ip, ["SENTINEL", "CKQUORUM", self.master])[0])
         except RespError as error:
             if error.code == "NOPERM":
                 raise
@@ -222,7 +222,7 @@ def _can_be_scaled(cluster: Cluster, namespace: str, redis: RedisSection) -> boo
         return True
 
 
-def why_none_can_stop(cluster: Cluster, profile: Profile) -> str:
+def why_no_sentinel_can_stop(cluster: Cluster, profile: Profile) -> str:
     """Return why no Sentinel can be stopped without also stopping a Redis server, or an empty string if one can."""
     namespace = profile.cluster.namespace
     if not why_no_agent(cluster, profile):
@@ -231,11 +231,11 @@ def why_none_can_stop(cluster: Cluster, profile: Profile) -> str:
         entry = getattr(redis, "sentinel", None)
         if not entry or _can_be_scaled(cluster, namespace, redis):
             continue
-        ready_pods = [pod["metadata"]["name"] for pod in instances(cluster, namespace, entry) if is_ready(pod)]
-        reason = profile.lacking("exec")
+        ready_pods = [pod["metadata"]["name"] for pod in list_owned_pods(cluster, namespace, entry) if is_ready(pod)]
+        reason = profile.unmet_need("exec")
         if not reason and ready_pods:
-            place = Place(namespace, ready_pods[0], entry.container, entry.port)
-            reason = unstoppable(cluster, place, [Processes.APPLICATION])
+            place = ContainerRef(namespace, ready_pods[0], entry.container, entry.port)
+            reason = why_cannot_freeze(cluster, place, [Processes.APPLICATION])
         if reason:
             return f"a single Sentinel cannot be stopped: {reason}"
     return ""

@@ -10,8 +10,8 @@ from hamcrest import equal_to, not_
 
 from holdfast.base.waiting import Deadline
 from holdfast.faults.base import NothingToRevert
-from holdfast.faults.processes import Place
-from holdfast.faults.proof import FaultFailed, seen
+from holdfast.faults.processes import ContainerRef
+from holdfast.faults.proof import FaultFailed, wait_for_evidence
 from holdfast.kube.client import Cluster
 from holdfast.kube.rbac import Permission
 from holdfast.observer.observer import RespError
@@ -23,9 +23,11 @@ _PROMOTABLE_TIMEOUT_S = 45.0  # a Sentinel polls each replica every 10 s, and af
 class SentinelFailover(NothingToRevert):
     """A fault that asks the Sentinel at `place` to promote a replica."""
 
-    place: Place
+    place: ContainerRef
     master: str  # the name under which the Sentinels monitor the master
-    ask: Callable[[Sequence[str]], Any]  # sends a command to this Sentinel; raises RespError for an error reply
+    send_command: Callable[
+        [Sequence[str]], Any
+    ]  # sends a command to this Sentinel; raises RespError for an error reply
     kind: str = field(default="cache-master-move", init=False)
     why: str = field(default="any server may be the master", init=False)
     _old_master: str = field(default="", init=False)
@@ -48,9 +50,9 @@ class SentinelFailover(NothingToRevert):
         del cluster
 
         def has_promotable_replica(_: Deadline) -> bool:
-            return any(map(_is_suitable, self.ask(["SENTINEL", "REPLICAS", self.master])))
+            return any(map(_is_promotable, self.send_command(["SENTINEL", "REPLICAS", self.master])))
 
-        seen(
+        wait_for_evidence(
             has_promotable_replica,
             equal_to(True),
             _PROMOTABLE_TIMEOUT_S,
@@ -63,7 +65,7 @@ class SentinelFailover(NothingToRevert):
         """Send SENTINEL FAILOVER. Raise FaultFailed if the Sentinel rejects it."""
         del cluster
         try:
-            self.ask(["SENTINEL", "FAILOVER", self.master])
+            self.send_command(["SENTINEL", "FAILOVER", self.master])
         except RespError as error:
             raise FaultFailed(f"the Sentinel rejected the request for a failover: {error}") from error
 
@@ -71,17 +73,17 @@ class SentinelFailover(NothingToRevert):
         """Wait until the Sentinel reports a new master, and return a description of the change."""
         del cluster
         has_changed = not_(equal_to(self._old_master))
-        new_master = seen(
+        new_master = wait_for_evidence(
             lambda _: self._query_master_host(), has_changed, within, "Another cache server must be master"
         )
         return f"{new_master} is master instead of {self._old_master}"
 
     def _query_master_host(self) -> str:
         """Return the host that the Sentinel currently reports as the master."""
-        return str(self.ask(["SENTINEL", "GET-MASTER-ADDR-BY-NAME", self.master])[0])
+        return str(self.send_command(["SENTINEL", "GET-MASTER-ADDR-BY-NAME", self.master])[0])
 
 
-def _is_suitable(replica_entry: Sequence[str]) -> bool:
+def _is_promotable(replica_entry: Sequence[str]) -> bool:
     """Return whether an entry of SENTINEL REPLICAS can be promoted: the replica is up and linked to its master."""
     fields = dict(zip(replica_entry[::2], replica_entry[1::2], strict=False))
     return (fields.get("flags"), fields.get("master-link-status")) == ("slave", "ok")

@@ -13,22 +13,22 @@ _MAX_LAG_S = 1  # the time since a replica's last acknowledgement
 
 
 @dataclass(frozen=True, slots=True)
-class Server:
+class RedisServerState:
     """The role and replication state that one Redis server reports."""
 
     pod: Pod
     role: str  # "master", "slave", or empty if the server did not respond
-    followers: Sequence[str]  # one INFO line per replica, such as "state=online,lag=0"
-    link: str  # a replica's master_link_status: "up" or "down"
+    replicas: Sequence[str]  # one INFO line per replica, such as "state=online,lag=0"
+    master_link_status: str  # a replica's master_link_status: "up" or "down"
     error: str = ""
-    process: str = ""  # its run_id
-    state: str = ""  # in Cluster mode: its cluster_state
-    nodes: str = ""  # in Cluster mode: its reply to CLUSTER NODES
+    run_id: str = ""  # its run_id
+    cluster_state: str = ""  # in Cluster mode: its cluster_state
+    cluster_nodes: str = ""  # in Cluster mode: its reply to CLUSTER NODES
 
     @property
-    def online(self) -> list[str]:
+    def online_replicas(self) -> list[str]:
         """The INFO lines of this server's replicas that are online and lag by at most one second."""
-        return [text for text in self.followers if "state=online" in text and _parse_lag(text) <= _MAX_LAG_S]
+        return [text for text in self.replicas if "state=online" in text and _parse_lag(text) <= _MAX_LAG_S]
 
 
 @dataclass(frozen=True, slots=True)
@@ -37,28 +37,30 @@ class SentinelView:
 
     pod: Pod
     master: str  # host name or address of the master
-    followers: int
-    others: int
+    replica_count: int
+    other_sentinel_count: int
     quorum: int
     quorum_ok: bool
     tilted: bool  # in TILT mode: its clock jumped or it was stopped, and it takes no action for a while
     # The replicas' host names that it cannot use because of `resolve-hostnames no`. Only read if it knows no replica.
-    unresolved: Sequence[str]
+    unresolved_hosts: Sequence[str]
     error: str = ""
     reconfiguring: bool = False  # it has promoted a server, and is still reconfiguring the replicas
-    misses_master: bool = False  # it cannot reach the master
+    master_unreachable: bool = False  # it cannot reach the master
     port: str = ""  # of the master
-    process: str = ""  # the run_id that it has found at the master's address
+    master_run_id: str = ""  # the run_id that it has found at the master's address
     was_reset: bool = False  # its log has +reset-master, and no replica since
     parallel_syncs: int = 1
     usable_sentinels: int = 0  # according to CKQUORUM, including itself; 0 without a quorum
 
-    def names(self, server: Server) -> bool:
+    def reports_as_master(self, server: RedisServerState) -> bool:
         """Return whether this Sentinel reports `server` as the master.
 
         The `run_id` is compared too, because a server may announce another address, such as that of a per-pod Service.
         """
-        return names_pod(self.master, server.pod) or bool(self.process and self.process == server.process)
+        return is_address_of_pod(self.master, server.pod) or bool(
+            self.master_run_id and self.master_run_id == server.run_id
+        )
 
 
 class SentinelViews(list[SentinelView]):
@@ -74,50 +76,50 @@ class CacheView:
     one shard.
     """
 
-    servers: Sequence[Server]
-    watchers: Sequence[SentinelView]
+    servers: Sequence[RedisServerState]
+    sentinels: Sequence[SentinelView]
     promised_quorum: int  # 0 accepts whatever quorum the Sentinels have
-    named: str | None = None  # the pod that receives writes, or empty if there is none; None with Sentinels
+    write_target: str | None = None  # the pod that receives writes, or empty if there is none; None with Sentinels
     disputes: Sequence[str] = ()  # problems with the write endpoint or with other shards
-    gaps: Sequence[str] = ()  # replication problems in any shard
+    replica_problems: Sequence[str] = ()  # replication problems in any shard
     replicas: int | None = None  # how many replicas the master must have, if the profile cannot say
 
     @property
-    def master(self) -> Server | None:
+    def master(self) -> RedisServerState | None:
         """The server that has the master role and also receives the writes or is reported by most Sentinels, if any."""
         for server in self.servers:
-            votes = sum(sentinel.names(server) for sentinel in self.watchers)
-            if server.role == "master" and (self.named == server.pod.name or votes * 2 > len(self.watchers)):
+            votes = sum(sentinel.reports_as_master(server) for sentinel in self.sentinels)
+            if server.role == "master" and (self.write_target == server.pod.name or votes * 2 > len(self.sentinels)):
                 return server
         return None
 
     def __str__(self) -> str:
         roles = ", ".join(f"{server.pod.name} {server.role or 'unresponsive'}" for server in self.servers)
-        if self.named is not None:
-            return f"{roles}; writes go to {self.named or 'no server'}"
-        masters = ", ".join(sorted({sentinel.master or "none" for sentinel in self.watchers}))
+        if self.write_target is not None:
+            return f"{roles}; writes go to {self.write_target or 'no server'}"
+        masters = ", ".join(sorted({sentinel.master or "none" for sentinel in self.sentinels}))
         return f"{roles}; master according to the Sentinels: {masters}"
 
 
-def agrees_on_one_master(followers: int, watchers: int) -> ComplaintMatcher[CacheView]:
+def agrees_on_one_master(replica_count: int, sentinel_count: int) -> ComplaintMatcher[CacheView]:
     """Match a healthy Redis: one master with this many online replicas, and this many Sentinels that agree on it."""
 
     def complaints(view: CacheView) -> list[str]:
         if sum(server.role == "master" for server in view.servers) > 1:
-            return disputes_in(view)  # any missing replica is only a consequence of that
-        return [*gaps_in(view, followers, watchers), *disputes_in(view)]
+            return find_master_disputes(view)  # any missing replica is only a consequence of that
+        return [*find_failover_obstacles(view, replica_count, sentinel_count), *find_master_disputes(view)]
 
-    if watchers:
-        expected = f"{followers} online replicas, confirmed by {watchers} Sentinels that know each other"
+    if sentinel_count:
+        expected = f"{replica_count} online replicas, confirmed by {sentinel_count} Sentinels that know each other"
     else:
         expected = "all its replicas online"
     return without_complaints(f"one master with {expected}", complaints)
 
 
-def disputes_in(view: CacheView) -> list[str]:
+def find_master_disputes(view: CacheView) -> list[str]:
     """Return every reason to doubt that exactly one server is the master, such as an unresponsive member."""
     masters = [server.pod.name for server in view.servers if server.role == "master"]
-    members: list[Server | SentinelView] = [*view.servers, *view.watchers]
+    members: list[RedisServerState | SentinelView] = [*view.servers, *view.sentinels]
     problems = [f"{member.pod.name} {member.error}" for member in members if member.error]
     problems.extend(view.disputes)
     if len(masters) != 1:
@@ -125,11 +127,13 @@ def disputes_in(view: CacheView) -> list[str]:
     elif view.master is None:
         problems.append(f"{masters[0]} claims to be the master, but {_why_master_is_unconfirmed(view)}")
 
-    responding = [sentinel for sentinel in view.watchers if not sentinel.error]
+    responding = [sentinel for sentinel in view.sentinels if not sentinel.error]
     reported: set[str] = set()
     for sentinel in responding:  # different addresses may refer to the same pod
-        reported.add(next((server.pod.name for server in view.servers if sentinel.names(server)), sentinel.master))
-    if view.named is None and len(reported) != 1:
+        reported.add(
+            next((server.pod.name for server in view.servers if sentinel.reports_as_master(server)), sentinel.master)
+        )
+    if view.write_target is None and len(reported) != 1:
         problems.append(describe_reported_masters(sentinel.master for sentinel in responding))
     return problems
 
@@ -142,16 +146,16 @@ def describe_reported_masters(hosts: Iterable[str]) -> str:
 
 def _why_master_is_unconfirmed(view: CacheView) -> str:
     """Explain why the only server with the master role is not backed by the write endpoint or by most Sentinels."""
-    if view.named is not None:
-        return f"writes go to {view.named or 'no server'}"
+    if view.write_target is not None:
+        return f"writes go to {view.write_target or 'no server'}"
     master = next(server for server in view.servers if server.role == "master")
-    responding = [sentinel for sentinel in view.watchers if not sentinel.error]
-    if other_hosts := sorted({sentinel.master for sentinel in responding if not sentinel.names(master)}):
+    responding = [sentinel for sentinel in view.sentinels if not sentinel.error]
+    if other_hosts := sorted({sentinel.master for sentinel in responding if not sentinel.reports_as_master(master)}):
         return f"the Sentinels report a different master: {', '.join(other_hosts)}"
-    return f"only {len(responding)} of {len(view.watchers)} Sentinels confirm that"
+    return f"only {len(responding)} of {len(view.sentinels)} Sentinels confirm that"
 
 
-def gaps_in(view: CacheView, replica_count: int, sentinel_count: int) -> list[str]:
+def find_failover_obstacles(view: CacheView, replica_count: int, sentinel_count: int) -> list[str]:
     """Describe what could prevent a failover: missing replicas or Sentinels, or Sentinels that are not ready for one.
 
     The two counts are the numbers that the profile expects.
@@ -159,24 +163,24 @@ def gaps_in(view: CacheView, replica_count: int, sentinel_count: int) -> list[st
     if view.replicas is not None:
         replica_count = view.replicas
     problems: list[str] = []
-    if len(view.watchers) != sentinel_count:
-        problems.append(f"found {len(view.watchers)} Sentinels instead of {sentinel_count}")
-    problems.extend(view.gaps)
-    problems.extend(sentinels_without_replicas(view.watchers))
+    if len(view.sentinels) != sentinel_count:
+        problems.append(f"found {len(view.sentinels)} Sentinels instead of {sentinel_count}")
+    problems.extend(view.replica_problems)
+    problems.extend(sentinels_without_replicas(view.sentinels))
     # If the quorum exceeds the number of all Sentinels, there is no point in waiting.
-    is_permanent = any(sentinel.quorum > max(sentinel_count, len(view.watchers)) for sentinel in view.watchers)
-    for problem in alone(view.watchers):
+    is_permanent = any(sentinel.quorum > max(sentinel_count, len(view.sentinels)) for sentinel in view.sentinels)
+    for problem in sentinels_without_quorum(view.sentinels):
         problems.append(Final(problem) if is_permanent else problem)
-    for sentinel in view.watchers:
-        if not sentinel.error:  # `disputes_in` reports the errors
+    for sentinel in view.sentinels:
+        if not sentinel.error:  # `find_master_disputes` reports the errors
             problems.extend(_check_sentinel(sentinel, replica_count, sentinel_count, view.promised_quorum))
     if view.master is None:
         return problems
-    online = len(view.master.online)
+    online = len(view.master.online_replicas)
     if online != replica_count:
         problems.append(f"{view.master.pod.name} has {online} online replicas instead of {replica_count}")
     for server in view.servers:
-        if server.role == "slave" and server.link != "up":
+        if server.role == "slave" and server.master_link_status != "up":
             problems.append(f"{server.pod.name} has no link to its master")
     return distinct_complaints(problems)
 
@@ -186,14 +190,14 @@ def _check_sentinel(sentinel: SentinelView, replica_count: int, sentinel_count: 
     name = sentinel.pod.name
     problems: list[str] = []
     # A Sentinel never forgets an address, so it may know more members than exist.
-    if not _knows_no_replicas(sentinel) and sentinel.followers < replica_count:
-        problems.append(f"{name} knows {sentinel.followers} replicas instead of {replica_count}")
-    if sentinel.reconfiguring and sentinel.followers > replica_count:
+    if not _knows_no_replicas(sentinel) and sentinel.replica_count < replica_count:
+        problems.append(f"{name} knows {sentinel.replica_count} replicas instead of {replica_count}")
+    if sentinel.reconfiguring and sentinel.replica_count > replica_count:
         problems.append(
-            f"{name} has not finished its failover, and knows {sentinel.followers} replicas instead of {replica_count}"
+            f"{name} has not finished its failover, and knows {sentinel.replica_count} replicas instead of {replica_count}"
         )
-    if sentinel.others < sentinel_count - 1:
-        problems.append(f"{name} knows {sentinel.others} other Sentinels instead of {sentinel_count - 1}")
+    if sentinel.other_sentinel_count < sentinel_count - 1:
+        problems.append(f"{name} knows {sentinel.other_sentinel_count} other Sentinels instead of {sentinel_count - 1}")
     if sentinel.quorum_ok and expected_quorum and sentinel.quorum != expected_quorum:
         problems.append(f"{name} is set to a quorum of {sentinel.quorum}, but the profile expects {expected_quorum}")
     if sentinel.tilted:
@@ -201,7 +205,7 @@ def _check_sentinel(sentinel: SentinelView, replica_count: int, sentinel_count: 
     return problems
 
 
-def alone(sentinels: Sequence[SentinelView]) -> list[str]:
+def sentinels_without_quorum(sentinels: Sequence[SentinelView]) -> list[str]:
     """Return a message for each Sentinel that cannot reach a quorum, and so cannot start a failover."""
     return [
         f"{sentinel.pod.name} has no quorum: {sentinel.quorum} must agree, but too few Sentinels are reachable"
@@ -220,7 +224,7 @@ def sentinels_without_replicas(sentinels: Sequence[SentinelView]) -> list[str]:
         message += " on " + ", ".join(sentinel.pod.name for sentinel in affected)
     unresolved: set[str] = set()
     for sentinel in affected:
-        unresolved.update(sentinel.unresolved)
+        unresolved.update(sentinel.unresolved_hosts)
     if unresolved:
         hosts = ", ".join(sorted(unresolved))
         return [f"{message}: announced host names are not resolved ({hosts}; resolve-hostnames no)"]
@@ -229,17 +233,17 @@ def sentinels_without_replicas(sentinels: Sequence[SentinelView]) -> list[str]:
     return [message]
 
 
-def can_never_agree(sentinels: Sequence[SentinelView]) -> bool:
+def can_never_fail_over(sentinels: Sequence[SentinelView]) -> bool:
     """Return whether the Sentinels' settings rule out any failover: too high a quorum, or unresolved host names."""
-    return any(sentinel.quorum > len(sentinels) or sentinel.unresolved for sentinel in sentinels)
+    return any(sentinel.quorum > len(sentinels) or sentinel.unresolved_hosts for sentinel in sentinels)
 
 
 def _knows_no_replicas(sentinel: SentinelView) -> bool:
     """Return whether the Sentinel responded, and has discovered no replica."""
-    return not sentinel.error and sentinel.followers == 0
+    return not sentinel.error and sentinel.replica_count == 0
 
 
-def names_pod(host: str, pod: Pod) -> bool:
+def is_address_of_pod(host: str, pod: Pod) -> bool:
     """Return whether `host` is the pod's IP address or one of its DNS names."""
     return host == pod.ip or host.split(".")[0] == pod.name
 

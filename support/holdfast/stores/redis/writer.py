@@ -16,32 +16,32 @@ from holdfast.base.english import the
 from holdfast.base.errors import Unknown
 from holdfast.base.explanation import Explanation
 from holdfast.base.hosts import with_port
-from holdfast.failover.writers import WayWriters
+from holdfast.failover.writers import EndpointWriters
 from holdfast.kube import NotFound
-from holdfast.observer.agent.ledger_ids import NO_ROOM
-from holdfast.observer.leftovers import Share
-from holdfast.observer.plan import LONGEST_S, ProbePlan, StoreProbe
-from holdfast.profiles.ways import Way
+from holdfast.observer.agent.ledger_ids import STORE_FULL_STATUS
+from holdfast.observer.leftovers import LeftoverCounter
+from holdfast.observer.plan import MAX_PROBE_RUN_S, ProbePlan, StoreProbe
+from holdfast.profiles.endpoints import WriteEndpoint
 from holdfast.scenario.incident import Incident
 from holdfast.scenario.platform.installation import Installation
 from holdfast.scenario.platform.workloads import Pod
 from holdfast.scenario.traffic import CACHE, Traffic, new_ledger
 from holdfast.stores.redis import keys as test_keys
 from holdfast.stores.redis import shards
-from holdfast.stores.redis.answering import Answering
 from holdfast.stores.redis.cluster import Redis, redis_of
-from holdfast.stores.redis.memory import RESERVE
+from holdfast.stores.redis.memory import RESERVE_BYTES
+from holdfast.stores.redis.resp_workload import RespWorkload
 from holdfast.stores.redis.view import CacheView
 from holdfast.verdicts.attempts import Attempt
-from holdfast.verdicts.ledger import LedgerVerdict, StoredRow, compare
+from holdfast.verdicts.ledger import LedgerVerdict, StoredRow, compare_writes
 
 PROBE = f"{__package__}.probe"
 _NODE_LOCAL_PROBE = "beside"  # the name of the probe that runs on the master's node
 _RATE = 20.0  # writes per second on each endpoint, outside of faults
-_FALLBACK_ENDPOINT = Way("servers")  # used if the profile has no write endpoint
+_FALLBACK_ENDPOINT = WriteEndpoint("servers")  # used if the profile has no write endpoint
 
 
-class CacheWriters(WayWriters):
+class CacheWriters(EndpointWriters):
     """The running write probes of a Redis.
 
     An accepted SET shows that Redis is available, but it has to survive a failover only once a replica has it.
@@ -68,7 +68,9 @@ class CacheWriters(WayWriters):
 
     def _require_free_memory(self) -> None:
         """Raise Unknown if a writer has stopped in order not to fill the server's memory."""
-        if any(attempt.status == NO_ROOM for attempt in self.attempts(*self.endpoint_probes, _NODE_LOCAL_PROBE)):
+        if any(
+            attempt.status == STORE_FULL_STATUS for attempt in self.attempts(*self.endpoint_probes, _NODE_LOCAL_PROBE)
+        ):
             headline = "holdfast stopped writing, because the cache's memory was nearly full"
             remedy = "Raise the cache's `maxmemory`, or lower `most_per_second` in the profile."
             raise Unknown(Explanation(headline, remedies=[remedy]))
@@ -84,23 +86,23 @@ class CacheWriters(WayWriters):
             self.fault_watch.await_successes(count_replicated, within)
 
 
-def write_copied(system: Installation) -> Traffic:
+def start_write_probes(system: Installation) -> Traffic:
     """Start a write probe on each endpoint through which applications reach the master, and register the clean-up."""
     ledger = new_ledger(system)
     redis = redis_of(system)
     view = redis.view()  # raises at once if holdfast is denied access
-    redis.demand_own_ways(view.servers)
+    redis.require_no_foreign_endpoints(view.servers)
     if redis.entry.user and view.master:
-        redis.demand_rights(view.master.pod)
+        redis.require_write_permissions(view.master.pod)
     targets = {
         endpoint: _target_settings(redis, view, endpoint) for endpoint in redis.entry.ways or [_FALLBACK_ENDPOINT]
     }
     settings = {**redis.login, **_key_settings(redis), "waits": bool(redis.entry.failover)}
 
-    def build_probe(endpoint: Way, name: str, rate: float) -> StoreProbe:
+    def build_probe(endpoint: WriteEndpoint, name: str, rate: float) -> StoreProbe:
         return StoreProbe(PROBE, name, rate, ledger, settings | targets[endpoint])
 
-    leftover_record = redis.note_keys()
+    leftover_record = redis.record_leftover_keys()
     writers = CacheWriters.start(
         redis, list(targets), build_probe, ledger=ledger, leading=CACHE, rate=_RATE * len(targets)
     )
@@ -115,14 +117,14 @@ def write_copied(system: Installation) -> Traffic:
     return writers
 
 
-def remove(redis: Redis, keys: Sequence[str], leftover_record: Share) -> None:
+def remove(redis: Redis, keys: Sequence[str], leftover_record: LeftoverCounter) -> None:
     """Delete these test keys. A failure changes no verdict, because the keys expire by themselves."""
     test_keys.clean_up(partial(redis.remove, keys), redis.name, redis.key(f"{redis.system.run}-"), leftover_record)
 
 
 def _key_settings(redis: Redis) -> dict[str, Any]:
     """Return the probe settings for the key prefix, and for how many bytes of memory to leave free."""
-    return {"prefix": redis.key(""), "reserve": 0 if redis.system.profile.allow.data_loss else RESERVE}
+    return {"prefix": redis.key(""), "reserve": 0 if redis.system.profile.allow.data_loss else RESERVE_BYTES}
 
 
 def _attempt_key(redis: Redis, ledger: str, attempt: Attempt) -> str:
@@ -130,25 +132,25 @@ def _attempt_key(redis: Redis, ledger: str, attempt: Attempt) -> str:
     return test_keys.key_of(redis.key(""), ledger, attempt)
 
 
-def write_beside(redis: Redis, traffic: Traffic, master: Pod) -> str:
+def start_node_local_probe(redis: Redis, traffic: Traffic, master: Pod) -> str:
     """Start a write probe on the master's node that stays connected to it, and return the probe's name.
 
     Like most applications, it does not wait for a replica. Its writes are not checked for loss.
     """
     host = with_port(master.ip, redis.entry.port)
-    rate = redis.system.capped(_RATE)
+    rate = redis.system.cap_rate(_RATE)
     settings = {**redis.login, "host": host, **_key_settings(redis), "waits": False, "keeps": True}
     probe = StoreProbe(PROBE, _NODE_LOCAL_PROBE, rate, traffic.ledger, settings)
     traffic.specification = replace(
         traffic.specification, titles={**traffic.specification.titles, _NODE_LOCAL_PROBE: "writes on its node"}
     )
     traffic.running_probes.extra_runs.append(
-        redis.system.observer.start(ProbePlan([probe], LONGEST_S), node=master.node)
+        redis.system.observer.start(ProbePlan([probe], MAX_PROBE_RUN_S), node=master.node)
     )
     return _NODE_LOCAL_PROBE
 
 
-def _target_settings(redis: Redis, view: CacheView, endpoint: Way) -> dict[str, Any]:
+def _target_settings(redis: Redis, view: CacheView, endpoint: WriteEndpoint) -> dict[str, Any]:
     """Return the probe settings that say how to find the master: a fixed host, or a Sentinel or Cluster lookup."""
     if endpoint.port:
         return {"host": with_port(f"{endpoint.name}.{redis.system.namespace}", endpoint.port)}
@@ -165,7 +167,7 @@ def _target_settings(redis: Redis, view: CacheView, endpoint: Way) -> dict[str, 
     return {"host": with_port(view.master.pod.ip, redis.entry.port)}
 
 
-def _lookup_settings(workload: Answering) -> dict[str, list[str]]:
+def _lookup_settings(workload: RespWorkload) -> dict[str, list[str]]:
     """Return the probe settings that say where to ask for the master's address.
 
     They list the workload's ready pods, and its Services in case those pods are replaced.
@@ -173,31 +175,35 @@ def _lookup_settings(workload: Answering) -> dict[str, list[str]]:
     pods = [with_port(pod.ip, workload.entry.port) for pod in workload.ready_pods()]
     if not pods:
         raise Unknown(f"no pod of {the(workload.name)} is ready, so the master's address cannot be looked up")
-    return {"watchers": pods, "services": services_of(workload)}
+    return {"watchers": pods, "services": service_addresses(workload)}
 
 
-def services_of(workload: Answering) -> list[str]:
+def service_addresses(workload: RespWorkload) -> list[str]:
     """Return `<name>.<namespace>:<port>` for each Service that routes to the workload's port."""
     system = workload.system
     addresses: list[str] = []
-    for service in system.addresses.in_front_of(workload.name):
+    for service in system.service_reader.services_of(workload.name):
         with contextlib.suppress(NotFound):
-            ports = [route.port for route in system.addresses.arrivals(service) if route.target == workload.entry.port]
+            ports = [
+                route.port
+                for route in system.service_reader.endpoints_of(service)
+                if route.target == workload.entry.port
+            ]
             if ports:
                 addresses.append(f"{service}.{system.namespace}:{ports[0]}")
     return addresses
 
 
-def read_at(incident: Incident, pod: Pod, place: str) -> LedgerVerdict:
+def compare_writes_with_pod(incident: Incident, pod: Pod, place: str) -> LedgerVerdict:
     """Compare the writes of every endpoint with the keys that this pod has. `place` names the pod in the verdict."""
     traffic = incident.traffic
     attempts: list[Attempt] = []
     for probe in traffic.endpoint_probes:
         attempts.extend(traffic.run.attempts(probe))
-    rows = stored(redis_of(incident.system), pod, traffic.ledger, attempts)
-    return compare(attempts, rows, place, incident.fault)
+    rows = read_stored_rows(redis_of(incident.system), pod, traffic.ledger, attempts)
+    return compare_writes(attempts, rows, place, incident.fault_started_at)
 
 
-def stored(redis: Redis, pod: Pod, ledger: str, attempts: Sequence[Attempt]) -> list[StoredRow]:
+def read_stored_rows(redis: Redis, pod: Pod, ledger: str, attempts: Sequence[Attempt]) -> list[StoredRow]:
     """Read the keys of these write attempts from one server, and return a row for each key that exists."""
-    return test_keys.read(partial(redis.ask_server, pod), redis.key(""), ledger, attempts)
+    return test_keys.read(partial(redis.send_to_server, pod), redis.key(""), ledger, attempts)

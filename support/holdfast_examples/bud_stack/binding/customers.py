@@ -8,7 +8,7 @@ from typing import Any
 
 from holdfast import ComplaintMatcher, HttpClient, HttpRequest, Unknown, without_complaints
 from holdfast.plugin.traffic import (
-    LONGEST_S,
+    MAX_PROBE_RUN_S,
     Attempt,
     HttpProbe,
     ProbePlan,
@@ -22,8 +22,8 @@ from holdfast.plugin.traffic import (
     row_of_table,
 )
 from holdfast_examples.bud_stack.binding.accounts import sessions
-from holdfast_examples.bud_stack.binding.platform import GATEWAY, Platform, bearing
-from holdfast_examples.bud_stack.binding.questions import asking, refused, usage
+from holdfast_examples.bud_stack.binding.platform import GATEWAY, Platform, bearer_request
+from holdfast_examples.bud_stack.binding.questions import inference_requests, invalid_inferences, usage
 from holdfast_examples.bud_stack.binding.work import orders
 
 _RATE = 20.0  # requests per second of each kind, as promised
@@ -32,7 +32,7 @@ _MIN_REQUESTS_IN_SHUTDOWN = (
     500  # from the first shutdown on: ten seconds of traffic, which is longer than a pod takes to stop
 )
 _BUSY_RATE = 30.0  # of each kind during a rollout, so that the required 3000 requests fit into it
-_QUESTIONS, _LONG, _SLOW = usage.ASKING
+_QUESTIONS, _LONG, _SLOW = usage.INFERENCE_PROBES
 _PROFILES, _PROJECTS, _LOG_INS = "profiles", "projects", "log-ins"
 _TITLES = {_QUESTIONS: "questions", _PROFILES: "profile pages", _PROJECTS: "new projects", _LOG_INS: "log-ins"}
 _LONG_COMPLETION_TOKENS = 400  # takes the model two seconds
@@ -41,7 +41,7 @@ _SLOW_RATE, _SENDING_S = 4.0, 3.0
 _REQUEST_TIMEOUT_S = 10.0  # longer than any error response may take
 # The probes that use invalid credentials -> the complaint if one is accepted.
 _INVALID_PROBES = {
-    "ended-session": sessions.GOES_ON,
+    "ended-session": sessions.SESSION_SURVIVED,
     "revoked-key": "a revoked API key gave access to a model",
     "unknown-key": "an unknown API key gave access to a model",
 }
@@ -53,7 +53,7 @@ _CAUSES_BY_ERROR_TEXT = {
 
 
 @dataclass(slots=True)
-class Customers(Traffic):
+class CustomerTraffic(Traffic):
     """Background traffic that is sent on behalf of one customer."""
 
     projects: Callable[[], Iterable[Mapping[str, Any]]] = field(default=tuple)  # as the platform lists them
@@ -83,15 +83,26 @@ def _http_probe(name: str, rate: float, client: HttpClient, request: HttpRequest
 
 
 def _inference_probe(
-    system: Platform, name: str, rate: float, max_tokens: int = asking.WORDS, **options: Any
+    system: Platform,
+    name: str,
+    rate: float,
+    max_tokens: int = inference_requests.SHORT_COMPLETION_TOKENS,
+    **options: Any,
 ) -> HttpProbe:
     """Build a probe that sends inference requests to the scenario's model, and checks the completions."""
-    model = orders.the_model(system)
+    model = orders.wait_for_first_model(system)
     prompt = "What is the answer?"
-    expected = asking.right_answer(model.entered["uri"], prompt, asking.WORDS)  # a long completion starts the same way
+    expected = inference_requests.expected_completion(
+        model.inputs["uri"], prompt, inference_requests.SHORT_COMPLETION_TOKENS
+    )  # a long completion starts the same way
     gateway = system.service(GATEWAY)
     return _http_probe(
-        name, rate, gateway, asking.question(model, prompt, max_tokens), expect_words=expected, **options
+        name,
+        rate,
+        gateway,
+        inference_requests.inference_request(model, prompt, max_tokens),
+        expect_words=expected,
+        **options,
     )
 
 
@@ -102,29 +113,29 @@ def _short_inference_probe(system: Platform, rate: float = _RATE) -> HttpProbe:
 
 def _profile_probe(system: Platform, rate: float = _RATE) -> HttpProbe:
     """Build a probe that reads the customer's user profile."""
-    request = system.by(system.customer, sessions.PROFILE)
+    request = system.request_as(system.customer, sessions.PROFILE_ROUTE)
     return _http_probe(_PROFILES, system.pace(rate), system.website, request, expect_words=system.customer.email)
 
 
 def _start_traffic(
     system: Platform, probes: Sequence[HttpProbe | WriteProbe], ledger: str = "", **options: Any
-) -> Customers:
+) -> CustomerTraffic:
     """Start the probes.
 
     The first is the main one, and all count towards the verdict except those with invalid credentials.
     """
     groups = {probe.name: "all" for probe in probes if probe.name not in _INVALID_PROBES} if len(probes) > 1 else {}
-    run = system.observer.start(ProbePlan(probes, LONGEST_S, unguarded=list(_INVALID_PROBES)))
+    run = system.observer.start(ProbePlan(probes, MAX_PROBE_RUN_S, unguarded=list(_INVALID_PROBES)))
     spec = TrafficSpec(
         titles=_TITLES, groups=groups, writes_noun="projects", min_successes=_MIN_SUCCESSES, min_writes=_MIN_SUCCESSES
     )
-    return Customers(run, ledger, probes[0].name, specification=spec, **options)
+    return CustomerTraffic(run, ledger, probes[0].name, specification=spec, **options)
 
 
-def _start_mixed_traffic(system: Platform, rate: float, min_requests: int) -> Customers:
+def _start_mixed_traffic(system: Platform, rate: float, min_requests: int) -> CustomerTraffic:
     """Start inference requests and profile views, plus slow requests that are in flight whenever a pod stops."""
-    profile_update = system.by(
-        system.customer, f"PATCH /users/{system.id_of(system.customer)}", {"purpose": "Acceptance"}
+    profile_update = system.request_as(
+        system.customer, f"PATCH /users/{system.account_id_of(system.customer)}", {"purpose": "Acceptance"}
     )
     slow_probes = [
         _inference_probe(
@@ -140,34 +151,36 @@ def _start_mixed_traffic(system: Platform, rate: float, min_requests: int) -> Cu
     return customers
 
 
-def _start_login_traffic(system: Platform) -> Customers:
+def _start_login_traffic(system: Platform) -> CustomerTraffic:
     """Start inference requests and logins. Every second, also try an ended session, a revoked and an unknown key."""
-    model = orders.the_model(system)
+    model = orders.wait_for_first_model(system)
     customer = system.customer
     gateway = system.service(GATEWAY)
     ended_session = system.log_in(customer, remember_me=True)
     revoked_key = system.new_key(customer)
-    system.surely(sessions.logging_out(ended_session))
-    system.do(customer, f"DELETE /credentials/{revoked_key['id']}")
+    system.send_or_fail(sessions.logout_request(ended_session))
+    system.call_as(customer, f"DELETE /credentials/{revoked_key['id']}")
     invalid_requests = (
-        (system.website, bearing(system.lasting(ended_session["access_token"]), sessions.PROFILE)),
-        (gateway, asking.question(model, key=revoked_key["key"])),
-        (gateway, asking.question(model, key=refused.invented_key())),
+        (system.website, bearer_request(system.extend_token(ended_session["access_token"]), sessions.PROFILE_ROUTE)),
+        (gateway, inference_requests.inference_request(model, key=revoked_key["key"])),
+        (gateway, inference_requests.inference_request(model, key=invalid_inferences.invented_key())),
     )
     invalid_probes = [
         _http_probe(name, 1.0, client, request, expect_status=(401, 503))
         for name, (client, request) in zip(_INVALID_PROBES, invalid_requests, strict=True)
     ]
-    login_probe = _http_probe(_LOG_INS, 0.5, system.website, system.logging_in(customer), expect_words="access_token")
+    login_probe = _http_probe(
+        _LOG_INS, 0.5, system.website, system.login_request(customer), expect_words="access_token"
+    )
     return _start_traffic(system, [_short_inference_probe(system), login_probe, *invalid_probes])
 
 
-def _start_project_writes(system: Platform) -> Customers:
+def _start_project_writes(system: Platform) -> CustomerTraffic:
     """Start a write probe that creates projects, so that lost writes can be detected afterwards."""
     customer = system.customer
     ledger = new_ledger(system)
     name = "Project {seq}"
-    request = system.by(customer, "POST /projects/", {"name": name, "description": "{note}"})
+    request = system.request_as(customer, "POST /projects/", {"name": name, "description": "{note}"})
     urls = [system.website.base + request.path]
     headers = {"Host": system.website.host, **request.headers}
     response_fields = {"id": "project.id"}
@@ -188,11 +201,11 @@ def _start_project_writes(system: Platform) -> Customers:
         system,
         [probe],
         ledger,
-        projects=lambda: (entry["project"] for entry in system.listed(customer, "/projects/?", "projects")),
+        projects=lambda: (entry["project"] for entry in system.paginate(customer, "/projects/?", "projects")),
     )
 
 
-DOING: Mapping[str, Callable[[Platform], Customers]] = {
+TRAFFIC_STARTERS: Mapping[str, Callable[[Platform], CustomerTraffic]] = {
     "asking questions": lambda system: _start_traffic(system, [_short_inference_probe(system)]),
     "opening their profiles": lambda system: _start_traffic(system, [_profile_probe(system)]),
     "asking questions and opening their profiles": lambda system: _start_mixed_traffic(
@@ -206,13 +219,13 @@ DOING: Mapping[str, Callable[[Platform], Customers]] = {
 }
 
 
-def tried_in_vain(traffic: Traffic, since: float) -> list[Attempt]:
+def invalid_credential_attempts(traffic: Traffic, since: float) -> list[Attempt]:
     """Stop the traffic, and return the attempts with invalid credentials from `since` on, by the observer's clock."""
     traffic.stop()
     return [attempt for attempt in traffic.attempts(*_INVALID_PROBES) if attempt.start >= since]
 
 
-def opened_nothing() -> ComplaintMatcher[Sequence[Attempt]]:
+def were_all_rejected() -> ComplaintMatcher[Sequence[Attempt]]:
     """Match if no invalid credential was accepted. Raise Unknown if one of the probes never got a response."""
 
     def complaints(attempts: Sequence[Attempt]) -> list[str]:
@@ -229,7 +242,7 @@ def opened_nothing() -> ComplaintMatcher[Sequence[Attempt]]:
     return without_complaints("every ended session and every invalid API key is rejected", complaints)
 
 
-def were_told_why(limit: float) -> ComplaintMatcher[Sequence[Attempt]]:
+def got_clear_database_errors(limit: float) -> ComplaintMatcher[Sequence[Attempt]]:
     """Match failed requests that each got `database_unavailable` or `outcome_unknown` within `limit` seconds."""
 
     def complaints(attempts: Sequence[Attempt]) -> list[str]:

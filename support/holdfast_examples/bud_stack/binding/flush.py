@@ -16,7 +16,7 @@ class CacheFlushed(NothingToRevert):
 
     namespace: str
     pod: str
-    tell: Callable[..., Sequence[object]]  # runs Redis commands, and returns their replies
+    run_commands: Callable[..., Sequence[object]]  # runs Redis commands, and returns their replies
     kind: str = field(default="cache-emptied", init=False)
     why: str = field(default="the application fills the cache again", init=False)
     _marker_key: str = field(default_factory=lambda: f"hf:{secrets.token_hex(6)}", init=False)  # a unique key
@@ -30,17 +30,17 @@ class CacheFlushed(NothingToRevert):
 
     def precheck(self, cluster: Cluster) -> str:
         del cluster
-        return f"{self.tell(['DBSIZE'])[0]} keys in its first database"
+        return f"{self.run_commands(['DBSIZE'])[0]} keys in its first database"
 
     def inject(self, cluster: Cluster) -> None:
         del cluster
-        self.tell(
+        self.run_commands(
             ["SET", self._marker_key, "1", "EX", "60"], ["FLUSHALL"]
         )  # the marker expires even if the flush fails
 
     def verify_injected(self, cluster: Cluster, within: float) -> str:
         """Check that the marker key is gone. The application may already have written its own keys again."""
         del cluster, within
-        if self.tell(["EXISTS", self._marker_key])[0]:
+        if self.run_commands(["EXISTS", self._marker_key])[0]:
             raise FaultFailed(f"the cache {self.pod} was not emptied: it still has holdfast's marker key")
         return f"{self.pod} has been emptied"

@@ -19,18 +19,18 @@ from holdfast import (
     without_complaints,
 )
 from holdfast_examples.bud_stack.binding import platform
-from holdfast_examples.bud_stack.binding.checks import not_accepted
-from holdfast_examples.bud_stack.binding.platform import Platform, bearing, platform_of
-from holdfast_examples.bud_stack.binding.work.forms import ORDINARY
+from holdfast_examples.bud_stack.binding.checks import describe_failures
+from holdfast_examples.bud_stack.binding.platform import Platform, bearer_request, platform_of
+from holdfast_examples.bud_stack.binding.work.forms import DEFAULT_MODEL
 from holdfast_examples.common.binding import stores
-from holdfast_examples.common.binding.doors import demand_open
+from holdfast_examples.common.binding.capabilities import require_capabilities
 
 Check = Callable[[Platform], Sequence[str]]  # returns the problems of one component
 
 
 def _check_response(response: HttpResponse, field: str) -> Sequence[str]:
     """Return a problem unless the response has status 200 and this JSON field."""
-    if problems := not_accepted([response]):
+    if problems := describe_failures([response]):
         return problems
     if response.json_field(field) is None:
         return [f"the response of {response.path} has no field `{field}`"]
@@ -41,14 +41,14 @@ def _internal_route_check(service: str, route: str, field: str, body: Any = None
     """Return a check that calls an internal route of the service, and expects this JSON field in the response."""
     method, path = route.split()
     return lambda system: _check_response(
-        system.inside(service).ask(system.as_service(HttpRequest(method, path, body))), field
+        system.internal_client(service).ask(system.with_service_token(HttpRequest(method, path, body))), field
     )
 
 
 def _check_gateway(system: Platform) -> Sequence[str]:
     """List the models through the gateway with a new API key, and return the problems."""
     key = system.new_key(system.customer)["key"]
-    return _check_response(system.service(platform.GATEWAY).ask(bearing(key, "GET /v1/models")), "data")
+    return _check_response(system.service(platform.GATEWAY).ask(bearer_request(key, "GET /v1/models")), "data")
 
 
 def _check_database(system: Platform) -> Sequence[str]:
@@ -66,16 +66,22 @@ def _check_cache(system: Platform) -> Sequence[str]:
     """Write a key to Redis and read it back. Return a problem if the value differs."""
     key = f"hf:{system.run}:{secrets.token_hex(4)}"
     value = secrets.token_hex(4)
-    read_back = system.in_cache(["SET", key, value, "EX", "60"], ["GETDEL", key])[1]  # it expires if the read fails
+    read_back = system.run_redis(["SET", key, value, "EX", "60"], ["GETDEL", key])[1]  # it expires if the read fails
     return [] if read_back == value else ["a value that was just written could not be read back"]
 
 
-_SIMULATION = {"pretrained_model_uri": ORDINARY, "input_tokens": 1, "output_tokens": 1, "concurrency": 1, "debug": True}
+_SIMULATION = {
+    "pretrained_model_uri": DEFAULT_MODEL,
+    "input_tokens": 1,
+    "output_tokens": 1,
+    "concurrency": 1,
+    "debug": True,
+}
 _USAGE_QUERY = {"from_date": "2100-01-01T00:00:00Z", "metrics": ["total_requests"]}  # an empty period is cheap
 CHECKS: Mapping[str, Check] = {  # the stores come first, because their failure causes the others
     "database": _check_database,
     "cache": _check_cache,
-    platform.APPLICATION: lambda system: _check_response(system.ask(system.logging_in(system.operator)), "token"),
+    platform.APPLICATION: lambda system: _check_response(system.send(system.login_request(system.operator)), "token"),
     platform.GATEWAY: _check_gateway,
     platform.CLUSTER_SERVICE: _internal_route_check(platform.CLUSTER_SERVICE, "GET /cluster/inventory", "clusters"),
     platform.SIMULATOR: _internal_route_check(
@@ -83,31 +89,32 @@ CHECKS: Mapping[str, Check] = {  # the stores come first, because their failure 
     ),
     platform.MODEL_SERVICE: _internal_route_check(platform.MODEL_SERVICE, "GET /model-info/catalogue", "models"),
     platform.USAGE_SERVICE: lambda system: _check_response(
-        system.ask(system.by(system.operator, "POST /metrics/aggregated", _USAGE_QUERY)), "summary.total_requests"
+        system.send(system.request_as(system.operator, "POST /metrics/aggregated", _USAGE_QUERY)),
+        "summary.total_requests",
     ),
 }
 
 
 @dataclass(frozen=True, slots=True)
-class Health:
+class HealthReport:
     """The problems of each component, and how long the whole health check took."""
 
-    wrong: Mapping[str, Sequence[str]]
+    problems: Mapping[str, Sequence[str]]
     seconds: float
 
     def late_or_failed(self, limit: float) -> Sequence[str]:
         """Describe each failing component, and the check's duration if it exceeds `limit` seconds."""
         problems = []
-        for component, errors in self.wrong.items():
+        for component, errors in self.problems.items():
             problems += [f"the {component}: {error}" for error in errors]
         if self.seconds > limit:
             problems.append(f"the health check took {self.seconds:.1f} s")
         return problems
 
 
-def look_up(world: World) -> Health:
+def check_health(world: World) -> HealthReport:
     """Check every component, even after one has failed, and attach the results to the report."""
-    demand_open(world.installation.profile, "internal_routes", "example_models")
+    require_capabilities(world.installation.profile, "internal_routes", "example_models")
     system = platform_of(world)
     problems: dict[str, Sequence[str]] = {}
     started_at = time.monotonic()
@@ -121,22 +128,22 @@ def look_up(world: World) -> Health:
         ["component", "result"],
         [(component, "; ".join(errors) or "works") for component, errors in problems.items()],
     )
-    return Health(problems, time.monotonic() - started_at)
+    return HealthReport(problems, time.monotonic() - started_at)
 
 
-def finds_all_working(limit: float) -> ComplaintMatcher[Health]:
+def finds_all_working(limit: float) -> ComplaintMatcher[HealthReport]:
     """Match a health check that found no problem and took at most `limit` seconds."""
     return without_complaints(
         f"every component works, checked within {limit:g} s", lambda health: health.late_or_failed(limit)
     )
 
 
-def names_exactly(components: Collection[str]) -> ComplaintMatcher[Health]:
+def reports_exactly(components: Collection[str]) -> ComplaintMatcher[HealthReport]:
     """Match a health check that reports exactly these components as failing."""
 
-    def complaints(health: Health) -> list[str]:
-        problems = [f"the {name} is reported as healthy" for name in components if not health.wrong.get(name)]
-        for name, errors in health.wrong.items():
+    def complaints(health: HealthReport) -> list[str]:
+        problems = [f"the {name} is reported as healthy" for name in components if not health.problems.get(name)]
+        for name, errors in health.problems.items():
             if errors and name not in components:
                 problems.append(f"the {name} is also reported as failing: {errors[0]}")
         return problems

@@ -12,7 +12,7 @@ class BudStack(Platform):
 
     def customers(self, doing: str) -> Traffic:
         """Start the traffic of the step "customers are <doing>"."""
-        return customers.DOING[doing](self)
+        return customers.TRAFFIC_STARTERS[doing](self)
 
     def register_removal(self, mark: str) -> None:
         """Remove everything with this mark in its name when the scenario ends."""
@@ -20,6 +20,6 @@ class BudStack(Platform):
             "Delete them as an operator. A later run with `own.platform_tables` also removes them, "
             "once they are ten minutes old."
         )
-        leftover = Leftover("the platform", leftovers.WHAT, mark, remedy)
+        leftover = Leftover("the platform", leftovers.DATA_DESCRIPTION, mark, remedy)
         title = "remove what the scenario has made on the platform"
-        self.left_data.removed_by(title, lambda: leftovers.remove(self), leftover)
+        self.left_data.register_removal(title, lambda: leftovers.remove(self), leftover)

@@ -9,12 +9,12 @@ from collections.abc import Sequence
 from contextlib import ExitStack
 
 from holdfast import Broken, Deadline, attach_text, expect
-from holdfast_examples.bud_stack.binding.checks import nothing_wrong, often
+from holdfast_examples.bud_stack.binding.checks import fast_polling, has_no_problems
 from holdfast_examples.bud_stack.binding.platform import Platform
-from holdfast_examples.bud_stack.binding.work.forms import CANCELLING
-from holdfast_examples.common.binding.responses import answered
+from holdfast_examples.bud_stack.binding.work.forms import CANCEL_ROUTES
+from holdfast_examples.common.binding.responses import has_http_status
 
-WHAT = "accounts, projects, clusters and models"
+DATA_DESCRIPTION = "accounts, projects, clusters and models"
 _CONCURRENT_REMOVALS = 8
 _REMOVAL_TIMEOUT_S = 45.0  # 1.5 times as long as a removal is promised to take
 _ABANDONED_AFTER_S = 600  # more than twice as long as any scenario
@@ -70,12 +70,12 @@ def _remove_accounts(system: Platform) -> None:
     owners = {*account_ids, *system.account_ids}
     paths = []
     if owners:
-        for entry in system.listed(system.operator, "/projects/?", "projects"):
+        for entry in system.paginate(system.operator, "/projects/?", "projects"):
             if entry["project"]["created_by"] in owners:
                 paths.append(f"/projects/{entry['project']['id']}")
     paths += [f"/users/{account_id}" for account_id in account_ids]
-    for response in system.ask_all([system.by(system.operator, f"DELETE {path}") for path in paths], 1):
-        expect(response, answered(200), "Some of the scenario's test data could not be removed")
+    for response in system.send_all([system.request_as(system.operator, f"DELETE {path}") for path in paths], 1):
+        expect(response, has_http_status(200), "Some of the scenario's test data could not be removed")
 
 
 def _ids_query(from_clause: str) -> str:
@@ -96,16 +96,16 @@ def _remove_abandoned(system: Platform) -> None:
         for route, from_clause in _RESOURCES.items():
             for mark in marks:
                 removals += [route.format(row["id"]) for row in system.rows(_ids_query(from_clause), mark)]
-        requests = [system.by(system.operator, removal) for removal in removals]
-        return [str(response) for response in system.ask_all(requests, 1)]
+        requests = [system.request_as(system.operator, removal) for removal in removals]
+        return [str(response) for response in system.send_all(requests, 1)]
 
     reason = "Some test data of a killed run could not be removed"
     try:
-        system.world.eventually(remove_remaining, nothing_wrong("nothing left"), _REMOVAL_TIMEOUT_S, reason)
+        system.world.eventually(remove_remaining, has_no_problems("nothing left"), _REMOVAL_TIMEOUT_S, reason)
     except Broken as broken:  # this must not fail the current scenario
         attach_text("Left by an earlier run", str(broken))
     else:
-        system.left_data.swept(WHAT, _ABANDONED_AFTER_S)
+        system.left_data.forget_removed(DATA_DESCRIPTION, _ABANDONED_AFTER_S)
 
 
 def _end_workflows(system: Platform) -> None:
@@ -113,26 +113,30 @@ def _end_workflows(system: Platform) -> None:
 
     Error responses are ignored: they mean that the workflow has ended, or is about to.
     """
-    if not system.workflows:
+    if not system.workflow_ids:
         return
     requests = []
-    for workflow in system.rows(_OPEN_WORKFLOWS_SQL, list(system.workflows)):
-        if workflow["triggered_at"] and workflow["type"] in CANCELLING:
-            requests.append(system.by(system.operator, CANCELLING[workflow["type"]], {"workflow_id": workflow["id"]}))
+    for workflow in system.rows(_OPEN_WORKFLOWS_SQL, list(system.workflow_ids)):
+        if workflow["triggered_at"] and workflow["type"] in CANCEL_ROUTES:
+            requests.append(
+                system.request_as(system.operator, CANCEL_ROUTES[workflow["type"]], {"workflow_id": workflow["id"]})
+            )
         else:
-            requests.append(system.by(system.operator, f"DELETE /workflows/{workflow['id']}"))
-    if system.ask_all(requests):
-        _wait_for_no_rows(system, _OPEN_WORKFLOWS_SQL, list(system.workflows))
+            requests.append(system.request_as(system.operator, f"DELETE /workflows/{workflow['id']}"))
+    if system.send_all(requests):
+        _wait_for_no_rows(system, _OPEN_WORKFLOWS_SQL, list(system.workflow_ids))
 
 
 def _remove_all(system: Platform, route: str, query: str) -> None:
     """Call the removal route for each id that the SQL query returns, and wait until all are gone."""
-    requests = [system.by(system.operator, route.format(row["id"])) for row in system.rows(query, system.mark)]
-    for response in system.ask_all(requests, _CONCURRENT_REMOVALS):
+    requests = [
+        system.request_as(system.operator, route.format(row["id"])) for row in system.rows(query, system.name_prefix)
+    ]
+    for response in system.send_all(requests, _CONCURRENT_REMOVALS):
         if response.json_field("error.code") != "being_deleted":
-            expect(response, answered(200), "Some of the scenario's test data could not be removed")
+            expect(response, has_http_status(200), "Some of the scenario's test data could not be removed")
     if requests:
-        _wait_for_no_rows(system, query, system.mark)
+        _wait_for_no_rows(system, query, system.name_prefix)
 
 
 def _wait_for_no_rows(system: Platform, query: str, parameter: str | Sequence[str]) -> None:
@@ -142,4 +146,6 @@ def _wait_for_no_rows(system: Platform, query: str, parameter: str | Sequence[st
         return [f"{row['id']} is still there" for row in system.rows(query, parameter)]
 
     reason = f"Some of the scenario's test data or workflows still exist {_REMOVAL_TIMEOUT_S:g} s after their removal"
-    system.world.eventually(describe_remaining, nothing_wrong("nothing left"), _REMOVAL_TIMEOUT_S, reason, pause=often)
+    system.world.eventually(
+        describe_remaining, has_no_problems("nothing left"), _REMOVAL_TIMEOUT_S, reason, pause=fast_polling
+    )

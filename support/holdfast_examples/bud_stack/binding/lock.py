@@ -15,7 +15,7 @@ from hamcrest import equal_to
 
 from holdfast import Cluster, ObserverError, SqlClient, SqlError
 from holdfast.faults.intents import ByItself, Remedy
-from holdfast.faults.proof import seen
+from holdfast.faults.proof import wait_for_evidence
 from holdfast.plugin.faults import Permission
 
 _ACQUIRE_TIMEOUT_S = 10.0
@@ -30,7 +30,7 @@ class LockHeld:
     target: str  # what is locked, in words
     sql: SqlClient = field(repr=False)
     host: str
-    locking: str  # in PL/pgSQL, such as LOCK TABLE orders
+    lock_statement: str  # in PL/pgSQL, such as LOCK TABLE orders
     seconds: float
     kind: str = field(default="lock-held", init=False)
     # Identifies the statement in pg_stat_activity.
@@ -54,7 +54,7 @@ class LockHeld:
     def verify_injected(self, cluster: Cluster, within: float) -> str:
         """Wait until the statement sleeps, which means that it holds the lock."""
         del cluster
-        seen(
+        wait_for_evidence(
             lambda _: self._count_lock_holders(),
             equal_to(1),
             min(within, _ACQUIRE_TIMEOUT_S),
@@ -69,12 +69,14 @@ class LockHeld:
 
     def verify_reverted(self, cluster: Cluster, within: float) -> str:
         del cluster
-        seen(lambda _: self._count_lock_holders(), equal_to(0), within, f"{self.target} must be unlocked again")
+        wait_for_evidence(
+            lambda _: self._count_lock_holders(), equal_to(0), within, f"{self.target} must be unlocked again"
+        )
         return f"{self.target} is unlocked again"
 
     def _hold_lock(self) -> None:
         """Take the lock, and block until the time is over or the statement is cancelled."""
-        statement = f"DO $$ BEGIN {self.locking}; PERFORM pg_sleep({self.seconds:g}); END $$ -- {self._mark}"
+        statement = f"DO $$ BEGIN {self.lock_statement}; PERFORM pg_sleep({self.seconds:g}); END $$ -- {self._mark}"
         with contextlib.suppress(SqlError, ObserverError):  # verify_injected() detects a failure
             self.sql.ask(self.host, statement, within=self.seconds + _ACQUIRE_TIMEOUT_S)
 

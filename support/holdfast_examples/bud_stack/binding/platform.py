@@ -25,20 +25,20 @@ from holdfast import (
 )
 from holdfast.plugin.checks import RejectionReason
 from holdfast_examples.bud_stack.binding.reasons import REASONS, UNAVAILABLE
-from holdfast_examples.bud_stack.binding.records import Person, Question, Work
+from holdfast_examples.bud_stack.binding.records import Inference, Person, Workflow
 from holdfast_examples.bud_stack.binding.settings import Own
-from holdfast_examples.bud_stack.binding.work.targets import Target
+from holdfast_examples.bud_stack.binding.work.targets import TargetCluster
 from holdfast_examples.common.binding import jwt, stores
-from holdfast_examples.common.binding.doors import demand_open
-from holdfast_examples.common.binding.responses import answered
+from holdfast_examples.common.binding.capabilities import require_capabilities
+from holdfast_examples.common.binding.responses import has_http_status
 from holdfast_examples.common.binding.rows import Row
 from holdfast_examples.common.binding.stores import OnPostgresAndRedis
 
 # The workloads' names in a profile.
 APPLICATION, GATEWAY, CLUSTER_SERVICE = "application", "gateway", "cluster service"
 SIMULATOR, MODEL_SERVICE, USAGE_SERVICE = "simulator", "model service", "usage service"
-OF_APPLICATION, OF_CLUSTERS, OF_USAGE = "budapp", "budcluster", "budmetrics"  # the databases
-ANSWER_S = 12.0  # the request timeout: longer than any promised response time
+APPLICATION_DB, CLUSTERS_DB, USAGE_DB = "budapp", "budcluster", "budmetrics"  # the databases
+REQUEST_TIMEOUT_S = 12.0  # the request timeout: longer than any promised response time
 _PAGE_SIZE = 100  # the API's maximum
 _GATEWAY_REDIS_DB = "2"  # holds the API keys and routes
 
@@ -50,7 +50,7 @@ def new_password() -> str:
     return password
 
 
-def bearing(token: str, route: str, body: Any = None) -> HttpRequest:
+def bearer_request(token: str, route: str, body: Any = None) -> HttpRequest:
     """Build a request for a route such as "GET /users/me", with this bearer token unless it is empty."""
     method, path = route.split()
     return HttpRequest(method, path, body, {"Authorization": f"Bearer {token}" if token else ""})
@@ -61,20 +61,20 @@ class Platform(OnPostgresAndRedis):
 
     reasons = {**Installation.reasons, **REASONS}  # noqa: RUF012 (as in its base)
     version_setting = "SERVICE_VERSION"
-    calm_s = 0.5  # two polls suffice, because the removal of the test data follows and takes seconds
+    stable_period_s = 0.5  # two polls suffice, because the removal of the test data follows and takes seconds
 
     def __init__(self, world: World) -> None:
         super().__init__(world)
         self.world = world
-        self.begun = time.monotonic()
+        self.scenario_started_at = time.monotonic()
         self.people: list[Person] = []  # everyone who has signed up; the first is "the customer"
         self.account_ids: set[str] = set()  # kept for the clean-up, because the API does not list deleted accounts
-        self.targets: list[Target] = []
-        self.ordered: list[Work] = []  # all submitted workflows, the oldest first
-        self.current: Sequence[Work] = ()  # the workflows that steps call "the work"
-        self.workflows: set[str] = set()  # the ids of all workflows, submitted or not
-        self.questions: list[Question] = []
-        self.meanwhile: list[Callable[[], object]] = []  # called each time that the workflows' progress is polled
+        self.targets: list[TargetCluster] = []
+        self.submitted_workflows: list[Workflow] = []  # all submitted workflows, the oldest first
+        self.current_workflows: Sequence[Workflow] = ()  # the workflows that steps call "the work"
+        self.workflow_ids: set[str] = set()  # the ids of all workflows, submitted or not
+        self.inferences: list[Inference] = []
+        self.poll_callbacks: list[Callable[[], object]] = []  # called each time that the workflows' progress is polled
 
     @cached_property
     def own(self) -> Own:
@@ -98,7 +98,7 @@ class Platform(OnPostgresAndRedis):
         return replace(reason, json_fields={}, alternatives=alternatives)
 
     @cached_property
-    def mark(self) -> str:
+    def name_prefix(self) -> str:
         """The prefix of every name that this scenario creates. Everything that has it is removed afterwards."""
         mark = f"hf-{self.run}-{secrets.token_hex(3)}"  # six digits: no two scenarios of a run share it
         self.register_removal(mark)
@@ -108,21 +108,23 @@ class Platform(OnPostgresAndRedis):
     def register_removal(self, mark: str) -> None:
         """Remove everything with this mark in its name when the scenario ends."""
 
-    def unique(self) -> str:
+    def unique_name(self) -> str:
         """Return a new unique name that starts with the scenario's prefix."""
-        return f"{self.mark}-{secrets.token_hex(3)}"
+        return f"{self.name_prefix}-{secrets.token_hex(3)}"
 
     # People
 
-    def visitor(self) -> Person:
+    def new_visitor(self) -> Person:
         """Return a person with a unique email address, who has not signed up yet."""
-        return Person(f"{self.unique()}@example.com", new_password())
+        return Person(f"{self.unique_name()}@example.com", new_password())
 
     def new_customer(self) -> Person:
         """Sign up a new person. Raise Broken if the platform rejects the sign-up."""
-        person = self.visitor()
+        person = self.new_visitor()
         expect(
-            self.ask(self.from_anywhere("/auth/register", person.form)), answered(200), "A visitor could not sign up"
+            self.send(self.rate_limited_request("/auth/register", person.form)),
+            has_http_status(200),
+            "A visitor could not sign up",
         )
         self.people.append(person)
         return person
@@ -137,7 +139,7 @@ class Platform(OnPostgresAndRedis):
         """The administrator whose credentials the profile gives."""
         return Person(self.own.operator.user, self.secret(self.own.operator.secret))
 
-    def from_anywhere(self, path: str, body: Mapping[str, Any], address: str = "") -> HttpRequest:
+    def rate_limited_request(self, path: str, body: Mapping[str, Any], address: str = "") -> HttpRequest:
         """Build a POST to a rate-limited route, with `address` or else a unique IP address in X-Forwarded-For."""
         sender = address or self.new_address()
         return HttpRequest("POST", path, body, {"X-Forwarded-For": sender, "X-Entrance-Token": self._entrance_token})
@@ -147,44 +149,48 @@ class Platform(OnPostgresAndRedis):
         """Return a random IPv6 address from the range that is reserved for documentation."""
         return "2001:db8::" + ":".join(secrets.token_hex(2) for _ in range(4))
 
-    def logging_in(self, person: Person, address: str = "", **overrides: Any) -> HttpRequest:
+    def login_request(self, person: Person, address: str = "", **overrides: Any) -> HttpRequest:
         """Build this person's login request.
 
         `address` is the client IP, and `overrides` replace fields of the body.
         """
-        return self.from_anywhere(
+        return self.rate_limited_request(
             "/auth/login", {"email": person.email, "password": person.password, **overrides}, address
         )
 
     def log_in(self, person: Person, **overrides: Any) -> Mapping[str, Any]:
         """Log in, and return the new session's tokens. Raise Broken if the login fails."""
-        response = self.ask(self.logging_in(person, **overrides))
-        expect(response, answered(200), "Somebody with the right password could not log in")
+        response = self.send(self.login_request(person, **overrides))
+        expect(response, has_http_status(200), "Somebody with the right password could not log in")
         return dict(response.json_field("token"))
 
-    def lasting(self, access_token: str) -> str:
+    def extend_token(self, access_token: str) -> str:
         """Re-sign an access token so that it outlasts the scenario, and needs no refresh during a fault.
 
         If the profile has no signing key, return the token unchanged.
         """
-        return jwt.lasting(access_token, self.signing_key, self.cluster.now()) if self.signing_key else access_token
+        return (
+            jwt.extended_token(access_token, self.signing_key, self.cluster.now()) if self.signing_key else access_token
+        )
 
-    def by(self, person: Person, route: str, body: Any = None) -> HttpRequest:
+    def request_as(self, person: Person, route: str, body: Any = None) -> HttpRequest:
         """Build a request for a route such as "GET /users/me" with this person's token, logging in first if needed."""
-        person.access = person.access or self.lasting(self.log_in(person, remember_me=True)["access_token"])
-        return bearing(person.access, route, body)
+        person.access_token = person.access_token or self.extend_token(
+            self.log_in(person, remember_me=True)["access_token"]
+        )
+        return bearer_request(person.access_token, route, body)
 
-    def id_of(self, person: Person) -> str:
+    def account_id_of(self, person: Person) -> str:
         """Fetch the id of this person's account, and remember it for the clean-up."""
-        account_id = str(self.do(person, "GET /users/me").json_field("user.id"))
+        account_id = str(self.call_as(person, "GET /users/me").json_field("user.id"))
         if person in self.people:
             self.account_ids.add(account_id)
         return account_id
 
-    def project_of(self, person: Person) -> str:
+    def project_id_of(self, person: Person) -> str:
         """Return the id of the first project that this person has created. Raise Unknown if there is none."""
-        account_id = self.id_of(person)
-        for entry in self.listed(person, "/projects/?", "projects"):
+        account_id = self.account_id_of(person)
+        for entry in self.paginate(person, "/projects/?", "projects"):
             if entry["project"]["created_by"] == account_id:  # a faulty platform may list other people's projects
                 return str(entry["project"]["id"])
         raise Unknown("the customer has no project, but the scenario needs one")
@@ -194,41 +200,41 @@ class Platform(OnPostgresAndRedis):
 
         The result has the fields `id`, `key` and `project_id`.
         """
-        body = {"name": self.unique(), "project_id": self.project_of(person)}
-        return dict(self.do(person, "POST /credentials/", body).json_field("result"))
+        body = {"name": self.unique_name(), "project_id": self.project_id_of(person)}
+        return dict(self.call_as(person, "POST /credentials/", body).json_field("result"))
 
     # HTTP
 
-    def ask(self, request: HttpRequest) -> HttpResponse:
+    def send(self, request: HttpRequest) -> HttpResponse:
         """Send one request to the application."""
-        return self.ask_all([request])[0]
+        return self.send_all([request])[0]
 
-    def ask_all(self, requests: Sequence[HttpRequest], concurrency: int = 0) -> list[HttpResponse]:
+    def send_all(self, requests: Sequence[HttpRequest], concurrency: int = 0) -> list[HttpResponse]:
         """Send requests to the application, `concurrency` at a time, or all at once if that is 0.
 
         API keys in the responses are masked in all output, and workflow ids are remembered for the clean-up.
         """
-        responses = self.website.send_all(requests, concurrency, ANSWER_S) if requests else []
+        responses = self.website.send_all(requests, concurrency, REQUEST_TIMEOUT_S) if requests else []
         for response in responses:
             mask_secrets(response.json_field("result.key"))  # JWTs are masked anyway, by their pattern
             if (workflow_id := response.json_field("workflow_id")) is not None:
-                self.workflows.add(workflow_id)
+                self.workflow_ids.add(workflow_id)
         return responses
 
-    def do(self, person: Person, route: str, body: Any = None) -> HttpResponse:
+    def call_as(self, person: Person, route: str, body: Any = None) -> HttpResponse:
         """Call a route such as "GET /users/me" as this person. Raise Broken unless the status is 200."""
-        return self.surely(self.by(person, route, body))
+        return self.send_or_fail(self.request_as(person, route, body))
 
-    def surely(self, request: HttpRequest) -> HttpResponse:
+    def send_or_fail(self, request: HttpRequest) -> HttpResponse:
         """Send a request to the application. Raise Broken unless the status is 200."""
-        response = self.ask(request)
-        expect(response, answered(200), "A valid request to the platform failed")
+        response = self.send(request)
+        expect(response, has_http_status(200), "A valid request to the platform failed")
         return response
 
-    def listed(self, person: Person, path: str, field: str) -> Iterator[Any]:
+    def paginate(self, person: Person, path: str, field: str) -> Iterator[Any]:
         """Yield the entries of the JSON list `field` from all pages of `path`, which must end in "?" or "&"."""
         page = 1
-        while entries := self.do(person, f"GET {path}limit={_PAGE_SIZE}&page={page}").json_field(field):
+        while entries := self.call_as(person, f"GET {path}limit={_PAGE_SIZE}&page={page}").json_field(field):
             yield from entries
             if len(entries) < _PAGE_SIZE:
                 return
@@ -236,19 +242,19 @@ class Platform(OnPostgresAndRedis):
 
     def accounts(self) -> list[Mapping[str, Any]]:
         """Return the scenario's accounts that are not deleted, as the API lists them for the operator."""
-        users = self.listed(self.operator, f"/users/?email={self.mark}&search=true&", "users")
-        return [user for user in users if self.mark in user["email"].lower() and user["status"] != "deleted"]
+        users = self.paginate(self.operator, f"/users/?email={self.name_prefix}&search=true&", "users")
+        return [user for user in users if self.name_prefix in user["email"].lower() and user["status"] != "deleted"]
 
-    def everywhere(self, workload: str, requests: Sequence[HttpRequest]) -> list[HttpResponse]:
+    def send_to_every_pod(self, workload: str, requests: Sequence[HttpRequest]) -> list[HttpResponse]:
         """Send each request directly to each ready pod of a workload. Raise Unknown if no pod is ready."""
         if not (pods := self.parts.ready_pods(workload)):
             raise Unknown(f"no pod of the {workload} is ready")
         responses: list[HttpResponse] = []
         for pod in pods:
-            responses += self.instance(pod, workload).send_all(requests, 1, ANSWER_S)
+            responses += self.pod_client(pod, workload).send_all(requests, 1, REQUEST_TIMEOUT_S)
         return responses
 
-    def inside(self, workload: str) -> HttpClient:
+    def internal_client(self, workload: str) -> HttpClient:
         """Return a client that reaches a service as the other services do: through the fault proxy, if
         there is one.
         """
@@ -258,38 +264,38 @@ class Platform(OnPostgresAndRedis):
         base = f"http://{proxy.service}.{self.namespace}:{proxy.routes[workload]}"
         return HttpClient(self.observer, base, proxy.service, self.run)
 
-    def as_service(self, request: HttpRequest) -> HttpRequest:
+    def with_service_token(self, request: HttpRequest) -> HttpRequest:
         """Return a copy of the request with the token that the services use to authenticate to each other."""
-        demand_open(self.profile, "internal_routes")
+        require_capabilities(self.profile, "internal_routes")
         return replace(request, headers={**request.headers, "X-App-Api-Token": self.secret(self.own.service_token)})
 
     # Stores
 
-    def rows(self, statement: str, *values: Any, database: str = OF_APPLICATION) -> list[Row]:
+    def rows(self, statement: str, *values: Any, database: str = APPLICATION_DB) -> list[Row]:
         """Run an SQL query on the primary with the profile's read-only account, and return the rows."""
-        demand_open(self.profile, "platform_tables")
+        require_capabilities(self.profile, "platform_tables")
         reader = stores.sql_client(self, *self._reader_login, database)
         return reader.ask(self.database.leader_address, statement, values)
 
-    def meddler(self, database: str) -> SqlClient:
+    def fault_sql_client(self, database: str) -> SqlClient:
         """Return an SQL client for `own.fault_account`, which may hold locks and expire API keys."""
-        demand_open(self.profile, "platform_tables", "fault_account")
+        require_capabilities(self.profile, "platform_tables", "fault_account")
         assert self.own.fault_account is not None
         account = self.own.fault_account
         return stores.sql_client(self, account.user, self.secret(account.secret), database)
 
-    def in_cache(self, *commands: Sequence[str]) -> list[Any]:
+    def run_redis(self, *commands: Sequence[str]) -> list[Any]:
         """Run Redis commands, and return their replies. Raise ObserverError if Redis does not respond."""
         entry = self.cache.entry
         host = f"{next(iter(entry.services))}.{self.namespace}"
         return self.observer.ask_redis(host, entry.port, self.cache.password, commands)
 
-    def of_gateway(self, pattern: str) -> Mapping[str, str]:
+    def gateway_entries(self, pattern: str) -> Mapping[str, str]:
         """Return the gateway's API keys and routes from Redis, as key -> JSON text, for keys that match the
         pattern.
         """
-        names = self.in_cache(["SELECT", _GATEWAY_REDIS_DB], ["KEYS", pattern])[1]
-        values = self.in_cache(["SELECT", _GATEWAY_REDIS_DB], ["MGET", *names])[1] if names else []
+        names = self.run_redis(["SELECT", _GATEWAY_REDIS_DB], ["KEYS", pattern])[1]
+        values = self.run_redis(["SELECT", _GATEWAY_REDIS_DB], ["MGET", *names])[1] if names else []
         return {name: value for name, value in zip(names, values, strict=True) if value}
 
     @cached_property

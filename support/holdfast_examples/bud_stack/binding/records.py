@@ -8,7 +8,7 @@ from dataclasses import dataclass, field
 from typing import Any
 
 from holdfast import HttpRequest, HttpResponse
-from holdfast_examples.bud_stack.binding.work.targets import Target
+from holdfast_examples.bud_stack.binding.work.targets import TargetCluster
 
 FAILING, HANGING = "#fail", "#hang"  # prompt prefixes that make a model return an error, or never respond
 _FORWARDED_STATUSES = (200, 502, 504)
@@ -21,7 +21,7 @@ class Person:
     email: str
     password: str = field(repr=False)
     name: str = "Anna Meyer"
-    access: str = field(default="", repr=False)  # the access token for requests that do not test sessions
+    access_token: str = field(default="", repr=False)  # the access token for requests that do not test sessions
 
     @property
     def form(self) -> dict[str, Any]:
@@ -30,7 +30,7 @@ class Person:
 
 
 @dataclass(frozen=True, slots=True)
-class Sight:
+class WorkflowState:
     """The state of a workflow, as the API reported it at one moment."""
 
     at: float  # monotonic time
@@ -38,10 +38,10 @@ class Sight:
     reason: str = ""
     eta: int | None = None  # remaining minutes
     steps: Mapping[str, str] = field(default_factory=dict)  # each started step -> its status
-    said: Mapping[str, str] = field(default_factory=dict)  # each started step -> its message
+    step_messages: Mapping[str, str] = field(default_factory=dict)  # each started step -> its message
 
     @classmethod
-    def of(cls, response: HttpResponse) -> Sight:
+    def from_response(cls, response: HttpResponse) -> WorkflowState:
         """Parse any API response that describes a workflow."""
         details = response.json_field("workflow_steps") or {}
         events: Any = next((value for name, value in details.items() if name.endswith("_events")), {})
@@ -63,32 +63,36 @@ class Sight:
 
 
 @dataclass(eq=False)
-class Work:
+class Workflow:
     """A workflow that adds a cluster, or adds, deploys or removes a model, with all that was observed about it."""
 
     kind: str
     name: str
     id: str = ""
     # The request that submits the form, and so starts the workflow.
-    button: HttpRequest = HttpRequest("", "")  # noqa: RUF009 (it is frozen)
-    place: Target | None = None
+    submit_request: HttpRequest = HttpRequest("", "")  # noqa: RUF009 (it is frozen)
+    optional_target: TargetCluster | None = None
     owner: Person | None = None  # the customer for whom a model is deployed
-    entered: dict[str, Any] = field(default_factory=dict)  # the values in its form
-    pressed: Sequence[HttpResponse] = ()  # the responses to its submission
-    changed: float = 0.0  # monotonic time of its submission or cancellation
-    sights: list[Sight] = field(default_factory=list)
-    early: bool | None = None  # whether its result was offered before the last step; None if that was not checked
-    made: Mapping[str, Any] = field(default_factory=dict)  # `workflow_steps` of the latest response
+    inputs: dict[str, Any] = field(default_factory=dict)  # the values in its form
+    submit_responses: Sequence[HttpResponse] = ()  # the responses to its submission
+    changed_at: float = 0.0  # monotonic time of its submission or cancellation
+    states: list[WorkflowState] = field(default_factory=list)
+    offered_early: bool | None = (
+        None  # whether its result was offered before the last step; None if that was not checked
+    )
+    outputs: Mapping[str, Any] = field(default_factory=dict)  # `workflow_steps` of the latest response
     key: Mapping[str, Any] = field(default_factory=dict, repr=False)  # the customer's API key for the model
-    counted: Mapping[str, int] | None = None  # requests per pod on completion, from the platform's own benchmark
+    baseline_counts: Mapping[str, int] | None = (
+        None  # requests per pod on completion, from the platform's own benchmark
+    )
     cancelled: bool = False  # whether the platform has accepted a cancellation
     removed: bool = False
 
     @property
-    def target(self) -> Target:
+    def target(self) -> TargetCluster:
         """The cluster that this workflow adds, or deploys a model to."""
-        assert self.place is not None
-        return self.place
+        assert self.optional_target is not None
+        return self.optional_target
 
     @property
     def customer(self) -> Person:
@@ -97,37 +101,37 @@ class Work:
         return self.owner
 
     @property
-    def now(self) -> Sight:
+    def state(self) -> WorkflowState:
         """The most recently observed state of the workflow."""
-        return self.sights[-1] if self.sights else Sight(self.changed, "in_progress")
+        return self.states[-1] if self.states else WorkflowState(self.changed_at, "in_progress")
 
     @property
     def endpoint(self) -> str:
         """The id of the deployed model, which the API calls an endpoint."""
-        return str(self.made["endpoint"]["id"])
+        return str(self.outputs["endpoint"]["id"])
 
-    def see(self, response: HttpResponse) -> None:
+    def record_state(self, response: HttpResponse) -> None:
         """Record the workflow's state from an API response. Ignore an error response."""
         if response.status == 200:
-            self.sights.append(Sight.of(response))
-            self.made = response.json_field("workflow_steps")
+            self.states.append(WorkflowState.from_response(response))
+            self.outputs = response.json_field("workflow_steps")
 
 
 @dataclass(frozen=True, slots=True)
-class Question:
+class Inference:
     """One inference request of a customer, with its response."""
 
-    model: Work
-    text: str
-    words: int  # the requested length of the completion
-    answer: HttpResponse
+    model: Workflow
+    prompt: str
+    max_tokens: int  # the requested length of the completion
+    response: HttpResponse
 
     @property
-    def passed_on(self) -> bool:
+    def was_forwarded(self) -> bool:
         """Whether the gateway forwarded the request to a model."""
-        return self.answer.status in _FORWARDED_STATUSES
+        return self.response.status in _FORWARDED_STATUSES
 
     @property
-    def is_good(self) -> bool:
+    def is_valid(self) -> bool:
         """Whether the prompt is an ordinary one, and not one that makes the model fail or hang."""
-        return not self.text.startswith((FAILING, HANGING))
+        return not self.prompt.startswith((FAILING, HANGING))

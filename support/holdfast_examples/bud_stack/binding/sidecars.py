@@ -47,7 +47,7 @@ class Sidecar:
 
     health: _Reply
     metadata: _Reply
-    shares: bool  # whether it can read the value that was stored through the first sidecar
+    shares_state: bool  # whether it can read the value that was stored through the first sidecar
 
 
 @dataclass(frozen=True, slots=True)
@@ -55,21 +55,21 @@ class Sidecars(Inspection, TimedResponses):
     """The responses of all Dapr sidecars by pod name, and the configuration that the profile expects."""
 
     mismatch_headline: ClassVar[str] = "A Dapr sidecar is unhealthy, or not configured as the profile says"
-    agreed: Dapr
-    seen: Mapping[str, Sidecar]
-    refusal: str = ""  # the error, if the first sidecar failed to store the test value
+    expected_config: Dapr
+    by_pod: Mapping[str, Sidecar]
+    store_error: str = ""  # the error, if the first sidecar failed to store the test value
 
     def differences(self) -> Sequence[str]:
         """Describe how the sidecars' health, components, state and subscriptions differ from what is expected."""
         problems = []
-        if self.refusal:
-            problems.append(f"the state store rejected a test value: {self.refusal}")
+        if self.store_error:
+            problems.append(f"the state store rejected a test value: {self.store_error}")
         topics: set[str] = set()
-        for pod, sidecar in self.seen.items():
+        for pod, sidecar in self.by_pod.items():
             metadata = sidecar.metadata.json() or {}
             topics.update(subscription["topic"] for subscription in metadata.get("subscriptions", ()))
             problems += [f"{pod} {problem}" for problem in self._check_sidecar(sidecar)]
-        actual, expected = sorted(topics), sorted(self.agreed.topics)
+        actual, expected = sorted(topics), sorted(self.expected_config.topics)
         if actual != expected:
             problems.append(f"the sidecars subscribe to {format_value(actual)} instead of {format_value(expected)}")
         return problems
@@ -80,14 +80,14 @@ class Sidecars(Inspection, TimedResponses):
             yield f"is not healthy: {sidecar.health.status or sidecar.health.error}"
         metadata = sidecar.metadata.json() or {}
         loaded = {component["name"]: component["type"] for component in metadata.get("components", ())}
-        if loaded != self.agreed.components:
-            yield f"has loaded {format_value(loaded)} instead of {format_value(self.agreed.components)}"
-        if not sidecar.shares:
+        if loaded != self.expected_config.components:
+            yield f"has loaded {format_value(loaded)} instead of {format_value(self.expected_config.components)}"
+        if not sidecar.shares_state:
             yield "does not share its state: a value stored through one sidecar cannot be read through another"
 
     def late_or_failed(self, limit: float) -> Sequence[str]:
         """Describe each sidecar that took longer than `limit` seconds to respond."""
-        slowest = {pod: max(sidecar.health.duration, sidecar.metadata.duration) for pod, sidecar in self.seen.items()}
+        slowest = {pod: max(sidecar.health.duration, sidecar.metadata.duration) for pod, sidecar in self.by_pod.items()}
         return [f"{pod} took {seconds:.1f} s" for pod, seconds in slowest.items() if seconds > limit]
 
 
@@ -98,7 +98,7 @@ def _request_from_pod(system: Platform, workload: str, pod: Pod, url: str, body:
     return system.cluster.exec(system.namespace, pod.name, command, container=container).stdout
 
 
-def look_up(world: World) -> Sidecars:
+def inspect_sidecars(world: World) -> Sidecars:
     """Store a test value through one Dapr sidecar, and query all of them for it and for their health and metadata.
 
     Raise Unknown unless the profile names a state store, and at least two pods have a sidecar.

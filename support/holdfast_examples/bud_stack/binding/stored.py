@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Callable, Collection
 
-from holdfast_examples.bud_stack.binding.checks import Complaints
+from holdfast_examples.bud_stack.binding.checks import ProblemCheck
 from holdfast_examples.bud_stack.binding.platform import Platform
-from holdfast_examples.common.binding.doors import demand_open
+from holdfast_examples.common.binding.capabilities import require_capabilities
 
 # Leaves out secrets, and the columns that change by themselves.
 _SNAPSHOT_SQL = """
@@ -32,27 +32,29 @@ _ACCOUNT_FIELDS = ("id", "email", "name", "role", "user_type", "status")
 
 def _full_snapshot(system: Platform, workflows: Collection[str]) -> set[str]:
     """Return one line of text for each of the scenario's database rows, gateway routes and Kubernetes objects."""
-    lines = {str(row["row"]) for row in system.rows(_SNAPSHOT_SQL, system.mark, list(workflows))}
+    lines = {str(row["row"]) for row in system.rows(_SNAPSHOT_SQL, system.name_prefix, list(workflows))}
     if not system.targets:
         return lines
-    lines.update(f"route {name}" for name, text in system.of_gateway("model_table:*").items() if system.mark in text)
+    lines.update(
+        f"route {name}" for name, text in system.gateway_entries("model_table:*").items() if system.name_prefix in text
+    )
     for target in system.targets:
-        lines.update(target.objects())
+        lines.update(target.object_names())
     return lines
 
 
-def watch(system: Platform) -> Complaints:
+def watch(system: Platform) -> ProblemCheck:
     """Take a snapshot of the scenario's data, and return a function that describes what has changed since.
 
     Without `own.platform_tables`, calling that function skips the scenario.
     """
     if not system.own.platform_tables:
         return lambda: _skip_without_tables(system)
-    workflows = set(system.workflows)
+    workflows = set(system.workflow_ids)
     return _track_changes(lambda: _full_snapshot(system, workflows))
 
 
-def watch_accounts(system: Platform) -> Complaints:
+def watch_accounts(system: Platform) -> ProblemCheck:
     """Return a function that describes later changes, for requests that can only affect accounts and projects.
 
     The API lists these, so it also works without `own.platform_tables`.
@@ -64,7 +66,7 @@ def _api_snapshot(system: Platform) -> set[str]:
     """Return one line of text for each of the scenario's accounts and the customer's projects, as the API
     lists them.
     """
-    projects = system.listed(system.customer, "/projects/?", "projects") if system.people else ()
+    projects = system.paginate(system.customer, "/projects/?", "projects") if system.people else ()
     lines = set()
     for account in system.accounts():
         values = [account.get(name) for name in _ACCOUNT_FIELDS]
@@ -74,11 +76,11 @@ def _api_snapshot(system: Platform) -> set[str]:
 
 def _skip_without_tables(system: Platform) -> list[str]:
     """Raise Skipped, because changes cannot be detected without `own.platform_tables`."""
-    demand_open(system.profile, "platform_tables")
+    require_capabilities(system.profile, "platform_tables")
     return []
 
 
-def _track_changes(take_snapshot: Callable[[], set[str]]) -> Complaints:
+def _track_changes(take_snapshot: Callable[[], set[str]]) -> ProblemCheck:
     """Take a snapshot now, and return a function that lists the lines that have appeared or disappeared since."""
     before = take_snapshot()
 

@@ -9,8 +9,8 @@ from holdfast import ScenarioFaults, Workload, World, inject
 from holdfast.plugin.faults import Hit, Means, Victim, Whom, means, run, store
 from holdfast_examples.bud_stack.binding.flush import CacheFlushed
 from holdfast_examples.bud_stack.binding.lock import LockHeld
-from holdfast_examples.bud_stack.binding.platform import OF_APPLICATION, OF_USAGE, Platform, platform_of
-from holdfast_examples.bud_stack.binding.work import progress, troubles
+from holdfast_examples.bud_stack.binding.platform import APPLICATION_DB, USAGE_DB, Platform, platform_of
+from holdfast_examples.bud_stack.binding.work import disruptions, progress
 from holdfast_examples.common.binding import shared_faults
 
 
@@ -25,20 +25,20 @@ def _hold_lock(
 ) -> None:
     """Inject a fault that holds a database lock for this many seconds."""
     system = platform_of(world)
-    sql, host = system.meddler(database), system.database.leader_address
+    sql, host = system.fault_sql_client(database), system.database.leader_address
     inject(world, LockHeld(system.namespace, name, sql, host, build_statement(system), seconds))
 
 
 def _lock_workflow_sql(system: Platform) -> str:
     """Return the PL/pgSQL statement that locks the current workflow's row."""
-    return f"PERFORM FROM workflow WHERE id = '{progress.the_work(system)[0].id}' FOR UPDATE"
+    return f"PERFORM FROM workflow WHERE id = '{progress.current_workflows(system)[0].id}' FOR UPDATE"
 
 
 def _empty_cache(world: World) -> None:
     """Inject a fault that deletes every key in Redis."""
     cache = platform_of(world).cache
     (pod,) = cache.ready_pods()
-    flush = CacheFlushed(cache.system.namespace, pod.name, partial(cache.ask_server, pod))
+    flush = CacheFlushed(cache.system.namespace, pod.name, partial(cache.send_to_server, pod))
     ScenarioFaults(world).end(inject(world, flush))
 
 
@@ -55,19 +55,21 @@ def _hit_in_test_namespace(mechanism: str, target: str) -> Hit:
 
 _FLUSHED = Hit(Means("store command (FLUSHALL)", ("cache-emptied",)), Whom.ONE, store("cache"))
 _RESTARTED = Hit(means.KILL, Whom.IN_TURN, lambda system: list(system.profile.workloads))
-_KILL = run(troubles.kill_instance).hitting(_hit_in_test_namespace(means.KILL.mechanism, "one pod of the model"))
-_DELETE = run(troubles.delete_workload).hitting(_hit_in_test_namespace("API (delete)", "the Deployment of the model"))
-_LOCK_OUT = run(troubles.lock_out).hitting(_hit_in_test_namespace("API (delete)", "the platform's RoleBinding"))
+_KILL = run(disruptions.kill_model_pod).hitting(_hit_in_test_namespace(means.KILL.mechanism, "one pod of the model"))
+_DELETE = run(disruptions.delete_workload).hitting(
+    _hit_in_test_namespace("API (delete)", "the Deployment of the model")
+)
+_LOCK_OUT = run(disruptions.lock_out).hitting(_hit_in_test_namespace("API (delete)", "the platform's RoleBinding"))
 
 OWN = [
-    _lockable_victim("the record of the work", OF_APPLICATION, _lock_workflow_sql),
-    _lockable_victim("the table of usage", OF_USAGE, lambda _: "LOCK TABLE inference_fact"),
+    _lockable_victim("the record of the work", APPLICATION_DB, _lock_workflow_sql),
+    _lockable_victim("the table of usage", USAGE_DB, lambda _: "LOCK TABLE inference_fact"),
     Victim("the whole cache", {"is emptied": run(_empty_cache).hitting(_FLUSHED)}),
     Victim("every service", {"is restarted": run(_restart_all_services).hitting(_RESTARTED)}),
     Victim("an instance of the model", {"is killed without warning": _KILL}),
     Victim("the model", {"is deleted from its cluster": _DELETE}),
     Victim(
         "the cluster",
-        {"locks the platform out": _LOCK_OUT, "lets the platform in again": run(troubles.let_in).hitting()},
+        {"locks the platform out": _LOCK_OUT, "lets the platform in again": run(disruptions.restore_access).hitting()},
     ),
 ]

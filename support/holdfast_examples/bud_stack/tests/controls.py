@@ -8,17 +8,17 @@ from datetime import UTC, datetime
 from itertools import product
 from typing import Any
 
-from holdfast.checks.served import Refusals
+from holdfast.checks.served import FailedWrites
 from holdfast.checks.workloads.replacement import Deletion
 from holdfast.clients.http import HttpRequest, HttpResponse
 from holdfast.verdicts.attempts import Attempt
 from holdfast_examples.bud_stack.binding import checks, customers, health, reasons
-from holdfast_examples.bud_stack.binding.accounts import guessing, passwords, secrecy, sessions, signing_up
-from holdfast_examples.bud_stack.binding.questions import asking, usage
-from holdfast_examples.bud_stack.binding.questions.asking import Capacity
-from holdfast_examples.bud_stack.binding.records import Person, Work
+from holdfast_examples.bud_stack.binding.accounts import passwords, rate_limits, secrecy, sessions, signing_up
+from holdfast_examples.bud_stack.binding.questions import inference_requests, usage
+from holdfast_examples.bud_stack.binding.questions.inference_requests import Capacity
+from holdfast_examples.bud_stack.binding.records import Person, Workflow
 from holdfast_examples.bud_stack.binding.settings import Rate
-from holdfast_examples.bud_stack.binding.work import forms, messages, mistakes, suggestions, troubles, witnesses
+from holdfast_examples.bud_stack.binding.work import disruptions, forms, messages, mistakes, suggestions, verification
 from holdfast_examples.bud_stack.tests import fake_platform as fakes
 from holdfast_examples.bud_stack.tests.fake_platform import (
     ANNA,
@@ -27,16 +27,16 @@ from holdfast_examples.bud_stack.tests.fake_platform import (
     DAMAGED,
     RECORD,
     FakePlatform,
-    answer,
-    refusal,
+    error_response,
+    json_response,
 )
 from holdfast_examples.common.binding.rejections import InvalidRequest, InvalidRequests, RequestBatch
 from support.tests.controls.control import THING, Control, fake, looked_at, thing
 
-_OK, _ENDED, _TAKEN = answer({}), refusal(401, "session_ended"), refusal(400, "name_taken")
+_OK, _ENDED, _TAKEN = json_response({}), error_response(401, "session_ended"), error_response(400, "name_taken")
 _ANY_PLATFORM = FakePlatform()
-_ACCOUNT = signing_up.Account(ANNA, 0.0)
-_CLOUD = fakes.work(fakes.DONE, kind=forms.CLOUD, inputs={"name": "hf-1-model", "tags": forms.TAGS})
+_ACCOUNT = signing_up.ConfirmedAccount(ANNA, 0.0)
+_CLOUD = fakes.make_workflow(fakes.DONE, kind=forms.CLOUD, inputs={"name": "hf-1-model", "tags": forms.TAGS})
 _MODEL = {"name": "hf-1-model", "tags": forms.TAGS}
 _EVENTS = [
     {"event": step, "status": status} for step, status in product((*fakes.STEPS, "results"), ("STARTED", "COMPLETED"))
@@ -58,16 +58,18 @@ def _platform_control(
     return Control(THING, lambda: build_platform(passing), lambda: build_platform(failing), things, patches)
 
 
-def _with_workflow(workflow: Work) -> FakePlatform:
+def _with_workflow(workflow: Workflow) -> FakePlatform:
     """Return a fake platform with this current workflow."""
     return FakePlatform(current=[workflow])
 
 
 def _with_role(role: str) -> FakePlatform:
     """Return a fake platform on which the customer can log in, and has this role."""
-    profile = answer({"user": {**_ACCOUNT.ordinary, "role": role}})
-    session = answer({"token": {"access_token": "token"}})
-    return FakePlatform({"POST": [session], "GET /users": [profile], "GET /projects": [answer({"total_record": 1})]})
+    profile = json_response({"user": {**_ACCOUNT.expected_fields, "role": role}})
+    session = json_response({"token": {"access_token": "token"}})
+    return FakePlatform(
+        {"POST": [session], "GET /users": [profile], "GET /projects": [json_response({"total_record": 1})]}
+    )
 
 
 def _with_reset_emails(recipients: list[str]) -> FakePlatform:
@@ -80,19 +82,20 @@ def _with_expiring_token(after_expiry: HttpResponse) -> FakePlatform:
     return FakePlatform({"GET /users/me": [_OK, after_expiry], "POST /auth/refresh": [_OK, _ENDED, _OK]})
 
 
-def _new_sessions() -> sessions.Begun:
+def _new_sessions() -> sessions.SessionPair:
     """Return two sessions that announce the lifetimes of the example's profile."""
     tokens = {"access_token": "a", "refresh_token": "r", "expires_in": 60, "refresh_expires_in": 180}
-    return sessions.Begun(tokens, tokens | {"refresh_expires_in": 1800}, 0.0, 0.0)
+    return sessions.SessionPair(tokens, tokens | {"refresh_expires_in": 1800}, 0.0, 0.0)
 
 
 def _with_usage_total(total_requests: int) -> FakePlatform:
     """Return a fake platform that has one usage record, and reports this total."""
     sums = {"total_requests": total_requests, "success_rate": 100, "total_tokens": 5}
     sums |= {"total_input_tokens": 3, "total_output_tokens": 2}
-    summary = answer({"summary": {name: {"value": value} for name, value in sums.items()}})
+    summary = json_response({"summary": {name: {"value": value} for name, value in sums.items()}})
     return FakePlatform(
-        {"POST /metrics/inf": [answer({"items": [RECORD]})], "POST /metrics/agg": [summary]}, cluster=_CLUSTER_CLOCK
+        {"POST /metrics/inf": [json_response({"items": [RECORD]})], "POST /metrics/agg": [summary]},
+        cluster=_CLUSTER_CLOCK,
     )
 
 
@@ -103,10 +106,12 @@ def _invalid_attempts(outcome: Any, status: int, error: str = "") -> list[Attemp
     ]
 
 
-def _suggested(*names: str) -> suggestions.Suggested:
+def _suggested(*names: str) -> suggestions.SuggestionResult:
     """Return a result in which the platform suggests these clusters, although only "large" fits."""
     offers = [{"name": name, "cost_per_token": 1, "benchmarks": {"replicas": 3}} for name in names]
-    return suggestions.Suggested(answer({"clusters": offers}), ["small", "large"], ["large"], 3, "capacity")
+    return suggestions.SuggestionResult(
+        json_response({"clusters": offers}), ["small", "large"], ["large"], 3, "capacity"
+    )
 
 
 def _with_jobs(ids: str) -> FakePlatform:
@@ -117,19 +122,19 @@ def _with_jobs(ids: str) -> FakePlatform:
 
 def _with_open_form(response: HttpResponse) -> FakePlatform:
     """Return a fake platform with an unsubmitted form, whose further steps get this response."""
-    form = fakes.work()
-    form.button = HttpRequest("POST", "/models/deploy-workflow")
-    return FakePlatform({"GET": [answer(_FORM)], "POST": [response]}, current=[form])
+    form = fakes.make_workflow()
+    form.submit_request = HttpRequest("POST", "/models/deploy-workflow")
+    return FakePlatform({"GET": [json_response(_FORM)], "POST": [response]}, current=[form])
 
 
 def _with_model_status(status: str) -> FakePlatform:
     """Return a fake platform that shows its deployed model with this status."""
-    return FakePlatform({"GET": [answer({"result": {"status": status, "reason": "gone"}})]}, current=[COMPLETED])
+    return FakePlatform({"GET": [json_response({"result": {"status": status, "reason": "gone"}})]}, current=[COMPLETED])
 
 
-def _burst(last: HttpResponse) -> guessing.Flood:
+def _burst(last: HttpResponse) -> rate_limits.RequestBurst:
     """Return a burst of two requests against a limit of one, with this last response."""
-    return guessing.Flood([_OK, last], Rate(attempts=1, seconds=10))
+    return rate_limits.RequestBurst([_OK, last], Rate(attempts=1, seconds=10))
 
 
 def _cluster_choice(response: HttpResponse) -> InvalidRequests:
@@ -138,10 +143,12 @@ def _cluster_choice(response: HttpResponse) -> InvalidRequests:
 
 
 _CUSTOMER_CONTROLS = {
-    "accepted twin": thing(checks.Allowed(list), checks.Allowed(lambda: checks.not_accepted([_ENDED]))),
+    "accepted twin": thing(
+        checks.ValidCounterpart(list), checks.ValidCounterpart(lambda: checks.describe_failures([_ENDED]))
+    ),
     "withdrawn session": thing(
-        checks.Withdrawn("It", lambda: [_ENDED], 0.0, "on"),
-        checks.Withdrawn("It", lambda: [_ENDED, _OK], 0.0, "on"),
+        checks.RevokedAccess("It", lambda: [_ENDED], 0.0, "on"),
+        checks.RevokedAccess("It", lambda: [_ENDED, _OK], 0.0, "on"),
         _ANY_PLATFORM,
     ),
     "refusal of several requests": thing(
@@ -149,7 +156,7 @@ _CUSTOMER_CONTROLS = {
     ),
     "likeness of refusals": thing(
         RequestBatch("It", [_ENDED, _ENDED]),
-        RequestBatch("It", [_ENDED, refusal(401, "session_ended", "User not found.")]),
+        RequestBatch("It", [_ENDED, error_response(401, "session_ended", "User not found.")]),
     ),
     "race for a name": thing(
         checks.Race([_OK, _TAKEN], reasons.TAKEN, "two"), checks.Race([_OK, _OK], reasons.TAKEN, "two")
@@ -159,40 +166,44 @@ _CUSTOMER_CONTROLS = {
         _with_reset_emails,
         [ANNA.email],
         [ANNA.email, "gone@example.com"],
-        passwords.Forgetful({"it": Person("gone@example.com", "")}),
+        passwords.ResetRequesters({"it": Person("gone@example.com", "")}),
     ),
     "length of a session": _platform_control(
-        _with_expiring_token, _ENDED, _OK, _new_sessions(), **{_patch_target(sessions.await_own_time): None}
+        _with_expiring_token, _ENDED, _OK, _new_sessions(), **{_patch_target(sessions.wait_for_expiry): None}
     ),
-    "limit on attempts": thing(_burst(refusal(429, "too_many_attempts", retry_after="9")), _burst(_OK)),
+    "limit on attempts": thing(_burst(error_response(429, "too_many_attempts", retry_after="9")), _burst(_OK)),
     "secret in stored data": looked_at(
         _patch_target(secrecy.search), {"messages": [""]}, {"messages": ["", "key"]}, _ANY_PLATFORM
     ),
     "answer of a model": _platform_control(
-        lambda uri: FakePlatform(questions=[fakes.question(uri)]), forms.ORDINARY, "bud/echo-other"
+        lambda uri: FakePlatform(questions=[fakes.make_inference(uri)]), forms.DEFAULT_MODEL, "bud/echo-other"
     ),
     "record of a question": looked_at(
-        _patch_target(usage.read), fakes.usage(RECORD), fakes.usage(RECORD, RECORD), _ANY_PLATFORM
+        _patch_target(usage.collect_usage), fakes.usage(RECORD), fakes.usage(RECORD, RECORD), _ANY_PLATFORM
     ),
     "total of the usage": _platform_control(_with_usage_total, 1, 2),
     "capacity for more users": looked_at(
-        _patch_target(asking.measure),
+        _patch_target(inference_requests.measure_throughput),
         [Capacity(10, {"a": 9}), Capacity(18, {"b": 5, "c": 4})],
         [Capacity(10, {"a": 9}), Capacity(12, {"b": 5, "c": 4})],
         _ANY_PLATFORM,
     ),
     "ended session in an outage": looked_at(
-        _patch_target(customers.tried_in_vain), _invalid_attempts("ok", 401), _invalid_attempts("fail", 200)
+        _patch_target(customers.invalid_credential_attempts),
+        _invalid_attempts("ok", 401),
+        _invalid_attempts("fail", 200),
     ),
     "refusal without the database": looked_at(
         "served.refusals",
-        Refusals(_invalid_attempts("fail", 503, "database_unavailable")),
-        Refusals(_invalid_attempts("info", 500, "internal_error")),
+        FailedWrites(_invalid_attempts("fail", 503, "database_unavailable")),
+        FailedWrites(_invalid_attempts("info", 500, "internal_error")),
     ),
-    "working parts of the platform": thing(health.Health({"cache": []}, 1), health.Health({"cache": ["full"]}, 1)),
+    "working parts of the platform": thing(
+        health.HealthReport({"cache": []}, 1), health.HealthReport({"cache": ["full"]}, 1)
+    ),
     "health check of the platform": thing(
-        health.Health({"simulator": ["500"], "usage service": ["500"], "cache": []}, 1),
-        health.Health({"simulator": ["500"], "usage service": [], "cache": []}, 1),
+        health.HealthReport({"simulator": ["500"], "usage service": ["500"], "cache": []}, 1),
+        health.HealthReport({"simulator": ["500"], "usage service": [], "cache": []}, 1),
     ),
 }
 _WORKFLOW_CONTROLS = {
@@ -202,7 +213,7 @@ _WORKFLOW_CONTROLS = {
     "offer before the end": _platform_control(_with_workflow, COMPLETED, BACKWARDS),
     "witness of the work": _platform_control(
         lambda rows: FakePlatform(
-            {"GET": [answer({"models": [{"model": _MODEL}]})]}, {"model": rows}, current=[_CLOUD]
+            {"GET": [json_response({"models": [{"model": _MODEL}]})]}, {"model": rows}, current=[_CLOUD]
         ),
         [_MODEL],
         [],
@@ -212,46 +223,54 @@ _WORKFLOW_CONTROLS = {
     ),
     "single start": _platform_control(_with_jobs, "a", "ab"),
     "agreement on models": looked_at(
-        _patch_target(witnesses.disagreements),
+        _patch_target(verification.disagreements),
         [],
         ["known to the gateway alone"],
         _ANY_PLATFORM,
-        **{_patch_target(witnesses._assert_stray_is_detected): None},
+        **{_patch_target(verification._assert_stray_is_detected): None},
     ),
     "suggestion of clusters": thing(_suggested("large"), _suggested("small", "large")),
     "work after a crash": looked_at(
-        _patch_target(troubles.steps_since),
+        _patch_target(disruptions.steps_started_by_new_pods),
         [("w1", "remove_objects")],
         [("w1", fakes.STEPS[0])],
         _with_workflow(DAMAGED),
         Deletion("cluster service", fake(), frozenset(), 0.0, ""),
     ),
     "form without its service": _platform_control(
-        lambda rows: FakePlatform({"GET": [answer(_FORM)]}, {"triggered_at": rows}, current=[fakes.work()]), [], [{}]
+        lambda rows: FakePlatform(
+            {"GET": [json_response(_FORM)]}, {"triggered_at": rows}, current=[fakes.make_workflow()]
+        ),
+        [],
+        [{}],
     ),
     "form after the failure": _platform_control(
         _with_open_form,
-        answer({"status": "completed", "workflow_steps": {}}),
-        refusal(503, "budsim_unavailable"),
+        json_response({"status": "completed", "workflow_steps": {}}),
+        error_response(503, "budsim_unavailable"),
         **{"fault_control.end_failures": None},
     ),
     "message of each step": _platform_control(
         lambda rows: FakePlatform(tables={"workflow_event": rows}, current=[COMPLETED]),
         _EVENTS,
         _EVENTS[1:],
-        **{_patch_target(troubles.sit_out): None},
+        **{_patch_target(disruptions.wait_for_faults_to_end): None},
     ),
     "unreadable message": _platform_control(
-        lambda texts: FakePlatform(stream=texts), ["m1", "m1"], ["m1"], messages.Unreadable("m1")
+        lambda texts: FakePlatform(stream=texts), ["m1", "m1"], ["m1"], messages.MalformedMessages("m1")
     ),
-    "state of a lost model": _platform_control(_with_model_status, "failure", "running", troubles.Hit(0.0)),
+    "state of a lost model": _platform_control(
+        _with_model_status, "failure", "running", disruptions.ClusterDisruption(0.0)
+    ),
     "cluster that is away": looked_at(
-        _patch_target(mistakes.choose_anyway),
-        _cluster_choice(refusal(400, "cluster_unavailable")),
+        _patch_target(mistakes.choose_cluster_anyway),
+        _cluster_choice(error_response(400, "cluster_unavailable")),
         _cluster_choice(_OK),
         _ANY_PLATFORM,
     ),
-    "return of a model": looked_at(_patch_target(troubles.still_down), [], ["502"], _ANY_PLATFORM, troubles.Hit(0.0)),
+    "return of a model": looked_at(
+        _patch_target(disruptions.check_model_recovered), [], ["502"], _ANY_PLATFORM, disruptions.ClusterDisruption(0.0)
+    ),
     "time to the first answer": _platform_control(lambda seconds: FakePlatform(elapsed_s=seconds), 1, 121),
 }
 CONTROLS: dict[str, Control] = _CUSTOMER_CONTROLS | _WORKFLOW_CONTROLS

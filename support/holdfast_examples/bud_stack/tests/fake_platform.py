@@ -12,28 +12,28 @@ from holdfast.clients.http import HttpRequest, HttpResponse
 from holdfast.clients.sql import Row
 from holdfast.profiles import load_profile
 from holdfast_examples.bud_stack.binding.installation import BudStack
-from holdfast_examples.bud_stack.binding.questions.asking import right_answer
+from holdfast_examples.bud_stack.binding.questions.inference_requests import expected_completion
 from holdfast_examples.bud_stack.binding.questions.usage import Usage
-from holdfast_examples.bud_stack.binding.records import Person, Question, Sight, Work
+from holdfast_examples.bud_stack.binding.records import Inference, Person, Workflow, WorkflowState
 from holdfast_examples.bud_stack.binding.work import forms, progress
 from holdfast_examples.bud_stack.binding.work.forms import MODEL
-from holdfast_examples.bud_stack.binding.work.targets import Target
+from holdfast_examples.bud_stack.binding.work.targets import TargetCluster
 from support.tests.controls.control import fake
 
-ANNA = Person("anna@example.com", "Aa1-secret", access="token")
+ANNA = Person("anna@example.com", "Aa1-secret", access_token="token")
 STEPS = progress.STEPS[MODEL]
 
 
-def answer(body: object = None, status: int = 200, **headers: str) -> HttpResponse:
+def json_response(body: object = None, status: int = 200, **headers: str) -> HttpResponse:
     """Return a JSON response. Underscores in the names of headers become hyphens."""
     return HttpResponse(
         "GET", "/x", status, json.dumps(body), {name.replace("_", "-"): value for name, value in headers.items()}
     )
 
 
-def refusal(status: int, code: str, message: str = "This cannot be done.", **headers: str) -> HttpResponse:
+def error_response(status: int, code: str, message: str = "This cannot be done.", **headers: str) -> HttpResponse:
     """Return an error response in the platform's format."""
-    return answer({"error": {"code": code, "message": message}, "requestId": message[::-1]}, status, **headers)
+    return json_response({"error": {"code": code, "message": message}, "requestId": message[::-1]}, status, **headers)
 
 
 class FakePlatform(BudStack):
@@ -49,8 +49,8 @@ class FakePlatform(BudStack):
         tables: Mapping[str, Sequence[Row]] | None = None,
         stream: Sequence[str] = (),
         *,
-        current: Sequence[Work] = (),
-        questions: Sequence[Question] = (),
+        current: Sequence[Workflow] = (),
+        questions: Sequence[Inference] = (),
         elapsed_s: float = 0,
         **attributes: Any,
     ) -> None:
@@ -58,17 +58,17 @@ class FakePlatform(BudStack):
         self._tables = tables or {}
         self._stream = stream
         self.profile = load_profile("bud-stack")
-        self.begun = SYSTEM_CLOCK.now() - elapsed_s
+        self.scenario_started_at = SYSTEM_CLOCK.now() - elapsed_s
         self.people = [ANNA]
         self.targets = []
-        self.questions = list(questions)
-        self.meanwhile = []
-        self.current = current
-        self.ordered = list(current)
-        self.mark = "hf-1"
+        self.inferences = list(questions)
+        self.poll_callbacks = []
+        self.current_workflows = current
+        self.submitted_workflows = list(current)
+        self.name_prefix = "hf-1"
         vars(self).update(operator=ANNA, _entrance_token="", account_ids=set(), **attributes)
 
-    def ask_all(self, requests: Sequence[HttpRequest], concurrency: int = 0) -> list[HttpResponse]:
+    def send_all(self, requests: Sequence[HttpRequest], concurrency: int = 0) -> list[HttpResponse]:
         responses = []
         for request in requests:
             route = f"{request.method} {request.path}"
@@ -79,70 +79,77 @@ class FakePlatform(BudStack):
     def rows(self, statement: str, *values: Any, database: str = "") -> list[Row]:
         return next((list(rows) for fragment, rows in self._tables.items() if fragment in statement), [])
 
-    def in_cache(self, *commands: Sequence[str]) -> list[Any]:
+    def run_redis(self, *commands: Sequence[str]) -> list[Any]:
         return [[["1-0", ["data", text]] for text in self._stream]]
 
-    def of_gateway(self, pattern: str) -> Mapping[str, str]:
+    def gateway_entries(self, pattern: str) -> Mapping[str, str]:
         return {f"model_table:{index}": text for index, text in enumerate(self._stream)}
 
 
-class FakeTarget(Target):
+class FakeTarget(TargetCluster):
     """A test cluster that has these Kubernetes objects, and no ready pods."""
 
     def __init__(self, manifests: Sequence[Any] = ()) -> None:
         super().__init__(fake(), "models", 1.0, "")
         self._manifests = manifests
 
-    def listed(self, kind: str, model: str = "") -> list[Any]:
+    def list_objects(self, kind: str, model: str = "") -> list[Any]:
         return list(self._manifests)
 
-    def instances(self, model: str) -> list[Pod]:
+    def ready_pods(self, model: str) -> list[Pod]:
         return []
 
 
-def sight(at: float, status: str = "in_progress", *states: str, reason: str = "", eta: int = 1) -> Sight:
+def workflow_state(
+    at: float, status: str = "in_progress", *states: str, reason: str = "", eta: int = 1
+) -> WorkflowState:
     """Return the state of a deployment workflow whose first steps have the statuses in `states`."""
     steps = dict(zip(STEPS, states, strict=False))
-    return Sight(at, status, reason, eta, steps, dict.fromkeys(steps, reason))
+    return WorkflowState(at, status, reason, eta, steps, dict.fromkeys(steps, reason))
 
 
-def work(
-    *snapshots: Sight, kind: str = MODEL, inputs: dict[str, Any] | None = None, was_early: bool | None = None
-) -> Work:
+def make_workflow(
+    *snapshots: WorkflowState, kind: str = MODEL, inputs: dict[str, Any] | None = None, was_early: bool | None = None
+) -> Workflow:
     """Return a submitted workflow that was observed in these states."""
-    return Work(
+    return Workflow(
         kind,
         "hf-1-model",
         "w1",
-        place=FakeTarget(),
+        optional_target=FakeTarget(),
         owner=ANNA,
-        entered=inputs or {"uri": forms.ORDINARY, "project_id": "p1", "cluster_id": "c1"},
-        pressed=[answer()],
-        sights=list(snapshots),
-        early=was_early,
-        made={"endpoint": {"id": "e1"}, "cluster_id": "c1"},
-        counted={},
+        inputs=inputs or {"uri": forms.DEFAULT_MODEL, "project_id": "p1", "cluster_id": "c1"},
+        submit_responses=[json_response()],
+        states=list(snapshots),
+        offered_early=was_early,
+        outputs={"endpoint": {"id": "e1"}, "cluster_id": "c1"},
+        baseline_counts={},
     )
 
 
-DONE = sight(9, "completed", *["COMPLETED"] * 5, eta=0)
-COMPLETED = work(sight(1, "in_progress", "COMPLETED", "STARTED"), DONE, was_early=False)
-DAMAGED = work(
-    sight(1, "in_progress", "COMPLETED", "STARTED"), sight(2, "failed", "COMPLETED", "FAILED", reason="damaged")
+DONE = workflow_state(9, "completed", *["COMPLETED"] * 5, eta=0)
+COMPLETED = make_workflow(workflow_state(1, "in_progress", "COMPLETED", "STARTED"), DONE, was_early=False)
+DAMAGED = make_workflow(
+    workflow_state(1, "in_progress", "COMPLETED", "STARTED"),
+    workflow_state(2, "failed", "COMPLETED", "FAILED", reason="damaged"),
 )
-BACKWARDS = work(sight(1, "in_progress", "COMPLETED"), sight(2, "in_progress", "STARTED"), DONE, was_early=True)
+BACKWARDS = make_workflow(
+    workflow_state(1, "in_progress", "COMPLETED"), workflow_state(2, "in_progress", "STARTED"), DONE, was_early=True
+)
 
 
-def question(uri: str = forms.ORDINARY, text: str = "Who is there?") -> Question:
+def make_inference(uri: str = forms.DEFAULT_MODEL, text: str = "Who is there?") -> Inference:
     """Return an inference request to the default model that got the completion of the model at `uri`."""
-    response = answer({"choices": [{"message": {"content": right_answer(uri, text, 2)}}]}, x_inference_id="i1")
-    return Question(COMPLETED, text, 2, response)
+    response = json_response(
+        {"choices": [{"message": {"content": expected_completion(uri, text, 2)}}]}, x_inference_id="i1"
+    )
+    return Inference(COMPLETED, text, 2, response)
 
 
 RECORD = {"inference_id": "i1", "endpoint_id": "e1", "project_id": "p1", "model_name": "hf-1-model", "is_success": True}
 RECORD |= {"input_tokens": 3, "output_tokens": 2, "total_tokens": 5}
 
 
-def usage(*records: Mapping[str, Any], counted: int = 1, inference: Question | None = None) -> list[Usage]:
+def usage(*records: Mapping[str, Any], counted: int = 1, inference: Inference | None = None) -> list[Usage]:
     """Return the usage of a model that got one inference request, with these usage records."""
-    return [Usage(COMPLETED, [inference or question()], 0, 0, records, counted)]
+    return [Usage(COMPLETED, [inference or make_inference()], 0, 0, records, counted)]

@@ -18,8 +18,8 @@ from cryptography.fernet import Fernet
 from cryptography.hazmat.primitives import serialization
 from cryptography.hazmat.primitives.asymmetric import rsa
 from psycopg.rows import DictRow, dict_row
-from ref_processes import ANYBODY, Postgres, Program
-from ref_testing import COMMON, HERE, PYTHON, free_port, surroundings, until
+from ref_processes import HTTP_CLIENT, Postgres, Program
+from ref_testing import COMMON, LOOPBACK_IP, PYTHON, free_port, image_environment, until
 from small_sidecar import Sidecar
 
 HOME = Path(__file__).parents[1]
@@ -55,13 +55,13 @@ class Platform:
         exit_stack.callback(self.database.stop)
         self.start_cache()
         _, settings = yaml.safe_load_all((HOME / "manifests" / "settings.yaml").read_text())
-        image, ports = surroundings(HOME / "requirements.txt"), {name: str(free_port()) for name in PROGRAMS}
+        image, ports = image_environment(HOME / "requirements.txt"), {name: str(free_port()) for name in PROGRAMS}
         self._environment = settings["data"] | {
             **image,
-            **{f"BUD{name.upper()}_URL": f"http://{HERE}:{ports[name]}" for name in PROGRAMS[:4]},
+            **{f"BUD{name.upper()}_URL": f"http://{LOOPBACK_IP}:{ports[name]}" for name in PROGRAMS[:4]},
             **{f"{name}_PASSWORD": PASSWORD for name in ("POSTGRES", "REDIS", "OPERATOR")},
             **dict.fromkeys(("APP_API_TOKEN", "ENTRANCE_TOKEN"), PASSWORD),
-            **dict.fromkeys(("LISTEN", "POSTGRES_HOST", "REDIS_HOST"), HERE),
+            **dict.fromkeys(("LISTEN", "POSTGRES_HOST", "REDIS_HOST"), LOOPBACK_IP),
             "PYTHONPATH": f"{image['PYTHONPATH']}:{HOME / 'app'}",
             "POSTGRES_PORT": str(self.database.port),
             "REDIS_PORT": str(self._redis_port),
@@ -72,7 +72,7 @@ class Platform:
             "DAPR_URL": "",
         }
         if sidecars:
-            sidecar = Sidecar(f"http://{HERE}:{ports['app']}/notifications", PASSWORD)
+            sidecar = Sidecar(f"http://{LOOPBACK_IP}:{ports['app']}/notifications", PASSWORD)
             self._environment["DAPR_URL"] = exit_stack.enter_context(sidecar.serving())
         for owner in OWNERS:
             subprocess.run(
@@ -92,7 +92,7 @@ class Platform:
     def start_cache(self) -> None:
         """Start an empty Redis with the start script of its container image."""
         environment = {"PATH": os.environ["PATH"], "REDIS_FOLDER": str(self._logs), "REDIS_PASSWORD": PASSWORD}
-        script = ["bash", str(COMMON / "images" / "redis" / "redis-alone.sh"), "--bind", HERE, "--save", ""]
+        script = ["bash", str(COMMON / "images" / "redis" / "redis-alone.sh"), "--bind", LOOPBACK_IP, "--save", ""]
         self.cache = subprocess.Popen(
             [*script, "--port", str(self._redis_port)], env=environment, stdout=subprocess.DEVNULL
         )
@@ -100,7 +100,7 @@ class Platform:
 
     def in_cache(self, *command: str) -> Any:
         """Run a Redis command, and return its reply. A hash is returned as a dict."""
-        client = ["redis-cli", "-h", HERE, "-p", str(self._redis_port), "-e", "--json", *command]
+        client = ["redis-cli", "-h", LOOPBACK_IP, "-p", str(self._redis_port), "-e", "--json", *command]
         environment = {"PATH": os.environ["PATH"], "REDISCLI_AUTH": PASSWORD}
         return json.loads(subprocess.run(client, env=environment, check=True, capture_output=True).stdout)
 
@@ -112,7 +112,7 @@ class Platform:
         headers = {"x-forwarded-for": secrets.token_hex(4), **options.pop("headers", {})}
         if token:
             headers["authorization"] = f"Bearer {token}"
-        return ANYBODY.request(method, self.programs[program].url + path, json=body, headers=headers, **options)
+        return HTTP_CLIENT.request(method, self.programs[program].url + path, json=body, headers=headers, **options)
 
     def log_in(self, email: str = "") -> Any:
         """Log in, and return the tokens. Without an email address, sign up a new customer first."""
@@ -123,7 +123,7 @@ class Platform:
 
     def connection(self) -> psycopg.Connection[DictRow]:
         """Connect to budapp's database as its owner."""
-        parameters: Any = {"host": HERE, "port": self.database.port, "dbname": "budapp", "user": "budapp"}
+        parameters: Any = {"host": LOOPBACK_IP, "port": self.database.port, "dbname": "budapp", "user": "budapp"}
         return psycopg.connect(**parameters, password=PASSWORD, row_factory=dict_row)
 
     def rows(self, statement: str, *values: Any) -> list[DictRow]:

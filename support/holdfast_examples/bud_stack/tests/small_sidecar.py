@@ -10,15 +10,15 @@ from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from typing import Any
 from urllib.parse import parse_qs, urlsplit
 
-from ref_processes import ANYBODY
-from ref_testing import HERE
+from ref_processes import HTTP_CLIENT
+from ref_testing import LOOPBACK_IP
 
 
 class Sidecar(ThreadingHTTPServer):
     """Stores state in memory, and delivers progress messages to the application synchronously."""
 
     def __init__(self, receiver: str, credential: str) -> None:
-        super().__init__((HERE, 0), _Handler)
+        super().__init__((LOOPBACK_IP, 0), _Handler)
         self.receiver, self.credential, self.values = receiver, credential, dict[str, Any]()
 
     @contextmanager
@@ -26,7 +26,7 @@ class Sidecar(ThreadingHTTPServer):
         """Serve in a background thread, and yield the base URL."""
         threading.Thread(target=self.serve_forever, daemon=True).start()
         with self:
-            yield f"http://{HERE}:{self.server_port}"
+            yield f"http://{LOOPBACK_IP}:{self.server_port}"
             self.shutdown()
 
 
@@ -44,7 +44,7 @@ class _Handler(BaseHTTPRequestHandler):
         elif url.path.endswith("/budAppMessages"):
             event = {"id": parse_qs(url.query)["metadata.cloudevent.id"][0], "data": body}
             credential = {"dapr-api-token": self.server.credential}
-            status = ANYBODY.post(self.server.receiver, json=event, headers=credential).status_code
+            status = HTTP_CLIENT.post(self.server.receiver, json=event, headers=credential).status_code
         self._respond(status)
 
     def _respond(self, status: int, text: str = "") -> None:

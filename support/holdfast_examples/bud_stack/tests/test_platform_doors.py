@@ -16,9 +16,9 @@ from holdfast.base.errors import Refusal
 from holdfast.profiles import load_profile
 from holdfast_examples.bud_stack.binding import stored
 from holdfast_examples.bud_stack.binding.platform import platform_of
-from holdfast_examples.common.tests.near_system import PASSED, Json, NearSystem
-from holdfast_examples.common.tests.near_system import shipped_steps as shipped_steps
-from holdfast_examples.common.tests.shut_doors import promises_by_reach, published, scenarios, shut_for
+from holdfast_examples.common.tests.local_system import PASSED, Json, LocalSystem
+from holdfast_examples.common.tests.local_system import shipped_steps as shipped_steps
+from holdfast_examples.common.tests.scenario_coverage import promises_by_coverage, published, scenarios, unmet_needs
 from support.tests.marks import marks_tests
 
 HOME = Path(__file__).parents[1]
@@ -43,12 +43,12 @@ def platform(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Platform]:
 
 
 @pytest.fixture
-def near(platform: Platform) -> NearSystem:
+def near(platform: Platform) -> LocalSystem:
     programs = {"budapp:9082": "app", "budgateway:3000": "gateway"}
     ports = {address: int(platform.programs[name].settings["PORT"]) for address, name in programs.items()}
     secrets = dict.fromkeys(("bud-admin/PASSWORD", "bud-entrance/TOKEN", "bud-postgres/READER_PASSWORD"), PASSWORD)
     secrets["bud-tokens/private.pem"] = platform.programs["app"].settings["JWT_PRIVATE_KEY"]
-    return NearSystem(ports | {"postgresql:5432": platform.database.port}, {}, secrets)
+    return LocalSystem(ports | {"postgresql:5432": platform.database.port}, {}, secrets)
 
 
 def as_published(request: Json, response: Json) -> Json:
@@ -72,15 +72,15 @@ def find_leftovers(platform: Platform) -> list[Any]:
 
 @pytest.mark.parametrize(("scenario", "tags"), HARMLESS)
 def test_scenario_passes_or_is_skipped_as_tagged_and_leaves_no_data(
-    near: NearSystem, platform: Platform, scenario: Any, tags: set[str]
+    near: LocalSystem, platform: Platform, scenario: Any, tags: set[str]
 ) -> None:
-    assert near.play(scenario, SHUT, as_published) in (set(map(SHUT.lacking, shut_for(SHUT, tags))) or {PASSED})
+    assert near.play(scenario, SHUT, as_published) in (set(map(SHUT.unmet_need, unmet_needs(SHUT, tags))) or {PASSED})
     assert find_leftovers(platform) == []
 
 
 @pytest.mark.parametrize(("scenario", "tags"), ACCOUNTS)
 def test_accounts_are_verified_by_sql_when_the_tables_are_available(
-    near: NearSystem, scenario: Any, tags: set[str]
+    near: LocalSystem, scenario: Any, tags: set[str]
 ) -> None:
     destinations: list[str] = []
 
@@ -93,13 +93,13 @@ def test_accounts_are_verified_by_sql_when_the_tables_are_available(
     assert not any("/users/?" in destination for destination in destinations)
 
 
-def test_new_accounts_and_projects_are_detected_without_the_tables(near: NearSystem) -> None:
+def test_new_accounts_and_projects_are_detected_without_the_tables(near: LocalSystem) -> None:
     world = near.begin(SHUT, as_published)
     system = platform_of(world)
     first, changes = system.customer, stored.watch_accounts(system)
     assert changes() == []
     second = system.new_customer()
-    system.do(first, "POST /projects/", {"name": "Unasked"})
+    system.call_as(first, "POST /projects/", {"name": "Unasked"})
     account, project = changes()
     assert second.email in account
     assert project == "now: project Unasked"
@@ -114,5 +114,5 @@ def test_profile_with_internal_routes_but_no_service_token_is_rejected(tmp_path:
 
 
 def test_number_of_promises_that_need_example_only_features() -> None:
-    assert tuple(map(len, promises_by_reach(EXAMPLE))) == (41, 0, 0)
-    assert tuple(map(len, promises_by_reach(PUBLISHED))) == (7, 4, 30)
+    assert tuple(map(len, promises_by_coverage(EXAMPLE))) == (41, 0, 0)
+    assert tuple(map(len, promises_by_coverage(PUBLISHED))) == (7, 4, 30)

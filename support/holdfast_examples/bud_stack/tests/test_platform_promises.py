@@ -11,29 +11,29 @@ from typing import Any
 import pytest
 import yaml
 
-from holdfast.base.catalogue import document, promises
+from holdfast.base.catalogue import document_items, promises
 from holdfast.base.errors import Unknown
 from holdfast.base.matchers.base import mismatch
 from holdfast.base.paths import project_dir
 from holdfast.observer.observer import HttpAnswer
 from holdfast_examples.bud_stack.binding import checks, reasons, sidecars
-from holdfast_examples.bud_stack.binding.accounts import guessing, secrecy
+from holdfast_examples.bud_stack.binding.accounts import rate_limits, secrecy
 from holdfast_examples.bud_stack.binding.questions import usage
-from holdfast_examples.bud_stack.binding.records import Sight, Work
+from holdfast_examples.bud_stack.binding.records import Workflow, WorkflowState
 from holdfast_examples.bud_stack.binding.settings import Dapr, Rate
-from holdfast_examples.bud_stack.binding.work import forms, progress, troubles, witnesses
+from holdfast_examples.bud_stack.binding.work import disruptions, forms, progress, verification
 from holdfast_examples.bud_stack.tests import fake_platform as fakes
 from holdfast_examples.bud_stack.tests.fake_platform import (
     ANNA,
     COMPLETED,
     RECORD,
     FakePlatform,
-    answer,
-    refusal,
-    sight,
-    work,
+    error_response,
+    json_response,
+    make_workflow,
+    workflow_state,
 )
-from holdfast_examples.common.binding.rejections import InvalidRequests, is_refused_because
+from holdfast_examples.common.binding.rejections import InvalidRequests, is_rejected_because
 from support.tests.controls.control import fake
 
 CANCELLED = "Cancelled by user"
@@ -43,15 +43,31 @@ CANCELLED = "Cancelled by user"
     ("cause", "actual", "expected"),
     [
         ("the work was cancelled", COMPLETED, "the workflow continued after the cancellation"),
-        ("the work was cancelled", work(sight(1, "failed", "TERMINATED", "STARTED", reason=CANCELLED)), "was started"),
-        ("the work was cancelled", work(sight(1, "failed", "COMPLETED", reason=CANCELLED)), "no step is shown"),
+        (
+            "the work was cancelled",
+            make_workflow(workflow_state(1, "failed", "TERMINATED", "STARTED", reason=CANCELLED)),
+            "was started",
+        ),
+        (
+            "the work was cancelled",
+            make_workflow(workflow_state(1, "failed", "COMPLETED", reason=CANCELLED)),
+            "no step is shown",
+        ),
         ("the model keeps crashing", fakes.DAMAGED, 'failed for another reason: "damaged"'),
-        ("the model is damaged", work(sight(1, "failed", "FAILED", reason="damaged")), "is not shown as FAILED"),
-        ("the model is damaged", work(fakes.DAMAGED.sights[0], replace(fakes.DAMAGED.now, at=22)), "21.0 s after"),
+        (
+            "the model is damaged",
+            make_workflow(workflow_state(1, "failed", "FAILED", reason="damaged")),
+            "is not shown as FAILED",
+        ),
+        (
+            "the model is damaged",
+            make_workflow(fakes.DAMAGED.states[0], replace(fakes.DAMAGED.state, at=22)),
+            "21.0 s after",
+        ),
     ],
 )
 def test_failed_workflow_must_report_its_cause_at_the_right_step_in_time(
-    cause: str, actual: Work, expected: str
+    cause: str, actual: Workflow, expected: str
 ) -> None:
     assert expected in mismatch(progress.has_failed(progress.CAUSES[cause], 20), actual)
 
@@ -59,23 +75,35 @@ def test_failed_workflow_must_report_its_cause_at_the_right_step_in_time(
 @pytest.mark.parametrize(
     ("snapshots", "expected"),
     [
-        (fakes.BACKWARDS.sights, "went from COMPLETED to STARTED"),
-        ([sight(1, "in_progress", "FAILED"), fakes.DONE], "went from FAILED to COMPLETED"),
-        ([sight(1, "in_progress", "STARTED"), sight(2, "in_progress", "STARTED", eta=2), fakes.DONE], "time grew"),
-        ([Sight(1, "in_progress", steps={fakes.STEPS[1]: "STARTED"}), fakes.DONE], "out of order"),
-        ([sight(1, "in_progress", "STARTED"), sight(2, "completed", "COMPLETED", eta=0)], "is not shown"),
+        (fakes.BACKWARDS.states, "went from COMPLETED to STARTED"),
+        ([workflow_state(1, "in_progress", "FAILED"), fakes.DONE], "went from FAILED to COMPLETED"),
+        (
+            [
+                workflow_state(1, "in_progress", "STARTED"),
+                workflow_state(2, "in_progress", "STARTED", eta=2),
+                fakes.DONE,
+            ],
+            "time grew",
+        ),
+        ([WorkflowState(1, "in_progress", steps={fakes.STEPS[1]: "STARTED"}), fakes.DONE], "out of order"),
+        (
+            [workflow_state(1, "in_progress", "STARTED"), workflow_state(2, "completed", "COMPLETED", eta=0)],
+            "is not shown",
+        ),
     ],
 )
-def test_progress_that_goes_backwards_or_skips_a_step_is_reported(snapshots: list[Sight], expected: str) -> None:
-    assert expected in mismatch(progress.moves_forward(), work(*snapshots))
+def test_progress_that_goes_backwards_or_skips_a_step_is_reported(
+    snapshots: list[WorkflowState], expected: str
+) -> None:
+    assert expected in mismatch(progress.moves_forward(), make_workflow(*snapshots))
 
 
 def test_missing_observations_are_inconclusive() -> None:
     cases: Any = (
-        (progress.moves_forward(), work(fakes.DONE)),
-        (progress.was_not_offered_early(), work(fakes.DONE)),
-        (secrecy.are_kept(), {"messages": []}),
-        (checks.are_alike(), fake(answers=[answer()])),
+        (progress.moves_forward(), make_workflow(fakes.DONE)),
+        (progress.was_not_offered_early(), make_workflow(fakes.DONE)),
+        (secrecy.has_no_leaks(), {"messages": []}),
+        (checks.are_alike(), fake(answers=[json_response()])),
     )
     for matcher, actual in cases:
         with pytest.raises(Unknown):
@@ -91,7 +119,7 @@ def test_missing_observations_are_inconclusive() -> None:
         (fakes.usage(RECORD | {"inference_id": "i2"}), "has no usage record with its inference id"),
         (fakes.usage(RECORD | {"output_tokens": 7}), "output_tokens is 7 instead of 2"),
         (fakes.usage(RECORD, counted=2), "the model has counted 2 requests instead of 1"),
-        (fakes.usage(RECORD, inference=fakes.question(text="#fail now")), "an error was reported as a success"),
+        (fakes.usage(RECORD, inference=fakes.make_inference(text="#fail now")), "an error was reported as a success"),
         ([], "no inference request reached a model"),
     ],
 )
@@ -101,26 +129,36 @@ def test_usage_that_differs_from_the_requests_is_explained(actual: list[usage.Us
 
 def test_error_must_name_the_invalid_field_and_list_must_hide_foreign_data() -> None:
     mistake, foreign = (reasons.REASONS[text] for text in ("it contains a mistake", "it belongs to somebody else"))
-    unnamed = checks.Mistaken("no name", refusal(422, "invalid_request"), named="password")
-    assert "does not mention password" in mismatch(is_refused_because(mistake), InvalidRequests("It", [unnamed]))
-    assert checks.Searched("a list", answer([]), "shown", "p1").complaints(foreign) == []
-    assert checks.Searched("a list", answer(["p1"]), "shown", "p1").complaints(foreign) == ["shown"]
-    assert checks.Searched("a list", refusal(503, "away"), "shown", "p1").complaints(foreign)
+    unnamed = checks.InvalidInput("no name", error_response(422, "invalid_request"), expected_text="password")
+    assert "does not mention password" in mismatch(is_rejected_because(mistake), InvalidRequests("It", [unnamed]))
+    assert checks.FilteredListRequest("a list", json_response([]), "shown", "p1").complaints(foreign) == []
+    assert checks.FilteredListRequest("a list", json_response(["p1"]), "shown", "p1").complaints(foreign) == ["shown"]
+    assert checks.FilteredListRequest("a list", error_response(503, "away"), "shown", "p1").complaints(foreign)
 
 
 def test_a_race_needs_a_winner_and_reasons_for_the_others() -> None:
-    taken, matcher = refusal(400, "name_taken"), checks.has_one_winner()
+    taken, matcher = error_response(400, "name_taken"), checks.has_one_winner()
     assert "no request succeeded" in mismatch(matcher, checks.Race([taken, taken], reasons.TAKEN, "two"))
-    assert "answered 500" in mismatch(matcher, checks.Race([answer(), refusal(500, "oops")], reasons.TAKEN, "two"))
+    assert "answered 500" in mismatch(
+        matcher, checks.Race([json_response(), error_response(500, "oops")], reasons.TAKEN, "two")
+    )
 
 
 def test_rate_limit_must_allow_the_agreed_attempts_and_send_retry_after() -> None:
-    rate, matcher, rejected = Rate(attempts=2, seconds=10), guessing.is_slowed_down(), refusal(429, "too_many_attempts")
-    assert "only 1 of the 2 allowed requests passed" in mismatch(
-        matcher, guessing.Flood([answer(), rejected, rejected], rate)
+    rate, matcher, rejected = (
+        Rate(attempts=2, seconds=10),
+        rate_limits.is_rate_limited(),
+        error_response(429, "too_many_attempts"),
     )
-    assert 'Retry-After is ""' in mismatch(matcher, guessing.Flood([answer(), answer(), rejected], rate))
-    assert "a forged client IP address" in mismatch(matcher, guessing.Flood([answer()] * 3, rate, forged=True))
+    assert "only 1 of the 2 allowed requests passed" in mismatch(
+        matcher, rate_limits.RequestBurst([json_response(), rejected, rejected], rate)
+    )
+    assert 'Retry-After is ""' in mismatch(
+        matcher, rate_limits.RequestBurst([json_response(), json_response(), rejected], rate)
+    )
+    assert "a forged client IP address" in mismatch(
+        matcher, rate_limits.RequestBurst([json_response()] * 3, rate, forged=True)
+    )
 
 
 def test_model_that_is_missing_or_duplicated_in_the_cluster_is_reported() -> None:
@@ -128,9 +166,9 @@ def test_model_that_is_missing_or_duplicated_in_the_cluster_is_reported() -> Non
     labelled = [{"metadata": {"labels": {"bud.dev/endpoint": "hf-1-model"}}}]
 
     def disagreements(workloads: list[Any]) -> list[str]:
-        responses, tables = {"GET": [answer({"endpoints": [running]})]}, {"endpoint": [running]}
+        responses, tables = {"GET": [json_response({"endpoints": [running]})]}, {"endpoint": [running]}
         targets = [fakes.FakeTarget(workloads)]
-        return witnesses.disagreements(
+        return verification.disagreements(
             FakePlatform(responses, tables, [json.dumps(route)], current=[COMPLETED], targets=targets)
         )
 
@@ -140,8 +178,8 @@ def test_model_that_is_missing_or_duplicated_in_the_cluster_is_reported() -> Non
 
 
 def test_only_a_step_that_was_finished_counts_as_repeated() -> None:
-    assert troubles.repeated([("w1", "second"), ("w2", "first")], {"w1": ["first"]}) == []
-    assert troubles.repeated([("w1", "first")], {"w1": ["first"]})
+    assert disruptions.find_repeated_steps([("w1", "second"), ("w2", "first")], {"w1": ["first"]}) == []
+    assert disruptions.find_repeated_steps([("w1", "first")], {"w1": ["first"]})
 
 
 def test_cluster_form_with_a_file_is_valid_multipart() -> None:
@@ -172,7 +210,7 @@ def test_unhealthy_or_misconfigured_sidecar_is_reported() -> None:
 
 def test_every_promise_is_of_one_kind_and_has_a_sabotage() -> None:
     promise_ids = {promise.id for promise in promises().values() if promise.system == "bud-stack"}
-    kinds = [part for part in document() if part.system == "bud-stack" and part.tag and not part.tag_is_fallback]
+    kinds = [part for part in document_items() if part.system == "bud-stack" and part.tag and not part.tag_is_fallback]
     assert sorted(promise for part in kinds for promise in part.promises) == sorted(promise_ids)
     catalogue = yaml.safe_load(
         (project_dir() / "support/holdfast_examples/bud_stack/sabotages/catalogue.yaml").read_text()
@@ -182,12 +220,12 @@ def test_every_promise_is_of_one_kind_and_has_a_sabotage() -> None:
 
 def test_generated_users_are_valid_unique_prefixed_with_the_run_and_cleaned_up() -> None:
     system, registered = FakePlatform(run="run7"), list[str]()
-    del system.mark
+    del system.name_prefix
     system.left_data = fake(removed_by=lambda name, action, leftover: registered.extend([name, leftover.prefix]))
-    people = [system.visitor() for _ in range(20)]
+    people = [system.new_visitor() for _ in range(20)]
     assert len({person.email for person in people}) == len({person.password for person in people}) == 20
     assert all(re.fullmatch(r"hf-run7-[0-9a-f-]+@example\.com", person.email) for person in people)
     assert all(re.fullmatch(r"Aa1-\w{8,}", person.password) for person in people), (
         "a capital, a letter, a digit and a sign"
     )
-    assert registered == ["remove what the scenario has made on the platform", system.mark]
+    assert registered == ["remove what the scenario has made on the platform", system.name_prefix]

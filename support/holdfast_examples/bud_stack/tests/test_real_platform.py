@@ -12,7 +12,7 @@ from typing import Any
 
 import pytest
 from bud_stack import sim
-from bud_stack.cluster.kubernetes import UNITS, amount
+from bud_stack.cluster.kubernetes import UNITS, parse_quantity
 from real_platform import NOWHERE, OPERATOR, PASSWORD, Platform
 from ref_testing import until
 
@@ -151,7 +151,9 @@ def test_the_cheapest_cluster_with_room_comes_first(monkeypatch: pytest.MonkeyPa
         return {"id": name, "status": "available", "free": capacity, "whole": capacity, "price_per_core_hour": price}
 
     clusters = [cluster("dear", 8, 2), cluster("full", 1, 0.5), cluster("tight", 2, 1), cluster("roomy", 3, 1)]
-    result = sim.suggest(sim.Wish(pretrained_model_uri="any", output_tokens=1, concurrency=5), model, clusters)
+    result = sim.suggest(
+        sim.SimulationRequest(pretrained_model_uri="any", output_tokens=1, concurrency=5), model, clusters
+    )
     assert [offer["cluster_id"] for offer in result["recommendations"]] == ["roomy", "tight", "dear"]
 
 
@@ -159,4 +161,4 @@ def test_the_cheapest_cluster_with_room_comes_first(monkeypatch: pytest.MonkeyPa
     ("quantity", "unit", "expected"), [("2", "m", 2000), ("667m", "m", 667), ("1Gi", "Mi", 1024), ("2047Ki", "Mi", 1)]
 )
 def test_quantities_are_read_as_kubernetes_writes_them(quantity: str, unit: str, expected: int) -> None:
-    assert amount(quantity, UNITS[unit]) == expected
+    assert parse_quantity(quantity, UNITS[unit]) == expected

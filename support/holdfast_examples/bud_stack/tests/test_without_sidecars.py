@@ -70,18 +70,18 @@ class Workflow:
 
 
 def send(platform: Platform, text: str) -> None:
-    platform.in_cache("XADD", sidecar.PROGRESS, "*", "data", text)
+    platform.run_redis("XADD", sidecar.PROGRESS, "*", "data", text)
 
 
 def events(platform: Platform, topic: str, mark: str) -> list[Any]:
     """Return the stream's CloudEvents that contain the text `mark`."""
-    texts = [text for _, (field, text) in platform.in_cache("XRANGE", topic, "-", "+") if field == "data"]
+    texts = [text for _, (field, text) in platform.run_redis("XRANGE", topic, "-", "+") if field == "data"]
     return [json.loads(text) for text in texts if mark in text]
 
 
 def pending(platform: Platform) -> Any:
     """Return how many messages the consumer group has read but not acknowledged."""
-    return platform.in_cache("XPENDING", sidecar.PROGRESS, GROUP)[0]
+    return platform.run_redis("XPENDING", sidecar.PROGRESS, GROUP)[0]
 
 
 @contextmanager
@@ -98,7 +98,7 @@ def redis_down(platform: Platform) -> Iterator[None]:
 
 def consumer_group_exists(platform: Platform) -> bool:
     try:
-        return [group["name"] for group in platform.in_cache("XINFO", "GROUPS", sidecar.PROGRESS)] == [GROUP]
+        return [group["name"] for group in platform.run_redis("XINFO", "GROUPS", sidecar.PROGRESS)] == [GROUP]
     except subprocess.CalledProcessError:
         return False
 
@@ -127,9 +127,9 @@ def test_stream_settings_match_those_of_the_dapr_component() -> None:
     dapr_settings = {setting["name"]: setting.get("value") for setting in component["spec"]["metadata"]}
     expected = {
         "consumerID": GROUP,
-        "concurrency": str(direct.AT_ONCE),
-        "maxLenApprox": str(messages.KEPT),
-        "processingTimeout": f"{messages.AGAIN_MS / 1000:g}s",
+        "concurrency": str(direct.BATCH_SIZE),
+        "maxLenApprox": str(messages.MAX_STREAM_LENGTH),
+        "processingTimeout": f"{messages.REDELIVER_MS / 1000:g}s",
     }
     assert {name: dapr_settings[name] for name in expected} == expected
 
@@ -151,19 +151,19 @@ def test_progress_and_remaining_time_are_stored_as_dapr_stores_them(platform: Pl
         "topic": "budAppMessages",
     }
     started_steps = sum(event["data"]["payload"]["content"]["status"] == "STARTED" for event in sent)
-    stored = platform.in_cache("HGETALL", f"eta:{workflow.id}")
+    stored = platform.run_redis("HGETALL", f"eta:{workflow.id}")
     assert (stored.keys(), stored["version"], stored["data"].isdigit()) == (
         {"data", "version"},
         str(started_steps),
         True,
     )
-    assert 0 < platform.in_cache("TTL", f"eta:{workflow.id}") <= sidecar.KEPT_S
+    assert 0 < platform.run_redis("TTL", f"eta:{workflow.id}") <= sidecar.STATE_TTL_S
 
 
 def test_the_application_shows_a_shared_value(platform: Platform) -> None:
     workflow = Workflow(platform)
     assert workflow.eta() is None
-    platform.in_cache("HSET", f"eta:{workflow.id}", "data", "7", "version", "1")
+    platform.run_redis("HSET", f"eta:{workflow.id}", "data", "7", "version", "1")
     assert workflow.eta() == 7
 
 
@@ -175,7 +175,7 @@ def test_message_that_cannot_be_handled_stays_pending_and_is_redelivered(platfor
         until(lambda: len(app.events("message_postponed")) > before)
         assert (pending(platform), workflow.has_failed()) == (1, False)
     until(lambda: workflow.has_failed() and pending(platform) == 0)
-    assert events(platform, sidecar.SET_ASIDE, workflow.id) == []
+    assert events(platform, sidecar.DEAD_LETTERS, workflow.id) == []
 
 
 def test_message_of_a_crashed_pod_is_claimed_by_another(platform: Platform) -> None:
@@ -204,7 +204,7 @@ def test_malformed_messages_are_dead_lettered_and_block_no_others(platform: Plat
     send(platform, f"no CloudEvent {mark}")
     workflow.end()
     until(lambda: workflow.has_failed() and pending(platform) == 0)
-    errors = [event["data"]["error"] for event in events(platform, sidecar.SET_ASIDE, mark)]
+    errors = [event["data"]["error"] for event in events(platform, sidecar.DEAD_LETTERS, mark)]
     assert errors == ["ValidationError", "TypeError", "JSONDecodeError"]
 
 

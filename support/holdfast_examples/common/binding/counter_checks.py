@@ -18,20 +18,20 @@ _SCRAPES = 3  # consecutive scrapes per pod: each may hit a different worker pro
 class ExpectedRise:
     """A number of requests of one kind, and the counter that must have risen by it."""
 
-    what: str  # display name, such as "confirmed orders"
-    number: int
+    description: str  # display name, such as "confirmed orders"
+    request_count: int
     counter: str
-    counts: Callable[[Mapping[str, str]], bool] = lambda _: True  # selects series by their labels
+    matches_labels: Callable[[Mapping[str, str]], bool] = lambda _: True  # selects series by their labels
 
 
 @dataclass(frozen=True, slots=True)
 class CounterReadings:
     """The traffic served, and every pod's scrapes during it."""
 
-    served: Sequence[ExpectedRise]
+    expected_rises: Sequence[ExpectedRise]
     readings: Mapping[str, Sequence[Series]]  # by pod, in order
 
-    def risen(self, expected: ExpectedRise) -> float:
+    def increase_of(self, expected: ExpectedRise) -> float:
         """Return how much a counter increased from the first scrape to the last, summed over all pods."""
         return sum(
             _counter_total(scrapes[-1], expected) - _counter_total(scrapes[0], expected)
@@ -39,15 +39,18 @@ class CounterReadings:
         )
 
     def __str__(self) -> str:
-        return ", ".join(f"{rise.what} {rise.number}, counted {self.risen(rise):g}" for rise in self.served)
+        return ", ".join(
+            f"{rise.description} {rise.request_count}, counted {self.increase_of(rise):g}"
+            for rise in self.expected_rises
+        )
 
 
 def _counter_total(scrape: Series, expected: ExpectedRise) -> float:
     """Sum the samples in a scrape that have the counter name and the labels that `expected` selects."""
-    return sum(value for labels, value in samples_of(expected.counter, [scrape]) if expected.counts(labels))
+    return sum(value for labels, value in samples_of(expected.counter, [scrape]) if expected.matches_labels(labels))
 
 
-def read_while(system: Installation, workload: str, work: Iterable[object]) -> Mapping[str, Sequence[Series]]:
+def scrape_during(system: Installation, workload: str, work: Iterable[object]) -> Mapping[str, Sequence[Series]]:
     """Scrape every pod of a workload before, between and after the items of `work`. Return the scrapes by pod name.
 
     Raises Unknown if pods were replaced or restarted, which resets their counters.
@@ -70,19 +73,19 @@ def match_the_traffic() -> ComplaintMatcher[CounterReadings]:
         if not counters.readings:
             raise Unknown("no pod was ready to be scraped")
         problems: list[str] = []
-        for expected in counters.served:
-            increase = counters.risen(expected)
-            if increase != expected.number:
+        for expected in counters.expected_rises:
+            increase = counters.increase_of(expected)
+            if increase != expected.request_count:
                 problems.append(
                     "counters differ from the traffic served: "
-                    f"{expected.what} rose by {increase:g} instead of {expected.number}"
+                    f"{expected.description} rose by {increase:g} instead of {expected.request_count}"
                 )
         return problems
 
     return without_complaints("counters that rose by exactly the number of requests served", complaints)
 
 
-def never_go_back() -> ComplaintMatcher[CounterReadings]:
+def never_decrease() -> ComplaintMatcher[CounterReadings]:
     """Match readings in which no counter of a pod decreases or disappears from one scrape to the next."""
 
     def complaints(counters: CounterReadings) -> list[str]:

@@ -44,7 +44,7 @@ def claims_of(token: str) -> Claims:
     return claims
 
 
-def signed(claims: Claims, key: str) -> str:
+def sign_claims(claims: Claims, key: str) -> str:
     """Return a JWT with these claims, signed with RS256 if `key` is a PEM private key, and otherwise with HS256."""
     is_rsa = key.startswith(_PEM_PREFIX)
     header = {"alg": "RS256" if is_rsa else "HS256", "typ": "JWT"}
@@ -65,18 +65,18 @@ def _load_rsa_key(key: str) -> rsa.RSAPrivateKey:
     return private_key
 
 
-def lasting(token: str, key: str, now: datetime) -> str:
+def extended_token(token: str, key: str, now: datetime) -> str:
     """Return a validly signed copy of the token that expires ten minutes from now."""
-    return signed({**claims_of(token), "exp": int(now.timestamp()) + _LIFETIME_S}, key)
+    return sign_claims({**claims_of(token), "exp": int(now.timestamp()) + _LIFETIME_S}, key)
 
 
-def expired(token: str, key: str, now: datetime) -> str:
+def expired_token(token: str, key: str, now: datetime) -> str:
     """Return a validly signed copy of the token that has just expired."""
     timestamp = int(now.timestamp())
-    return signed({**claims_of(token), "iat": timestamp - _DAY_S, "exp": timestamp - _EXPIRED_AGO_S}, key)
+    return sign_claims({**claims_of(token), "iat": timestamp - _DAY_S, "exp": timestamp - _EXPIRED_AGO_S}, key)
 
 
-def altered(token: str, key: str, now: datetime) -> str:
+def tampered_token(token: str, key: str, now: datetime) -> str:
     """Return a copy of the token with a changed expiry and the original signature, which no longer matches."""
     del key, now
     header, _, signature = token.split(".")
@@ -85,28 +85,28 @@ def altered(token: str, key: str, now: datetime) -> str:
     return f"{header}.{_encode_segment(changed_claims)}.{signature}"
 
 
-def signed_elsewhere(token: str, key: str, now: datetime) -> str:
+def token_with_wrong_key(token: str, key: str, now: datetime) -> str:
     """Return a token with valid claims, signed with a random key of the same type as `key`."""
     wrong_key = secrets.token_urlsafe(64)
     if key.startswith(_PEM_PREFIX):
         rsa_key = rsa.generate_private_key(public_exponent=65537, key_size=_KEY_BITS)
         wrong_key = rsa_key.private_bytes(Encoding.PEM, PrivateFormat.PKCS8, NoEncryption()).decode()
-    return signed(claims_of(lasting(token, key, now)), wrong_key)
+    return sign_claims(claims_of(extended_token(token, key, now)), wrong_key)
 
 
-def unsigned(token: str, key: str, now: datetime) -> str:
+def unsigned_token(token: str, key: str, now: datetime) -> str:
     """Return a token with valid claims, `alg: none` and no signature."""
-    claims = claims_of(lasting(token, key, now))
+    claims = claims_of(extended_token(token, key, now))
     return f"{_encode_segment(_UNSIGNED_HEADER)}.{_encode_segment(claims)}."
 
 
 # Forgeries by their names in the features; None sends no token.
 FORGERIES: Mapping[str, Callable[[str, str, datetime], str] | None] = {
     "no sign-in": None,
-    "an altered sign-in": altered,
-    "an expired sign-in": expired,
-    "a forged sign-in": signed_elsewhere,
-    "a sign-in without a signature": unsigned,
+    "an altered sign-in": tampered_token,
+    "an expired sign-in": expired_token,
+    "a forged sign-in": token_with_wrong_key,
+    "a sign-in without a signature": unsigned_token,
 }
 
 

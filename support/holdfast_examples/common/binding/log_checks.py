@@ -13,7 +13,7 @@ from datetime import datetime
 from typing import Any
 
 from holdfast import ApiError, ComplaintMatcher, Deadline, Installation, Unknown, without_complaints
-from holdfast.checks.web.logs import ContainerLog, LoggedActivity, parsed
+from holdfast.checks.web.logs import ContainerLog, LoggedActivity, parse_json_line
 from holdfast.plugin.discovery import Json
 
 
@@ -21,7 +21,7 @@ from holdfast.plugin.discovery import Json
 class LogFormat:
     """The log format of a system's own services: JSON objects with these fields."""
 
-    own: Sequence[str]  # the profile's workloads that log in this format
+    workloads: Sequence[str]  # the profile's workloads that log in this format
     jobs: Mapping[str, str]  # name -> label selector of other pods that log in it, such as a migration Job's
     titles: Mapping[str, str]  # workload -> display name, where that differs
     fields: Sequence[str]  # required in every line
@@ -35,7 +35,7 @@ class LoggedRequest:
     """A request's ID, and the logs in which it must appear."""
 
     id: str
-    parts: Sequence[str]  # the workloads that must log the ID
+    workloads: Sequence[str]  # the workloads that must log the ID
     events: Mapping[str, frozenset[str]] = field(default_factory=dict)  # workload -> events required under this ID
 
 
@@ -49,7 +49,7 @@ class ExpectedLogs(LoggedActivity):
     secrets: Mapping[str, str] = field(repr=False)  # secret value -> description
     services: Mapping[str, str] = field(default_factory=dict)  # workload -> value of `service` in its lines
     version: str = ""  # expected in every line; empty: not checked
-    people: Sequence[str] = ()  # personal names that no line may contain
+    customer_names: Sequence[str] = ()  # personal names that no line may contain
 
     def read_logs(self, system: Installation) -> Sequence[ContainerLog]:
         """Return the logs of every pod in the namespace."""
@@ -74,7 +74,7 @@ def read_logs(system: Installation, log_format: LogFormat) -> list[ContainerLog]
         pod_name = manifest["metadata"]["name"]
         workload = workload_by_pod.get(pod_name, pod_name)
         title = log_format.titles.get(workload, workload)
-        uses_format = workload in (*log_format.own, *log_format.jobs)
+        uses_format = workload in (*log_format.workloads, *log_format.jobs)
         for text in _read_container_logs(system, manifest, required=pod_name in workload_by_pod):
             logs.append(ContainerLog(workload, title, pod_name, uses_format, text))
     return logs
@@ -97,27 +97,29 @@ def _read_container_logs(system: Installation, pod: Json, required: bool) -> Ite
 class FollowedRequests:
     """The services and events under which each request ID was found."""
 
-    known: Mapping[str, Mapping[str, set[str]]]  # request description -> workload -> events under the request's ID
+    events_by_request: Mapping[
+        str, Mapping[str, set[str]]
+    ]  # request description -> workload -> events under the request's ID
     traced: bool  # whether any line has the trace ID
 
     def __str__(self) -> str:
         summaries: list[str] = []
-        for description, workloads in self.known.items():
+        for description, workloads in self.events_by_request.items():
             logged_by = ", ".join(sorted(workloads)) or "not logged"
             summaries.append(f"{description}: {logged_by}")
         return "; ".join(summaries)
 
 
-def follow(system: Installation, expected: ExpectedLogs) -> FollowedRequests:
+def find_logged_requests(system: Installation, expected: ExpectedLogs) -> FollowedRequests:
     """Search the logs of the system's own services for each request's ID, and for the trace ID."""
     events: dict[str, dict[str, set[str]]] = {description: {} for description in expected.requests}
     description_by_id = {request.id: description for description, request in expected.requests.items()}
     has_trace_id = False
     for log in read_logs(system, expected.format):
-        if not log.own:
+        if not log.is_application:
             continue
         for line in log.lines():
-            record = parsed(line)
+            record = parse_json_line(line)
             if record.get("trace_id") == expected.trace:
                 has_trace_id = True
             if description := description_by_id.get(str(record.get("request_id"))):
@@ -125,9 +127,9 @@ def follow(system: Installation, expected: ExpectedLogs) -> FollowedRequests:
     return FollowedRequests(events, has_trace_id)
 
 
-def follower_of(system: Installation, expected: ExpectedLogs) -> Callable[[Deadline], FollowedRequests]:
+def logged_requests_poller(system: Installation, expected: ExpectedLogs) -> Callable[[Deadline], FollowedRequests]:
     """Return a poll function for `eventually` that searches the logs for the requests, since lines may come late."""
-    return lambda _: follow(system, expected)
+    return lambda _: find_logged_requests(system, expected)
 
 
 def can_be_followed(expected: ExpectedLogs) -> ComplaintMatcher[FollowedRequests]:
@@ -137,8 +139,8 @@ def can_be_followed(expected: ExpectedLogs) -> ComplaintMatcher[FollowedRequests
     def complaints(logged: FollowedRequests) -> list[str]:
         problems: list[str] = []
         for description, request in expected.requests.items():
-            events_by_workload = logged.known.get(description, {})
-            for workload in sorted(set(request.parts) - set(events_by_workload)):
+            events_by_workload = logged.events_by_request.get(description, {})
+            for workload in sorted(set(request.workloads) - set(events_by_workload)):
                 title = titles.get(workload, workload)
                 problems.append(f"{description} cannot be found in the log of {title} under its request ID")
             for workload, required_events in request.events.items():
@@ -153,29 +155,29 @@ def can_be_followed(expected: ExpectedLogs) -> ComplaintMatcher[FollowedRequests
     return without_complaints("each request's ID in the log of every service that handled it", complaints)
 
 
-def name_nobody(expected: ExpectedLogs) -> ComplaintMatcher[Sequence[ContainerLog]]:
+def contain_no_customer_names(expected: ExpectedLogs) -> ComplaintMatcher[Sequence[ContainerLog]]:
     """Match logs that contain no customer's name. Raises Unknown if the scenario's requests are not in them."""
 
     def complaints(logs: Sequence[ContainerLog]) -> list[str]:
         def is_logged(request: LoggedRequest) -> bool:
             return any(request.id in log.text for log in logs)
 
-        if not expected.people or not all(is_logged(request) for request in expected.requests.values()):
+        if not expected.customer_names or not all(is_logged(request) for request in expected.requests.values()):
             raise Unknown("the scenario's requests are not in the logs, so the absence of names proves nothing")
         problems: list[str] = []
         for log in logs:
-            if any(person in log.text for person in expected.people):
+            if any(person in log.text for person in expected.customer_names):
                 problems.append(f"a customer is named in the log of the {log.title} ({log.pod})")
         return problems
 
     return without_complaints("no customer's name in any log line", complaints)
 
 
-def have_the_agreed_fields(expected: ExpectedLogs) -> ComplaintMatcher[Sequence[ContainerLog]]:
+def have_the_required_fields(expected: ExpectedLogs) -> ComplaintMatcher[Sequence[ContainerLog]]:
     """Match if every line of the system's own services has the log format. Raises Unknown if one logged nothing."""
 
     def complaints(logs: Sequence[ContainerLog]) -> list[str]:
-        service_logs = [log for log in logs if log.own]
+        service_logs = [log for log in logs if log.is_application]
         silent_services = sorted(set(expected.services) - {log.part for log in service_logs if log.text.strip()})
         if silent_services:
             raise Unknown(f"no log line of {', '.join(silent_services)} could be read")
@@ -196,7 +198,7 @@ def _line_problems(log_format: LogFormat, log: ContainerLog, line: str, version:
     """Describe each way in which a log line violates the format. An empty `version` or `service` is not checked."""
     if log.part in log_format.other_lines and log_format.other_lines[log.part].match(line):
         return []
-    record = parsed(line)
+    record = parse_json_line(line)
     if not record:
         first_word = line.split()[0][:_MAX_QUOTED_CHARS]
         return [f"a log line of {log.title} is not a JSON object: it begins with {first_word!r}"]

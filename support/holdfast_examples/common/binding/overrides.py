@@ -10,12 +10,12 @@ from collections.abc import Callable, Mapping, Sequence
 from typing import Any, TypeVar
 
 from holdfast import ComplaintMatcher, Deadline, ScenarioFaults, World, without_complaints
-from holdfast.checks.workloads.rollout import look_at
-from holdfast.faults.releases import Released, rolled_out
+from holdfast.checks.workloads.rollout import read_rollout
+from holdfast.faults.releases import RolloutFault, rolled_out
 from holdfast.plugin.faults import Hit, Whom, means
-from holdfast.scenario.injection.hits import Select, describes
+from holdfast.scenario.injection.hits import WorkloadSelector, declares_hits
 from holdfast.scenario.injection.injector import injector
-from holdfast.scenario.traffic.watch import FULL_STRENGTH_S
+from holdfast.scenario.traffic.watch import FULL_RECOVERY_S
 
 # Seconds until the janitor reverts the change, even if holdfast has died: the longest that any fault may last.
 _REVERT_S = 600.0
@@ -25,7 +25,7 @@ _ROLLOUT_ANNOTATION = "holdfast.dev/settings"  # forces new pods even if no valu
 _Hook = TypeVar("_Hook", bound=Callable[..., Any])
 
 
-def change_of(workload: str | Select, only: str = "") -> Hit:
+def override_hit(workload: str | WorkloadSelector, only: str = "") -> Hit:
     """Return the declaration that a step rolls out this workload with `change`, for the guards and the fault plan.
 
     `only` describes the condition under which the step does so. It is empty if the step always does.
@@ -35,15 +35,15 @@ def change_of(workload: str | Select, only: str = "") -> Hit:
 
 def changes_settings(workload: str) -> Callable[[_Hook], _Hook]:
     """Return a decorator that declares that an installation's method overrides this workload's environment."""
-    return describes([change_of(workload)])
+    return declares_hits([override_hit(workload)])
 
 
-def change(
-    world: World, workload: str, settings: Mapping[str, str], description: str, *, at_once: bool = False
+def override_environment(
+    world: World, workload: str, settings: Mapping[str, str], description: str, *, ignore_old_pods: bool = False
 ) -> None:
     """Roll out the workload with these environment variables, and wait until the system serves requests again.
 
-    The variables override values from ConfigMaps. A second call replaces the first change. With `at_once`, do not wait
+    The variables override values from ConfigMaps. A second call replaces the first change. With `ignore_old_pods`, do not wait
     for the old pods to terminate, which suits callers that address the new pods directly.
     """
     system, fault_injector = world.installation, injector(world)
@@ -54,29 +54,29 @@ def change(
         "spec": {"containers": [{"name": entry.container, "env": env}]},
     }
     if active_change := _active_change(world, entry.name):
-        active_change.change, active_change.what = patch, description
+        active_change.change, active_change.description = patch, description
         active_change.inject(system.cluster)
     else:
         fault_injector.inject(
-            Released(system.namespace, entry.name, patch, description, _REVERT_S), [], [], calm=_STEADY_S
+            RolloutFault(system.namespace, entry.name, patch, description, _REVERT_S), [], [], calm=_STEADY_S
         )
 
     def poll_problems(_: Deadline) -> Sequence[str]:
         """Describe the unfinished rollout, or else whatever does not serve requests yet."""
-        rollout = look_at(system, workload)
-        is_finished = rolled_out(rollout.body) and (at_once or not any(pod.leaving for pod in rollout.pods))
-        return system.unserved() if is_finished else [str(rollout)]
+        rollout = read_rollout(system, workload)
+        is_finished = rolled_out(rollout.body) and (ignore_old_pods or not any(pod.leaving for pod in rollout.pods))
+        return system.client_errors() if is_finished else [str(rollout)]
 
     is_serving: ComplaintMatcher[Sequence[str]] = without_complaints(
         "a workload that serves requests with the new settings", lambda problems: problems
     )
     reason = f"The {workload} does not work after its settings were changed ({description})"
-    world.eventually(poll_problems, is_serving, FULL_STRENGTH_S, reason, must_take_it=True)
+    world.eventually(poll_problems, is_serving, FULL_RECOVERY_S, reason, must_take_it=True)
 
 
-def _active_change(world: World, deployment: str) -> Released | None:
+def _active_change(world: World, deployment: str) -> RolloutFault | None:
     """Return the rollout fault that is already active on this Deployment, if any."""
     for injection in ScenarioFaults(world).active():
-        if isinstance(injection.fault, Released) and injection.fault.deployment == deployment:
+        if isinstance(injection.fault, RolloutFault) and injection.fault.deployment == deployment:
             return injection.fault
     return None

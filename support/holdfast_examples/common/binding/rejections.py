@@ -20,18 +20,18 @@ _TECHNICAL_DETAIL = re.compile(r"\S*(?:://|\d\.\d|:\d|\w[_(.]\w|[a-z][A-Z]|Error
 class InvalidRequest:
     """One request that must be rejected, with its response."""
 
-    what: str  # describes the request, as the subject of a sentence
-    answer: HttpResponse
+    description: str  # describes the request, as the subject of a sentence
+    response: HttpResponse
     consequence: str = ""  # the failure message if the request was accepted
 
     def complaints(self, reason: RejectionReason) -> list[str]:
         """Return a failure message, or an empty list if the request was rejected for this reason."""
-        response = self.answer
+        response = self.response
         if reason.matches(response):
             return []
         if 200 <= response.status < 300:
-            return [self.consequence or f"{self.what} was accepted: {response.method} {response.path}"]
-        outcome = f"{self.what} {describe_status(response)}"
+            return [self.consequence or f"{self.description} was accepted: {response.method} {response.path}"]
+        outcome = f"{self.description} {describe_status(response)}"
         return [f"{outcome}, but should have been rejected because {reason.text}: {response.describe_error()}"]
 
 
@@ -44,24 +44,24 @@ def _no_snapshot() -> Sequence[str]:
 class InvalidRequests(Forbidden):
     """Requests that must all be rejected, and must leave the stored data unchanged."""
 
-    what: str  # as the subject of a sentence, such as "Signing in with a wrong password"
-    tried: Sequence[InvalidRequest]
+    description: str  # as the subject of a sentence, such as "Signing in with a wrong password"
+    requests: Sequence[InvalidRequest]
     changes: Callable[[], Sequence[str]] = _no_snapshot  # describes how the data differs from before the requests
     settles_s: float = 0.0  # for how long background work could still change the data
 
     def __str__(self) -> str:
-        return f"{self.what}, {len(self.tried)} times"
+        return f"{self.description}, {len(self.requests)} times"
 
     def title(self) -> str:
         """Return a description of the requests, for the start of a failure message."""
-        return self.what
+        return self.description
 
     def complaints(self, reason: RejectionReason) -> Sequence[str]:
         """Return a failure message for each request that was not rejected for this reason."""
-        if not self.tried:  # passing without any request would prove nothing
-            return [f"not attempted: {self.what}"]
+        if not self.requests:  # passing without any request would prove nothing
+            return [f"not attempted: {self.description}"]
         complaints = []
-        for request in self.tried:
+        for request in self.requests:
             complaints.extend(request.complaints(reason))
         return complaints
 
@@ -71,12 +71,12 @@ class RequestBatch(HttpResponses, Forbidden):
     """The responses to one kind of request. When response times are judged, a rejection counts as a response."""
 
     late_headline: ClassVar[str] = "Not every request got a response in time"
-    what: str  # as the subject of a sentence
+    description: str  # as the subject of a sentence
     answers: Sequence[HttpResponse]
 
     def __str__(self) -> str:
         statuses = sorted({response.status for response in self.answers})
-        return f"{self.what}: {len(self.answers)} responses with the statuses {format_value(statuses)}"
+        return f"{self.description}: {len(self.answers)} responses with the statuses {format_value(statuses)}"
 
     def late_or_failed(self, limit: float) -> Sequence[str]:
         """Describe each request that got no response, or took longer than `limit` seconds."""
@@ -91,7 +91,7 @@ class RequestBatch(HttpResponses, Forbidden):
 
     def title(self) -> str:
         """Return a description of the requests, for the start of a failure message."""
-        return self.what
+        return self.description
 
     def complaints(self, reason: RejectionReason) -> Sequence[str]:
         """Return a failure message for each request that was not rejected for this reason."""
@@ -99,11 +99,11 @@ class RequestBatch(HttpResponses, Forbidden):
             return ["no request was sent"]
         complaints = []
         for response in self.answers:
-            complaints.extend(InvalidRequest(self.what, response).complaints(reason))
+            complaints.extend(InvalidRequest(self.description, response).complaints(reason))
         return complaints
 
 
-def is_explained() -> ComplaintMatcher[HttpResponses]:
+def have_clear_error_messages() -> ComplaintMatcher[HttpResponses]:
     """Match error responses that each have a plain message for customers, an error code and the request ID."""
 
     def complaints(requests: HttpResponses) -> list[str]:
@@ -129,13 +129,13 @@ def _message_problems(response: HttpResponse) -> Iterator[str]:
         yield "without an error code, or without the request ID"
 
 
-def is_refused_because(reason: RejectionReason) -> ComplaintMatcher[Forbidden]:
+def is_rejected_because(reason: RejectionReason) -> ComplaintMatcher[Forbidden]:
     """Match an attempt that was rejected for this reason."""
     return without_complaints(f"a rejection because {reason.text}", lambda attempt: attempt.complaints(reason))
 
 
-def demand_unchanged(attempt: InvalidRequests) -> None:
+def require_data_unchanged(attempt: InvalidRequests) -> None:
     """Raise Broken if the stored data differs from before the attempt, now or within its `settles_s`."""
     unchanged: ComplaintMatcher[Sequence[str]] = without_complaints("no change to the stored data", list)
-    reason = f"{attempt.what} changed the stored data"
+    reason = f"{attempt.description} changed the stored data"
     throughout(lambda _: attempt.changes(), unchanged, attempt.settles_s, reason, every=_POLL_S)

@@ -10,17 +10,17 @@ def describe_status(response: HttpResponse) -> str:
     return f"returned {response.status}" if response.status else "got no response"
 
 
-def wrong_status(response: HttpResponse) -> str:
+def describe_wrong_status(response: HttpResponse) -> str:
     """Describe a response that has an unexpected status."""
     return f"{response.method} {response.path} {describe_status(response)}: {response.describe_error()}"
 
 
-def answered(status: int, *others: int) -> ComplaintMatcher[HttpResponse]:
+def has_http_status(status: int, *others: int) -> ComplaintMatcher[HttpResponse]:
     """Match a response with one of these statuses, however long it took."""
     expected = (status, *others)
 
     def complaints(response: HttpResponse) -> list[str]:
-        return [] if response.status in expected else [wrong_status(response)]
+        return [] if response.status in expected else [describe_wrong_status(response)]
 
     statuses = " or ".join(map(str, expected))
     return without_complaints(f"a response with status {statuses}", complaints)

@@ -19,7 +19,7 @@ def differences(expected: Row, actual: Row, names: Sequence[str]) -> list[str]:
     return [
         f"{name} is {_describe(actual.get(name))} instead of {_describe(expected.get(name))}"
         for name in names
-        if plain(expected.get(name)) != plain(actual.get(name))
+        if normalize_value(expected.get(name)) != normalize_value(actual.get(name))
     ]
 
 
@@ -38,7 +38,7 @@ def is_identical() -> ComplaintMatcher[Comparison]:
     return without_complaints("no difference", lambda comparison: comparison.differences)
 
 
-def plain(value: Any) -> Any:
+def normalize_value(value: Any) -> Any:
     """Normalize a value for comparison: numbers and numeric text become a Decimal, and dates ISO text."""
     if isinstance(value, bool) or value is None:
         return value

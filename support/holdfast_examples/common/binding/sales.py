@@ -21,18 +21,18 @@ class Sale:
 class PricedSale:
     """A sale whose correct amounts are known in advance."""
 
-    def wrong_sums(self, total: Decimal) -> Sequence[str]:
+    def amount_problems(self, total: Decimal) -> Sequence[str]:
         """Describe each reported or stored amount that is wrong. Raises Unknown if the sale cannot cost `total`."""
         raise NotImplementedError
 
 
 def costs(total: Decimal) -> ComplaintMatcher[PricedSale]:
     """Match a sale with this total, whose reported and stored amounts are all correct to the cent."""
-    return without_complaints(f"a sale for {total}, with every amount exact", lambda sale: sale.wrong_sums(total))
+    return without_complaints(f"a sale for {total}, with every amount exact", lambda sale: sale.amount_problems(total))
 
 
 @dataclass(frozen=True, slots=True)
-class Remaining:
+class RemainingStock:
     """A product's stock level: before the sale, as the API shows it now, and as the database stores it now."""
 
     before: int
@@ -44,13 +44,13 @@ class Remaining:
         return f"{self.shown} shown, {self.stored} stored ({self.before} before)"
 
 
-CountStock = Callable[[World], Remaining]  # reads the stock of the scenario's product
+CountStock = Callable[[World], RemainingStock]  # reads the stock of the scenario's product
 
 
-def leaves(number: int) -> ComplaintMatcher[Remaining]:
+def has_stock_of(number: int) -> ComplaintMatcher[RemainingStock]:
     """Match if both the API and the database report that `number` pieces are in stock."""
 
-    def complaints(stock: Remaining) -> list[str]:
+    def complaints(stock: RemainingStock) -> list[str]:
         if stock.shown == stock.stored == number:
             return []
         if stock.shown == stock.stored == stock.before and number < stock.before:
@@ -60,10 +60,10 @@ def leaves(number: int) -> ComplaintMatcher[Remaining]:
     return without_complaints(f"{number} left in stock, in both the API and the database", complaints)
 
 
-def demand_back(world: World, read_stock: CountStock, number: int, limit: float) -> None:
+def require_stock_restored(world: World, read_stock: CountStock, number: int, limit: float) -> None:
     """Wait for the faults to end. Raise Broken unless the stock then returns to `number` within `limit` seconds."""
     ScenarioFaults(world).wait_for_end()
-    world.eventually(lambda _: read_stock(world), leaves(number), limit, f"The stock did not return to {number}")
+    world.eventually(lambda _: read_stock(world), has_stock_of(number), limit, f"The stock did not return to {number}")
 
 
 class ConcurrentSales:
@@ -75,7 +75,7 @@ class ConcurrentSales:
         raise NotImplementedError
 
     @property
-    def numbers(self) -> Sequence[str]:
+    def confirmed_ids(self) -> Sequence[str]:
         """The IDs of the confirmed sales."""
         raise NotImplementedError
 
@@ -84,7 +84,7 @@ class ConcurrentSales:
         """The error message of each sale that was not confirmed."""
         raise NotImplementedError
 
-    def misled(self, world: World) -> Sequence[str]:
+    def rejection_problems(self, world: World) -> Sequence[str]:
         """Describe the rejections that did not state the remaining stock, and any data that rejected sales left."""
         raise NotImplementedError
 
@@ -94,13 +94,13 @@ def confirms_exactly(number: int) -> ComplaintMatcher[ConcurrentSales]:
 
     def complaints(sales: ConcurrentSales) -> list[str]:
         problems: list[str] = []
-        confirmed = len(sales.numbers)
+        confirmed = len(sales.confirmed_ids)
         if confirmed > sales.stock:
             problems.append(f"more pieces sold than were in stock: {confirmed} of {sales.stock}")
         elif confirmed != number:
             errors = "; ".join(sorted(set(sales.causes)))
             problems.append(f"{confirmed} sales were confirmed, and the others failed with: {errors}")
-        unique_ids = len(set(sales.numbers))
+        unique_ids = len(set(sales.confirmed_ids))
         if unique_ids != confirmed:
             problems.append(f"{confirmed} confirmed sales share {unique_ids} IDs")
         return problems
@@ -108,8 +108,8 @@ def confirms_exactly(number: int) -> ComplaintMatcher[ConcurrentSales]:
     return without_complaints(f"exactly {number} confirmed sales, each with a unique ID", complaints)
 
 
-def tell_that_too_few_are_left(world: World) -> ComplaintMatcher[ConcurrentSales]:
+def report_insufficient_stock(world: World) -> ComplaintMatcher[ConcurrentSales]:
     """Match if each rejection states the available and requested quantities, and only confirmed sales are stored."""
     return without_complaints(
-        "rejections that state the remaining stock and store no sale", lambda sales: sales.misled(world)
+        "rejections that state the remaining stock and store no sale", lambda sales: sales.rejection_problems(world)
     )

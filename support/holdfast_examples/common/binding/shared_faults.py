@@ -12,9 +12,9 @@ from typing import Any
 from holdfast import Installation, Pod, ScenarioFaults, Workload, World
 from holdfast.checks import served
 from holdfast.checks.calls import proxy_faults
-from holdfast.checks.calls.proxy import proxy_of
+from holdfast.checks.calls.proxy import find_proxy
 from holdfast.checks.workloads import liveness, replacement
-from holdfast.plugin.faults import Hit, PodLoss, Victim, Whom, means, remember
+from holdfast.plugin.faults import Hit, PodLoss, Victim, Whom, means, stored_action
 from holdfast.plugin.traffic import Attempt, Incident
 from holdfast.scenario.injection.hits import calls_to
 from holdfast.scenario.injection.injector import warm_up
@@ -23,7 +23,7 @@ from holdfast.scenario.traffic.traffic_guard import guard_of
 
 def aim_at(world: World, pod_name: str) -> None:
     """Choose the pod that the next pod-deleting step for its workload will delete."""
-    world.things.put(replacement.Busy(pod_name))
+    world.things.put(replacement.BusyPod(pod_name))
 
 
 def latest_deletion(world: World) -> replacement.Deletion:
@@ -39,13 +39,13 @@ def kill_all_pods(world: World, workloads: Sequence[Workload]) -> None:
     for workload, pod in targets:
         ScenarioFaults(world).inject_once(workload.lost(pod, PodLoss.KILL), [pod], alongside=True)
     for workload in workloads:
-        replacement.await_full_number(world, workload.name)
+        replacement.await_all_replicas(world, workload.name)
 
 
 def hanging_victim(name: str, workload: str) -> Victim:
     """Return a fault target for the step "<name> hangs", which freezes the main process of one pod of the workload."""
-    hit = Hit(means.FREEZE_PROCESS, Whom.ONE, workload, liveness.HANGS_S)
-    return Victim(name, {"hangs": remember(liveness.hang, workload).hitting(hit)})
+    hit = Hit(means.FREEZE_PROCESS, Whom.ONE, workload, liveness.FREEZE_S)
+    return Victim(name, {"hangs": stored_action(liveness.freeze_main_process, workload).hitting(hit)})
 
 
 def latest_hang(world: World) -> liveness.HungProcess:
@@ -58,12 +58,12 @@ def prepare_direct_fault(world: World) -> None:
     if world.find_traffic():
         warm_up(world)
     ScenarioFaults(world).prepare()
-    guard_of(world).let_fail()
+    guard_of(world).allow_failures()
 
 
 def unconfirmed_writes(world: World) -> Sequence[Attempt]:
     """Stop the traffic, and return the writes that failed since the fault. Raises Unknown if there are none."""
-    return served.refusals(Incident.of(world)).attempts
+    return served.collect_failed_writes(Incident.of(world)).attempts
 
 
 @dataclass(frozen=True)
@@ -78,8 +78,8 @@ class ProxiedCalls:
 
     def disturb(self, world: World, plan: str, seconds: float) -> None:
         """Make the proxy inject a fault, such as "kind=status,arg=500", into these calls for `seconds`."""
-        proxy_faults.disturb(world, self.service, plan, seconds)
+        proxy_faults.inject_call_fault(world, self.service, plan, seconds)
 
     def recorded(self, system: Installation) -> Sequence[Mapping[str, Any]]:
         """Return the proxy's record of each call."""
-        return proxy_of(system).calls(self.service)
+        return find_proxy(system).calls(self.service)

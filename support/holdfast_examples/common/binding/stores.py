@@ -9,13 +9,13 @@ from collections.abc import Iterator, Sequence
 from typing import cast
 
 from holdfast import Installation, ObserverError, Pod, SqlClient
-from holdfast.clients.sql import Account
+from holdfast.clients.sql import SqlAccount
 from holdfast.observer.observer import RespError
 from holdfast.plugin.traffic import DIRECT
 from holdfast.stores.postgres import tables
 from holdfast.stores.postgres.kind import PostgresStore
-from holdfast.stores.postgres.replication_at_rest import finds
-from holdfast.stores.postgres.writer import DirectProbe, direct_probe
+from holdfast.stores.postgres.replica_checks import query_returns_rows
+from holdfast.stores.postgres.writer import DirectProbeSpec, direct_probe
 from holdfast.stores.redis.kind import RedisStore
 
 REDIS_ERRORS = (ObserverError, RespError)  # no reply, or an error reply
@@ -47,14 +47,14 @@ def schema_problems(database: PostgresStore) -> Iterator[str]:
 
 def replicas_with_rows(system: Installation, replicas: Sequence[Pod], query: str, *parameters: object) -> list[str]:
     """Return the names of the replicas on which a query finds a row."""
-    return [pod.name for pod in replicas if finds(system, pod, query, *parameters)]
+    return [pod.name for pod in replicas if query_returns_rows(system, pod, query, *parameters)]
 
 
 def sql_client(system: Installation, user: str, password: str, database: str) -> SqlClient:
     """Return a client for another login or another database on the scenario's PostgreSQL."""
-    return SqlClient(system.observer, Account(user, password, database), system.database.entry.port)
+    return SqlClient(system.observer, SqlAccount(user, password, database), system.database.entry.port)
 
 
-def primary_writer(system: Installation, ledger: str) -> DirectProbe:
+def primary_writer(system: Installation, ledger: str) -> DirectProbeSpec:
     """Return a probe that writes to holdfast's own table on the primary, on a new connection each time."""
     return direct_probe(system, DIRECT, postgres(system).leader_address, ledger)

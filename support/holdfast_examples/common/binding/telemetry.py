@@ -11,12 +11,12 @@ from typing import Any
 from holdfast import Deadline, HttpResponse, Installation, Pod, World, throughout
 from holdfast.checks.web import logs, metrics, request_ids, request_logs, secrets_in_logs
 from holdfast.plugin.checks import TimedResponses
-from holdfast.report.redaction import spellings
+from holdfast.report.redaction import encoded_forms
 from holdfast.scenario.platform.installation import Versions
 from holdfast_examples.common.binding import log_checks
 from holdfast_examples.common.binding.log_checks import LogFormat
 
-LOG_DELAY_S = logs.WRITTEN_S
+LOG_DELAY_S = logs.LOG_DELAY_S
 _ABSENT_S = 2.0  # how long a request must stay out of a log; its line would have been written by then
 
 Series = Mapping[tuple[str, str], float]  # the name of a metric and its labels as text -> its value
@@ -24,7 +24,7 @@ Series = Mapping[tuple[str, str], float]  # the name of a metric and its labels 
 
 def json_lines(text: str, containing: str = "") -> list[Mapping[str, Any]]:
     """Parse the log lines that contain the text `containing`. Skip those that are not JSON objects."""
-    records = [logs.parsed(line) for line in text.splitlines() if containing in line]
+    records = [logs.parse_json_line(line) for line in text.splitlines() if containing in line]
     return [record for record in records if record]
 
 
@@ -35,12 +35,12 @@ def is_logged(system: Installation, log_format: LogFormat, workload: str, text: 
 
 def logged_ids(system: Installation, responses: TimedResponses, workload: str) -> frozenset[str]:
     """Return the IDs of those requests that a ready pod of the workload has logged recently."""
-    return request_logs.read_request_logs(system, responses, [workload]).known_to(workload)
+    return request_logs.read_request_logs(system, responses, [workload]).ids_logged_by(workload)
 
 
 def require_logged(world: World, workload: str) -> None:
     """Raise Broken unless the workload logs each of the scenario's latest requests."""
-    request_ids.demand_logged(world, workload)
+    request_ids.assert_ids_logged(world, workload)
 
 
 def require_not_logged(system: Installation, responses: TimedResponses, workload: str, reason: str) -> None:
@@ -52,7 +52,7 @@ def require_not_logged(system: Installation, responses: TimedResponses, workload
     throughout(poll, request_logs.logged_no_request(), _ABSENT_S, reason, every=1.0)
 
 
-def secrets_with(system: Installation, values: Iterable[str], description: str) -> Mapping[str, str]:
+def collect_secrets(system: Installation, values: Iterable[str], description: str) -> Mapping[str, str]:
     """Return the secrets to search the logs for, as a mapping from value to description.
 
     They are `values` and the values of every Secret in the namespace. All of them are masked in the report.
@@ -64,7 +64,7 @@ def encoded_secrets(secrets: Mapping[str, str], min_length: int = 0) -> dict[str
     """Map each encoding in which a secret could leak, such as in a URL or JSON, to the secret's description."""
     descriptions = {}
     for secret, description in secrets.items():
-        for encoded in spellings(secret):
+        for encoded in encoded_forms(secret):
             if len(encoded) >= min_length:
                 descriptions[encoded] = description
     return descriptions
@@ -72,17 +72,17 @@ def encoded_secrets(secrets: Mapping[str, str], min_length: int = 0) -> dict[str
 
 def metric_totals(system: Installation, workload: str, pod: Pod) -> Mapping[str, float]:
     """Scrape a pod, and sum each metric over its labels. Raises Unknown if the scrape fails."""
-    return metrics.figures_of(system, workload, pod)
+    return metrics.scrape_totals(system, workload, pod)
 
 
 def scrape_counters(system: Installation, workload: str, pod: Pod) -> Series:
     """Scrape a pod, and return its counters without the gauges. Raises Unknown if the scrape fails."""
-    return metrics.read_text(metrics.scrape(system, workload, pod))
+    return metrics.parse_counters(metrics.scrape(system, workload, pod))
 
 
 def series_in(response: HttpResponse) -> Series:
     """Parse the response of a metrics endpoint."""
-    return metrics.read_series(response.text)
+    return metrics.parse_series(response.text)
 
 
 def samples_of(name: str, scrapes: Iterable[Series]) -> list[tuple[Mapping[str, str], float]]:
@@ -91,7 +91,7 @@ def samples_of(name: str, scrapes: Iterable[Series]) -> list[tuple[Mapping[str, 
     for scrape in scrapes:
         for (metric, labels), value in scrape.items():
             if metric == name:
-                samples.append((metrics.labels_of(labels), value))
+                samples.append((metrics.parse_labels(labels), value))
     return samples
 
 
@@ -109,7 +109,7 @@ class ReportsVersions(Installation):
             return None
         reported = {}
         for pod in self.parts.ready_pods("application"):
-            response = self.instance(pod).send("GET", self.version_page)
+            response = self.pod_client(pod).send("GET", self.version_page)
             if response.status == 200:
                 reported[pod.name] = str(response.json_field("version"))
             else:

@@ -9,7 +9,7 @@ from ref_common import log
 
 
 @asynccontextmanager
-async def again_and_again(work: Callable[[], Awaitable[None]], pause_s: float) -> AsyncIterator[None]:
+async def run_periodically(work: Callable[[], Awaitable[None]], pause_s: float) -> AsyncIterator[None]:
     """Run `work` repeatedly in the background during the block, `pause_s` apart. Log its errors and carry on."""
 
     async def repeat_forever() -> None:
@@ -30,7 +30,7 @@ async def again_and_again(work: Callable[[], Awaitable[None]], pause_s: float) -
 _delayed_tasks: set[asyncio.Task[None]] = set()
 
 
-def later(work: Callable[[], Awaitable[object]], pause_s: float) -> None:
+def run_later(work: Callable[[], Awaitable[object]], pause_s: float) -> None:
     """Run `work` once in the background, after `pause_s` seconds."""
 
     async def run_after_pause() -> None:

@@ -9,7 +9,7 @@ from ref_common import request
 
 def headers() -> dict[str, str]:
     """Return the current request's IDs and trace context, as HTTP headers or gRPC metadata."""
-    request_ids = request.present.get()
+    request_ids = request.current_request_ids.get()
     carrier = request_ids.headers() if request_ids else {}
     propagate.inject(carrier)
     return carrier

@@ -10,9 +10,9 @@ from psycopg import AsyncConnection, InterfaceError, OperationalError
 from psycopg.conninfo import make_conninfo
 from psycopg.rows import DictRow, dict_row
 from psycopg_pool import AsyncConnectionPool, PoolTimeout
-from ref_common.errors import Refusal
+from ref_common.errors import ServiceError
 
-GONE_MS = 3000  # if sent data stays unacknowledged for this long, assume that the server's address is gone
+TCP_USER_TIMEOUT_MS = 3000  # if sent data stays unacknowledged for this long, assume that the server's address is gone
 
 
 class Database:
@@ -40,7 +40,7 @@ class Database:
         self._outage_messages = outage_messages
         self._default_code = next(iter(outage_messages))
         self.pool = AsyncConnectionPool(
-            make_conninfo(**libpq_parameters, application_name=name, tcp_user_timeout=GONE_MS),
+            make_conninfo(**libpq_parameters, application_name=name, tcp_user_timeout=TCP_USER_TIMEOUT_MS),
             connection_class=AsyncConnection[DictRow],
             max_size=size,
             timeout=wait_s,
@@ -65,7 +65,7 @@ class Database:
     async def transaction(self, code: str = "") -> AsyncIterator[AsyncConnection[DictRow]]:
         """Yield a connection, and run the block in one transaction.
 
-        Raises a 503 `Refusal` with the error code `code` if the server is down. The transaction may or may not have
+        Raises a 503 `ServiceError` with the error code `code` if the server is down. The transaction may or may not have
         been committed in that case.
         """
         try:
@@ -75,7 +75,7 @@ class Database:
                 yield connection
         except (OperationalError, InterfaceError) as error:
             code = code or self._default_code
-            raise Refusal(503, code, self._outage_messages[code]) from error
+            raise ServiceError(503, code, self._outage_messages[code]) from error
 
     async def _borrow(self, stack: AsyncExitStack) -> AsyncConnection[DictRow]:
         """Take a connection from the pool until `stack` closes. Retry for `busy_s` while the pool is merely busy."""

@@ -39,7 +39,7 @@ def start(settings: Settings) -> None:
     handler.setFormatter(_ServiceFormatter(settings))
     logging.basicConfig(level=logging.WARNING, handlers=[handler], force=True)
     _service_logger.setLevel(settings.log_level)
-    event("settings", "settings in use", settings=settings.told(), unread=settings.unread())
+    event("settings", "settings in use", settings=settings.masked_values(), unread=settings.unused_variables())
     if settings.sabotage:
         event("sabotage_active", "deliberate defects are active", logging.WARNING, words=sorted(settings.sabotage))
 

@@ -7,14 +7,14 @@ from pathlib import Path
 import psycopg
 from ref_common import log
 
-PATIENCE_S = 60  # for a database that is still starting
+CONNECT_WITHIN_S = 60  # for a database that is still starting
 PAUSE_S = 0.5  # between two connection attempts
-MIGRATING = 20_260_103  # the ID of an advisory lock, because another pod may be starting too
+MIGRATION_LOCK_ID = 20_260_103  # the ID of an advisory lock, because another pod may be starting too
 
 
-def connected(conninfo: str) -> psycopg.Connection:
+def connect_with_retries(conninfo: str) -> psycopg.Connection:
     """Connect to the database, retrying for up to a minute. Raises OperationalError after that."""
-    deadline = time.monotonic() + PATIENCE_S
+    deadline = time.monotonic() + CONNECT_WITHIN_S
     while True:
         try:
             return psycopg.connect(conninfo, autocommit=True, connect_timeout=2)  # seconds; libpq's minimum
@@ -30,7 +30,7 @@ def apply(connection: psycopg.Connection, files: Iterable[Path], upto: str = "99
     File names start with a three-digit version. The first error is raised. An advisory lock keeps other pods from
     migrating until the connection is closed.
     """
-    connection.execute("SELECT pg_advisory_lock(%s)", [MIGRATING])
+    connection.execute("SELECT pg_advisory_lock(%s)", [MIGRATION_LOCK_ID])
     connection.execute(
         "CREATE TABLE IF NOT EXISTS schema_migrations"
         " (name text PRIMARY KEY, version text NOT NULL, applied_at timestamptz NOT NULL DEFAULT now())"

@@ -5,7 +5,7 @@ from contextlib import AbstractAsyncContextManager, AsyncExitStack, asynccontext
 from typing import Any, TypeVar
 
 from pydantic import BaseModel, ValidationError
-from ref_common.errors import Refusal
+from ref_common.errors import ServiceError
 from starlette.applications import Starlette
 from starlette.requests import Request
 from starlette.responses import Response
@@ -27,13 +27,13 @@ def application(routes: Sequence[BaseRoute], *resources: AbstractAsyncContextMan
     return Starlette(routes=routes, lifespan=lifespan)
 
 
-async def read(request: Request, model: type[S]) -> S:
-    """Parse the request's JSON body into a model. Raises a 422 `Refusal` that lists the invalid fields."""
-    return taken(model, await request.body())
+async def parse_json_body(request: Request, model: type[S]) -> S:
+    """Parse the request's JSON body into a model. Raises a 422 `ServiceError` that lists the invalid fields."""
+    return validate_input(model, await request.body())
 
 
-def taken(model: type[S], data: bytes | Mapping[str, Any], status: int = 422) -> S:
-    """Validate JSON bytes or a mapping against a model. Raises a `Refusal` that lists the invalid fields."""
+def validate_input(model: type[S], data: bytes | Mapping[str, Any], status: int = 422) -> S:
+    """Validate JSON bytes or a mapping against a model. Raises a `ServiceError` that lists the invalid fields."""
     try:
         return model.model_validate_json(data) if isinstance(data, bytes) else model.model_validate(data)
     except ValidationError as error:
@@ -41,14 +41,14 @@ def taken(model: type[S], data: bytes | Mapping[str, Any], status: int = 422) ->
         for problem in error.errors():
             location = ".".join(map(str, problem["loc"]))
             fields.append({"field": location or "body", "reason": problem["msg"]})
-        raise invalid(*fields, status=status) from None
+        raise invalid_request_error(*fields, status=status) from None
 
 
-def invalid(*fields: dict[str, str], status: int = 422) -> Refusal:
+def invalid_request_error(*fields: dict[str, str], status: int = 422) -> ServiceError:
     """Return the error for a malformed request. Each of `fields` has the keys "field" and "reason"."""
-    return Refusal(status, "invalid_request", "The request cannot be accepted as sent.", fields=list(fields))
+    return ServiceError(status, "invalid_request", "The request cannot be accepted as sent.", fields=list(fields))
 
 
-def answer(model: BaseModel, status: int = 200, headers: dict[str, str] | None = None) -> Response:
+def model_response(model: BaseModel, status: int = 200, headers: dict[str, str] | None = None) -> Response:
     """Return a response with the model as its JSON body."""
     return Response(model.model_dump_json(), status, headers, "application/json")

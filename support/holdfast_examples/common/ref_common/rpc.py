@@ -13,12 +13,12 @@ from grpc_health.v1 import health, health_pb2, health_pb2_grpc
 from opentelemetry import propagate, trace
 from prometheus_client import Counter, Histogram
 from ref_common import log, request
-from ref_common.errors import Refusal
+from ref_common.errors import ServiceError
 from ref_common.settings import Settings
 
 CALLS = Counter("grpc_requests_total", "Calls answered", ["method", "code"])
-SECONDS = Histogram("grpc_request_duration_seconds", "Time to the answer", ["method"])
-# The gRPC status for each HTTP status of a `Refusal`. Any other becomes INTERNAL.
+CALL_DURATION = Histogram("grpc_request_duration_seconds", "Time to the answer", ["method"])
+# The gRPC status for each HTTP status of a `ServiceError`. Any other becomes INTERNAL.
 CODES = {
     400: grpc.StatusCode.INVALID_ARGUMENT,
     401: grpc.StatusCode.UNAUTHENTICATED,
@@ -30,7 +30,7 @@ CODES = {
 }
 
 
-class Server:
+class GrpcServer:
     """A gRPC server that runs next to a service's HTTP endpoints. `Service.run` starts and stops it.
 
     `methods` maps names to unary handlers. `options` are gRPC's server options, without the "grpc." prefix.
@@ -49,22 +49,22 @@ class Server:
         self._health, self._options = servicer or health.aio.HealthServicer(), options
 
     async def start(self) -> None:
-        """Start serving. The health check reports SERVING until `tell` changes that."""
+        """Start serving. The health check reports SERVING until `set_health` changes that."""
         options = [(f"grpc.{name}", value) for name, value in self._options.items()]
         self._server = grpc.aio.server(interceptors=[_TelemetryInterceptor(self._settings)], options=options)
         self._server.add_generic_rpc_handlers((grpc.method_handlers_generic_handler(self._name, self._methods),))
         health_pb2_grpc.add_HealthServicer_to_server(self._health, self._server)
         self._server.add_insecure_port(self._address)
-        await self.tell(healthy=True)
+        await self.set_health(healthy=True)
         await self._server.start()
 
-    async def tell(self, healthy: bool) -> None:
+    async def set_health(self, healthy: bool) -> None:
         """Set the gRPC health status, both for the whole server and for the named service."""
         states = health_pb2.HealthCheckResponse
         for name in ("", self._name):
             await self._health.set(name, states.SERVING if healthy else states.NOT_SERVING)
 
-    async def withdraw(self) -> None:
+    async def start_draining(self) -> None:
         """Report NOT_SERVING from now on, but keep handling calls."""
         await self._health.enter_graceful_shutdown()
 
@@ -96,7 +96,7 @@ class _TelemetryInterceptor(grpc.aio.ServerInterceptor):
 
         async def handle_call(message: Any, context: Any) -> Any:
             started_at = time.monotonic()
-            ids = request.enter(metadata.get)
+            ids = request.begin_request(metadata.get)
             with trace.get_tracer("service").start_as_current_span(
                 method, propagate.extract(metadata), trace.SpanKind.SERVER
             ):
@@ -108,7 +108,7 @@ class _TelemetryInterceptor(grpc.aio.ServerInterceptor):
                     # Send this last, because a client no longer retries once it has received response headers.
                     await context.send_initial_metadata(tuple(ids.headers().items()))
                     return reply
-                except Refusal as refusal:
+                except ServiceError as refusal:
                     code = CODES.get(refusal.status, grpc.StatusCode.INTERNAL)
                     invalid_fields = refusal.details.get("fields", ())
                     problems = [f"{field['field']}: {field['reason']}" for field in invalid_fields]
@@ -120,7 +120,7 @@ class _TelemetryInterceptor(grpc.aio.ServerInterceptor):
                     log.event("unhandled", "a defect of the service", logging.ERROR, exc_info=True)
                     raise
                 finally:
-                    _record_call(method, code.name, time.monotonic() - started_at, ids.noted)
+                    _record_call(method, code.name, time.monotonic() - started_at, ids.extra_log_fields)
 
         return grpc.unary_unary_rpc_method_handler(
             handle_call, handler.request_deserializer, handler.response_serializer
@@ -130,6 +130,6 @@ class _TelemetryInterceptor(grpc.aio.ServerInterceptor):
 def _record_call(method: str, code: str, seconds: float, extra_fields: dict[str, Any]) -> None:
     """Update the metrics and write the log line for a finished gRPC call."""
     CALLS.labels(method, code).inc()
-    SECONDS.labels(method).observe(seconds)
+    CALL_DURATION.labels(method).observe(seconds)
     log_fields = {"method": method, "code": code, "duration_ms": round(seconds * 1000, 1)} | extra_fields
     log.event("call", f"{method} {code}", logging.INFO if code == "OK" else logging.WARNING, **log_fields)

@@ -8,8 +8,8 @@ from pydantic import Field, ValidationError, field_validator
 from pydantic_settings import BaseSettings, NoDecode, SettingsConfigDict, SettingsError
 
 # Variables that a container has without any ConfigMap. Every other variable counts as a setting.
-GIVEN = {"PATH", "HOME", "HOSTNAME", "PWD", "OLDPWD", "SHLVL", "_", "LANG", "TERM", "TMPDIR"}
-GIVEN_PREFIXES = ("KUBERNETES_", "PYTHON", "OTEL_", "LC_", "PG")
+BUILTIN_VARIABLES = {"PATH", "HOME", "HOSTNAME", "PWD", "OLDPWD", "SHLVL", "_", "LANG", "TERM", "TMPDIR"}
+BUILTIN_PREFIXES = ("KUBERNETES_", "PYTHON", "OTEL_", "LC_", "PG")
 
 
 class Settings(BaseSettings):
@@ -56,11 +56,11 @@ class Settings(BaseSettings):
         except SettingsError as error:
             sys.exit(f"settings: {error}")
 
-    def unread(self) -> list[str]:
+    def unused_variables(self) -> list[str]:
         """Return the names of the environment variables that none of the system's services reads."""
-        known = {name.upper() for name in type(self).model_fields} | self.also_known | GIVEN
-        return sorted(name for name in os.environ if name not in known and not name.startswith(GIVEN_PREFIXES))
+        known = {name.upper() for name in type(self).model_fields} | self.also_known | BUILTIN_VARIABLES
+        return sorted(name for name in os.environ if name not in known and not name.startswith(BUILTIN_PREFIXES))
 
-    def told(self) -> dict[str, Any]:
+    def masked_values(self) -> dict[str, Any]:
         """Return the settings as JSON values for the log, with secrets masked."""
         return self.model_dump(mode="json")

@@ -21,23 +21,23 @@ from starlette.responses import JSONResponse, Response
 from starlette.types import ASGIApp, Message, Receive, Scope, Send
 
 if TYPE_CHECKING:  # most services do not use gRPC
-    from ref_common.rpc import Server
+    from ref_common.rpc import GrpcServer
 
 REQUESTS = Counter("http_requests_total", "Requests answered", ["method", "route", "status"])
-SECONDS = Histogram(
+REQUEST_DURATION = Histogram(
     "http_request_duration_seconds",
     "Time to the whole answer",
     ["method", "route"],
     buckets=(0.01, 0.025, 0.05, 0.1, 0.2, 0.5, 1, 2.5, 5, 10),  # seconds; promises are between 0.2 and 5
 )
-UNREAD = Gauge("settings_unread", "Settings that nobody reads")
+UNUSED_SETTINGS = Gauge("settings_unread", "Settings that nobody reads")
 SABOTAGE = Gauge("sabotage_active", "Deliberate defects that are switched on", ["word"])
 Gauge("process_threads", "Threads, also those of libraries").set_function(lambda: len(os.listdir("/proc/self/task")))
-PAGES = ("/livez", "/readyz", "/metrics")
-EXTRA = b'"x-more":{"nobody":"asked"},'  # EXTRA_FIELDS inserts this at the start of every JSON response
-FINISHING_S = 5  # for requests in flight at shutdown; even with `drain_s`, well within the 15 s grace period
+BUILTIN_PATHS = ("/livez", "/readyz", "/metrics")
+EXTRA_JSON_FIELD = b'"x-more":{"nobody":"asked"},'  # EXTRA_FIELDS inserts this at the start of every JSON response
+SHUTDOWN_GRACE_S = 5  # for requests in flight at shutdown; even with `drain_s`, well within the 15 s grace period
 
-Ready = Callable[[], Awaitable[str]]
+ReadinessCheck = Callable[[], Awaitable[str]]
 Port = tuple[ASGIApp, int] | tuple[ASGIApp, int, dict[str, Any]]
 
 
@@ -47,29 +47,29 @@ class Service:
     `ready` is the readiness check. It returns "" if the service is ready, and otherwise the reason. It must not raise.
     """
 
-    def __init__(self, settings: Settings, ready: Ready | None = None) -> None:
+    def __init__(self, settings: Settings, ready: ReadinessCheck | None = None) -> None:
         self.settings, self._ready, self.draining = settings, ready, False
         log.start(settings)
         sabotage.start(settings)
         traces.start(settings)
-        UNREAD.set(len(settings.unread()))
+        UNUSED_SETTINGS.set(len(settings.unused_variables()))
         for switch in settings.sabotage:
             SABOTAGE.labels(switch).set(1)
 
     def wrap(self, app: Starlette) -> ASGIApp:
         """Add the shared error handlers, telemetry, /livez, /readyz and /metrics to a Starlette or FastAPI app."""
-        app.add_exception_handler(errors.Refusal, errors.refused)
-        app.add_exception_handler(HTTPException, errors.by_framework)
-        app.add_exception_handler(Exception, errors.unforeseen)
+        app.add_exception_handler(errors.ServiceError, errors.handle_service_error)
+        app.add_exception_handler(HTTPException, errors.handle_http_exception)
+        app.add_exception_handler(Exception, errors.handle_unexpected_error)
         with contextlib.suppress(ImportError):
             from fastapi.exceptions import RequestValidationError
 
-            app.add_exception_handler(RequestValidationError, errors.invalid)
+            app.add_exception_handler(RequestValidationError, errors.handle_validation_error)
 
         async def wrapped_app(scope: Scope, receive: Receive, send: Send) -> None:
             if scope["type"] != "http":
                 await app(scope, receive, send)
-            elif scope["path"] in PAGES:
+            elif scope["path"] in BUILTIN_PATHS:
                 response = await self._builtin_response(scope["path"])
                 await response(scope, receive, send)
             else:
@@ -95,7 +95,7 @@ class Service:
     async def _handle_request(self, app: ASGIApp, scope: Scope, receive: Receive, send: Send) -> None:
         """Pass a request to the application, and record its span, metrics and log line."""
         started_at, method, headers = time.monotonic(), scope["method"], Headers(scope=scope)
-        ids = request.enter(headers.get)
+        ids = request.begin_request(headers.get)
         sender = _ResponseSender(self, send, ids.headers() | {"x-served-by": self.settings.pod_name})
         parent_context = propagate.extract(dict(headers))
         with trace.get_tracer("service").start_as_current_span(method, parent_context, trace.SpanKind.SERVER) as span:
@@ -112,7 +112,7 @@ class Service:
             span.set_attributes({"request.id": ids.request_id, "correlation.id": ids.correlation_id})
             seconds = time.monotonic() - started_at
             REQUESTS.labels(method, route, sender.status).inc()
-            SECONDS.labels(method, route).observe(seconds)
+            REQUEST_DURATION.labels(method, route).observe(seconds)
             log.event(
                 "request",
                 f"{method} {route} {sender.status}",
@@ -122,10 +122,10 @@ class Service:
                 path=scope["path"],
                 status=sender.status,
                 duration_ms=round(seconds * 1000, 1),
-                **ids.noted,
+                **ids.extra_log_fields,
             )
 
-    def run(self, *ports: Port, rpc: "Server | None" = None, **options: Any) -> None:
+    def run(self, *ports: Port, rpc: "GrpcServer | None" = None, **options: Any) -> None:
         """Serve until SIGTERM. Then fail readiness, keep serving for `drain_s`, finish open requests, and return.
 
         Each of `ports` is (application, port) or (application, port, uvicorn options). `options` are uvicorn options
@@ -135,13 +135,13 @@ class Service:
         with asyncio.Runner(loop_factory=loop_factory) as runner:
             runner.run(self._serve(ports, rpc, options))
 
-    async def _serve(self, ports: tuple[Port, ...], rpc: "Server | None", options: Any) -> None:
+    async def _serve(self, ports: tuple[Port, ...], rpc: "GrpcServer | None", options: Any) -> None:
         """Run one uvicorn server per port, and the gRPC server if any, until SIGTERM has shut them down."""
         shared_options: dict[str, Any] = {
             "log_config": None,
             "access_log": False,
             "proxy_headers": False,
-            "timeout_graceful_shutdown": FINISHING_S,
+            "timeout_graceful_shutdown": SHUTDOWN_GRACE_S,
         }
         shared_options |= {"host": "0.0.0.0", **options}  # noqa: S104, requests come from outside the pod
         servers: list[_ServerWithoutSignals] = []
@@ -153,10 +153,10 @@ class Service:
             self.draining = True
             log.event("stopping", "asked to end")
             if rpc:
-                await rpc.withdraw()
+                await rpc.start_draining()
             await asyncio.sleep(self.settings.drain_s)
             if rpc:
-                await rpc.stop(FINISHING_S)
+                await rpc.stop(SHUTDOWN_GRACE_S)
             for server in servers:
                 server.should_exit = True
 
@@ -212,9 +212,9 @@ def _insert_extra_field(start: Message, first_chunk: Message) -> Message:
     """Insert an unexpected JSON field into a response's first chunk. Return `start` with Content-Length updated."""
     body, headers = first_chunk.get("body", b""), MutableHeaders(scope=start)
     if body[:1] == b"{" and body[:2] != b"{}":
-        first_chunk["body"] = body[:1] + EXTRA + body[1:]
+        first_chunk["body"] = body[:1] + EXTRA_JSON_FIELD + body[1:]
         if "content-length" in headers:
-            headers["content-length"] = str(int(headers["content-length"]) + len(EXTRA))
+            headers["content-length"] = str(int(headers["content-length"]) + len(EXTRA_JSON_FIELD))
     return start
 
 

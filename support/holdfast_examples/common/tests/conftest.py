@@ -11,7 +11,7 @@ from typing import Any
 
 import httpx
 import pytest
-from ref_testing import LONGEST_S, PYTHON, free_port, surroundings
+from ref_testing import PROCESS_TIMEOUT_S, PYTHON, free_port, image_environment
 
 
 class Program:
@@ -21,7 +21,7 @@ class Program:
         self.folder, self.port = folder, free_port()
         self._log = folder / "log"
         self.environment = {
-            **surroundings(),
+            **image_environment(),
             "HOSTNAME": "small-0",
             "PORT": str(self.port),
             "OTHER_PORT": str(free_port()),
@@ -52,7 +52,7 @@ class Program:
     def end(self) -> int:
         """Send SIGTERM, and return the exit code."""
         self.process.send_signal(signal.SIGTERM)
-        return self.process.wait(LONGEST_S)
+        return self.process.wait(PROCESS_TIMEOUT_S)
 
 
 @pytest.fixture(scope="module")

@@ -6,8 +6,8 @@ from contextlib import asynccontextmanager
 import grpc
 from fastapi import FastAPI
 from ref_common import calls, request
-from ref_common.errors import Refusal
-from ref_common.rpc import Server
+from ref_common.errors import ServiceError
+from ref_common.rpc import GrpcServer
 from ref_common.settings import Settings
 from ref_common.web import Service
 
@@ -23,11 +23,11 @@ class Echo(Settings):
 
 async def say(message: bytes, _context: grpc.aio.ServicerContext) -> bytes:
     """Echo the message. The messages "refused", "away" and "defect" raise an error instead."""
-    request.note(letters=len(message))
+    request.add_log_fields(letters=len(message))
     if message == b"refused":
-        raise Refusal(404, "nothing", "There is none.")
+        raise ServiceError(404, "nothing", "There is none.")
     if message == b"away":
-        raise Refusal(503, "away", "Come back later.")
+        raise ServiceError(503, "away", "Come back later.")
     if message == b"defect":
         raise ZeroDivisionError("a defect")
     return message
@@ -36,7 +36,7 @@ async def say(message: bytes, _context: grpc.aio.ServicerContext) -> bytes:
 settings = Echo.load()
 service = Service(settings)
 methods = {"Say": grpc.unary_unary_rpc_method_handler(say)}
-server = Server(settings, f"127.0.0.1:{settings.other_port}", "small.Echo", methods)
+server = GrpcServer(settings, f"127.0.0.1:{settings.other_port}", "small.Echo", methods)
 RETRIES = """{"methodConfig": [{"name": [{"service": "small.Echo"}], "retryPolicy": {
     "maxAttempts": 3, "initialBackoff": "0.01s", "maxBackoff": "0.01s", "backoffMultiplier": 1,
     "retryableStatusCodes": ["UNAVAILABLE"]}}]}"""

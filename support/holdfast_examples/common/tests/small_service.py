@@ -5,7 +5,7 @@ import os
 from fastapi import FastAPI
 from pydantic import BaseModel, Field, SecretStr
 from ref_common import calls, log
-from ref_common.errors import Refusal
+from ref_common.errors import ServiceError
 from ref_common.sabotage import sabotaged
 from ref_common.settings import Settings
 from ref_common.web import Service
@@ -59,7 +59,7 @@ async def make(body: Thing) -> Thing:
 @app.get("/taken")
 async def taken() -> None:
     """Reject the request with 409."""
-    raise Refusal(409, "taken", "Somebody was faster.", {"retry-after": "1"}, left=3)
+    raise ServiceError(409, "taken", "Somebody was faster.", {"retry-after": "1"}, left=3)
 
 
 @app.get("/defect")

@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 from ref_processes import Postgres
-from ref_testing import PYTHON, surroundings
+from ref_testing import PYTHON, image_environment
 
 pytestmark = pytest.mark.servers
 
@@ -34,7 +34,7 @@ def test_transactions_work_after_a_cancelled_connection_check():
         try:
             command = [PYTHON, "-c", PROGRAM, folder, str(server.port)]
             result = subprocess.run(
-                command, env=surroundings(), capture_output=True, text=True, timeout=60, check=False
+                command, env=image_environment(), capture_output=True, text=True, timeout=60, check=False
             )
         finally:
             server.stop()

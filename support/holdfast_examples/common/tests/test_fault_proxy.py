@@ -13,12 +13,12 @@ import grpc
 import httpx
 import pytest
 from conftest import Program
-from ref_processes import FaultProxy, own_address
+from ref_processes import FaultProxy, unique_loopback_address
 from ref_testing import free_port, until
 
 from support.tests.marks import marks_tests
 
-ADDRESS = own_address()
+ADDRESS = unique_loopback_address()
 CALLER = {"x-request-id": "r-1", "x-correlation-id": "acc-1"}
 
 

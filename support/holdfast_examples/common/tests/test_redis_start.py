@@ -9,7 +9,7 @@ from contextlib import suppress
 from pathlib import Path
 
 import pytest
-from ref_testing import LONGEST_S, until
+from ref_testing import PROCESS_TIMEOUT_S, until
 
 pytestmark = pytest.mark.servers
 
@@ -76,7 +76,7 @@ def start(
         if ends == "waiting":
             until(lambda: "waiting until" in (folder / "output").read_text())
         else:
-            assert process.wait(LONGEST_S) == 0
+            assert process.wait(PROCESS_TIMEOUT_S) == 0
             # A second poll shows that the first one did not enable writes.
             until(lambda: commands(folder) if ends == "open" else len((responses / "looks").read_text()) > 1)
     finally:

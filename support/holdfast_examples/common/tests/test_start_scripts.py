@@ -7,7 +7,7 @@ import subprocess
 from pathlib import Path
 
 import pytest
-from ref_testing import COMMON, LONGEST_S
+from ref_testing import COMMON, PROCESS_TIMEOUT_S
 
 pytestmark = pytest.mark.process
 
@@ -30,7 +30,9 @@ def run(script: str, folder: Path, *arguments: str, **settings: str) -> tuple[in
         (programs / name).write_text(f"#!/bin/bash\n{text}\n")
         (programs / name).chmod(0o755)
     environment = {"PATH": f"{programs}:{os.environ['PATH']}", "CALLS": str(calls), **settings}
-    result = subprocess.run(["bash", IMAGES / script, *arguments], env=environment, timeout=LONGEST_S, check=False)
+    result = subprocess.run(
+        ["bash", IMAGES / script, *arguments], env=environment, timeout=PROCESS_TIMEOUT_S, check=False
+    )
     return result.returncode, calls.read_text().splitlines()
 
 
@@ -80,6 +82,6 @@ def test_the_start_script_execs_the_named_module(tmp_path: Path) -> None:
     with subprocess.Popen(
         command, env=environment, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True
     ) as process:
-        output, _ = process.communicate('{"left": 3}', LONGEST_S)
+        output, _ = process.communicate('{"left": 3}', PROCESS_TIMEOUT_S)
     assert (process.returncode, output) == (0, '{"left":3}\n')
     assert int((tmp_path / "main.pid").read_text()) == process.pid

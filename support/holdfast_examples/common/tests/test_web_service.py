@@ -9,7 +9,7 @@ from collections.abc import Callable
 
 import pytest
 from conftest import Program
-from ref_testing import LONGEST_S, until
+from ref_testing import PROCESS_TIMEOUT_S, until
 
 pytestmark = pytest.mark.process
 
@@ -187,7 +187,7 @@ def test_the_service_shuts_down_gracefully(start: Callable[..., Program]) -> Non
     program = start("small_service.py", DRAIN_S="1", RESPONSE_DELAY_MS="1500")
     until(program.answers)
     with socket.create_connection(("127.0.0.1", program.port)) as open_request:
-        open_request.settimeout(LONGEST_S)
+        open_request.settimeout(PROCESS_TIMEOUT_S)
         open_request.sendall(b"GET /things/late HTTP/1.1\r\nhost: small\r\n\r\n")
         program.process.send_signal(signal.SIGTERM)
         until(lambda: program.events("stopping"))
@@ -197,7 +197,7 @@ def test_the_service_shuts_down_gracefully(start: Callable[..., Program]) -> Non
     assert response.startswith("HTTP/1.1 200")
     assert "\r\nconnection: close\r\n" in response
     assert json.loads(response.partition("\r\n\r\n")[2]) == {"name": "late"}
-    assert program.process.wait(LONGEST_S) == 0
+    assert program.process.wait(PROCESS_TIMEOUT_S) == 0
 
 
 @pytest.mark.parametrize(
@@ -212,5 +212,5 @@ def test_an_invalid_setting_exits_with_a_message_that_names_it(
     start: Callable[..., Program], settings: dict[str, str], sentence: str
 ) -> None:
     program = start("small_service.py", **settings)
-    assert program.process.wait(LONGEST_S) == 1
+    assert program.process.wait(PROCESS_TIMEOUT_S) == 1
     assert program.text == f"{sentence}\n"

@@ -8,7 +8,7 @@ from typing import Any
 from holdfast import HttpRequest
 
 # The services behind the gateway: name in the profile -> name in the store's responses.
-BEHIND = {"stock service": "inventory", "price service": "pricing"}
+BACKEND_SERVICES = {"stock service": "inventory", "price service": "pricing"}
 CURRENCY = "USD"  # of every price that holdfast sets
 _ORDERS, _REPORTS = "/api/v1/orders", "/api/v1/reports"
 
@@ -18,27 +18,27 @@ def page(product: str, headers: Mapping[str, str] | None = None) -> HttpRequest:
     return HttpRequest("GET", f"/api/v1/products/{product}", headers=headers or {})
 
 
-def check(products: Sequence[str]) -> HttpRequest:
+def bulk_check(products: Sequence[str]) -> HttpRequest:
     """Build the request for the stock and prices of several products."""
     return HttpRequest("POST", "/api/v1/products/bulk-check", {"productIds": list(products)})
 
 
 def order(product: str, quantity: int, customer: str, key: str = "") -> HttpRequest:
     """Build an order for one product. The store treats orders with the same idempotency `key` as one."""
-    return place({"items": [line(product, quantity)], "customerId": customer}, key)
+    return raw_order({"items": [line_item(product, quantity)], "customerId": customer}, key)
 
 
-def line(product: str, quantity: Any = 1) -> dict[str, Any]:
+def line_item(product: str, quantity: Any = 1) -> dict[str, Any]:
     """Return one line item for the body of an order."""
     return {"productId": product, "quantity": quantity}
 
 
-def place(body: Any, key: str = "") -> HttpRequest:
+def raw_order(body: Any, key: str = "") -> HttpRequest:
     """Build an order with an arbitrary body, which may be invalid. `key` is the idempotency key."""
     return HttpRequest("POST", _ORDERS, body, {"Idempotency-Key": key})
 
 
-def look_up(order_id: str) -> HttpRequest:
+def get_order(order_id: str) -> HttpRequest:
     """Build the request that reads an order by its ID."""
     return HttpRequest("GET", f"{_ORDERS}/{order_id}")
 
@@ -59,7 +59,7 @@ def health(mode: str = "", token: str = "") -> HttpRequest:
     return HttpRequest("GET", f"/api/v1/health/cascade{query}", headers=_staff_headers(token))
 
 
-def simulate(token: str) -> HttpRequest:
+def simulate_failure(token: str) -> HttpRequest:
     """Build the request that makes the stock service itself simulate a failure."""
     return HttpRequest("GET", "/health/simulate?mode=error", headers=_staff_headers(token))
 
@@ -71,12 +71,12 @@ def _staff_headers(token: str) -> Mapping[str, str]:
 # Requests that go directly to the services behind the gateway.
 
 
-def stocked(product: str) -> HttpRequest:
+def get_stock(product: str) -> HttpRequest:
     """Build the request that reads a product from the stock service."""
     return HttpRequest("GET", f"/api/v1/products/{product}")
 
 
-def priced(product: str) -> HttpRequest:
+def get_price(product: str) -> HttpRequest:
     """Build the request that reads a product's price from the price service."""
     return HttpRequest("GET", f"/api/v1/prices/{product}")
 

@@ -7,7 +7,7 @@ from dataclasses import dataclass
 
 from holdfast import expect
 from holdfast.plugin.traffic import (
-    LONGEST_S,
+    MAX_PROBE_RUN_S,
     HttpProbe,
     ProbePlan,
     ResponsePattern,
@@ -17,8 +17,8 @@ from holdfast.plugin.traffic import (
     WriteProbe,
     new_ledger,
 )
-from holdfast_examples.common.binding.doors import demand_open
-from holdfast_examples.common.binding.responses import answered
+from holdfast_examples.common.binding.capabilities import require_capabilities
+from holdfast_examples.common.binding.responses import has_http_status
 from holdfast_examples.common.binding.rows import row_of_item
 from holdfast_examples.hello_dd.binding import api
 from holdfast_examples.hello_dd.binding.store import OnlineStore
@@ -46,7 +46,7 @@ class Customers(Traffic):
     def stored(self, host: str) -> Iterable[StoredRow]:
         """Yield this traffic's confirmed orders from the database server at `host`. Raises SqlError."""
         assert self.system is not None
-        demand_open(self.system.profile, "store_tables")
+        require_capabilities(self.system.profile, "store_tables")
         for row in self.system.sql.ask(host, _ORDERS_QUERY, [f"lg:{self.ledger}:%"], within=_READ_TIMEOUT_S):
             facts = {"id": str(row["id"]), "total": str(row["total"])}
             order = row_of_item(str(row["note"]), self.ledger, str(row["item"]), int(row["quantity"]), facts)
@@ -87,12 +87,12 @@ def _start_viewing(system: OnlineStore, rate: float) -> Customers:
 
 def _start_order_lookups(system: OnlineStore, rate: float) -> Customers:
     """Place a few orders, then start traffic that reads them in turn."""
-    demand_open(system.profile, "order_look_up")  # before anything is ordered
+    require_capabilities(system.profile, "order_look_up")  # before anything is ordered
     product = system.in_stock(_ORDERS_TO_LOOK_UP)
     orders = [api.order(product.id, 1, f"customer-{number}") for number in range(_ORDERS_TO_LOOK_UP)]
     receipts = system.website.send_all(orders, at_once=1)
     for receipt in receipts:
-        expect(receipt, answered(201), "An order failed before any fault was injected")
+        expect(receipt, has_http_status(201), "An order failed before any fault was injected")
     paths = [system.look_up(str(receipt.json_field("orderId"))).path for receipt in receipts]
     return _start_probe(system, _read_probe(system, _LOOK_UPS, rate, paths, {"status": "CONFIRMED"}))
 
@@ -107,23 +107,23 @@ def _read_probe(
 
 def _start_probe(system: OnlineStore, probe: HttpProbe | WriteProbe, ledger: str = "") -> Customers:
     """Start a probe in the observer, and return it as the scenario's traffic."""
-    run = system.observer.start(ProbePlan([probe], LONGEST_S))
+    run = system.observer.start(ProbePlan([probe], MAX_PROBE_RUN_S))
     spec = TrafficSpec(titles=_TITLES, writes_noun="sales", max_rate=_MAX_RATE_FACTOR * probe.rate)
     return Customers(run, ledger, probe.name, specification=spec, system=system)
 
 
 # Each activity's start function and requests per second. Ten seconds of buying are enough for a verdict, and a minute
 # of viewing reveals even a single failed request.
-DOING: Mapping[str, tuple[Callable[[OnlineStore, float], Customers], float]] = {
+ACTIVITIES: Mapping[str, tuple[Callable[[OnlineStore, float], Customers], float]] = {
     "buying": (_start_buying, 20.0),
     "looking at goods": (_start_viewing, 50.0),
     "looking up their orders": (_start_order_lookups, 50.0),
 }
 
 
-def come(system: OnlineStore, activity: str) -> Customers:
+def start_customer_traffic(system: OnlineStore, activity: str) -> Customers:
     """Start continuous traffic for an activity, such as "buying". Its rate does not depend on the store's
     responses.
     """
-    start, rate = DOING[activity]
+    start, rate = ACTIVITIES[activity]
     return start(system, system.pace(rate))

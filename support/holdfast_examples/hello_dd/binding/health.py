@@ -6,7 +6,7 @@ from collections.abc import Collection
 from dataclasses import dataclass
 
 from holdfast import ComplaintMatcher, HttpResponse, World, without_complaints
-from holdfast_examples.common.binding.doors import demand_open
+from holdfast_examples.common.binding.capabilities import require_capabilities
 from holdfast_examples.common.binding.rejections import RequestBatch
 from holdfast_examples.common.binding.responses import describe_status
 from holdfast_examples.hello_dd.binding import api
@@ -21,7 +21,7 @@ class HealthCheck(RequestBatch):
     """Responses from the health check of the services behind the gateway."""
 
 
-def look_up(world: World) -> HealthCheck:
+def request_health(world: World) -> HealthCheck:
     """Request the store's health check, without a token."""
     return HealthCheck("The health check", [store_of(world).website.ask(api.health())])
 
@@ -32,15 +32,15 @@ def simulate(world: World, *, staff: bool) -> HealthCheck:
     Unless `staff` is set, use a wrong token, and send the request directly to the stock service too.
     """
     system = store_of(world)
-    demand_open(system.profile, "failure_token")
+    require_capabilities(system.profile, "failure_token")
     token = system.secret(system.own.failure_token or "") if staff else "guessed"
     responses = [system.website.ask(api.health("inventory", token))]
     if not staff:
-        responses.append(system.service(STOCK).ask(api.simulate(token)))
+        responses.append(system.service(STOCK).ask(api.simulate_failure(token)))
     return HealthCheck("A request to simulate a failure", responses)
 
 
-def names_as_broken(services: Collection[str]) -> ComplaintMatcher[HealthCheck]:
+def reports_unhealthy(services: Collection[str]) -> ComplaintMatcher[HealthCheck]:
     """Match a health check that reports these services as unhealthy, and all others as healthy."""
 
     def complaints(check: HealthCheck) -> list[str]:
@@ -62,7 +62,7 @@ def _health_problems(response: HttpResponse, unhealthy_services: Collection[str]
     if not isinstance(reported, dict):
         return [status_problem]
     problems: list[str] = []
-    for service, api_name in api.BEHIND.items():
+    for service, api_name in api.BACKEND_SERVICES.items():
         state = reported.get(api_name, {}).get("status")
         should_be_healthy = service not in unhealthy_services
         if not state:

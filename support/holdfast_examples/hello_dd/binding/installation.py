@@ -12,6 +12,6 @@ class HelloDD(OnlineStore):
 
     def customers(self, doing: str) -> Traffic:
         """Start the traffic of the step "customers are <doing>"."""
-        return customers.come(self, doing)
+        return customers.start_customer_traffic(self, doing)
 
-    crowd = load.crowd
+    load_plan = load.crowd

@@ -11,15 +11,15 @@ from typing import Any
 from holdfast import ComplaintMatcher, HttpRequest, HttpResponse, Unknown, World, expect, without_complaints
 from holdfast.plugin.checks import Comparison
 from holdfast_examples.common.binding import sales
-from holdfast_examples.common.binding.doors import demand_open
-from holdfast_examples.common.binding.former_cells import mistakes_of
+from holdfast_examples.common.binding.capabilities import require_capabilities
+from holdfast_examples.common.binding.mistake_tables import read_mistakes
 from holdfast_examples.common.binding.rejections import InvalidRequest, InvalidRequests, RequestBatch
-from holdfast_examples.common.binding.responses import answered, describe_status
+from holdfast_examples.common.binding.responses import describe_status, has_http_status
 from holdfast_examples.common.binding.rows import Row, differences
-from holdfast_examples.common.binding.sales import ConcurrentSales, PricedSale, Remaining, Sale
-from holdfast_examples.hello_dd.binding import api, books
-from holdfast_examples.hello_dd.binding.products import figure
-from holdfast_examples.hello_dd.binding.reasons import only_left
+from holdfast_examples.common.binding.sales import ConcurrentSales, PricedSale, RemainingStock, Sale
+from holdfast_examples.hello_dd.binding import api, stock_audit
+from holdfast_examples.hello_dd.binding.products import require_product_field
+from holdfast_examples.hello_dd.binding.reasons import insufficient_stock
 from holdfast_examples.hello_dd.binding.store import STOCK, Product, store_of
 
 _SETTLE_S = 3.0  # the worker cleans up after rejected orders every 2 s
@@ -66,7 +66,7 @@ class Orders(RequestBatch, Sale, PricedSale, ConcurrentSales):
         return self.product.left
 
     @property
-    def numbers(self) -> Sequence[str]:
+    def confirmed_ids(self) -> Sequence[str]:
         """The IDs of the confirmed orders."""
         return [str(response.json_field("orderId")) for response in self.confirmed]
 
@@ -75,7 +75,7 @@ class Orders(RequestBatch, Sale, PricedSale, ConcurrentSales):
         """The error message of each order that was not confirmed."""
         return [response.describe_error() for response in self.refused]
 
-    def misled(self, world: World) -> Sequence[str]:
+    def rejection_problems(self, world: World) -> Sequence[str]:
         """Describe the rejections that did not state the remaining stock, and any mismatch with the stored orders."""
         problems: list[str] = []
         for response in self.refused:
@@ -87,11 +87,11 @@ class Orders(RequestBatch, Sale, PricedSale, ConcurrentSales):
         if not store_of(world).own.store_tables:
             return problems
         stored_ids = {str(row["orderId"]) for row in _read_confirmed_orders(world, self.product)}
-        if stored_ids != set(self.numbers):
+        if stored_ids != set(self.confirmed_ids):
             problems.append(f"{len(stored_ids)} orders are stored as confirmed, which does not match the receipts")
         return problems
 
-    def wrong_sums(self, total: Decimal) -> Sequence[str]:
+    def amount_problems(self, total: Decimal) -> Sequence[str]:
         """Describe each failed order and wrong receipt field. Raises Unknown if `total` is not quantity times price."""
         if total != self.pieces * self.product.price:
             raise Unknown(f"{self.pieces} pieces at {self.product.price} cannot cost {total}: correct the step's total")
@@ -107,12 +107,12 @@ class Orders(RequestBatch, Sale, PricedSale, ConcurrentSales):
         rows = {str(row["orderId"]): row for row in _read_confirmed_orders(world, self.product)}
         system = store_of(world)
         for response in self.answers:
-            expect(response, answered(201), "The order was not confirmed")
+            expect(response, has_http_status(201), "The order was not confirmed")
         problems: list[str] = []
-        for order_id, response in zip(self.numbers, self.confirmed, strict=True):
+        for order_id, response in zip(self.confirmed_ids, self.confirmed, strict=True):
             receipt = _flatten_receipt(response.body)
             lookup = system.website.ask(system.look_up(order_id))
-            expect(lookup, answered(200), "A confirmed order cannot be found by its ID")
+            expect(lookup, has_http_status(200), "A confirmed order cannot be found by its ID")
             for source, order in (("stored", rows.get(order_id, {})), ("shown", _flatten_receipt(lookup.body))):
                 for difference in differences(receipt, order, [*_ORDER_FIELDS, *_LINE_FIELDS]):
                     problems.append(f"{source}: {difference}")
@@ -129,7 +129,7 @@ def _reports_insufficient_stock(response: HttpResponse, pieces: int) -> bool:
     """Return whether a response rejects an order for `pieces`, and states that quantity and the smaller stock."""
     available = response.json_field("error.details.available")
     requested = response.json_field("error.details.requested")
-    if not only_left(available).matches(response):
+    if not insufficient_stock(available).matches(response):
         return False
     return isinstance(available, int) and available < pieces and requested == pieces
 
@@ -157,7 +157,7 @@ def buy_too_much(world: World, count: int = 1, at_once: int = 1) -> Orders:
 
 def buy_twice(world: World, pieces: int, at_once: int) -> Orders:
     """Send the same order twice with one idempotency key: concurrently if `at_once` is 2, and otherwise in turn."""
-    demand_open(world.installation.profile, "order_keys")
+    require_capabilities(world.installation.profile, "order_keys")
     product = world.things.get(Product)
     order = api.order(product.id, pieces, new_customer(), key=secrets.token_hex(8))
     return _send_orders(world, product, pieces, [order] * 2, at_once)
@@ -180,26 +180,28 @@ def have_one_receipt() -> ComplaintMatcher[Orders]:
     return without_complaints("the same receipt each time", complaints)
 
 
-def pieces_left(world: World) -> Remaining:
+def pieces_left(world: World) -> RemainingStock:
     """Read the stock of the scenario's product from the API and the database. Raises Unknown if the API fails."""
     system, product = store_of(world), world.things.get(Product)
-    response = system.service(STOCK).ask(api.stocked(product.id))
+    response = system.service(STOCK).ask(api.get_stock(product.id))
     if response.status != 200:
         raise Unknown(f"the stock level could not be read from the stock service: {response.describe_error()}")
-    available = int(figure(STOCK, product.id, response, "availableStock"))
+    available = int(require_product_field(STOCK, product.id, response, "availableStock"))
     if not system.own.store_tables:
-        level, reserved = (int(figure(STOCK, product.id, response, name)) for name in _STOCK_FIELDS.values())
-        return Remaining(product.left, available, level - reserved)
+        level, reserved = (
+            int(require_product_field(STOCK, product.id, response, name)) for name in _STOCK_FIELDS.values()
+        )
+        return RemainingStock(product.left, available, level - reserved)
     (row,) = system.stored(_STOCK_QUERY, [product.id])
-    inconsistencies = books.complaints(books.read(system.stored, [product.id]))
-    return Remaining(product.left, available, row["stock_level"] - row["reserved_stock"], inconsistencies)
+    inconsistencies = stock_audit.complaints(stock_audit.read(system.stored, [product.id]))
+    return RemainingStock(product.left, available, row["stock_level"] - row["reserved_stock"], inconsistencies)
 
 
-def demand_sold(world: World, pieces: int) -> None:
+def require_stock_reduced(world: World, pieces: int) -> None:
     """Raise Broken unless the available stock of the scenario's product has dropped by exactly `pieces`."""
     stock = pieces_left(world)
     expected = stock.before - pieces
-    expect(stock, sales.leaves(expected), f"There should be {expected} left in stock")
+    expect(stock, sales.has_stock_of(expected), f"There should be {expected} left in stock")
 
 
 def _snapshot_product(world: World) -> Row:
@@ -207,8 +209,8 @@ def _snapshot_product(world: World) -> Row:
     system, product_id = store_of(world), world.things.get(Product).id
     if system.own.store_tables:
         return system.stored(_SNAPSHOT_QUERY, [product_id])[0]
-    response = system.service(STOCK).ask(api.stocked(product_id))
-    return {label: figure(STOCK, product_id, response, name) for label, name in _STOCK_FIELDS.items()}
+    response = system.service(STOCK).ask(api.get_stock(product_id))
+    return {label: require_product_field(STOCK, product_id, response, name) for label, name in _STOCK_FIELDS.items()}
 
 
 # A mistake's name in the feature -> a function that introduces it into a valid order.
@@ -221,7 +223,7 @@ _MISTAKES: Mapping[str, Callable[[Any], Any]] = {
     "the same goods on two lines": lambda valid_order: {**valid_order, "items": valid_order["items"] * 2},
     "unknown goods": lambda valid_order: {
         **valid_order,
-        "items": [api.line(f"{valid_order['items'][0]['productId']}-x")],
+        "items": [api.line_item(f"{valid_order['items'][0]['productId']}-x")],
     },
     "no order at all": lambda _: None,
 }
@@ -232,15 +234,15 @@ def _with_quantity(valid_order: Any, quantity: object) -> Any:
     return {**valid_order, "items": [{**valid_order["items"][0], "quantity": quantity}]}
 
 
-def enter_mistakes(world: World, table: Any) -> InvalidRequests:
+def place_invalid_orders(world: World, table: Any) -> InvalidRequests:
     """Place one invalid order for each mistake in the step's table, and return the responses."""
     system, product = store_of(world), world.things.get(Product)
-    valid_order = {"items": [api.line(product.id)], "customerId": new_customer()}
+    valid_order = {"items": [api.line_item(product.id)], "customerId": new_customer()}
     before = _snapshot_product(world)
     tried: list[InvalidRequest] = []
-    for mistake in mistakes_of(table, _MISTAKES):
+    for mistake in read_mistakes(table, _MISTAKES):
         body = _MISTAKES[mistake](valid_order)
-        tried.append(InvalidRequest(f"an order with {mistake}", system.website.ask(api.place(body))))
+        tried.append(InvalidRequest(f"an order with {mistake}", system.website.ask(api.raw_order(body))))
 
     def changes() -> Sequence[str]:
         return differences(before, _snapshot_product(world), list(before))

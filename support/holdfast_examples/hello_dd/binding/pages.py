@@ -16,7 +16,7 @@ from holdfast_examples.hello_dd.binding import api
 from holdfast_examples.hello_dd.binding.store import STOCK, OnlineStore, Product, store_of
 
 # A section of the page, as the features name it -> its key in the response.
-PARTS = {"stock": "inventory", "price": "pricing"}
+SECTIONS = {"stock": "inventory", "price": "pricing"}
 _VALUE_FIELDS = {"stockLevel", "reservedStock", "availableStock", "inStock", "basePrice"}
 _MAX_BULK_SIZE = 100
 _CONCURRENCY = 4
@@ -25,9 +25,9 @@ SELECT product_id, stock_level, reserved_stock, base_price
 FROM inventory.products JOIN pricing.prices USING (product_id) WHERE product_id = ANY(%s)
 """
 # The words in a step -> whether the product exists.
-OPENED = {"the product": True, "an unknown product": False}
+PRODUCT_EXISTS = {"the product": True, "an unknown product": False}
 # Invalid request IDs, which the store must replace. An empty one is not sent at all.
-NUMBERS = {
+INVALID_REQUEST_IDS = {
     "no number": "",
     "a number that is far too long": "a" * 2000,  # the limit is 128 characters
     "a number that forges a log line": '1", "level": "ERROR", "msg": "forged',
@@ -50,10 +50,10 @@ def open_page(world: World, count: int = 1, at_once: int = 1, *, known: bool) ->
     return Pages("The page of a product", responses, products)
 
 
-def open_everywhere(world: World, workload: str, count: int) -> Pages:
+def open_on_every_pod(world: World, workload: str, count: int) -> Pages:
     """Request the product's page `count` times in turn from each ready pod. Raises Unknown if none is ready."""
     system, product = store_of(world), world.things.get(Product)
-    clients = [system.instance(pod, workload) for pod in system.parts.ready_pods(workload)]
+    clients = [system.pod_client(pod, workload) for pod in system.parts.ready_pods(workload)]
     if not clients:
         raise Unknown(f"no pod of the {workload} is ready")
     requests = [api.page(product.id)] * count
@@ -63,7 +63,7 @@ def open_everywhere(world: World, workload: str, count: int) -> Pages:
     return Pages("The page of a product", responses, [product])
 
 
-def open_numbered(world: World, request_id: str) -> Pages:
+def open_with_request_id(world: World, request_id: str) -> Pages:
     """Request the product's page with this value as its request ID and correlation ID."""
     product = world.things.get(Product)
     headers = {"X-Request-ID": request_id, "X-Correlation-ID": request_id}
@@ -76,12 +76,12 @@ def check_products(world: World, count: int, *, with_unknown: bool = False) -> P
     existing_count = min(count, _MAX_BULK_SIZE)
     if not system.own.new_products and count > _MAX_BULK_SIZE:
         existing_count = 1  # the list is rejected for its length, whether or not its products exist
-    products = system.shelf(existing_count)
+    products = system.read_only_products(existing_count)
     unknown_ids = [_unknown_product_id(system)] if with_unknown else []
     ids = [product.id for product in products]
     ids += [_unknown_product_id(system) for _ in range(count - existing_count)]
     middle = len(ids) // 2
-    request = api.check([*ids[:middle], *unknown_ids, *ids[middle:]])
+    request = api.bulk_check([*ids[:middle], *unknown_ids, *ids[middle:]])
     return Pages("The list of products", [system.website.ask(request)], products, unknown_ids)
 
 
@@ -91,7 +91,7 @@ def _unknown_product_id(system: OnlineStore) -> str:
 
 
 @dataclass(frozen=True, slots=True)
-class Shown:
+class PagesWithRows:
     """Page responses, together with the stored row of each product by its ID."""
 
     pages: Pages
@@ -101,18 +101,18 @@ class Shown:
         return str(self.pages)
 
 
-def beside_stored(world: World) -> Shown:
+def pages_with_stored_rows(world: World) -> PagesWithRows:
     """Pair the latest pages with their products' current data, from the database or else from the stock service."""
     system, pages = store_of(world), world.things.latest(Pages)
     ids = [product.id for product in pages.products]
     if system.own.store_tables:
-        return Shown(pages, {str(row["product_id"]): row for row in system.stored(_PRODUCTS_QUERY, [ids])})
-    requests = [api.stocked(product_id) for product_id in ids]
+        return PagesWithRows(pages, {str(row["product_id"]): row for row in system.stored(_PRODUCTS_QUERY, [ids])})
+    requests = [api.get_stock(product_id) for product_id in ids]
     responses = system.service(STOCK).send_all(requests, _CONCURRENCY) if requests else []
     rows: dict[str, Mapping[str, Any]] = {}
     for product, response in zip(pages.products, responses, strict=True):
         rows[product.id] = _row_from_response(product, response)
-    return Shown(pages, rows)
+    return PagesWithRows(pages, rows)
 
 
 def _row_from_response(product: Product, response: HttpResponse) -> Mapping[str, Any]:
@@ -126,10 +126,10 @@ def _row_from_response(product: Product, response: HttpResponse) -> Mapping[str,
     }
 
 
-def show(sections: Collection[str]) -> ComplaintMatcher[Shown]:
+def show_correct_values(sections: Collection[str]) -> ComplaintMatcher[PagesWithRows]:
     """Match pages that show correct values in these sections ("stock", "price"), and mark any other unavailable."""
 
-    def complaints(shown: Shown) -> list[str]:
+    def complaints(shown: PagesWithRows) -> list[str]:
         problems: list[str] = []
         for response in shown.pages.answers:
             problems.extend(_page_problems(shown, response, sections))
@@ -140,7 +140,7 @@ def show(sections: Collection[str]) -> ComplaintMatcher[Shown]:
     return without_complaints(f"the right {' and '.join(sections)} on every page, and no made-up values", complaints)
 
 
-def _page_problems(shown: Shown, response: HttpResponse, sections: Collection[str]) -> Iterator[str]:
+def _page_problems(shown: PagesWithRows, response: HttpResponse, sections: Collection[str]) -> Iterator[str]:
     """Yield what is wrong with one response, which is either a product's page or a bulk result."""
     if response.status != 200 or not isinstance(response.body, dict):
         yield f"a page request {describe_status(response)}: {response.describe_error()}"
@@ -174,7 +174,7 @@ def _product_problems(
         f"stored: {difference}"
         for difference in differences(_expected_row(product), stored, ["stock_level", "base_price"])
     )
-    for name, key in PARTS.items():
+    for name, key in SECTIONS.items():
         section = entry.get(key) or {}
         if name in sections and not section:
             yield f"the page has no {name}"

@@ -15,7 +15,7 @@ from typing import Any
 from holdfast import Explanation, HttpRequest, HttpResponse, Installation, Skipped, Unknown
 from holdfast_examples.hello_dd.binding import api
 
-STOCK, PRICE = api.BEHIND
+STOCK, PRICE = api.BACKEND_SERVICES
 PLENTY = 20_000  # enough stock for more than 20 orders a second, for as long as any traffic lasts
 _CONCURRENCY = 4
 
@@ -36,14 +36,14 @@ class Product:
         return self.pieces - self.reserved
 
 
-class FixedProducts:
+class ExistingProducts:
     """The existing products that the profile lists in `own.products`. One scenario at a time may use them."""
 
     def __init__(self, system: Installation, ids: Sequence[str]) -> None:
         self._system, self._ids = system, list(dict.fromkeys(ids))
         self._claimed_ids: set[str] = set()
 
-    def one(self, pieces: int) -> Product:
+    def claim_product(self, pieces: int) -> Product:
         """Claim the first product with at least `pieces` available. Raises Skipped if there is none.
 
         Products with enough stock for continuous buying are chosen last.
@@ -52,7 +52,7 @@ class FixedProducts:
         self._claimed_ids.add(product.id)
         return product
 
-    def plentiful(self) -> list[Product]:
+    def claim_well_stocked(self) -> list[Product]:
         """Claim all unclaimed products with enough stock for continuous buying. Raises Skipped if there is none."""
         products = self._unclaimed_with_stock(PLENTY)
         self._claimed_ids.update(product.id for product in products)
@@ -77,7 +77,7 @@ class FixedProducts:
     def _products(self) -> list[Product]:
         """All the listed products. The first access locks them for this scenario, and reads their stock and prices."""
         self._lock_products()
-        stocks, prices = self._query_each_product(STOCK, api.stocked), self._query_each_product(PRICE, api.priced)
+        stocks, prices = self._query_each_product(STOCK, api.get_stock), self._query_each_product(PRICE, api.get_price)
         return [
             _parse_product(product_id, stock, price)
             for product_id, stock, price in zip(self._ids, stocks, prices, strict=True)
@@ -102,12 +102,16 @@ class FixedProducts:
 
 def _parse_product(product_id: str, stock: HttpResponse, price: HttpResponse) -> Product:
     """Build a product from the responses of the stock service and the price service."""
-    pieces, reserved = (int(figure(STOCK, product_id, stock, name)) for name in ("stockLevel", "reservedStock"))
-    amount, currency = (str(figure(PRICE, product_id, price, name)) for name in ("basePrice", "currency"))
+    pieces, reserved = (
+        int(require_product_field(STOCK, product_id, stock, name)) for name in ("stockLevel", "reservedStock")
+    )
+    amount, currency = (
+        str(require_product_field(PRICE, product_id, price, name)) for name in ("basePrice", "currency")
+    )
     return Product(product_id, pieces, Decimal(amount), reserved, currency)
 
 
-def figure(service: str, product_id: str, response: HttpResponse, field: str) -> Any:
+def require_product_field(service: str, product_id: str, response: HttpResponse, field: str) -> Any:
     """Return a field of a service's response about a product. Raises Unknown after an error, or if it is missing."""
     if response.status == 200 and response.json_field(field) is not None:
         return response.json_field(field)

@@ -31,7 +31,7 @@ def _all_reasons() -> list[RejectionReason]:
         _reason("stock and price are missing", 503, "dependencies_unavailable"),
         _reason("only staff may do this", 403, "failure_mode_forbidden"),
     ]
-    for service, api_name in api.BEHIND.items():
+    for service, api_name in api.BACKEND_SERVICES.items():
         for failure, (status, suffix) in _FAILURES.items():
             reasons.append(_reason(f"the {service} {failure}", status, f"{api_name}_{suffix}"))
     return reasons
@@ -40,7 +40,7 @@ def _all_reasons() -> list[RejectionReason]:
 REASONS: Mapping[str, RejectionReason] = {reason.text: reason for reason in _all_reasons()}
 
 
-def only_left(pieces: int) -> RejectionReason:
+def insufficient_stock(pieces: int) -> RejectionReason:
     """Return the rejection for insufficient stock, which must state that `pieces` are available."""
     expected_fields = {"error.code": "insufficient_stock", "error.details.available": pieces}
     return RejectionReason(f"only {pieces} pieces are left", 400, expected_fields)

@@ -11,13 +11,13 @@ from hamcrest import not_none
 
 from holdfast import ComplaintMatcher, HttpResponse, Unknown, World, expect, format_value, without_complaints
 from holdfast_examples.common.binding import shared_faults
-from holdfast_examples.common.binding.doors import demand_open, why_shut
+from holdfast_examples.common.binding.capabilities import capability_skip_reason, require_capabilities
 from holdfast_examples.common.binding.rejections import RequestBatch
-from holdfast_examples.common.binding.responses import answered
+from holdfast_examples.common.binding.responses import has_http_status
 from holdfast_examples.common.binding.rows import Row, differences
 from holdfast_examples.common.binding.shared_faults import ProxiedCalls
 from holdfast_examples.hello_dd.binding import api
-from holdfast_examples.hello_dd.binding.products import figure
+from holdfast_examples.hello_dd.binding.products import require_product_field
 from holdfast_examples.hello_dd.binding.store import STOCK, WORKER, Product, store_of
 
 _LINE_QUERY = """
@@ -29,7 +29,7 @@ FROM inventory.products WHERE product_id = %s
 _TOTALS = {"stock": "stockLevel", "reserved": "reservedStock", "available": "availableStock"}
 _DELAY_FAULT = "kind=latency,arg=9000,match=/api/v1/products,count=1"  # 9 s, just under the worker's 10 s timeout
 _DELAY_FAULT_S = 60.0  # the worker must request the stock within this time
-HELD_UP = ProxiedCalls(STOCK).hit(_DELAY_FAULT_S)  # declares the fault that keeps the worker busy
+WORKER_DELAY_HIT = ProxiedCalls(STOCK).hit(_DELAY_FAULT_S)  # declares the fault that keeps the worker busy
 _LOG_WINDOW_S = 60  # how far back to search the worker's log for the job
 _START_TIMEOUT_S = 9.0  # after this, the delayed report would already be finished
 _NO_RESULT = "the report is marked as completed but has no result"
@@ -44,11 +44,11 @@ MISTAKES: Mapping[str, tuple[int, str]] = {
 class Report(RequestBatch):
     """The response to a request for a stock report."""
 
-    at: float  # when it was requested, by `time.monotonic()`
+    requested_at: float  # when it was requested, by `time.monotonic()`
     attempts: int = 1  # the minimum number of attempts that the worker is expected to need
 
 
-def order(world: World, days: int = 0, kind: str = "inventory_summary", attempts: int = 1) -> Report:
+def request_report(world: World, days: int = 0, kind: str = "inventory_summary", attempts: int = 1) -> Report:
     """Request a report that covers today and the next `days` days. It is expected to take at least `attempts`."""
     system, requested_at = store_of(world), time.monotonic()
     start = system.cluster.now().date()
@@ -56,14 +56,14 @@ def order(world: World, days: int = 0, kind: str = "inventory_summary", attempts
     return Report("A stock report", [system.website.ask(request)], requested_at, attempts)
 
 
-def keep_busy(world: World) -> Report:
+def start_slow_report(world: World) -> Report:
     """Request a report, keep its worker waiting for the stock service, and aim the next pod deletion at that worker.
 
     Only the first attempt is delayed, so a retry runs at normal speed. Raises Broken if no worker starts the report.
     """
-    demand_open(world.installation.profile, "report_worker")
+    require_capabilities(world.installation.profile, "report_worker")
     ProxiedCalls(STOCK).disturb(world, _DELAY_FAULT, _DELAY_FAULT_S)
-    report = order(world, attempts=2)
+    report = request_report(world, attempts=2)
     reason = f"The {WORKER} has not started the report"
     world.eventually(lambda _: _fetch_status(world, report), _has_status("running"), _START_TIMEOUT_S, reason)
     reason = f"No pod of the {WORKER} has logged the report's job ID"
@@ -84,33 +84,36 @@ def _find_worker_pod(world: World, report: Report) -> str | None:
     return next((name for name, text in logs.items() if job_id in text), None)
 
 
-def demand_finished(world: World, limit: float) -> None:
+def require_completed(world: World, limit: float) -> None:
     """Raise Broken unless the report completes within `limit` seconds, and matches the stored stock."""
     report = world.things.get(Report)
-    response = _end(world, report, limit)
-    matcher = has_the_right_figures(_expected_line(world), report.attempts)
+    response = _wait_for_final_status(world, report, limit)
+    matcher = has_correct_values(_expected_line(world), report.attempts)
     expect(response, matcher, "The stock report did not finish with the correct values")
 
 
 def _expected_line(world: World) -> Row:
     """Return the correct report line for the scenario's product, from the database or else from the stock service."""
     system, product_id = store_of(world), world.things.get(Product).id
-    if not why_shut(world.installation.profile, "store_tables"):
+    if not capability_skip_reason(world.installation.profile, "store_tables"):
         (stored,) = system.stored(_LINE_QUERY, [product_id])
         return stored
-    response = system.service(STOCK).ask(api.stocked(product_id))
-    return {"productId": product_id, **{name: figure(STOCK, product_id, response, name) for name in _TOTALS.values()}}
+    response = system.service(STOCK).ask(api.get_stock(product_id))
+    return {
+        "productId": product_id,
+        **{name: require_product_field(STOCK, product_id, response, name) for name in _TOTALS.values()},
+    }
 
 
-def demand_failed(world: World, limit: float, service: str) -> None:
+def require_failed(world: World, limit: float, service: str) -> None:
     """Raise Broken unless the report fails within `limit` seconds, with an error that names this service."""
-    response = _end(world, world.things.get(Report), limit)
+    response = _wait_for_final_status(world, world.things.get(Report), limit)
     expect(response, has_failed_because_of(service), "The stock report was not marked as failed with the right cause")
 
 
-def _end(world: World, report: Report, limit: float) -> HttpResponse:
+def _wait_for_final_status(world: World, report: Report, limit: float) -> HttpResponse:
     """Return the report's final status. Raises Broken if it has none `limit` seconds after it was requested."""
-    seconds_left = max(0.0, report.at + limit - time.monotonic())
+    seconds_left = max(0.0, report.requested_at + limit - time.monotonic())
     reason = f"The stock report neither completed nor failed within {limit:g} s"
     return world.eventually(
         lambda _: _fetch_status(world, report), _has_status("completed", "failed"), seconds_left, reason
@@ -120,7 +123,7 @@ def _end(world: World, report: Report, limit: float) -> HttpResponse:
 def _fetch_status(world: World, report: Report) -> HttpResponse:
     """Request the report's current status. Raises Broken if the store never accepted the report."""
     (accepted,) = report.answers
-    expect(accepted, answered(202), "A stock report was not accepted")
+    expect(accepted, has_http_status(202), "A stock report was not accepted")
     return store_of(world).website.ask(api.report_status(str(accepted.json_field("jobId"))))
 
 
@@ -142,7 +145,7 @@ def _is_completed_without_result(report: HttpResponse) -> bool:
     return report.json_field("status") == "completed" and not report.json_field("result")
 
 
-def has_the_right_figures(expected_line: Row, attempts: int = 1) -> ComplaintMatcher[HttpResponse]:
+def has_correct_values(expected_line: Row, attempts: int = 1) -> ComplaintMatcher[HttpResponse]:
     """Match a completed report that has this line, no duplicate lines, and totals that are the sums of its lines.
 
     Raises Unknown if it took fewer than `attempts`, because the fault then did not interrupt its worker.
@@ -175,7 +178,7 @@ def has_failed_because_of(service: str) -> ComplaintMatcher[HttpResponse]:
     """Match a report that is marked as failed, with an error that names this service."""
 
     def complaints(report: HttpResponse) -> list[str]:
-        names_service = str(report.json_field("error.code")).startswith(api.BEHIND[service])
+        names_service = str(report.json_field("error.code")).startswith(api.BACKEND_SERVICES[service])
         status = report.json_field("status")
         if status == "failed" and names_service:
             return []

@@ -10,7 +10,7 @@ from holdfast_examples.hello_dd.binding.store import GATEWAY, PRICE, STOCK
 _LOG_WINDOW_S = 120  # long enough to include all of a scenario's requests
 
 
-def demand_found(world: World) -> None:
+def require_ids_logged(world: World) -> None:
     """Raise Broken unless the gateway and both services have logged the ID of every request in the latest batch."""
     all_logged: ComplaintMatcher[list[str]] = without_complaints("every request ID in every log", lambda gaps: gaps)
     world.eventually(

@@ -11,7 +11,7 @@ from holdfast.plugin.system import Section
 _Id = Annotated[str, Field(pattern=r"^[A-Za-z0-9-]{1,64}$", coerce_numbers_to_str=True)]
 
 
-class Own(Section):
+class HelloDDSettings(Section):
     """Settings that differ between deployments of the store."""
 
     failure_token: str | None = Field(None, pattern=r"^[^/]+/[^/]+$")

@@ -9,18 +9,18 @@ from functools import cached_property
 from typing import Any
 
 from holdfast import HttpRequest, Installation, Unknown, World, expect
-from holdfast_examples.common.binding.doors import demand_open
-from holdfast_examples.common.binding.responses import answered
+from holdfast_examples.common.binding.capabilities import require_capabilities
+from holdfast_examples.common.binding.responses import has_http_status
 from holdfast_examples.common.binding.rows import Row
 from holdfast_examples.common.binding.stores import OnPostgresAndRedis
-from holdfast_examples.hello_dd.binding import api, books
-from holdfast_examples.hello_dd.binding.products import FixedProducts
+from holdfast_examples.hello_dd.binding import api, stock_audit
+from holdfast_examples.hello_dd.binding.products import ExistingProducts
 from holdfast_examples.hello_dd.binding.products import Product as Product
 from holdfast_examples.hello_dd.binding.reasons import REASONS
-from holdfast_examples.hello_dd.binding.settings import Own
+from holdfast_examples.hello_dd.binding.settings import HelloDDSettings
 
 GATEWAY, WORKER = "gateway", "report worker"  # their names in a profile
-STOCK, PRICE = api.BEHIND
+STOCK, PRICE = api.BACKEND_SERVICES
 _CONCURRENCY = 8  # for creating products; more requests would only queue for database connections
 _SETTLE_S = 25.0  # for failed orders to release their stock: 20 s, and a margin for polling
 _TRAFFIC_PRODUCTS = 10  # continuous buying uses several products, because orders for the same one block each other
@@ -41,9 +41,9 @@ class OnlineStore(OnPostgresAndRedis):
         self._audited_ids: list[str] = []  # ids of the products that this scenario may sell
 
     @cached_property
-    def own(self) -> Own:
+    def own(self) -> HelloDDSettings:
         """The profile's `own` section, with the settings that are specific to this store."""
-        return Own.model_validate(self.profile.own)
+        return HelloDDSettings.model_validate(self.profile.own)
 
     @property
     def ready_page(self) -> str:  # type: ignore[override]
@@ -51,49 +51,49 @@ class OnlineStore(OnPostgresAndRedis):
         return self.profile.entry(self.application).health or "/readyz"
 
     @property
-    def names_instances(self) -> bool:
+    def responses_name_pod(self) -> bool:
         """True, because each response names the pod that served it."""
         return True
 
-    def unserved(self) -> list[str]:
+    def client_errors(self) -> list[str]:
         """Return a message for each ready gateway pod whose health check of the backend services fails."""
         problems: list[str] = []
         for pod in self.parts.ready_pods(GATEWAY):
-            response = self.instance(pod, GATEWAY).ask(api.health())
+            response = self.pod_client(pod, GATEWAY).ask(api.health())
             if response.status != 200:
                 problems.append(f"{pod.name} fails its health check: {response.describe_error()}")
         return problems
 
     def stored(self, statement: str, params: Sequence[Any] = ()) -> list[Row]:
         """Run a query on the primary, and return its rows. Raises SqlError, or Unknown if there is no database."""
-        demand_open(self.profile, "store_tables")
+        require_capabilities(self.profile, "store_tables")
         return self.sql.ask(self.database.leader_address, statement, params)
 
     def look_up(self, order_id: str) -> HttpRequest:
         """Build the request that reads an order. Raises Skipped if the store has no such endpoint."""
-        demand_open(self.profile, "order_look_up")
-        return api.look_up(order_id)
+        require_capabilities(self.profile, "order_look_up")
+        return api.get_order(order_id)
 
     def in_stock(self, pieces: int = 10, price: Decimal = _DEFAULT_PRICE) -> Product:
         """Return a product that only this scenario buys: a new one, or else an existing one with enough stock."""
         if self.own.new_products:
-            return self.take_in(pieces, price)
-        return self._audit_at_end([self._existing_products.one(pieces)])[0]
+            return self.create_product(pieces, price)
+        return self._audit_at_end([self._existing_products.claim_product(pieces)])[0]
 
     def in_plenty(self) -> list[Product]:
         """Return products with so much stock that continuous buying cannot sell them out."""
         if self.own.new_products:
-            return [self.take_in(_TRAFFIC_STOCK, _DEFAULT_PRICE) for _ in range(_TRAFFIC_PRODUCTS)]
-        return self._audit_at_end(self._existing_products.plentiful())
+            return [self.create_product(_TRAFFIC_STOCK, _DEFAULT_PRICE) for _ in range(_TRAFFIC_PRODUCTS)]
+        return self._audit_at_end(self._existing_products.claim_well_stocked())
 
-    def take_in(self, pieces: int, price: Decimal) -> Product:
+    def create_product(self, pieces: int, price: Decimal) -> Product:
         """Create a product that only this scenario uses. Raises Broken if a service rejects it."""
         product = Product(f"{self.own.product_prefix}{self.run}-{secrets.token_hex(4)}", pieces, price)
-        demand_open(self.profile, "new_products")
+        require_capabilities(self.profile, "new_products")
         self._create_products(self._audit_at_end([product]))
         return product
 
-    def shelf(self, count: int) -> list[Product]:
+    def read_only_products(self, count: int) -> list[Product]:
         """Return `count` products that nobody buys, each with a different stock and price. Create any that
         are missing.
         """
@@ -106,18 +106,18 @@ class OnlineStore(OnPostgresAndRedis):
         self._create_products([product for product in products if product.id not in existing_ids])
         return products
 
-    def change(self, product: Product, pieces: int, price: Decimal) -> Product:
+    def update_product(self, product: Product, pieces: int, price: Decimal) -> Product:
         """Set a product's stock and price, and return the updated product. Raises Broken if a service rejects that."""
-        demand_open(self.profile, "new_products")
+        require_capabilities(self.profile, "new_products")
         response = self.service(STOCK).ask(api.set_stock(product.id, pieces))
-        expect(response, answered(200), "The stock of a product could not be changed")
+        expect(response, has_http_status(200), "The stock of a product could not be changed")
         response = self.service(PRICE).ask(api.set_price(product.id, str(price)))
-        expect(response, answered(200), "The price of a product could not be changed")
+        expect(response, has_http_status(200), "The price of a product could not be changed")
         return Product(product.id, pieces, price)
 
     @cached_property
-    def _existing_products(self) -> FixedProducts:
-        return FixedProducts(self, self.own.products)
+    def _existing_products(self) -> ExistingProducts:
+        return ExistingProducts(self, self.own.products)
 
     def _audit_at_end(self, products: list[Product]) -> list[Product]:
         """Schedule a check that these products' stock matches their orders when the scenario ends, and return them.
@@ -136,15 +136,15 @@ class OnlineStore(OnPostgresAndRedis):
         stock_requests = [api.add_product(product.id, product.pieces) for product in products]
         price_requests = [api.set_price(product.id, str(product.price)) for product in products]
         for response in self.service(STOCK).send_all(stock_requests, _CONCURRENCY):
-            expect(response, answered(201, 409), "The stock service did not accept a new product")
+            expect(response, has_http_status(201, 409), "The stock service did not accept a new product")
         for response in self.service(PRICE).send_all(price_requests, _CONCURRENCY):
-            expect(response, answered(200), "The price service did not accept a new price")
+            expect(response, has_http_status(200), "The price service did not accept a new price")
 
     def _require_consistent_stock(self) -> None:
         """Wait until the reserved stock matches the confirmed orders. Raises Broken if it does not in time."""
         self._eventually(
-            lambda _: books.read(self.stored, self._audited_ids),
-            books.add_up(),
+            lambda _: stock_audit.read(self.stored, self._audited_ids),
+            stock_audit.is_consistent(),
             _SETTLE_S,
             "Stock and orders do not add up",
         )

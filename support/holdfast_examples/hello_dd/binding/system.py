@@ -3,11 +3,11 @@
 from __future__ import annotations
 
 from holdfast.plugin.system import System
-from holdfast_examples.hello_dd.binding.settings import Own
+from holdfast_examples.hello_dd.binding.settings import HelloDDSettings
 
 SYSTEM = System(
     "hello-dd",
-    own=Own,
+    own=HelloDDSettings,
     installation=f"{__package__}.installation:HelloDD",
     words=f"{__package__}.words:WORDS",
     victims=f"{__package__}.victims:OWN",

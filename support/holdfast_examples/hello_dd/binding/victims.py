@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from holdfast import World
 from holdfast.plugin.faults import Victim, run
-from holdfast_examples.common.binding.doors import demand_open
+from holdfast_examples.common.binding.capabilities import require_capabilities
 from holdfast_examples.common.binding.shared_faults import ProxiedCalls
 from holdfast_examples.hello_dd.binding.store import STOCK
 
@@ -13,7 +13,7 @@ _RELEASE_PATH = "/api/v1/stock/release"
 
 def _fail_stock_releases(world: World, seconds: float) -> None:
     """Make every request to release reserved stock fail with 500 for `seconds`."""
-    demand_open(world.installation.profile, "stock_release")
+    require_capabilities(world.installation.profile, "stock_release")
     ProxiedCalls(STOCK).disturb(world, f"kind=status,arg=500,match={_RELEASE_PATH}", seconds)
 
 

@@ -9,15 +9,15 @@ from holdfast_examples.hello_dd.binding import customers, health, orders, pages,
 
 # In a list, each phrase is its own value.
 WORDS: Mapping[str, Mapping[str, object] | Iterable[str]] = {
-    "Subject": {"the health check of the store": health.look_up},
-    "Doing": list(customers.DOING),
+    "Subject": {"the health check of the store": health.request_health},
+    "Doing": list(customers.ACTIVITIES),
     "Reason": list(reasons.REASONS),
     "Thing": {"sale": Sale},
     "Stock": {"pieces": orders.pieces_left},
-    "Trial": {"a customer tries one sale": orders.enter_mistakes},
-    "Opened": pages.OPENED,
-    "Shown": list(pages.PARTS),
-    "Unusable": pages.NUMBERS,
+    "Trial": {"a customer tries one sale": orders.place_invalid_orders},
+    "Opened": pages.PRODUCT_EXISTS,
+    "Shown": list(pages.SECTIONS),
+    "Unusable": pages.INVALID_REQUEST_IDS,
     "MistakenReport": reports.MISTAKES,
     "Staff": health.STAFF,
 }

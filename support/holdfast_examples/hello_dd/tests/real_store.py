@@ -17,8 +17,8 @@ import psycopg
 import pytest
 import yaml
 from psycopg.rows import DictRow, dict_row
-from ref_processes import ANYBODY, Line, Postgres, Program
-from ref_testing import HERE, free_port, surroundings, until
+from ref_processes import HTTP_CLIENT, LossyProxy, Postgres, Program
+from ref_testing import LOOPBACK_IP, free_port, image_environment, until
 
 from support.tests.marks import marks_tests
 
@@ -40,18 +40,18 @@ class Store:
             if document["kind"] == "ConfigMap"
         )
         ports = {name: free_port() for name in ("gateway", "inventory", "pricing", "worker")}
-        self.inventory_line, self.pricing_line = Line(ports["inventory"]), Line(ports["pricing"])
+        self.inventory_line, self.pricing_line = LossyProxy(ports["inventory"]), LossyProxy(ports["pricing"])
         for line in (self.inventory_line, self.pricing_line):
             cleanup.callback(line.server_close)
             cleanup.callback(line.shutdown)
-        image = surroundings(HOME / "requirements.txt")
+        image = image_environment(HOME / "requirements.txt")
         common = {name: value for name, value in deployed_settings.items() if not name.startswith("OTEL_")} | {
             **image,
             "PYTHONPATH": f"{image['PYTHONPATH']}:{HOME / 'app'}",
-            "POSTGRES_HOST": HERE,
+            "POSTGRES_HOST": LOOPBACK_IP,
             "PGPORT": str(postgres.port),
-            "INVENTORY_SERVICE_URL": f"http://{HERE}:{self.inventory_line.port}",
-            "PRICING_SERVICE_URL": f"http://{HERE}:{self.pricing_line.port}",
+            "INVENTORY_SERVICE_URL": f"http://{LOOPBACK_IP}:{self.inventory_line.port}",
+            "PRICING_SERVICE_URL": f"http://{LOOPBACK_IP}:{self.pricing_line.port}",
             "FAILURE_MODE_TOKEN": STAFF,
             "BREAKER_PAUSE_S": "1",
             "ORDER_ABANDONED_S": "5",  # longer than an order may take, shorter than delivered
@@ -66,7 +66,7 @@ class Store:
             cleanup.callback(self.programs[name].kill)
             until(self.programs[name].ready)  # one after the other: the next one finds the packages compiled
         self.customer = httpx.Client(base_url=self.programs["gateway"].url, trust_env=False, timeout=10)
-        libpq_parameters = {"host": HERE, "port": postgres.port, "dbname": "inventory", "user": "acceptance_ro"}
+        libpq_parameters = {"host": LOOPBACK_IP, "port": postgres.port, "dbname": "inventory", "user": "acceptance_ro"}
         password = PASSWORDS["ACCEPTANCE_RO_PASSWORD"]
         self._reader = psycopg.connect(**libpq_parameters, password=password, autocommit=True, row_factory=dict_row)
         cleanup.callback(self._reader.close)
@@ -106,10 +106,10 @@ class Store:
         """Create a product, and return its ID."""
         product_id = f"acc-{uuid4()}"
         body = {"productId": product_id, "sku": product_id, "name": "Ring", "stockLevel": stock}
-        ANYBODY.post(f"{self.programs['inventory'].url}/api/v1/products", json=body).raise_for_status()
+        HTTP_CLIENT.post(f"{self.programs['inventory'].url}/api/v1/products", json=body).raise_for_status()
         if price:
             prices = f"{self.programs['pricing'].url}/api/v1/prices/{product_id}"
-            ANYBODY.put(prices, json={"basePrice": price, "currency": "USD"}).raise_for_status()
+            HTTP_CLIENT.put(prices, json={"basePrice": price, "currency": "USD"}).raise_for_status()
         return product_id
 
     def reserved(self, product_id: str) -> int:

@@ -11,7 +11,7 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from ref_processes import ANYBODY, Postgres
+from ref_processes import HTTP_CLIENT, Postgres
 from ref_testing import until
 
 from holdfast.base.errors import Broken, Skipped, Unknown
@@ -19,14 +19,14 @@ from holdfast.base.expect import expect
 from holdfast.clients.http import HttpRequest, HttpResponse
 from holdfast.profiles import load_profile
 from holdfast.scenario.world import World
-from holdfast_examples.common.binding.rejections import is_refused_because
+from holdfast_examples.common.binding.rejections import is_rejected_because
 from holdfast_examples.common.binding.sales import costs
-from holdfast_examples.common.tests.shut_doors import promises_by_reach, published, scenarios
+from holdfast_examples.common.tests.scenario_coverage import promises_by_coverage, published, scenarios
 from holdfast_examples.hello_dd.binding import (
     api,
-    busy_day,
     customers,
     health,
+    mixed_traffic,
     orders,
     pages,
     reasons,
@@ -52,7 +52,7 @@ class DirectClient:
 
     def ask(self, call: HttpRequest) -> HttpResponse:
         headers = {name: value for name, value in call.headers.items() if value}
-        response = ANYBODY.request(call.method, self.base + call.path, json=call.body, headers=headers)
+        response = HTTP_CLIENT.request(call.method, self.base + call.path, json=call.body, headers=headers)
         return HttpResponse(call.method, call.path, response.status_code, response.text, dict(response.headers), 0.0)
 
     def send_all(self, calls: Sequence[HttpRequest], at_once: int = 0) -> list[HttpResponse]:
@@ -108,11 +108,11 @@ def test_each_scenario_counts_from_the_stock_that_it_finds(begin: Begin) -> None
     for _ in range(2):
         world = with_product(begin())
         expect(orders.buy(world, 2), costs(Decimal("2599.98")), "The sale")
-        orders.demand_sold(world, 2)
+        orders.require_stock_reduced(world, 2)
         with pytest.raises(Broken, match="There should be"):
-            orders.demand_sold(world, 0)
+            orders.require_stock_reduced(world, 0)
         left = world.things.get(Product).left - 2
-        expect(orders.buy(world, left + 1), is_refused_because(reasons.only_left(left)), "The order")
+        expect(orders.buy(world, left + 1), is_rejected_because(reasons.insufficient_stock(left)), "The order")
         world.clean_ups.run()
 
 
@@ -120,15 +120,15 @@ def test_pages_are_compared_with_what_the_services_say(begin: Begin, documented:
     world = with_product(begin())
     for opened in (pages.open_page(world, known=True), pages.check_products(world, 8, with_unknown=True)):
         world.things.put(opened)
-        expect(pages.beside_stored(world), pages.show(pages.PARTS), "The page")
+        expect(pages.pages_with_stored_rows(world), pages.show_correct_values(pages.SECTIONS), "The page")
     documented.order({"456": 1}).raise_for_status()  # now the page is stale
     with pytest.raises(Broken, match="reservedStock is 0 instead of 1"):
-        expect(pages.beside_stored(world), pages.show(pages.PARTS), "The page")
+        expect(pages.pages_with_stored_rows(world), pages.show_correct_values(pages.SECTIONS), "The page")
     assert [pages.check_products(world, number).answers[0].status for number in (0, 101)] == [422, 422]
 
 
 def test_a_change_of_the_stock_is_seen_without_the_tables(begin: Begin, documented: Store) -> None:
-    attempt = orders.enter_mistakes(with_product(begin(products=["789"])), [{"mistake": "a quantity of zero"}])
+    attempt = orders.place_invalid_orders(with_product(begin(products=["789"])), [{"mistake": "a quantity of zero"}])
     assert not attempt.changes()
     documented.order({"789": 1}).raise_for_status()
     assert attempt.changes() == ["the reserved stock is 1 instead of 0"]
@@ -141,9 +141,9 @@ def test_a_product_that_runs_out_is_passed_over_and_too_little_stock_skips(begin
     with pytest.raises(Skipped, match=r"10 pieces left: 101 has 9\. Restock one"):
         system.in_stock()
     with pytest.raises(Skipped, match="20000 pieces left"):
-        customers.come(fake(in_plenty=system.in_plenty, pace=float), "buying")
+        customers.start_customer_traffic(fake(in_plenty=system.in_plenty, pace=float), "buying")
     with pytest.raises(Skipped, match="needs 8 products, and the profile names 2"):
-        system.shelf(8)
+        system.read_only_products(8)
 
 
 def test_a_nonexistent_product_is_reported_as_a_profile_error(begin: Begin) -> None:
@@ -164,15 +164,15 @@ def test_scenarios_take_turns_with_the_fixed_products(begin: Begin) -> None:
 @pytest.mark.parametrize(
     ("door", "use"),
     [
-        ("new_products", lambda world: store_of(world).take_in(1, Decimal(1))),
-        ("new_products", lambda world: store_of(world).change(Product("123", 1, Decimal(1)), 2, Decimal(1))),
+        ("new_products", lambda world: store_of(world).create_product(1, Decimal(1))),
+        ("new_products", lambda world: store_of(world).update_product(Product("123", 1, Decimal(1)), 2, Decimal(1))),
         ("store_tables", lambda world: store_of(world).stored("SELECT 1")),
         ("store_tables", lambda world: list(customers.Customers(fake(), "", "", system=store_of(world)).stored(""))),
         ("order_look_up", lambda world: store_of(world).look_up("ORD-1")),
         ("order_keys", lambda world: orders.buy_twice(world, 1, 1)),
         ("stock_release", lambda world: OWN[0].troubles["fails"](world, 1)),
-        ("report_worker", reports.keep_busy),
-        ("store_telemetry", busy_day.live),
+        ("report_worker", reports.start_slow_report),
+        ("store_telemetry", mixed_traffic.send_mixed_requests),
         ("failure_token", lambda world: health.simulate(world, staff=False)),
     ],
 )
@@ -181,7 +181,7 @@ def test_a_disabled_capability_skips_even_an_untagged_scenario(
 ) -> None:
     with pytest.raises(Skipped) as skipped:
         use(begin())
-    assert str(skipped.value) == PUBLISHED.lacking(f"own.{door}")
+    assert str(skipped.value) == PUBLISHED.unmet_need(f"own.{door}")
 
 
 def test_a_request_id_is_found_in_logs_of_any_format() -> None:
@@ -202,7 +202,7 @@ def test_scenarios_that_parse_json_logs_are_tagged() -> None:
 
 def test_the_number_of_promises_that_run_with_each_profile() -> None:
     example = load_profile("hello-dd")
-    assert tuple(map(len, promises_by_reach(example))) == (32, 0, 0)
-    assert tuple(map(len, promises_by_reach(PUBLISHED))) == (5, 9, 18)
+    assert tuple(map(len, promises_by_coverage(example))) == (32, 0, 0)
+    assert tuple(map(len, promises_by_coverage(PUBLISHED))) == (5, 9, 18)
     with_proxy = PUBLISHED.model_copy(update={"fault_proxy": example.fault_proxy, "traces": example.traces})
-    assert tuple(map(len, promises_by_reach(with_proxy))) == (16, 9, 7)
+    assert tuple(map(len, promises_by_coverage(with_proxy))) == (16, 9, 7)

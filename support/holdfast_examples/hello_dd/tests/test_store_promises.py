@@ -15,22 +15,22 @@ from holdfast.base.matchers import ComplaintMatcher
 from holdfast.base.matchers.base import mismatch
 from holdfast.clients.http import HttpResponse
 from holdfast.profiles import load_profile
-from holdfast_examples.common.binding.rejections import is_refused_because
+from holdfast_examples.common.binding.rejections import is_rejected_because
 from holdfast_examples.common.binding.sales import confirms_exactly, costs
 from holdfast_examples.hello_dd.binding import (
     api,
-    books,
-    busy_day,
     customers,
     health,
     load,
+    mixed_traffic,
     orders,
     pages,
     reasons,
     reports,
+    stock_audit,
 )
 from holdfast_examples.hello_dd.binding.installation import HelloDD
-from holdfast_examples.hello_dd.binding.settings import Own
+from holdfast_examples.hello_dd.binding.settings import HelloDDSettings
 from holdfast_examples.hello_dd.binding.store import PRICE, STOCK, Product
 from support.tests.controls.control import fake
 
@@ -57,38 +57,52 @@ MISSING = {"status": "unavailable", "error": {"code": "pricing_error", "message"
 STORED: Mapping[str, Any] = {"acc-1": {"stock_level": 10, "reserved_stock": 0, "base_price": Decimal("45.00")}}
 
 
-def shown(unknown: str = "", **overrides: Any) -> pages.Shown:
+def shown(unknown: str = "", **overrides: Any) -> pages.PagesWithRows:
     """Return a page with these fields overridden. With `unknown`, return a bulk result that also lists that ID."""
     body = PAGE | overrides
     response = (
         answer(200, results=[body, {"productId": unknown, "status": "not_found"}]) if unknown else answer(200, **body)
     )
-    return pages.Shown(pages.Pages("The page", [response], [PRODUCT], [unknown] if unknown else []), STORED)
+    return pages.PagesWithRows(pages.Pages("The page", [response], [PRODUCT], [unknown] if unknown else []), STORED)
 
 
 def test_pages_show_what_is_stored_and_say_what_is_missing() -> None:
-    assert pages.show(pages.PARTS).matches(shown()), mismatch(pages.show(pages.PARTS), shown())
-    assert pages.show(pages.PARTS).matches(shown(unknown="acc-2"))
-    assert pages.show(["stock"]).matches(shown(pricing=MISSING))
+    assert pages.show_correct_values(pages.SECTIONS).matches(shown()), mismatch(
+        pages.show_correct_values(pages.SECTIONS), shown()
+    )
+    assert pages.show_correct_values(pages.SECTIONS).matches(shown(unknown="acc-2"))
+    assert pages.show_correct_values(["stock"]).matches(shown(pricing=MISSING))
 
 
 @pytest.mark.parametrize(
     ("actual", "parts", "message"),
     [
-        (shown(pricing=None), pages.PARTS, "the page has no price"),
-        (shown(inventory=PAGE["inventory"] | {"availableStock": 9}), pages.PARTS, "availableStock is 9 instead of 10"),
-        (shown(inventory=PAGE["inventory"] | {"productId": "acc-2"}), pages.PARTS, "productId is acc-2"),
-        (shown(productId="acc-2"), pages.PARTS, "there is no result for acc-1"),
+        (shown(pricing=None), pages.SECTIONS, "the page has no price"),
+        (
+            shown(inventory=PAGE["inventory"] | {"availableStock": 9}),
+            pages.SECTIONS,
+            "availableStock is 9 instead of 10",
+        ),
+        (shown(inventory=PAGE["inventory"] | {"productId": "acc-2"}), pages.SECTIONS, "productId is acc-2"),
+        (shown(productId="acc-2"), pages.SECTIONS, "there is no result for acc-1"),
         (shown(), ["stock"], "values that no service returned: basePrice 45.00"),
         (shown(pricing={"status": "ok"}), ["stock"], "the page does not say that the price is missing"),
         (shown(pricing=MISSING | {"basePrice": "12.00"}), ["stock"], "values that no service returned: basePrice"),
-        (replace(shown(), stored={"acc-1": STORED["acc-1"] | {"stock_level": 7}}), pages.PARTS, "stored: stock_level"),
-        (pages.Shown(pages.Pages("The page", [refusal(502, "x")], [PRODUCT]), STORED), pages.PARTS, "returned 502"),
-        (pages.Shown(pages.Pages("The page", [], [PRODUCT]), STORED), pages.PARTS, "no step has opened"),
+        (
+            replace(shown(), stored={"acc-1": STORED["acc-1"] | {"stock_level": 7}}),
+            pages.SECTIONS,
+            "stored: stock_level",
+        ),
+        (
+            pages.PagesWithRows(pages.Pages("The page", [refusal(502, "x")], [PRODUCT]), STORED),
+            pages.SECTIONS,
+            "returned 502",
+        ),
+        (pages.PagesWithRows(pages.Pages("The page", [], [PRODUCT]), STORED), pages.SECTIONS, "no step has opened"),
     ],
 )
-def test_a_page_that_is_wrong_says_where(actual: pages.Shown, parts: Any, message: str) -> None:
-    assert message in mismatch(pages.show(parts), actual)
+def test_a_page_that_is_wrong_says_where(actual: pages.PagesWithRows, parts: Any, message: str) -> None:
+    assert message in mismatch(pages.show_correct_values(parts), actual)
 
 
 # Orders
@@ -112,15 +126,15 @@ SHOWN = replace(receipt(), status=200)
 
 def world_with(*rows: Mapping[str, Any], shown: HttpResponse = SHOWN) -> Any:
     """Return a world whose database has these orders, and whose order lookup responds with `shown`."""
-    system = fake(stored=lambda *_: list(rows), website=fake(ask=lambda _: shown), look_up=api.look_up)
-    system.own = Own()
+    system = fake(stored=lambda *_: list(rows), website=fake(ask=lambda _: shown), look_up=api.get_order)
+    system.own = HelloDDSettings()
     return fake(installation=system)
 
 
 @pytest.fixture
 def any_store(monkeypatch: pytest.MonkeyPatch) -> None:
     """Make `store_of` accept a fake installation."""
-    for module in (orders, busy_day):
+    for module in (orders, mixed_traffic):
         monkeypatch.setattr(module, "store_of", lambda world: world.installation)
 
 
@@ -148,12 +162,12 @@ def test_a_rejected_concurrent_order_must_state_the_remaining_stock() -> None:
     rush, stored = ordered(receipt(), receipt("ORD-2"), SHORTAGE), [{"orderId": "ORD-1"}, {"orderId": "ORD-2"}]
     assert confirms_exactly(2).matches(rush)
     assert "share 1 IDs" in mismatch(confirms_exactly(2), ordered(receipt(), receipt()))
-    assert not rush.misled(world_with(*stored))
-    assert rush.misled(world_with(*stored[:1])) == [
+    assert not rush.rejection_problems(world_with(*stored))
+    assert rush.rejection_problems(world_with(*stored[:1])) == [
         "1 orders are stored as confirmed, which does not match the receipts"
     ]
     for wrong in (refusal(502, "pricing_error"), refusal(400, "insufficient_stock", requested=2, available=5)):
-        assert "without the correct remaining stock" in ordered(wrong).misled(world_with())[0]
+        assert "without the correct remaining stock" in ordered(wrong).rejection_problems(world_with())[0]
 
 
 def test_an_order_that_was_sent_twice_has_one_receipt() -> None:
@@ -182,10 +196,10 @@ def test_each_mistake_produces_a_different_invalid_order() -> None:
 def test_each_rejection_reason_matches_only_its_own_response(
     reason: str, good: HttpResponse, bad: HttpResponse
 ) -> None:
-    matcher = is_refused_because(reasons.REASONS[reason])
+    matcher = is_rejected_because(reasons.REASONS[reason])
     assert matcher.matches(ordered(good))
     assert not matcher.matches(ordered(bad))
-    assert is_refused_because(reasons.only_left(1)).matches(ordered(SHORTAGE))
+    assert is_rejected_because(reasons.insufficient_stock(1)).matches(ordered(SHORTAGE))
 
 
 # Books
@@ -213,8 +227,8 @@ BOOKS: Mapping[str, Any] = {
     ],
 )
 def test_inconsistent_stock_is_reported_with_its_cause(change: Mapping[str, int], message: str) -> None:
-    assert books.add_up().matches([BOOKS])
-    assert message in mismatch(books.add_up(), [{**BOOKS, **change}])
+    assert stock_audit.is_consistent().matches([BOOKS])
+    assert message in mismatch(stock_audit.is_consistent(), [{**BOOKS, **change}])
 
 
 # Reports
@@ -230,7 +244,7 @@ def report(status: str = "completed", **other: Any) -> HttpResponse:
 
 FAILED = report("failed", error={"code": "inventory_error", "message": "x"})
 EMPTY = report(result=None)
-RIGHT, NO_STOCK = reports.has_the_right_figures(LINE), reports.has_failed_because_of(STOCK)
+RIGHT, NO_STOCK = reports.has_correct_values(LINE), reports.has_failed_because_of(STOCK)
 
 
 @pytest.mark.parametrize(
@@ -260,9 +274,9 @@ def test_a_report_that_is_wrong_says_why(
 
 
 def test_a_report_that_was_not_retried_is_inconclusive() -> None:
-    assert reports.has_the_right_figures(LINE, attempts=2).matches(report())
+    assert reports.has_correct_values(LINE, attempts=2).matches(report())
     with pytest.raises(Unknown, match="before its worker was lost"):
-        reports.has_the_right_figures(LINE, attempts=2).matches(report(attempts=1))
+        reports.has_correct_values(LINE, attempts=2).matches(report(attempts=1))
 
 
 # Health check
@@ -278,7 +292,7 @@ ALL_WELL, NO_PRICE = check(inventory="healthy", pricing="healthy"), check(503, i
 
 
 def test_the_health_check_names_exactly_what_does_not_work() -> None:
-    well, broken = health.names_as_broken([]), health.names_as_broken([PRICE])
+    well, broken = health.reports_unhealthy([]), health.reports_unhealthy([PRICE])
     assert well.matches(ALL_WELL)
     assert broken.matches(NO_PRICE)
     assert "returned 503" in mismatch(well, NO_PRICE)
@@ -297,23 +311,23 @@ def test_mixed_traffic_sends_each_kind_of_request_and_selects_its_counter() -> N
     asked: dict[str, HttpResponse] = {}
 
     def ask(call: Any) -> HttpResponse:
-        wanted = iter(busy_day._REQUEST_KINDS.values())
+        wanted = iter(mixed_traffic._REQUEST_KINDS.values())
         return answer(list(wanted)[len(asked) % 5][0])  # five things are done each time
 
     world = fake(installation=fake(website=fake(ask=ask)), things=fake(get=lambda _: PRODUCT))
-    done = busy_day._send_rounds(world, 1, "customer-1", "key-1", asked)
+    done = mixed_traffic._send_rounds(world, 1, "customer-1", "key-1", asked)
     assert list(done) == [None]
-    assert list(asked) == list(busy_day._REQUEST_KINDS)
-    rises = {rise.what: rise for rise in busy_day.served(10)}
-    assert rises["responses to an order"].counts({"status": "201", "route": "/api/v1/orders"})
-    assert not rises["responses to a page"].counts({"status": "200", "route": "/api/v1/health/cascade"})
-    assert rises["rejected orders"].counts({"status": "REJECTED"})
+    assert list(asked) == list(mixed_traffic._REQUEST_KINDS)
+    rises = {rise.description: rise for rise in mixed_traffic.expected_counter_rises(10)}
+    assert rises["responses to an order"].matches_labels({"status": "201", "route": "/api/v1/orders"})
+    assert not rises["responses to a page"].matches_labels({"status": "200", "route": "/api/v1/health/cascade"})
+    assert rises["rejected orders"].matches_labels({"status": "REJECTED"})
 
 
 class Store:
     """A fake store that creates any product, confirms every order, and records the probe plans."""
 
-    run, own, profile = "r1", Own(), load_profile("hello-dd")
+    run, own, profile = "r1", HelloDDSettings(), load_profile("hello-dd")
     in_stock, in_plenty, look_up = HelloDD.in_stock, HelloDD.in_plenty, HelloDD.look_up
 
     def __init__(self) -> None:
@@ -335,18 +349,18 @@ class Store:
 )
 def test_each_activity_starts_a_probe_with_the_right_method(doing: str, begins: str) -> None:
     store: Any = Store()
-    customers.come(store, doing)
+    customers.start_customer_traffic(store, doing)
     (probe,) = store.plans[0].body("r1")["probes"]
     assert probe["method"] == begins
     assert all(url.startswith("http://x/api/v1/") for url in probe["urls"])
 
 
 def test_a_stored_order_is_identified_by_its_customer_id() -> None:
-    from holdfast.observer.agent.ledger_ids import note
+    from holdfast.observer.agent.ledger_ids import make_ledger_id
 
     store: Any = Store()
-    traffic = customers.come(store, "buying")
-    mark = note(traffic.ledger, "sales", 3, "acc-1", "1")
+    traffic = customers.start_customer_traffic(store, "buying")
+    mark = make_ledger_id(traffic.ledger, "sales", 3, "acc-1", "1")
     store.row = {"note": str(mark), "id": "ORD-1", "total": Decimal("45.00"), "item": "acc-1", "quantity": 1}
     (row,) = traffic.stored("10.0.0.1")
     assert (row.key, row.checksum) == (("sales", 3), mark.checksum)

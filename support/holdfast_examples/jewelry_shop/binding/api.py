@@ -44,19 +44,19 @@ class OpenShop:
     terminal_id: str
     owner: Person
     employee: Person
-    opening: HttpResponse
+    creation_response: HttpResponse
     existing: bool = False  # whether it was there before the scenario, with goods and sales of its own
 
 
-class Visitor:
+class AnonymousClient:
     """An API client that is not signed in yet."""
 
     def __init__(self, client: Sender) -> None:
-        self.way = client
+        self.http_client = client
 
     def sign_in(self, username: str, password: str) -> HttpResponse:
         """Send one sign-in request, and return the response, whatever its status."""
-        return self.way.send("POST", "/api/auth/login/", {"username": username, "password": password})
+        return self.http_client.send("POST", "/api/auth/login/", {"username": username, "password": password})
 
     def session(self, person: Person) -> Session:
         """Sign the user in, and return an authenticated client. Raise Unknown if the sign-in fails."""
@@ -64,7 +64,7 @@ class Visitor:
         token = response.json_field("access")
         if response.status != 200 or not token:
             raise Unknown(f"{person.username} could not sign in: {response}")
-        return Session(self.way, str(token))
+        return Session(self.http_client, str(token))
 
 
 class Session:
@@ -73,10 +73,10 @@ class Session:
     """
 
     def __init__(self, client: Sender, token: str) -> None:
-        self.way = client
+        self.http_client = client
         self._token = token
 
-    def over(self, client: Sender) -> Session:
+    def with_client(self, client: Sender) -> Session:
         """Return a session that sends the same token through another HTTP client, such as one for a single pod."""
         return Session(client, self._token)
 
@@ -87,17 +87,17 @@ class Session:
 
     def send(self, method: str, path: str, body: Any = None, within: float = 12.0) -> HttpResponse:
         """Send an authenticated request with a timeout of `within` seconds."""
-        return self.way.send(method, path, body, self.authorization, within)
+        return self.http_client.send(method, path, body, self.authorization, within)
 
     def profile(self) -> HttpResponse:
         """Request the profile of the signed-in user."""
         return self.send("GET", "/api/user/profile/")
 
-    def rows(self, path: str) -> list[Body]:
+    def list_all(self, path: str) -> list[Body]:
         """Return all rows of a paginated list. Raise Unknown if a page cannot be read."""
-        return list(self.each_row(path))
+        return list(self.iter_list(path))
 
-    def each_row(self, path: str) -> Iterator[Body]:
+    def iter_list(self, path: str) -> Iterator[Body]:
         """Yield the rows of a paginated list, fetching pages lazily. Raise Unknown if a page cannot be read."""
         separator = "&" if "?" in path else "?"
         for page in range(1, _MAX_PAGES + 1):
@@ -133,7 +133,7 @@ class Session:
         """Request the inventory item with this id."""
         return self.send("GET", f"/api/inventory/items/{item}/")
 
-    def adjust(self, item: str, kind: str, quantity: int) -> HttpResponse:
+    def adjust_stock(self, item: str, kind: str, quantity: int) -> HttpResponse:
         """Change the stock of the item with this id. `kind` is ADD, DEDUCT or SET."""
         body = {"adjustment_type": kind, "quantity": quantity, "reason": "stocktaking"}
         return self.send("POST", f"/api/inventory/items/{item}/adjust-stock/", body)
@@ -141,9 +141,9 @@ class Session:
     def sell(self, terminal: str, lines: Sequence[tuple[str, int]], tax: str = "10.00", note: str = "") -> HttpResponse:
         """Make a cash sale at a till. Each line is (item id, quantity), and the shop computes the amounts."""
         items = [{"inventory_item_id": item, "quantity": quantity, "notes": note} for item, quantity in lines]
-        return self.place(order(terminal, items, tax_rate=tax))
+        return self.submit_sale(sale_body(terminal, items, tax_rate=tax))
 
-    def place(self, body: Body) -> HttpResponse:
+    def submit_sale(self, body: Body) -> HttpResponse:
         """Make a sale from a complete request body."""
         return self.send("POST", "/api/pos/sales/create/", body)
 
@@ -155,7 +155,7 @@ class Session:
         """Request the sale with this id."""
         return self.send("GET", f"/api/sales/{sale}/")
 
-    def value_stock(self, pace_ms: int = 0) -> HttpResponse:
+    def request_valuation(self, pace_ms: int = 0) -> HttpResponse:
         """Queue a background job that computes the value of the stock, pausing `pace_ms` after each item."""
         return self.send("POST", "/api/jobs/valuations/", {"pace_ms": pace_ms})
 
@@ -167,7 +167,7 @@ class Session:
         """Request the latest gold price and its age."""
         return self.send("GET", "/api/pricing/gold/")
 
-    def day(self, day: str) -> HttpResponse:
+    def daily_report(self, day: str) -> HttpResponse:
         """Request the sales report for a date, such as 2026-03-02."""
         return self.send("GET", f"/api/reports/day/?date={day}")
 
@@ -180,14 +180,14 @@ class Session:
         return self.send("GET", f"/api/pos/drafts/{name}/")
 
 
-def order(terminal: str, items: Sequence[Body], **overrides: Any) -> Body:
+def sale_body(terminal: str, items: Sequence[Body], **overrides: Any) -> Body:
     """Build the request body of a sale. The defaults are cash payment, 10% tax and no discount."""
     defaults: Body = {"payment_method": "CASH", "tax_rate": "10.00", "discount_value": "0.00"}
     given = {name: value for name, value in overrides.items() if value is not None}  # the published shop rejects null
     return {"terminal_id": terminal, "items": list(items), **defaults, **given}
 
 
-def spelt_alike(record: Mapping[str, Any], **aliases: str) -> Body:
+def with_field_aliases(record: Mapping[str, Any], **aliases: str) -> Body:
     """Return a copy of a response body or row, with missing fields filled in from their aliases.
 
     The published (upstream) shop names some fields differently from the example. `tenant_id="tenant"` copies the field

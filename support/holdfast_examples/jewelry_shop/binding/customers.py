@@ -10,7 +10,7 @@ from typing import Literal
 
 from holdfast import Pod, Unknown
 from holdfast.plugin.traffic import (
-    LONGEST_S,
+    MAX_PROBE_RUN_S,
     HttpProbe,
     ProbePlan,
     ResponsePattern,
@@ -23,9 +23,9 @@ from holdfast.plugin.traffic import (
 from holdfast_examples.common.binding import stores
 from holdfast_examples.common.binding.rows import Row, row_of_item
 from holdfast_examples.jewelry_shop.binding.shop import Shop
-from holdfast_examples.jewelry_shop.binding.store import Store
+from holdfast_examples.jewelry_shop.binding.store import TenantShop
 
-SALES, LOOKS, WORK, JOBS, PAGES, READY, ALIVE = "sales", "looks", "work", "jobs", "page", "ready", "alive"
+SALES, ITEM_READS, WORK, JOBS, PAGES, READY, ALIVE = "sales", "looks", "work", "jobs", "page", "ready", "alive"
 INSTANCES, THROUGH = "instances", "through"  # shared steps look for these probe names
 
 _POD_SALES_RATE = 3.0  # sales per second, sent to the pods in turn: one per second for each of three
@@ -49,7 +49,7 @@ _READ_TIMEOUT_S = 15.0  # for a few thousand rows on a busy node
 _TITLES: Mapping[str, str] = {
     SALES: "sales at the entrance",
     INSTANCES: "sales at each instance",
-    LOOKS: "looks at goods",
+    ITEM_READS: "looks at goods",
 }
 _SPEC = TrafficSpec(writes_noun="sales")
 _TITLED_SPEC = replace(_SPEC, titles=_TITLES)
@@ -68,7 +68,7 @@ class Customers(Traffic):
 
     specification: TrafficSpec = field(default=_SPEC, kw_only=True)
     system: Shop | None = None
-    store: Store | None = None
+    store: TenantShop | None = None
     earlier: str = ""  # the id of an existing shop's newest sale before the traffic started
 
     def stored(self, host: str) -> Iterable[StoredRow]:
@@ -83,7 +83,7 @@ class Customers(Traffic):
 
     def listed(self) -> Iterable[StoredRow]:
         """Read this traffic's sales from the shop's API, through the ingress."""
-        return _listed(self)
+        return _list_sales_from_api(self)
 
     def request(self) -> tuple[str, Mapping[str, str]]:
         """Return the URL and headers for a load test: the shop's inventory list, through the ingress.
@@ -93,15 +93,15 @@ class Customers(Traffic):
         """
         store = store_of(self)
         assert self.system is not None
-        for number in range(len(store.pieces), _PAGE_SIZE):
+        for number in range(len(store.stock_items), _PAGE_SIZE):
             store.stock(f"GOODS{number:02}", "750.00", 10)
         return f"{_ingress_url(self.system)}/api/inventory/items/", _salesperson_headers(self.system, store)
 
-    def look_through(self, entrances: Mapping[str, str]) -> None:
+    def probe_ingress_nodes(self, entrances: Mapping[str, str]) -> None:
         """Start one more read probe through each ingress address. `entrances` maps node names to addresses."""
         store, system = store_of(self), self.system
         assert system is not None
-        scheme, item, headers = system.profile.site.scheme, store.pieces[0].id, _salesperson_headers(system, store)
+        scheme, item, headers = system.profile.site.scheme, store.stock_items[0].id, _salesperson_headers(system, store)
         probes = [
             read_probe(f"{THROUGH}-{name}", _INGRESS_RATE, f"{scheme}://{address}", item, headers)
             for name, address in entrances.items()
@@ -109,7 +109,7 @@ class Customers(Traffic):
         self.running_probes.extra_runs.append(system.observer.start(_probe_plan(system, probes)))
 
 
-def buy(system: Shop, rate: float) -> Customers:
+def start_sales(system: Shop, rate: float) -> Customers:
     """Create a shop, and start `rate` sales per second through the ingress, plus direct writes to the database.
 
     The direct writes are needed because only new connections to the primary can reveal a split brain.
@@ -117,11 +117,13 @@ def buy(system: Shop, rate: float) -> Customers:
     store, tills = _open_stocked_store(system)
     ledger = new_ledger(system)
     # Registered before any row is written. It runs after the probes have stopped and the shop has recovered.
-    system.clean_up("remove the rows that the probes wrote", lambda: system.database.own_table.forget(ledger))
-    system.database.own_table.make(ledger)  # raises with a remedy if the profile names no table
+    system.clean_up("remove the rows that the probes wrote", lambda: system.database.ledger_table.remove_ledger(ledger))
+    system.database.ledger_table.create(ledger)  # raises with a remedy if the profile names no table
     sales = _sales_probe(SALES, rate, [_ingress_url(system)], _salesperson_headers(system, store), ledger, store, tills)
     direct, previous_id = stores.primary_writer(system, ledger), _newest_sale_id(store)
-    clean_up_requests = [direct.asking(statement) for statement in system.database.own_table.left(ledger)]
+    clean_up_requests = [
+        direct.query_spec(statement) for statement in system.database.ledger_table.clean_up_statements(ledger)
+    ]
     run = system.observer.start(replace(_probe_plan(system, []), probes=[sales, direct], left=clean_up_requests))
     members = None if system.database.entry.account.table_schema else system.database  # identified by address
     return Customers(
@@ -129,7 +131,7 @@ def buy(system: Shop, rate: float) -> Customers:
     )
 
 
-def buy_at_instances(system: Shop, traffic: Traffic, pods: Sequence[Pod]) -> None:
+def add_sales_at_pods(system: Shop, traffic: Traffic, pods: Sequence[Pod]) -> None:
     """Add a probe to the traffic that makes sales directly at these pods in turn, bypassing ingress and proxy."""
     store = store_of(traffic)
     base_urls = [f"http://{pod.ip}:{system.profile.entry('application').port}" for pod in pods]
@@ -140,7 +142,7 @@ def buy_at_instances(system: Shop, traffic: Traffic, pods: Sequence[Pod]) -> Non
     traffic.running_probes.addressed_pods = [pod.name for pod in pods]
 
 
-def ask_how_it_is(system: Shop, traffic: Traffic, pods: Sequence[Pod]) -> None:
+def add_health_probes(system: Shop, traffic: Traffic, pods: Sequence[Pod]) -> None:
     """Add probes to the traffic that poll the readiness and liveness endpoints of these pods in turn."""
     port, headers = system.profile.entry("application").port, {"Host": system.profile.site.host}
 
@@ -148,11 +150,11 @@ def ask_how_it_is(system: Shop, traffic: Traffic, pods: Sequence[Pod]) -> None:
         urls = [f"http://{pod.ip}:{port}{path}" for pod in pods]
         return HttpProbe(name, _HEALTH_RATE * len(pods), urls, headers, within=_HEALTH_TIMEOUT_S)
 
-    plan = ProbePlan([health_probe(READY, "/health/ready/"), health_probe(ALIVE, "/health/live/")], LONGEST_S)
+    plan = ProbePlan([health_probe(READY, "/health/ready/"), health_probe(ALIVE, "/health/live/")], MAX_PROBE_RUN_S)
     traffic.running_probes.extra_runs.append(system.observer.start(plan))
 
 
-def work_for_workers(system: Shop, traffic: Traffic) -> None:
+def add_valuation_requests(system: Shop, traffic: Traffic) -> None:
     """Add a probe to the traffic that keeps requesting stock valuation jobs, so that the workers are busy."""
     headers = {**store_of(traffic).owner.authorization, "Host": system.profile.site.host}
     url = f"{_ingress_url(system)}/api/jobs/valuations/"
@@ -160,32 +162,36 @@ def work_for_workers(system: Shop, traffic: Traffic) -> None:
     traffic.running_probes.extra_runs.append(system.observer.start(_probe_plan(system, [probe])))
 
 
-def look(system: Shop, rate: float) -> Customers:
+def start_browsing(system: Shop, rate: float) -> Customers:
     """Create a shop, and start reading one of its items through the ingress, `rate` times per second."""
     store = system.open_store(_COMPANY)
     piece = store.stock("RING", "750.00", 10)
-    probe = read_probe(LOOKS, rate, _ingress_url(system), piece.id, _salesperson_headers(system, store))
+    probe = read_probe(ITEM_READS, rate, _ingress_url(system), piece.id, _salesperson_headers(system, store))
     run = system.observer.start(_probe_plan(system, [probe], spares="always"))
-    return Customers(run, "", LOOKS, specification=_TITLED_SPEC, system=system, store=store)
+    return Customers(run, "", ITEM_READS, specification=_TITLED_SPEC, system=system, store=store)
 
 
-def trade(system: Shop, rate: float) -> Customers:
+def start_browsing_and_sales(system: Shop, rate: float) -> Customers:
     """Create a shop, and start `rate` requests per second through the ingress: 80% item reads and 20% sales."""
     store, tills = _open_stocked_store(system)
     headers, ledger = _salesperson_headers(system, store), new_ledger(system)
-    reads = read_probe(LOOKS, rate * (1 - _SALES_SHARE), _ingress_url(system), store.pieces[0].id, headers)
+    reads = read_probe(ITEM_READS, rate * (1 - _SALES_SHARE), _ingress_url(system), store.stock_items[0].id, headers)
     sales = _sales_probe(SALES, rate * _SALES_SHARE, [_ingress_url(system)], headers, ledger, store, tills)
     previous_id = _newest_sale_id(store)
     run = system.observer.start(_probe_plan(system, [reads, sales], spares="always"))
-    return Customers(run, ledger, LOOKS, specification=_TITLED_SPEC, system=system, store=store, earlier=previous_id)
+    return Customers(
+        run, ledger, ITEM_READS, specification=_TITLED_SPEC, system=system, store=store, earlier=previous_id
+    )
 
 
-def look_at_instances(system: Shop, rate: float) -> Customers:
+def start_browsing_at_pods(system: Shop, rate: float) -> Customers:
     """Create a shop, and start `rate` item reads per second directly at each ready application pod."""
     store, pods = system.open_store(_COMPANY), system.parts.ready_pods("application")
     piece, port = store.stock("RING", "750.00", 10), system.profile.entry("application").port
     probes = [
-        read_probe(f"{LOOKS}-{number}", rate, f"http://{pod.ip}:{port}", piece.id, _salesperson_headers(system, store))
+        read_probe(
+            f"{ITEM_READS}-{number}", rate, f"http://{pod.ip}:{port}", piece.id, _salesperson_headers(system, store)
+        )
         for number, pod in enumerate(pods)
     ]
     if not probes:
@@ -197,7 +203,7 @@ def look_at_instances(system: Shop, rate: float) -> Customers:
     return customers
 
 
-def order_valuations(system: Shop, company: str) -> Customers:
+def start_valuation_requests(system: Shop, company: str) -> Customers:
     """Create a shop, and start a probe that keeps requesting stock valuation jobs as its owner."""
     store = system.open_store(company)
     for number in range(_ITEMS_TO_VALUE):
@@ -211,7 +217,7 @@ def order_valuations(system: Shop, company: str) -> Customers:
     return Customers(run, "", JOBS, system=system, store=store, specification=replace(_SPEC, min_successes=_MIN_JOBS))
 
 
-def open_dashboards(system: Shop, pods: Sequence[Pod], cookie: str, username: str) -> Customers:
+def start_dashboard_requests(system: Shop, pods: Sequence[Pod], cookie: str, username: str) -> Customers:
     """Start requesting the dashboard from each pod once a second with a session cookie, expecting `username`."""
     port, host = system.profile.entry("application").port, system.profile.site.host
     probes = [
@@ -237,7 +243,7 @@ def _sales_probe(
     base_urls: Sequence[str],
     headers: Mapping[str, str],
     ledger: str,
-    store: Store,
+    store: TenantShop,
     tills: Sequence[str] = (),
 ) -> WriteProbe:
     """Build a probe that sells one unit per request. It rotates through the items to avoid lock contention."""
@@ -251,13 +257,13 @@ def _sales_probe(
         {**sale, "discount_value": "0.00"},
         {"id": "id", "sale_number": "sale_number", "total": "total"},
         ledger,
-        {"till": [store.shop.terminal_id, *tills], "item": [piece.id for piece in store.pieces]},
+        {"till": [store.shop.terminal_id, *tills], "item": [piece.id for piece in store.stock_items]},
         {"item": "{item}", "quantity": "1"},
         rejected=_REJECTED,
     )
 
 
-def _open_stocked_store(system: Shop) -> tuple[Store, list[str]]:
+def _open_stocked_store(system: Shop) -> tuple[TenantShop, list[str]]:
     """Create a shop with plenty of stock and extra tills. Return it with the ids of those tills."""
     store = system.open_store(_COMPANY)
     for number in range(_ITEMS_TO_SELL):
@@ -265,7 +271,7 @@ def _open_stocked_store(system: Shop) -> tuple[Store, list[str]]:
     return store, store.open_tills(_EXTRA_TILLS)
 
 
-def store_of(traffic: Traffic) -> Store:
+def store_of(traffic: Traffic) -> TenantShop:
     """Return the shop that the traffic uses. Raise Unknown if it has none."""
     if not isinstance(traffic, Customers) or traffic.store is None:
         raise Unknown("this step needs traffic that uses a shop, but the scenario's traffic has none")
@@ -273,11 +279,11 @@ def store_of(traffic: Traffic) -> Store:
 
 
 def _ingress_url(system: Shop) -> str:
-    return f"{system.profile.site.scheme}://{system.entrance_addresses[0]}"
+    return f"{system.profile.site.scheme}://{system.ingress_addresses[0]}"
 
 
-def _salesperson_headers(system: Shop, store: Store) -> Mapping[str, str]:
-    return {**store.till.authorization, **system.forwarded, "Host": system.profile.site.host}
+def _salesperson_headers(system: Shop, store: TenantShop) -> Mapping[str, str]:
+    return {**store.till.authorization, **system.forwarded_headers, "Host": system.profile.site.host}
 
 
 def _probe_plan(
@@ -288,24 +294,24 @@ def _probe_plan(
     If the shop has a rate limit, a 429 slows the probes down and does not count as an attempt. By default (`spares`),
     they keep their rate during a fault, because a lost write or a second primary only shows if a write was sent.
     """
-    return ProbePlan(probes, LONGEST_S, yields=not system.own.unlimited_requests, spares=spares)
+    return ProbePlan(probes, MAX_PROBE_RUN_S, yields=not system.own.unlimited_requests, spares=spares)
 
 
-def _newest_sale_id(store: Store) -> str:
+def _newest_sale_id(store: TenantShop) -> str:
     """Return the id of the newest sale of a pre-existing shop, or an empty string if the shop is new or has none."""
     if not store.shop.existing:
         return ""
-    newest = next(store.owner.each_row("/api/sales/"), {"id": ""})
+    newest = next(store.owner.iter_list("/api/sales/"), {"id": ""})
     return str(newest["id"])
 
 
-def _listed(traffic: Customers) -> list[StoredRow]:
+def _list_sales_from_api(traffic: Customers) -> list[StoredRow]:
     """Read the traffic's sales from the shop's API, as one row for each line of a sale.
 
     The published shop lists sales without their lines, so those are then read from the database.
     """
     assert traffic.system is not None
-    newest_first = store_of(traffic).owner.each_row("/api/sales/")
+    newest_first = store_of(traffic).owner.iter_list("/api/sales/")
     sales = list(takewhile(lambda sale: sale["id"] != traffic.earlier, newest_first))
     lines: dict[str, list[Row]] = defaultdict(list)
     if any("items" not in sale for sale in sales):
@@ -326,31 +332,31 @@ def _sale_fields(row: Row) -> dict[str, str]:
     return {name: str(row[name]) for name in ("id", "sale_number", "total")}
 
 
-def give_work_to_all(system: Shop, traffic: Traffic) -> None:
+def add_load_on_every_pod(system: Shop, traffic: Traffic) -> None:
     """Add probes to the traffic that make sales at every application pod, and queue jobs for the workers."""
-    buy_at_instances(system, traffic, system.parts.ready_pods("application"))
+    add_sales_at_pods(system, traffic, system.parts.ready_pods("application"))
     if system.own.jobs:
-        work_for_workers(system, traffic)
+        add_valuation_requests(system, traffic)
 
 
 # For each activity that a feature can name: the function that starts it, and its requests per second.
 # Ten sales a second measure downtime to 0.1 s. Reads are more frequent, so that two minutes give the 3,000 requests
 # that a verdict needs. "As usual" is the lower rate before a load spike. During a fault, twenty sales or fifty reads a
 # second overload two slow CPUs, and JS-503, 507 and 802 then fail for a healthy shop.
-DOING: Mapping[str, tuple[Callable[[Shop, float], Customers], float]] = {
-    "buying": (buy, 10.0),
-    "looking and buying": (trade, 25.0),
-    "looking at goods": (look, 25.0),
-    "looking at goods as usual": (look, 10.0),
-    "looking at goods at every instance": (look_at_instances, 5.0),
+TRAFFIC_BY_ACTIVITY: Mapping[str, tuple[Callable[[Shop, float], Customers], float]] = {
+    "buying": (start_sales, 10.0),
+    "looking and buying": (start_browsing_and_sales, 25.0),
+    "looking at goods": (start_browsing, 25.0),
+    "looking at goods as usual": (start_browsing, 10.0),
+    "looking at goods at every instance": (start_browsing_at_pods, 5.0),
 }
 
 
-def come(system: Shop, activity: str) -> Customers:
+def start_customers(system: Shop, activity: str) -> Customers:
     """Create a shop, and start continuous traffic for an activity that a feature names, such as "buying"."""
-    start, rate = DOING[activity]
+    start, rate = TRAFFIC_BY_ACTIVITY[activity]
     customers = start(system, system.pace(rate))
-    if start in (buy, trade, look):
+    if start in (start_sales, start_browsing_and_sales, start_browsing):
         customers.specification = replace(customers.specification, max_rate=_MAX_RATE_FACTOR * rate)
     return customers
 

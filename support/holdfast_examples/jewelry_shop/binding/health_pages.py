@@ -20,28 +20,28 @@ from holdfast import (
     without_complaints,
 )
 from holdfast.plugin.checks import TimedResponses
-from holdfast_examples.jewelry_shop.binding.shop import Shop, shop_of, workers_in
+from holdfast_examples.jewelry_shop.binding.shop import Shop, listed_worker_pods, shop_of
 
 _RESPONSE_LIMIT_S = 3.0  # the promised response time
 _TIMEOUT_S = 5.0  # longer than the limit, so that a slow response is reported as slow
 _PAGES = ("/health/", "/health/live/", "/health/startup/", "/health/ready/", "/health/detailed/")
 # By each dependency's name in the profile: its key in /health/detailed/, and its name in messages.
 _CHECK_KEYS = {"database": "database", "cache": "cache", "background worker": "celery"}
-NAMES = {"database": "database", "cache": "cache", "background worker": "workers"}
+DEPENDENCY_NAMES = {"database": "database", "cache": "cache", "background worker": "workers"}
 _HEALTHY = ("ok", "healthy")
 # The job queue is in the cache, so the state of the workers is unknown while the cache is down.
 _AFFECTED_BY = {"cache": {"cache", "background worker"}}
 
 
 @dataclass(frozen=True, slots=True)
-class Pages:
+class PodHealthPages:
     """The responses of one pod's health endpoints, by path."""
 
     pod: str
-    answers: Mapping[str, HttpResponse]
+    responses: Mapping[str, HttpResponse]
 
     def __str__(self) -> str:
-        return f"{self.pod} {'/'.join(str(response.status) for response in self.answers.values())}"
+        return f"{self.pod} {'/'.join(str(response.status) for response in self.responses.values())}"
 
 
 @dataclass(frozen=True, slots=True)
@@ -49,7 +49,7 @@ class HealthPages(TimedResponses):
     """The health responses of the application's pods, with the facts that they should report."""
 
     late_headline: ClassVar[str] = "A status page is missing or late"
-    pages: Sequence[Pages]
+    pages: Sequence[PodHealthPages]
     version: str  # empty if none is configured
     workers: Sequence[str]  # the names of the ready worker pods
     detailed: bool = True  # the profile key own.health_details
@@ -59,12 +59,12 @@ class HealthPages(TimedResponses):
 
     def late_or_failed(self, limit: float) -> Sequence[str]:
         """Return a message for each request that got no response or took over `limit` seconds. Ignore the content."""
-        if not any(pages.answers for pages in self.pages):
+        if not any(pages.responses for pages in self.pages):
             return ["no pod of the application is ready"]
         failed = []
         slow = []
         for pages in self.pages:
-            for path, response in pages.answers.items():
+            for path, response in pages.responses.items():
                 if response.error:
                     failed.append(f"{pages.pod}: {path} {response.error}")
                 if response.seconds > limit:
@@ -72,7 +72,7 @@ class HealthPages(TimedResponses):
         return failed + slow
 
 
-def ask_all(system: Shop, instances: Sequence[Pod] = ()) -> HealthPages:
+def fetch_health_pages(system: Shop, instances: Sequence[Pod] = ()) -> HealthPages:
     """Request every health endpoint of the given pods, or by default of all ready application pods."""
     pods = instances or system.parts.ready_pods("application")
     with ThreadPoolExecutor(max_workers=max(1, len(pods))) as pool:  # responses are slow while a dependency is down
@@ -84,16 +84,16 @@ def ask_all(system: Shop, instances: Sequence[Pod] = ()) -> HealthPages:
 
 def look_up(world: World) -> HealthPages:
     """Request every health endpoint of every ready application pod."""
-    return ask_all(shop_of(world))
+    return fetch_health_pages(shop_of(world))
 
 
-def _fetch_pod_pages(system: Shop, pod: Pod) -> Pages:
+def _fetch_pod_pages(system: Shop, pod: Pod) -> PodHealthPages:
     """Request each health endpoint directly from the pod."""
-    client = system.instance(pod)
-    return Pages(pod.name, {path: client.send("GET", path, within=_TIMEOUT_S) for path in _PAGES})
+    client = system.pod_client(pod)
+    return PodHealthPages(pod.name, {path: client.send("GET", path, within=_TIMEOUT_S) for path in _PAGES})
 
 
-def tells_the_truth(seconds: float = _RESPONSE_LIMIT_S, missing: str = "") -> ComplaintMatcher[HealthPages]:
+def reports_health_correctly(seconds: float = _RESPONSE_LIMIT_S, missing: str = "") -> ComplaintMatcher[HealthPages]:
     """Match if every health endpoint responds within `seconds` with the expected status and fields.
 
     `missing` names the one dependency that must be reported as down. If it is empty, all must be reported as healthy.
@@ -105,18 +105,18 @@ def tells_the_truth(seconds: float = _RESPONSE_LIMIT_S, missing: str = "") -> Co
             problems += [f"{pages.pod}: {text}" for text in _check_pod(pages, health, seconds, missing)]
         return problems
 
-    state = f"only the {NAMES[missing]} as down" if missing else "everything as healthy"
+    state = f"only the {DEPENDENCY_NAMES[missing]} as down" if missing else "everything as healthy"
     return without_complaints(f"every health page reports {state} within {seconds:g} s", complaints)
 
 
-def _check_pod(pages: Pages, health: HealthPages, seconds: float, missing: str) -> list[str]:
+def _check_pod(pages: PodHealthPages, health: HealthPages, seconds: float, missing: str) -> list[str]:
     """Return a message for each slow or wrong health response of one pod. `missing` is the dependency that is down."""
     slow = [
         f"{path} took {response.seconds:.1f} s"
-        for path, response in pages.answers.items()
+        for path, response in pages.responses.items()
         if response.seconds > seconds
     ]
-    summary, live, startup, ready, detailed = (pages.answers[path] for path in _PAGES)
+    summary, live, startup, ready, detailed = (pages.responses[path] for path in _PAGES)
     if not health.detailed:
         return [*slow, *_check_basic_pages(pages, health, missing)]
     expected = {"status": "ok", "version": health.version or summary.json_field("version"), "pod": pages.pod}
@@ -130,13 +130,13 @@ def _check_pod(pages: Pages, health: HealthPages, seconds: float, missing: str) 
     ]
 
 
-def _check_basic_pages(pages: Pages, health: HealthPages, missing: str) -> list[str]:
+def _check_basic_pages(pages: PodHealthPages, health: HealthPages, missing: str) -> list[str]:
     """Return the problems with the health responses of a shop that has `own.health_details` off.
 
     This checks only the HTTP statuses, the version and /health/detailed/. The startup endpoint may fail while a
     dependency (`missing`) is down.
     """
-    summary, live, startup, ready, detailed = (pages.answers[path] for path in _PAGES)
+    summary, live, startup, ready, detailed = (pages.responses[path] for path in _PAGES)
     expected = [(summary, 200), (live, 200), (ready, 503 if missing == "database" else 200)]
     expected += [(detailed, 503)] if missing else [(detailed, 200), (startup, 200)]
     problems = [
@@ -148,12 +148,12 @@ def _check_basic_pages(pages: Pages, health: HealthPages, missing: str) -> list[
         problems.append(f"{summary.path}: version is {summary.json_field('version')!r} instead of {health.version!r}")
     for dependency, name in _CHECK_KEYS.items():
         reported = detailed.json_field(f"checks.{name}.status")
-        subject = f"the {NAMES[dependency]} {_verb_for(dependency, 'is', 'are')}"
+        subject = f"the {DEPENDENCY_NAMES[dependency]} {_verb_for(dependency, 'is', 'are')}"
         if dependency == missing and reported in (*_HEALTHY, None):
             problems.append(f"{subject} down, but reported as {format_value(reported)}")
         elif dependency not in _AFFECTED_BY.get(missing, {missing}) and reported not in _HEALTHY:
             problems.append(f"{subject} reported as {format_value(reported)}")
-    listed = workers_in(detailed.json_field("checks.celery") or {})
+    listed = listed_worker_pods(detailed.json_field("checks.celery") or {})
     if not missing and sorted(listed) != sorted(health.workers):
         ready_workers = format_value(sorted(health.workers))
         problems.append(f"{detailed.path} names the workers {format_value(listed)}, but {ready_workers} are ready")
@@ -223,7 +223,7 @@ def _check_detailed_page(response: HttpResponse, missing: str, workers: Sequence
     It must report the `missing` dependency as down. If none is down, it must list exactly the ready `workers`.
     """
     if missing and response.status == 200:
-        return [f"health page said ok while the {NAMES[missing]} {_verb_for(missing, 'was', 'were')} down"]
+        return [f"health page said ok while the {DEPENDENCY_NAMES[missing]} {_verb_for(missing, 'was', 'were')} down"]
     status, status_text = (503, "unhealthy") if missing else (200, "healthy")
     problems = _check_page(response, status, {"status": status_text}, ["checks"])
     checks = response.json_field("checks")
@@ -231,9 +231,9 @@ def _check_detailed_page(response: HttpResponse, missing: str, workers: Sequence
         return problems or [f"{response.path} should have checks for database, cache and celery, but has {checks}"]
     for dependency, name in _CHECK_KEYS.items():
         if dependency == missing:
-            problems += _check_reported_unavailable(checks[name], NAMES[dependency], "message")
+            problems += _check_reported_unavailable(checks[name], DEPENDENCY_NAMES[dependency], "message")
         elif dependency not in _AFFECTED_BY.get(missing, ()):
-            problems += _check_reported_ok(checks[name], NAMES[dependency])
+            problems += _check_reported_ok(checks[name], DEPENDENCY_NAMES[dependency])
     listed = checks["celery"].get("workers")
     if not missing and sorted(listed or []) != sorted(workers):
         ready_workers = format_value(sorted(workers))
@@ -259,7 +259,7 @@ def _check_reported_unavailable(check: Any, name: str, reason_field: str) -> lis
     return [] if check.get(reason_field) else [f"the health page gives no reason for the outage of the {name}"]
 
 
-def demand_truth(dependency: str, world: World, limit: float) -> None:
+def assert_outage_reported(dependency: str, world: World, limit: float) -> None:
     """Raise Broken unless every application pod reports within `limit` seconds that only this dependency is down.
 
     This includes pods that are not ready. Raise Unknown if the dependency recovered in the meantime. The limit should
@@ -268,37 +268,41 @@ def demand_truth(dependency: str, world: World, limit: float) -> None:
     system, faults = shop_of(world), ScenarioFaults(world)
     faults.prepare()
     pods = [pod for pod in system.parts.pods("application") if not pod.leaving]
-    matcher = tells_the_truth(missing=dependency)
+    matcher = reports_health_correctly(missing=dependency)
 
     def poll(_: Deadline) -> HealthPages:
-        return ask_all(system, pods)
+        return fetch_health_pages(system, pods)
 
-    reason = f"The health pages do not report that the {NAMES[dependency]} {_verb_for(dependency, 'is', 'are')} down"
+    reason = f"The health pages do not report that the {DEPENDENCY_NAMES[dependency]} {_verb_for(dependency, 'is', 'are')} down"
     world.eventually(poll, matcher, limit, reason)
     for injection in faults.active():
         injection.fault.verify_injected(system.cluster, _TIMEOUT_S)  # the responses only count if the fault still holds
 
 
-def demand_well(world: World, within: float) -> None:
+def assert_recovery_reported(world: World, within: float) -> None:
     """End all faults, and raise Broken unless every health endpoint reports full health within `within` seconds."""
     ScenarioFaults(world).end_all()
     reason = "The health pages do not report that everything has recovered"
-    world.eventually(lambda _: ask_all(shop_of(world)), tells_the_truth(), within, reason)
+    world.eventually(lambda _: fetch_health_pages(shop_of(world)), reports_health_correctly(), within, reason)
 
 
 def _assert_reported_healthy(world: World, limit: float) -> None:
     """Raise Broken unless the health responses from an earlier step are healthy and took at most `limit` seconds."""
-    expect(world.things.get(HealthPages), tells_the_truth(limit), "A status page does not say that everything works")
+    expect(
+        world.things.get(HealthPages),
+        reports_health_correctly(limit),
+        "A status page does not say that everything works",
+    )
 
 
 _ASSERTIONS: Mapping[str, Callable[[World, float], None]] = {
     "everything works": _assert_reported_healthy,
-    "everything works again": demand_well,
-    **{f"the {dependency} is missing": partial(demand_truth, dependency) for dependency in NAMES},
+    "everything works again": assert_recovery_reported,
+    **{f"the {dependency} is missing": partial(assert_outage_reported, dependency) for dependency in DEPENDENCY_NAMES},
 }
-NEWS = tuple(_ASSERTIONS)  # the states that a feature can expect the health pages to report
+REPORTED_STATES = tuple(_ASSERTIONS)  # the states that a feature can expect the health pages to report
 
 
-def demand_news(world: World, state: str, limit: float) -> None:
+def assert_state_reported(world: World, state: str, limit: float) -> None:
     """Raise Broken unless all pods report a state, such as "the cache is missing", within `limit` seconds."""
     _ASSERTIONS[state](world, limit)

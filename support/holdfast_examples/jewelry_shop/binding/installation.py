@@ -12,4 +12,4 @@ class JewelryShop(Shop):
 
     def customers(self, doing: str) -> Traffic:
         """Start the traffic of the step "customers are <doing>"."""
-        return customers.come(self, doing)
+        return customers.start_customers(self, doing)

@@ -12,7 +12,7 @@ from datetime import datetime, timedelta
 from holdfast import ApiError, Broken, Cluster, ObserverError, SqlError, Unknown, attach_text
 from holdfast.faults import history
 from holdfast.faults.lease import RunLease
-from holdfast.stores.postgres.table import OwnTable
+from holdfast.stores.postgres.table import PostgresLedgerTable
 from holdfast_examples.jewelry_shop.binding import shops
 from holdfast_examples.jewelry_shop.binding.api import Body, Session
 
@@ -24,7 +24,7 @@ _TEST_SLUG = re.compile(r"e2e-(?P<run>.+)-[a-z]+\d*w\d*n\d+-[a-z]{4}")  # see Na
 def remove(
     cluster: Cluster,
     session: Session,
-    probe_table: OwnTable,
+    probe_table: PostgresLedgerTable,
     run: str,
     swept: Callable[[float, Set[str]], None] = lambda *_: None,
 ) -> None:
@@ -35,11 +35,15 @@ def remove(
     """
     dead, now = dead_runs(cluster, run), cluster.now()
     try:
-        abandoned = [row for row in session.rows(f"/api/platform/shops/?prefix={_PREFIX}") if is_left(row, dead, now)]
+        abandoned = [
+            row
+            for row in session.list_all(f"/api/platform/shops/?prefix={_PREFIX}")
+            if is_abandoned_shop(row, dead, now)
+        ]
         report_lines = [
             f"shop {row['slug']}: the deletion returned {shops.delete(session, row).status}" for row in abandoned
         ]
-        row_count = probe_table.forget_left_overs(dead)
+        row_count = probe_table.remove_orphaned_rows(dead)
     except (Unknown, SqlError, ObserverError, Broken, ApiError) as error:
         attach_text("Left-overs of dead runs could not be removed", str(error))
         return
@@ -57,13 +61,13 @@ def dead_runs(cluster: Cluster, run: str) -> set[str]:
     """
     try:
         unfinished = history.unfinished_runs(cluster) - {run}
-        leases = RunLease(cluster, run).leases() if unfinished else set()
+        leases = RunLease(cluster, run).other_lease_names() if unfinished else set()
     except ApiError:
         return set()
     return {name for name in unfinished if f"run-{name}" not in leases}
 
 
-def is_left(row: Body, dead: Set[str], now: datetime) -> bool:
+def is_abandoned_shop(row: Body, dead: Set[str], now: datetime) -> bool:
     """Return whether holdfast created this shop, and it belongs to one of the `dead` runs or is over a day old."""
     match = _TEST_SLUG.fullmatch(str(row["slug"]))
     if not match:  # a team's own tests may use the prefix, too

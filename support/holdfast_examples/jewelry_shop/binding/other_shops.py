@@ -15,14 +15,14 @@ from dataclasses import replace
 from pathlib import Path
 
 from holdfast import Explanation, Installation, Unknown, expect, mask_secrets
-from holdfast_examples.common.binding.responses import answered
-from holdfast_examples.jewelry_shop.binding.api import Body, OpenShop, Person, Sender, Session, Visitor
+from holdfast_examples.common.binding.responses import has_http_status
+from holdfast_examples.jewelry_shop.binding.api import AnonymousClient, Body, OpenShop, Person, Sender, Session
 
 _COMMAND_TIMEOUT_S = 90.0  # a large Django project takes long to import under a CPU limit
 _STDERR_TAIL_CHARS = 400
 
 
-def run_command(system: Installation, command: Sequence[str], new_shop: Body) -> None:
+def run_open_shop_command(system: Installation, command: Sequence[str], new_shop: Body) -> None:
     """Create a shop by running the profile's `own.open_shop` command in an application pod.
 
     The description with the passwords goes through stdin, because the API server logs a command's arguments. Raise
@@ -45,34 +45,36 @@ def run_command(system: Installation, command: Sequence[str], new_shop: Body) ->
         raise Unknown(Explanation(headline, remedies=[remedy]))
 
 
-def move_in(client: Sender, owner: Person, employee: Person, slug: str, company_name: str) -> tuple[OpenShop, Session]:
+def prepare_shop(
+    client: Sender, owner: Person, employee: Person, slug: str, company_name: str
+) -> tuple[OpenShop, Session]:
     """Sign in as a shop's owner, add a branch and a till if they are missing, and return the shop and the session.
 
     Raise Unknown if the account is rejected or has no tenant, and Broken if the shop rejects the branch or the till.
     """
-    signed_in = Visitor(client).sign_in(owner.username, owner.password)
+    signed_in = AnonymousClient(client).sign_in(owner.username, owner.password)
     if signed_in.status in (400, 401) or (signed_in.status == 200 and not signed_in.json_field("user.tenant_id")):
         cause = "it has no tenant, or needs a second factor" if signed_in.status == 200 else signed_in.describe_error()
         headline = f"the account {owner.username} cannot be used as the owner of a shop: {cause}"
         remedy = "Correct own.shops or own.open_shop in the profile."
         raise Unknown(Explanation(headline, remedies=[remedy]))
-    expect(signed_in, answered(200), "The owner of a shop cannot sign in")
+    expect(signed_in, has_http_status(200), "The owner of a shop cannot sign in")
     session, last_response = Session(client, str(signed_in.json_field("access"))), signed_in
-    tills = [row for row in session.rows("/api/terminals/") if row["is_active"]]
+    tills = [row for row in session.list_all("/api/terminals/") if row["is_active"]]
     if not tills:
-        branches = session.rows("/api/branches/")
+        branches = session.list_all("/api/branches/")
         if not branches:
             last_response = session.add_branch("Main street")
-            expect(last_response, answered(201), "A shop cannot open its first branch")
+            expect(last_response, has_http_status(201), "A shop cannot open its first branch")
         branch = branches[0] if branches else last_response.body
         last_response = session.add_till(f"till-{secrets.token_hex(4)}", branch["id"])
-        expect(last_response, answered(201), "A shop cannot open its first till")
+        expect(last_response, has_http_status(201), "A shop cannot open its first till")
     till = tills[0] if tills else last_response.body
     ids = (str(signed_in.json_field("user.tenant_id")), slug, company_name, str(till["branch"]), str(till["id"]))
     return OpenShop(*ids, owner, employee, replace(last_response, text="")), session  # a sign-in's text holds tokens
 
 
-def take_turn(namespace: str) -> Callable[[], None]:
+def lock_existing_shops(namespace: str) -> Callable[[], None]:
     """Wait for a file lock that gives this scenario sole use of the existing shops. Return its release function."""
     name = f"holdfast-shops-{hashlib.sha256(namespace.encode()).hexdigest()[:12]}"
     file = Path(tempfile.gettempdir(), name).open("a")  # noqa: SIM115 (the lock lasts as long as the file is open)

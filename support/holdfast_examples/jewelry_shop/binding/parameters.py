@@ -14,16 +14,16 @@ def _parse_company(text: str) -> str:
     return text
 
 
-@parse.with_pattern(prices.GOODS)  # type: ignore[untyped-decorator]
-def _parse_goods(text: str) -> tuple[prices.Line, ...]:
+@parse.with_pattern(prices.GOODS_PATTERN)  # type: ignore[untyped-decorator]
+def _parse_goods(text: str) -> tuple[prices.SaleLine, ...]:
     """Quantities and prices with optional discounts, such as 2 x 120.00 less 5.55, 1 x 75.10."""
-    return prices.read_goods(text)
+    return prices.parse_sale_lines(text)
 
 
-@parse.with_pattern(prices.REDUCTION)  # type: ignore[untyped-decorator]
-def _parse_discount(text: str) -> prices.Reduction:
+@parse.with_pattern(prices.DISCOUNT_PATTERN)  # type: ignore[untyped-decorator]
+def _parse_discount(text: str) -> prices.SaleDiscount:
     """A discount on the whole sale, such as no, 12.5 % or 8.53."""
-    return prices.read_reduction(text)
+    return prices.parse_discount(text)
 
 
 TYPES = {**parameters.TYPES, "Company": _parse_company, "Goods": _parse_goods, "Reduction": _parse_discount}

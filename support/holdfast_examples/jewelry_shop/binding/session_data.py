@@ -14,9 +14,9 @@ from holdfast_examples.jewelry_shop.binding.sign_in.kept_session import BASKET, 
 
 def _check_web_session(world: World) -> Comparison:
     """Check that the web session from an earlier step has survived the fault."""
-    if world.things.find(web_session.SignedIn) is None:
+    if world.things.find(web_session.BrowserSession) is None:
         return _check_through_api(world, SIGN_IN)
-    return Comparison(SIGN_IN, web_session.keeps_the_stored_sign_in().complaints(web_session.visits(world)))
+    return Comparison(SIGN_IN, web_session.keeps_the_stored_sign_in().complaints(web_session.collect_visits(world)))
 
 
 def _check_basket(world: World) -> Comparison:
@@ -27,8 +27,8 @@ def _check_basket(world: World) -> Comparison:
 
 def _check_through_api(world: World, kind: str) -> Comparison:
     """Check that the shop still returns the saved session or basket (`kind`). Raise Unknown if none was saved."""
-    losses = kept_session.look(shop_of(world), world.things.get(kept_session.Keepsakes))
-    return Comparison(kind, losses.why_not(kind))
+    losses = kept_session.find_lost_data(shop_of(world), world.things.get(kept_session.SavedSessionData))
+    return Comparison(kind, losses.problems_with(kind))
 
 
-OWN: Mapping[str, Callable[[World], Comparison]] = {SIGN_IN: _check_web_session, BASKET: _check_basket}
+SESSION_DATA_CHECKS: Mapping[str, Callable[[World], Comparison]] = {SIGN_IN: _check_web_session, BASKET: _check_basket}

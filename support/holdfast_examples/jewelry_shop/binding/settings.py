@@ -18,7 +18,7 @@ class ExistingShop(Section):
     """an employee; without one the owner sells"""
 
 
-class Own(Section):
+class JewelryShopSettings(Section):
     """The settings and optional features that differ between deployments of the shop."""
 
     platform_admin: Account | None = None

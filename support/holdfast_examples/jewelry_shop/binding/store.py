@@ -11,19 +11,19 @@ from decimal import Decimal
 from typing import Any
 
 from holdfast import Broken, Explanation, HttpResponse, Skipped, expect
-from holdfast_examples.common.binding.responses import answered
+from holdfast_examples.common.binding.responses import has_http_status
 from holdfast_examples.jewelry_shop.binding.api import Body, OpenShop, Person, Session
 
 _NO_CATEGORY = ""
 
 
-def unique(name: str) -> str:
+def with_random_suffix(name: str) -> str:
     """Append a random suffix to a name, so that it cannot collide with data from earlier runs in an existing shop."""
     return f"{name}-{secrets.token_hex(4)}"
 
 
 @dataclass(frozen=True, slots=True)
-class Piece:
+class StockItem:
     """An inventory item, with the request that created it and the response body."""
 
     id: str
@@ -32,19 +32,19 @@ class Piece:
     confirmed: Mapping[str, Any]
 
     @property
-    def opening(self) -> int:
+    def initial_quantity(self) -> int:
         """The quantity with which the item was created."""
         return int(self.sent["quantity"])
 
 
 @dataclass(slots=True)
-class Store:
+class TenantShop:
     """One shop, with the sessions of its owner and its salesperson (`till`), and the scenario's items and sales."""
 
     shop: OpenShop
     owner: Session
     till: Session
-    pieces: list[Piece] = field(default_factory=list)
+    stock_items: list[StockItem] = field(default_factory=list)
     sales: list[HttpResponse] = field(default_factory=list)
     _category: str = _NO_CATEGORY
     _adjustments: Counter[str] = field(default_factory=Counter)  # the net stock adjustment, by item id
@@ -55,12 +55,12 @@ class Store:
             raise Skipped("needs the account of a salesperson (profile key own.shops)")
         return self.shop.owner if role == "owner" else self.shop.employee
 
-    def description(self, article: str, price: str, quantity: int, **overrides: Any) -> Body:
+    def new_item_body(self, article: str, price: str, quantity: int, **overrides: Any) -> Body:
         """Build the request body for a new inventory item. Its SKU is `article` with a random suffix."""
         cost = str((Decimal(price) * Decimal("0.6")).quantize(Decimal("0.01")))  # it must not exceed the price
         body = {
             "tenant": self.shop.tenant_id,
-            "sku": unique(article),
+            "sku": with_random_suffix(article),
             "name": f"Ring {article}",
             "category": self.category(),
             "karat": 18,
@@ -75,39 +75,41 @@ class Store:
     def category(self) -> str:
         """Return the id of the category for this scenario's items, creating it on first use."""
         if self._category == _NO_CATEGORY:
-            response = self.owner.add_category(unique("Rings"), self.shop.tenant_id)
-            expect(response, answered(201), "A new shop cannot add a category of goods")
+            response = self.owner.add_category(with_random_suffix("Rings"), self.shop.tenant_id)
+            expect(response, has_http_status(201), "A new shop cannot add a category of goods")
             self._category = str(response.json_field("id"))
         return self._category
 
-    def stock(self, article: str, price: str, quantity: int) -> Piece:
+    def stock(self, article: str, price: str, quantity: int) -> StockItem:
         """Create an inventory item with this price and quantity. Raise Broken if the shop rejects it."""
-        sent = self.description(article, price, quantity)
+        sent = self.new_item_body(article, price, quantity)
         response = self.owner.add_item(sent)
-        expect(response, answered(201), "A new shop cannot take goods into stock")
-        piece = Piece(self.id_of(sent, response), str(sent["sku"]), sent, response.body)
-        self.pieces.append(piece)
+        expect(response, has_http_status(201), "A new shop cannot take goods into stock")
+        piece = StockItem(self.created_item_id(sent, response), str(sent["sku"]), sent, response.body)
+        self.stock_items.append(piece)
         return piece
 
-    def id_of(self, sent: Mapping[str, Any], confirmed: HttpResponse) -> str:
+    def created_item_id(self, sent: Mapping[str, Any], confirmed: HttpResponse) -> str:
         """Return the id of a new item, from the response that confirmed it or else from the stock list.
 
         The published shop's response has no id. Raise Broken if the item is not in the list either.
         """
         if confirmed.json_field("id"):
             return str(confirmed.json_field("id"))
-        for row in self.owner.each_row(f"/api/inventory/items/?search={sent['sku']}"):
+        for row in self.owner.iter_list(f"/api/inventory/items/?search={sent['sku']}"):
             if row["sku"] == sent["sku"]:
                 return str(row["id"])
         headline = "Goods that were taken into stock are not in the stock list"
         raise Broken(Explanation(headline, observations=[f"the list has no item with the SKU {sent['sku']}"]))
 
-    def correct(self, piece: Piece, kind: str, quantity: int) -> None:
+    def adjust_stock(self, piece: StockItem, kind: str, quantity: int) -> None:
         """Adjust an item's stock, and record the change. `kind` is ADD, DEDUCT or SET.
 
         No sale may be in progress. Raise Broken if the shop rejects the request.
         """
-        expect(self.owner.adjust(piece.id, kind, quantity), answered(200), "A stock adjustment was refused")
+        expect(
+            self.owner.adjust_stock(piece.id, kind, quantity), has_http_status(200), "A stock adjustment was refused"
+        )
         in_stock = self.stocked[piece.id]
         for sale in self.confirmed:
             for line in sale.json_field("items"):
@@ -118,9 +120,9 @@ class Store:
     @property
     def stocked(self) -> dict[str, int]:
         """The initial quantity plus all confirmed adjustments, by item id. Sales are not subtracted."""
-        return {piece.id: piece.opening + self._adjustments[piece.id] for piece in self.pieces}
+        return {piece.id: piece.initial_quantity + self._adjustments[piece.id] for piece in self.stock_items}
 
-    def sell(self, *lines: tuple[Piece, int], tax: str = "10.00", terminal: str = "") -> HttpResponse:
+    def sell(self, *lines: tuple[StockItem, int], tax: str = "10.00", terminal: str = "") -> HttpResponse:
         """Try to make a sale of (item, quantity) lines. Record and return the response, whatever its status."""
         quantities = [(piece.id, quantity) for piece, quantity in lines]
         response = self.till.sell(terminal or self.shop.terminal_id, quantities, tax)
@@ -129,12 +131,12 @@ class Store:
 
     def open_tills(self, number: int) -> list[str]:
         """Create `number` more tills in the shop's branch, and return their ids."""
-        responses = [self.owner.add_till(unique("till"), self.shop.branch_id) for _ in range(number)]
+        responses = [self.owner.add_till(with_random_suffix("till"), self.shop.branch_id) for _ in range(number)]
         for response in responses:
-            expect(response, answered(201), "A shop cannot open another till")
+            expect(response, has_http_status(201), "A shop cannot open another till")
         return [str(response.json_field("id")) for response in responses]
 
-    def rush(self, piece: Piece, tills: Sequence[str]) -> list[HttpResponse]:
+    def sell_concurrently(self, piece: StockItem, tills: Sequence[str]) -> list[HttpResponse]:
         """Have every till sell one unit of the item concurrently. Return the responses in the order of the tills."""
         with ThreadPoolExecutor(max_workers=len(tills)) as pool:
             responses = list(pool.map(lambda till: self.till.sell(till, [(piece.id, 1)]), tills))

@@ -3,11 +3,11 @@
 from __future__ import annotations
 
 from holdfast.plugin.system import System
-from holdfast_examples.jewelry_shop.binding.settings import Own
+from holdfast_examples.jewelry_shop.binding.settings import JewelryShopSettings
 
 SYSTEM = System(
     "jewelry-shop",
-    own=Own,
+    own=JewelryShopSettings,
     installation=f"{__package__}.installation:JewelryShop",
     words=f"{__package__}.words:WORDS",
     victims=f"{__package__}.victims:OWN",

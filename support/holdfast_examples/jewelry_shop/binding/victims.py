@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
-from holdfast.plugin.faults import Hit, Means, Victim, Whom, means, remember
+from holdfast.plugin.faults import Hit, Means, Victim, Whom, means, stored_action
 from holdfast_examples.common.binding import shared_faults
-from holdfast_examples.jewelry_shop.binding.background.lost_worker import lose
+from holdfast_examples.jewelry_shop.binding.background.lost_worker import kill_busy_worker
 from holdfast_examples.jewelry_shop.binding.background.valuations import WORKER
 
 _KILLED = Hit(means.KILL, Whom.ONE, WORKER)
@@ -13,9 +13,12 @@ _CHILD_KILLED = Hit(Means("exec (SIGKILL, one child process)", ("child-killed",)
 OWN = [
     shared_faults.hanging_victim("a background worker", WORKER),
     # The "busy" worker is the one that runs the scenario's stock valuation.
-    Victim("the busy background worker", {"is killed without warning": remember(lose, "worker").hitting(_KILLED)}),
+    Victim(
+        "the busy background worker",
+        {"is killed without warning": stored_action(kill_busy_worker, "worker").hitting(_KILLED)},
+    ),
     Victim(
         "one process of the busy background worker",
-        {"is killed without warning": remember(lose, "process").hitting(_CHILD_KILLED)},
+        {"is killed without warning": stored_action(kill_busy_worker, "process").hitting(_CHILD_KILLED)},
     ),
 ]

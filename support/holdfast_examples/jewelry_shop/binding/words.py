@@ -18,22 +18,22 @@ WORDS: Mapping[str, Mapping[str, object] | Iterable[str]] = {
         "the access rules of the database": isolation.look_up_access_rules,
     },
     "Site": ["shop"],
-    "News": health_pages.NEWS,
+    "News": health_pages.REPORTED_STATES,
     # User roles, with the binding's name for each.
     "Person": {"owner": "owner", "salesperson": "employee", "platform administrator": people.ADMINISTRATOR},
-    "Doing": list(customers.DOING),
-    "Keepsake": session_data.OWN,
+    "Doing": list(customers.TRAFFIC_BY_ACTIVITY),
+    "Keepsake": session_data.SESSION_DATA_CHECKS,
     # The kinds of records that the shop confirms, with the class in which a step keeps each.
-    "Thing": {"sale": Sale, "shop": opening.Opening, "person": people.SignIn, "ring": goods.Adding},
+    "Thing": {"sale": Sale, "shop": opening.ShopCreation, "person": people.SignInAttempt, "ring": goods.ItemCreation},
     "Stock": {"rings": selling.rings_left},
-    "Trial": {"the salesperson tries one sale": refused_sales.enter_mistakes},
+    "Trial": {"the salesperson tries one sale": refused_sales.try_sales_from_table},
     # What one shop may try to do with another shop's item.
     "Attempt": {"read": "read", "sell": "sell", "change the stock of": "adjust"},
     # What the platform administrator does to a shop.
     "Decision": {
         "creates": opening.create,
-        "suspends": partial(suspension.decide, "suspend"),
-        "reopens": partial(suspension.decide, "resume"),
+        "suspends": partial(suspension.change_shop_status, "suspend"),
+        "reopens": partial(suspension.change_shop_status, "resume"),
     },
     # The ways in which a new item can be invalid.
     "Mistake": {
@@ -43,6 +43,6 @@ WORDS: Mapping[str, Mapping[str, object] | Iterable[str]] = {
     # The references of an item that can point to another shop.
     "Property": {"branch": "branch", "category": "category", "branch and category": "both"},
     "Reason": list(reasons.REASONS),
-    "Pretence": {"tries to use the shop as its owner": authentication.pretend},
-    "Credentials": authentication.PRETENCES,
+    "Pretence": {"tries to use the shop as its owner": authentication.impersonate_owner},
+    "Credentials": authentication.INVALID_CREDENTIALS,
 }

@@ -19,7 +19,7 @@ GOES = replace(STAYS, name="django-2", uid="2")
 def answers(before: list[Pod], after: list[Pod]) -> dict[str, str]:
     parts = SimpleNamespace(ready_pods=lambda _: before, pods=lambda _: after)
     shop = cast("JewelryShop", SimpleNamespace(parts=parts))
-    return JewelryShop.every_instance(shop, lambda pod: f"from {pod.name}")
+    return JewelryShop.query_every_pod(shop, lambda pod: f"from {pod.name}")
 
 
 @pytest.mark.parametrize("after", [[STAYS], [STAYS, replace(GOES, leaving=True)]], ids=["gone", "leaving"])

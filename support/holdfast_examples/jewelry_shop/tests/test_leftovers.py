@@ -14,8 +14,8 @@ from holdfast.clients.sql import SqlError
 from holdfast.faults import history
 from holdfast.kube import ApiError, NotFound
 from holdfast.observer.install import NAMESPACE
-from holdfast.scenario.suite import Once
-from holdfast.stores.postgres.table import OwnTable
+from holdfast.scenario.suite import OncePerRun
+from holdfast.stores.postgres.table import PostgresLedgerTable
 from holdfast_examples.jewelry_shop.binding import leftovers, shops
 
 NOW = datetime(2026, 1, 2, 12, tzinfo=UTC)
@@ -106,30 +106,30 @@ def attachments(monkeypatch: pytest.MonkeyPatch) -> list[tuple[str, str]]:
     ],
 )
 def test_only_test_shops_of_dead_runs_or_older_than_a_day_are_abandoned(slug: str, hours: float, left: bool) -> None:
-    assert leftovers.is_left(shop(slug, hours), {"dead"}, NOW) is left
+    assert leftovers.is_abandoned_shop(shop(slug, hours), {"dead"}, NOW) is left
 
 
 def test_a_run_is_dead_if_it_injected_a_fault_never_finished_and_has_no_lease() -> None:
     cluster: Any = Cluster(["run-living"])
     moments = iter(range(1000, 2000))
     for run in ("dead", "living", "good", "mine"):
-        history.remember(cluster, "a member", 5, run, clock=lambda: float(next(moments)))
-    history.ended_well(cluster, "good")
+        history.log_fault(cluster, "a member", 5, run, clock=lambda: float(next(moments)))
+    history.mark_cleaned_up(cluster, "good")
     assert history.unfinished_runs(cluster) == {"dead", "living", "mine"}
     assert leftovers.dead_runs(cluster, "mine") == {"dead"}
-    assert [span.begin for span in history.spans(cluster)] == [1000.0, 1001.0, 1002.0, 1003.0]
+    assert [span.begin for span in history.recent_fault_spans(cluster)] == [1000.0, 1001.0, 1002.0, 1003.0]
 
 
 def test_a_run_that_died_before_its_first_fault_is_dead_too_and_excuses_no_restart() -> None:
     cluster: Any = Cluster([])
-    history.remember(cluster, "nothing yet", None, "dead", clock=lambda: 1000.0)
+    history.log_fault(cluster, "nothing yet", None, "dead", clock=lambda: 1000.0)
     assert leftovers.dead_runs(cluster, "mine") == {"dead"}
-    assert history.spans(cluster) == []
+    assert history.recent_fault_spans(cluster) == []
 
 
 def test_a_run_without_faults_leaves_no_history() -> None:
     cluster: Any = Cluster([])
-    history.ended_well(cluster, "mine")
+    history.mark_cleaned_up(cluster, "mine")
     assert cluster.notes is None
     assert leftovers.dead_runs(cluster, "mine") == set()
 
@@ -145,10 +145,10 @@ def test_no_run_counts_as_dead_without_permission_to_read_the_history() -> None:
 
 def test_leftovers_are_removed_and_reported(attachments: list[tuple[str, str]]) -> None:
     cluster: Any = Cluster([])
-    history.remember(cluster, "a member", 5, "dead", lambda: 1000.0)
+    history.log_fault(cluster, "a member", 5, "dead", lambda: 1000.0)
     session: Any = Session([shop("e2e-dead-js502w0n1-abcd", 0), shop("e2e-mine-js502w0n1-abcd", -100_000)])
     sql: Any = Sql(7)
-    leftovers.remove(cluster, session, OwnTable(sql, "leader", "probe"), "mine")
+    leftovers.remove(cluster, session, PostgresLedgerTable(sql, "leader", "probe"), "mine")
     assert session.removed == [("DELETE", "/api/platform/shops/id-of-e2e-dead-js502w0n1-abcd/")]
     assert sql.asked == [("leader", [["dead"]])]
     assert attachments == [
@@ -161,7 +161,7 @@ def test_leftovers_are_removed_and_reported(attachments: list[tuple[str, str]]) 
 
 def test_nothing_is_reported_without_leftovers(attachments: list[tuple[str, str]]) -> None:
     cluster, session, sql = Cluster([]), Session([]), Sql()
-    leftovers.remove(cluster, session, OwnTable(sql, "leader", "probe"), "mine")  # type: ignore[arg-type]
+    leftovers.remove(cluster, session, PostgresLedgerTable(sql, "leader", "probe"), "mine")  # type: ignore[arg-type]
     assert attachments == []
 
 
@@ -170,18 +170,18 @@ def test_a_failed_removal_is_reported_and_does_not_fail_the_scenario(
     attachments: list[tuple[str, str]], rows: list[dict[str, Any]] | None, number: int
 ) -> None:
     cluster, session, sql = Cluster([]), Session(rows), Sql(number)
-    leftovers.remove(cluster, session, OwnTable(sql, "leader", "probe"), "mine")  # type: ignore[arg-type]
+    leftovers.remove(cluster, session, PostgresLedgerTable(sql, "leader", "probe"), "mine")  # type: ignore[arg-type]
     assert [name for name, _ in attachments] == ["Left-overs of dead runs could not be removed"]
 
 
 def test_rows_of_one_ledger_are_removed_on_the_primary() -> None:
     sql: Any = Sql()
-    OwnTable(sql, "leader", "probe").forget("run-0a1b2c")
+    PostgresLedgerTable(sql, "leader", "probe").remove_ledger("run-0a1b2c")
     assert sql.asked == [("leader", ["run-0a1b2c"])]
 
 
 def test_once_is_true_only_the_first_time_for_each_key() -> None:
-    once = Once()
+    once = OncePerRun()
     assert [once.first("a"), once.first("a"), once.first("b")] == [True, False, True]
 
 

@@ -7,7 +7,7 @@ import subprocess
 from pathlib import Path
 
 import pytest
-from ref_testing import HERE, PYTHON, free_port, surroundings, until
+from ref_testing import LOOPBACK_IP, PYTHON, free_port, image_environment, until
 
 pytestmark = pytest.mark.servers
 
@@ -52,7 +52,7 @@ print(descriptor in dict(hub.poller.poll(0)))
 
 def _listens(port: int) -> bool:
     with socket.socket() as caller:
-        return caller.connect_ex((HERE, port)) == 0
+        return caller.connect_ex((LOOPBACK_IP, port)) == 0
 
 
 @pytest.fixture(scope="module")
@@ -61,15 +61,22 @@ def worker(tmp_path_factory):
     folder, port = tmp_path_factory.mktemp("queue"), free_port()
     pinned = (HOME / "requirements" / "shop.txt").read_text().splitlines()
     (folder / "packages.txt").write_text("\n".join(line for line in pinned if line.startswith(_PACKAGES)))
-    settings = surroundings(folder / "packages.txt")
+    settings = image_environment(folder / "packages.txt")
 
     def run(script: str, *arguments: str) -> bool:
-        command = [PYTHON, "-c", script, HOME / "app/shop/jobs/kombu_patches.py", f"redis://{HERE}:{port}", *arguments]
+        command = [
+            PYTHON,
+            "-c",
+            script,
+            HOME / "app/shop/jobs/kombu_patches.py",
+            f"redis://{LOOPBACK_IP}:{port}",
+            *arguments,
+        ]
         result = subprocess.run(command, env=settings, capture_output=True, text=True, check=False)
         assert result.returncode == 0, result.stderr
         return result.stdout.split()[-1] == "True"
 
-    arguments = ["redis-server", "--bind", HERE, "--port", str(port), "--save", ""]
+    arguments = ["redis-server", "--bind", LOOPBACK_IP, "--port", str(port), "--save", ""]
     with subprocess.Popen(arguments, cwd=folder, stdout=subprocess.DEVNULL) as server:
         try:
             until(lambda: _listens(port))

@@ -14,17 +14,17 @@ from holdfast.clients.http import HttpResponse
 from holdfast_examples.common.binding import jwt
 from holdfast_examples.jewelry_shop.binding.reasons import REASONS
 from holdfast_examples.jewelry_shop.binding.sign_in import authentication
-from holdfast_examples.jewelry_shop.binding.tenants import answers as tenants
 from holdfast_examples.jewelry_shop.binding.tenants import attaching, isolation, side_by_side, suspension
+from holdfast_examples.jewelry_shop.binding.tenants import leaks as tenants
 
 KEY = "k" * 60
 NOW = datetime(2026, 1, 1, tzinfo=UTC)
-GENUINE = jwt.signed({"user_id": 7, "exp": 2_000_000_000}, KEY)
+GENUINE = jwt.sign_claims({"user_id": 7, "exp": 2_000_000_000}, KEY)
 
 
 def test_a_token_can_be_decoded_and_signed_again() -> None:
     assert jwt.claims_of(GENUINE) == {"user_id": 7, "exp": 2_000_000_000}
-    assert jwt.signed(jwt.claims_of(GENUINE), KEY) == GENUINE
+    assert jwt.sign_claims(jwt.claims_of(GENUINE), KEY) == GENUINE
     with pytest.raises(Unknown, match="is not a JWT"):
         jwt.claims_of("opaque")
 
@@ -35,26 +35,26 @@ def test_no_forgery_is_genuine(name: str) -> None:
     assert forge is not None
     forged = forge(GENUINE, KEY, NOW)
     claims = jwt.claims_of(forged)
-    genuine = jwt.signed(claims, KEY) == forged and claims["exp"] > NOW.timestamp()
+    genuine = jwt.sign_claims(claims, KEY) == forged and claims["exp"] > NOW.timestamp()
     assert not genuine
     assert forged != GENUINE
     assert claims["user_id"] == 7
 
 
 def test_an_expired_token_is_otherwise_valid() -> None:
-    expired = jwt.expired(GENUINE, KEY, NOW)
+    expired = jwt.expired_token(GENUINE, KEY, NOW)
     claims = jwt.claims_of(expired)
-    assert jwt.signed(claims, KEY) == expired
-    assert claims["iat"] < claims["exp"] < jwt.claims_of(jwt.lasting(GENUINE, KEY, NOW))["exp"]
-    assert jwt.altered(GENUINE, KEY, NOW).split(".")[2] == GENUINE.split(".")[2]
-    assert jwt.unsigned(GENUINE, KEY, NOW).endswith(".")
+    assert jwt.sign_claims(claims, KEY) == expired
+    assert claims["iat"] < claims["exp"] < jwt.claims_of(jwt.extended_token(GENUINE, KEY, NOW))["exp"]
+    assert jwt.tampered_token(GENUINE, KEY, NOW).split(".")[2] == GENUINE.split(".")[2]
+    assert jwt.unsigned_token(GENUINE, KEY, NOW).endswith(".")
 
 
 OK, NO = HttpResponse("GET", "/p", 200, "{}"), HttpResponse("GET", "/p", 401, '{"detail": "x"}')
-BOTH = [authentication.Honoured("a", "a", OK, True), authentication.Honoured("a", "b", OK, True)]
+BOTH = [authentication.TokenUse("a", "a", OK, True), authentication.TokenUse("a", "b", OK, True)]
 
 
-def everywhere(*uses: authentication.Honoured, missing: str = "") -> authentication.SignInsEverywhere:
+def everywhere(*uses: authentication.TokenUse, missing: str = "") -> authentication.SignInsEverywhere:
     return authentication.SignInsEverywhere(uses or BOTH, 2, missing)
 
 
@@ -62,14 +62,14 @@ def everywhere(*uses: authentication.Honoured, missing: str = "") -> authenticat
     ("seen", "words"),
     [
         (
-            everywhere(BOTH[0], replace(BOTH[1], answer=NO, recognised=False), missing="DJANGO_SECRET_KEY"),
+            everywhere(BOTH[0], replace(BOTH[1], response=NO, recognised=False), missing="DJANGO_SECRET_KEY"),
             "DJANGO_SECRET_KEY missing: sign-ins are valid on one instance only; a token from a got 401 at b",
         ),
         (
-            everywhere(BOTH[0], replace(BOTH[1], answer=NO, recognised=False)),
+            everywhere(BOTH[0], replace(BOTH[1], response=NO, recognised=False)),
             "valid on one instance only; a token from a",
         ),
-        (everywhere(replace(BOTH[0], answer=NO, recognised=False)), "a pod does not accept even its own tokens"),
+        (everywhere(replace(BOTH[0], response=NO, recognised=False)), "a pod does not accept even its own tokens"),
         (everywhere(replace(BOTH[1], recognised=False)), "got 200 at b"),
     ],
 )
@@ -90,13 +90,13 @@ ITEM = {"tenant_id": "s", "branch_id": "b", "category_id": "c"}
     ],
 )
 def test_an_item_stored_with_another_shops_reference_is_reported(foreign: dict[str, str], words: list[str]) -> None:
-    assert attaching.stored(ITEM, foreign) == words
+    assert attaching.describe_stored_item(ITEM, foreign) == words
 
 
 def test_a_change_to_another_shops_item_is_reported() -> None:
     before = {"piece": [{"quantity": 1}], "lines": []}
-    assert isolation.changed(before, before) == []
-    assert isolation.changed(before, {**before, "piece": []}) == ["piece of another shop changed"]
+    assert isolation.describe_changed_rows(before, before) == []
+    assert isolation.describe_changed_rows(before, {**before, "piece": []}) == ["piece of another shop changed"]
 
 
 SUSPENDED = HttpResponse("GET", "/api/sales/", 403, '{"error": "x", "tenant_status": "SUSPENDED"}')
@@ -104,7 +104,9 @@ SALE = HttpResponse("POST", "/api/pos/sales/create/", 201, "{}")
 
 
 def calls(*answers: HttpResponse) -> suspension.CallsEverywhere:
-    return suspension.CallsEverywhere("Goldregen", [suspension.PlacedAnswer("django-a", answer) for answer in answers])
+    return suspension.CallsEverywhere(
+        "Goldregen", [suspension.TargetResponse("django-a", answer) for answer in answers]
+    )
 
 
 @pytest.mark.parametrize(
@@ -120,9 +122,9 @@ def calls(*answers: HttpResponse) -> suspension.CallsEverywhere:
 )
 def test_a_suspended_shop_that_is_served_is_named(answer: HttpResponse, words: str) -> None:
     reason = REASONS["the shop is suspended"]
-    refused, served = (suspension.PlacedAnswer("django-a", response) for response in (SUSPENDED, answer))
-    assert suspension.tried("Goldregen", refused).complaints(reason) == []
-    assert words in suspension.tried("Goldregen", served).complaints(reason)[0]
+    refused, served = (suspension.TargetResponse("django-a", response) for response in (SUSPENDED, answer))
+    assert suspension.as_invalid_request("Goldregen", refused).complaints(reason) == []
+    assert words in suspension.as_invalid_request("Goldregen", served).complaints(reason)[0]
 
 
 def test_an_active_shop_that_is_rejected_is_reported() -> None:
@@ -134,52 +136,58 @@ def test_an_active_shop_that_is_rejected_is_reported() -> None:
 OWN = "11111111-1111-4111-8111-111111111111"
 OTHER = "22222222-2222-4222-8222-222222222222"
 STRANGE = "33333333-3333-4333-8333-333333333333"  # of no shop
-MINE = tenants.Belongings(frozenset({OWN}), frozenset({1}), frozenset({"RING-mine"}))
-THEIRS = tenants.Belongings(frozenset({OTHER}), frozenset({2}), frozenset({"RING-theirs"}))
+MINE = tenants.TenantIdentifiers(frozenset({OWN}), frozenset({1}), frozenset({"RING-mine"}))
+THEIRS = tenants.TenantIdentifiers(frozenset({OTHER}), frozenset({2}), frozenset({"RING-theirs"}))
 
 
-def heard(text: str, path: str = "/api/sales/") -> tenants.SideBySide:
+def tenant_responses_with(text: str, path: str = "/api/sales/") -> tenants.AllTenantResponses:
     """Return one tenant's responses: two correct ones, and a third with this body."""
     answers = [HttpResponse("GET", "/api/sales/", 200, f'{{"id": "{OWN}"}}')] * 2 + [
         HttpResponse("GET", path, 200, text)
     ]
-    return tenants.SideBySide([tenants.TenantAnswers("Goldregen", answers, MINE, THEIRS, side_by_side._LAYOUT)])
+    return tenants.AllTenantResponses(
+        [tenants.TenantResponses("Goldregen", answers, MINE, THEIRS, side_by_side._LAYOUT)]
+    )
 
 
 @pytest.mark.parametrize(
     ("seen", "words"),
     [
         (
-            heard(f'{{"id": "{OTHER}"}}', "/api/pos/search/products/?q=RING"),
+            tenant_responses_with(f'{{"id": "{OTHER}"}}', "/api/pos/search/products/?q=RING"),
             f"Goldregen got cached search results of another shop in 1 of 3 responses, such as the id {OTHER}",
         ),
-        (heard(f'{{"id": "{OTHER}"}}'), "Goldregen got rows of another shop in 1 of 3"),
-        (heard(f'{{"id": "{OWN}", "content": "RING-theirs"}}'), 'such as "RING-theirs"'),
-        (heard(f'{{"results": [{{"id": "{OWN}", "employee": 2}}]}}'), "such as user 2"),
-        (heard('{"results": []}'), "1 responses without any of its own data"),
+        (tenant_responses_with(f'{{"id": "{OTHER}"}}'), "Goldregen got rows of another shop in 1 of 3"),
+        (tenant_responses_with(f'{{"id": "{OWN}", "content": "RING-theirs"}}'), 'such as "RING-theirs"'),
+        (tenant_responses_with(f'{{"results": [{{"id": "{OWN}", "employee": 2}}]}}'), "such as user 2"),
+        (tenant_responses_with('{"results": []}'), "1 responses without any of its own data"),
     ],
 )
 def test_a_response_with_another_shops_data_is_reported(seen: Any, words: str) -> None:
-    matcher = tenants.carry_only_their_own(3)
-    assert matcher.matches(heard(f'{{"id": "{OWN}", "employee": 1}}'))
+    matcher = tenants.leak_no_tenant_data(3)
+    assert matcher.matches(tenant_responses_with(f'{{"id": "{OWN}", "employee": 1}}'))
     assert words in mismatch(matcher, seen)
 
 
 @pytest.mark.parametrize("text", [f'{{"item": "{OTHER}"}}', '{"detail": "only 1 of RING-theirs"}', '{"employee": 2}'])
 def test_an_error_response_that_leaks_another_shops_data_is_reported(text: str) -> None:
-    good = heard(f'{{"id": "{OWN}"}}').tenants[0]
-    refused = [replace(good.answers[0], status=400, text=body) for body in ('{"request_id": "' + STRANGE + '"}', text)]
-    matcher = tenants.carry_only_their_own(3)
-    assert matcher.matches(tenants.SideBySide([replace(good, answers=[*good.answers, refused[0]])]))
-    leaking = tenants.SideBySide([replace(good, answers=[*good.answers, refused[1]])])
+    good = tenant_responses_with(f'{{"id": "{OWN}"}}').tenants[0]
+    refused = [
+        replace(good.responses[0], status=400, text=body) for body in ('{"request_id": "' + STRANGE + '"}', text)
+    ]
+    matcher = tenants.leak_no_tenant_data(3)
+    assert matcher.matches(tenants.AllTenantResponses([replace(good, responses=[*good.responses, refused[0]])]))
+    leaking = tenants.AllTenantResponses([replace(good, responses=[*good.responses, refused[1]])])
     assert "Goldregen got rows of another shop in 1 of 4" in mismatch(matcher, leaking)
 
 
 def test_too_few_responses_are_inconclusive() -> None:
     with pytest.raises(Unknown, match="each tenant needs at least 4"):
-        tenants.carry_only_their_own(4).matches(heard(f'{{"id": "{OWN}"}}'))
+        tenants.leak_no_tenant_data(4).matches(tenant_responses_with(f'{{"id": "{OWN}"}}'))
     with pytest.raises(Unknown):
-        tenants.carry_only_their_own(1).matches(tenants.SideBySide([]))
-    refused = tenants.TenantAnswers("G", [HttpResponse("GET", "/x", 503, "{}")] * 5, MINE, THEIRS, side_by_side._LAYOUT)
+        tenants.leak_no_tenant_data(1).matches(tenants.AllTenantResponses([]))
+    refused = tenants.TenantResponses(
+        "G", [HttpResponse("GET", "/x", 503, "{}")] * 5, MINE, THEIRS, side_by_side._LAYOUT
+    )
     with pytest.raises(Unknown):
-        tenants.carry_only_their_own(4).matches(tenants.SideBySide([refused]))
+        tenants.leak_no_tenant_data(4).matches(tenants.AllTenantResponses([refused]))

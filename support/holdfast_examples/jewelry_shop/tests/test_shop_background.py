@@ -15,21 +15,27 @@ from holdfast.base.matchers import ComplaintMatcher
 from holdfast.base.matchers.base import mismatch
 from holdfast.checks.workloads import liveness
 from holdfast.scenario.platform.workloads import Pod
-from holdfast_examples.jewelry_shop.binding.background import finished, gold_price, jobs, lost_worker, valuations
+from holdfast_examples.jewelry_shop.binding.background import (
+    gold_price,
+    jobs,
+    lost_worker,
+    valuation_checks,
+    valuations,
+)
 from holdfast_examples.jewelry_shop.binding.sales import receipts
 
-DONE = valuations.Progress("DONE", "worker-a", 2, 12, 12, Decimal("100.00"))
-RUNNING = replace(DONE, status="RUNNING", deliveries=1, done=3, total=None)
-QUEUED = replace(RUNNING, status="QUEUED", worker="", done=0)
-LOGGED = finished.LoggedValuation("worker-a", ["job_started", "job_finished"])
+DONE = valuations.ValuationProgress("DONE", "worker-a", 2, 12, 12, Decimal("100.00"))
+RUNNING = replace(DONE, status="RUNNING", deliveries=1, steps_done=3, total=None)
+QUEUED = replace(RUNNING, status="QUEUED", worker="", steps_done=0)
+LOGGED = valuation_checks.LoggedValuation("worker-a", ["job_started", "job_finished"])
 ONE, TWO = Decimal("10.00"), Decimal("20.00")
 LINES = valuations.ValuationLines({"a": ONE, "b": TWO}, [("a", ONE), ("b", TWO)])
 LOST = Pod("worker-a", "u", "10.0.0.1", "n", True, "r", {}, 0, False, "")
 LOSS = valuations.LostWorker("worker", LOST, 0.0, RUNNING)
-AFTER = finished.Outcome(replace(DONE, worker="worker-b"), ["worker-b", "worker-c"])
+AFTER = valuation_checks.ValuationOutcome(replace(DONE, worker="worker-b"), ["worker-b", "worker-c"])
 
 SALE = {"id": "s", "total": "825.00", "status": "COMPLETED", "day": "2026-01-01", "receipts": 1, "own": True}
-SLIPS = receipts.Slips(
+SLIPS = receipts.ReceiptSnapshot(
     {"s": Decimal("825.00")},
     [{**SALE, "number": "RCPT-1"}],
     0,
@@ -37,37 +43,37 @@ SLIPS = receipts.Slips(
 )
 
 
-def slips(**changes: Any) -> receipts.Slips:
+def slips(**changes: Any) -> receipts.ReceiptSnapshot:
     return replace(SLIPS, sales=[{**SLIPS.sales[0], **changes}])
 
 
-PRICE = gold_price.Price(12.0, "2026-01-01T00:00:10Z", "")
+PRICE = gold_price.GoldPriceReading(12.0, "2026-01-01T00:00:10Z", "")
 START = datetime(2026, 1, 1, tzinfo=UTC)
 DUE = [START + timedelta(seconds=10 * index) for index in range(5)]
-PERIODS = gold_price.Periods(DUE, dict.fromkeys(DUE, 1), 1)
+PERIODS = gold_price.PricePeriods(DUE, dict.fromkeys(DUE, 1), 1)
 
 REVIVAL = liveness.LivenessRestart(1, True, "", "tick-fresh 30")
 JOBS = [
     jobs.StoredJob("j", "DONE", True, 2, 2, 2, True, "worker-b", START + timedelta(seconds=second))
     for second in (5, 15, 25, 35, 45)
 ]
-MEANWHILE = jobs.JobsMeanwhile("worker-a", START, START + timedelta(seconds=50), 5, JOBS)
+MEANWHILE = jobs.JobsDuringHang("worker-a", START, START + timedelta(seconds=50), 5, JOBS)
 
 Bad = list[tuple[Any, str]]
 CASES: dict[str, Callable[[], tuple[ComplaintMatcher[Any], Any, Bad]]] = {
     "done": lambda: (
-        finished.is_done(Decimal("100.00"), 12),
+        valuation_checks.is_done(Decimal("100.00"), 12),
         DONE,
         [
             (QUEUED, "still QUEUED: no background worker has begun it"),
             (RUNNING, "the valuation is RUNNING: worker-a has done 3 of 12 steps"),
             (replace(DONE, status="FAILED"), "is FAILED"),
             (replace(DONE, total=Decimal("99.99")), "the valuation's total is 99.99 instead of 100.00"),
-            (replace(DONE, done=11, of=11), "11 of 12 items"),
+            (replace(DONE, steps_done=11, steps_total=11), "11 of 12 items"),
         ],
     ),
     "logged": lambda: (
-        finished.tells_of_it(),
+        valuation_checks.logs_start_and_finish(),
         LOGGED,
         [
             (replace(LOGGED, events=["job_started"]), "lacks job_finished"),
@@ -75,7 +81,7 @@ CASES: dict[str, Callable[[], tuple[ComplaintMatcher[Any], Any, Bad]]] = {
         ],
     ),
     "lines": lambda: (
-        valuations.value_each_kind_once(),
+        valuations.values_each_item_once(),
         LINES,
         [
             (
@@ -89,7 +95,7 @@ CASES: dict[str, Callable[[], tuple[ComplaintMatcher[Any], Any, Bad]]] = {
         ],
     ),
     "finished by another": lambda: (
-        finished.is_finished(Decimal("100.00"), 12, LOSS, acknowledged_late=False),
+        valuation_checks.is_finished(Decimal("100.00"), 12, LOSS, acknowledged_late=False),
         AFTER,
         [
             (replace(AFTER, progress=RUNNING), "job lost with its worker (acknowledged before the work)"),
@@ -104,16 +110,21 @@ CASES: dict[str, Callable[[], tuple[ComplaintMatcher[Any], Any, Bad]]] = {
         ],
     ),
     "finished by any": lambda: (
-        finished.is_finished(Decimal("100.00"), 12, replace(LOSS, what="process")),
-        finished.Outcome(DONE, ["worker-a"]),
-        [(finished.Outcome(RUNNING, ["worker-a"]), "job lost with its worker (never delivered again)")],
+        valuation_checks.is_finished(Decimal("100.00"), 12, replace(LOSS, target_kind="process")),
+        valuation_checks.ValuationOutcome(DONE, ["worker-a"]),
+        [
+            (
+                valuation_checks.ValuationOutcome(RUNNING, ["worker-a"]),
+                "job lost with its worker (never delivered again)",
+            )
+        ],
     ),
     "finished": lambda: (
-        finished.is_finished(Decimal("100.00"), 12),
-        finished.Outcome(DONE, ["worker-a"]),
+        valuation_checks.is_finished(Decimal("100.00"), 12),
+        valuation_checks.ValuationOutcome(DONE, ["worker-a"]),
         [
-            (finished.Outcome(RUNNING, ["worker-a"]), "the valuation is RUNNING"),
-            (finished.Outcome(DONE, ["worker-b"]), '"worker-a", which is not a background worker'),
+            (valuation_checks.ValuationOutcome(RUNNING, ["worker-a"]), "the valuation is RUNNING"),
+            (valuation_checks.ValuationOutcome(DONE, ["worker-b"]), '"worker-a", which is not a background worker'),
         ],
     ),
     "receipts": lambda: (
@@ -124,7 +135,7 @@ CASES: dict[str, Callable[[], tuple[ComplaintMatcher[Any], Any, Bad]]] = {
             (slips(receipts=2), "1 of 1 sales have more than one receipt"),
             (slips(own=False), "belongs to another shop"),
             (slips(total="825.01"), "not the confirmed ones"),
-            (replace(SLIPS, loose=1), "1 receipts belong to no completed sale"),
+            (replace(SLIPS, orphaned_receipts=1), "1 receipts belong to no completed sale"),
             (replace(SLIPS, sales=[]), "not the confirmed ones"),
             (replace(SLIPS, unreadable="receipts cannot be looked up: no table"), "receipts cannot be looked up"),
             (
@@ -138,7 +149,7 @@ CASES: dict[str, Callable[[], tuple[ComplaintMatcher[Any], Any, Bad]]] = {
         ],
     ),
     "day": lambda: (
-        receipts.add_up_to_the_day(),
+        receipts.match_daily_reports(),
         SLIPS,
         [
             (slips(total="825.01"), "the reported total for 2026-01-01 is 825.00, but its sales add up to 825.01"),
@@ -154,7 +165,7 @@ CASES: dict[str, Callable[[], tuple[ComplaintMatcher[Any], Any, Bad]]] = {
         PRICE,
         [
             (replace(PRICE, age=20.1), "the gold price is 20 s old"),
-            (replace(PRICE, answer="the shop has no gold price"), "no gold price"),
+            (replace(PRICE, missing_reason="the shop has no gold price"), "no gold price"),
             (replace(PRICE, age=-1.0), "is dated in the future"),
             (replace(PRICE, period="2026-01-01T00:00:00Z"), "has not been refreshed since"),
             (replace(PRICE, age=99.0, causes=["scheduler celery-beat has 0 of 1 replicas"]), "0 of 1 replicas"),
@@ -182,21 +193,21 @@ CASES: dict[str, Callable[[], tuple[ComplaintMatcher[Any], Any, Bad]]] = {
         [(replace(PERIODS, stored=dict.fromkeys(DUE[4:], 1)), "4 of 5 periods have no price")],
     ),
     "revived": lambda: (
-        liveness.is_revived(),
+        liveness.was_restarted_by_liveness(),
         REVIVAL,
         [
             (
-                replace(REVIVAL, restarts=0, check="python3 -c import celery"),
+                replace(REVIVAL, restarts=0, probe_command="python3 -c import celery"),
                 "never restarted; liveness command: ",
             ),
             (replace(REVIVAL, restarts=0), "the hung container was never restarted; liveness command: tick-fresh"),
             (replace(REVIVAL, restarts=2), "restarted 2 times"),
             (replace(REVIVAL, because_of_liveness=False), "no event shows"),
-            (replace(REVIVAL, idle="is not among the workers"), "it is not among the workers"),
+            (replace(REVIVAL, problem="is not among the workers"), "it is not among the workers"),
         ],
     ),
     "go on": lambda: (
-        jobs.go_on(15),
+        jobs.other_workers_continue(15),
         MEANWHILE,
         [
             (replace(MEANWHILE, jobs=[JOBS[0], *JOBS[3:]]), "the other workers finished nothing for 30.0 s"),
@@ -206,7 +217,7 @@ CASES: dict[str, Callable[[], tuple[ComplaintMatcher[Any], Any, Bad]]] = {
                 "1 jobs skipped or repeated a step",
             ),
             (replace(MEANWHILE, accepted=6), "1 accepted jobs are not stored"),
-            (replace(MEANWHILE, hanging="worker-b"), "the other workers finished nothing for 50.0 s"),
+            (replace(MEANWHILE, hung_pod="worker-b"), "the other workers finished nothing for 50.0 s"),
         ],
     ),
 }
@@ -233,19 +244,19 @@ def test_too_few_periods_are_inconclusive() -> None:
 
 def test_only_periods_that_began_and_ended_in_the_window_are_due() -> None:
     since, until = START + timedelta(seconds=3), START + timedelta(seconds=39)
-    assert gold_price.whole_periods(since, until, 10) == DUE[1:3]
-    assert gold_price.whole_periods(START, START + timedelta(seconds=20), 10) == DUE[:2]
-    assert gold_price.whole_periods(since, since, 10) == []
+    assert gold_price.complete_periods(since, until, 10) == DUE[1:3]
+    assert gold_price.complete_periods(START, START + timedelta(seconds=20), 10) == DUE[:2]
+    assert gold_price.complete_periods(since, since, 10) == []
 
 
 def test_the_pid_is_found_by_pod_and_job() -> None:
     active = {"celery@w1": [{"args": ["j2"], "worker_pid": 7}], "celery@w2": [{"args": ["j1", "t"], "worker_pid": 9}]}
-    assert lost_worker.working_process(active, "w2", "j1") == 9
+    assert lost_worker.find_job_pid(active, "w2", "j1") == 9
     for pod, job in (("w1", "j1"), ("w2", "j2"), ("w3", "j1")):
         with pytest.raises(Unknown):
-            lost_worker.working_process(active, pod, job)
+            lost_worker.find_job_pid(active, pod, job)
 
 
 def test_the_events_of_one_job_are_read_from_a_log() -> None:
     text = '{"event": "job_started", "job_id": "j1"}\nnoise j1\n{"event": "request", "path": "/j1"}\n{"event": "x"}\n'
-    assert finished.events_of(text, "j1") == ["job_started"]
+    assert valuation_checks.job_events_in_log(text, "j1") == ["job_started"]

@@ -18,15 +18,15 @@ from holdfast.clients import answers
 from holdfast.clients.http import HttpResponse
 from holdfast.failover import ledger
 from holdfast.scenario.inspections import comparison
-from holdfast.scenario.judging.judgement import Judged, keeps_the_promise
+from holdfast.scenario.judging.judgement import ExplainedVerdict, keeps_the_promise
 from holdfast.scenario.platform.installation import Versions
-from holdfast.stores.postgres import replication_at_rest
+from holdfast.stores.postgres import replica_checks
 from holdfast.verdicts.ledger import LedgerVerdict
 from holdfast.verdicts.verdict import Verdict
 from holdfast_examples.common.binding import sales
-from holdfast_examples.jewelry_shop.binding import following
-from holdfast_examples.jewelry_shop.binding.answers import answered_within, tells
+from holdfast_examples.jewelry_shop.binding import reconnection
 from holdfast_examples.jewelry_shop.binding.api import OpenShop, Person
+from holdfast_examples.jewelry_shop.binding.response_matchers import has_json_fields, has_status_within
 from holdfast_examples.jewelry_shop.binding.sales import (
     baskets,
     books,
@@ -35,7 +35,7 @@ from holdfast_examples.jewelry_shop.binding.sales import (
     selling,
     visibility,
 )
-from holdfast_examples.jewelry_shop.binding.store import Piece, Store
+from holdfast_examples.jewelry_shop.binding.store import StockItem, TenantShop
 from holdfast_examples.jewelry_shop.binding.tenants import isolation
 
 OK = HttpResponse("GET", "/x", 200, '{"status": "ok", "version": "1.0.0"}', {"x-request-id": "a"}, 0.1)
@@ -46,8 +46,8 @@ SOLD = HttpResponse(
 SOLD_TOO = replace(SOLD, text=SOLD.text.replace("000001", "000002"))
 FEW = HttpResponse("POST", "/sale", 400, '{"code": "insufficient_stock", "available": 0, "requested": 1}')
 SHOP = OpenShop("t", "e2e-a", "Goldregen", "b", "t1", Person("o", "x", "O"), Person("e", "x", "E"), OK)
-PIECE = Piece("p", "RING-1", {"quantity": 2}, {})
-STORE: Any = Store(SHOP, None, None, [PIECE])  # type: ignore[arg-type]  # no matcher here uses its sessions
+PIECE = StockItem("p", "RING-1", {"quantity": 2}, {})
+STORE: Any = TenantShop(SHOP, None, None, [PIECE])  # type: ignore[arg-type]  # no matcher here uses its sessions
 
 ITEM = {
     "id": "p",
@@ -88,11 +88,11 @@ def books_of(*, item: Any = None, sale: Any = None, line: Any = None) -> books.B
 
 LEDGER = LedgerVerdict("the leader", 500, 250, 500, (), (), (), (), 0, 0)
 LOST = replace(LEDGER, lost=["sales-000001", "sales-000002"])
-LOOK = isolation.Look("Goldregen", "/api/sales/", frozenset("ab"), frozenset("ab"))
+LOOK = isolation.TenantListing("Goldregen", "/api/sales/", frozenset("ab"), frozenset("ab"))
 FENCE = {"name": "sales", "enabled": True, "forced": True, "policies": 1, "all_policies": 1, "owner": "jewelry_owner"}
 RIGHTS = {"superuser": False, "bypasses": False}
-SERVED = served.Served(3000, 0, [], 0.2, 3000, gap=0.4)
-FOLLOW = following.Follow("django-a", True, 1.5)
+SERVED = served.RequestStatistics(3000, 0, [], 0.2, 3000, gap=0.4)
+FOLLOW = reconnection.PodReconnection("django-a", True, 1.5)
 
 
 class Case:
@@ -111,10 +111,10 @@ CASES: dict[str, Callable[[], Case]] = {
         (replace(OK, status=302), "302"),
     ),
     "answered in time": lambda: Case(
-        answered_within(200, 2), OK, (replace(OK, seconds=2.5), "2.50 s"), (READ_ONLY, "503")
+        has_status_within(200, 2), OK, (replace(OK, seconds=2.5), "2.50 s"), (READ_ONLY, "503")
     ),
     "tells": lambda: Case(
-        tells(status="COMPLETED", total="825.00"),
+        has_json_fields(status="COMPLETED", total="825.00"),
         SOLD,
         (replace(SOLD, text=SOLD.text.replace("825", "824")), "total is '824.00' instead of '825.00'"),
         (READ_ONLY, "database_read_only"),
@@ -144,23 +144,26 @@ CASES: dict[str, Callable[[], Case]] = {
     ),
     "rush": lambda: Case(
         sales.confirms_exactly(2),
-        concurrent_sales.Rush(STORE, PIECE, [SOLD, SOLD_TOO, FEW]),
+        concurrent_sales.ConcurrentTillSales(STORE, PIECE, [SOLD, SOLD_TOO, FEW]),
         (
-            concurrent_sales.Rush(STORE, PIECE, [SOLD, SOLD_TOO, SOLD]),
+            concurrent_sales.ConcurrentTillSales(STORE, PIECE, [SOLD, SOLD_TOO, SOLD]),
             "more pieces sold than were in stock: 3 of 2",
         ),
-        (concurrent_sales.Rush(STORE, PIECE, [SOLD, SOLD]), "share 1 numbers"),
-        (concurrent_sales.Rush(STORE, PIECE, [SOLD, READ_ONLY]), "1 sales were confirmed"),
+        (concurrent_sales.ConcurrentTillSales(STORE, PIECE, [SOLD, SOLD]), "share 1 numbers"),
+        (concurrent_sales.ConcurrentTillSales(STORE, PIECE, [SOLD, READ_ONLY]), "1 sales were confirmed"),
     ),
     "own rows": lambda: Case(
-        isolation.show_each_its_own(),
-        isolation.Sights([LOOK]),
+        isolation.list_only_own_rows(),
+        isolation.TenantListings([LOOK]),
         (
-            isolation.Sights([replace(LOOK, seen=frozenset("abc"))]),
+            isolation.TenantListings([replace(LOOK, returned_ids=frozenset("abc"))]),
             "rows of another shop were returned: Goldregen saw 1",
         ),
-        (isolation.Sights([replace(LOOK, seen=frozenset("a"))]), "does not see 1 of its own"),
-        (isolation.Sights([replace(LOOK, seen=frozenset(), own=frozenset())]), "has no stored rows"),
+        (isolation.TenantListings([replace(LOOK, returned_ids=frozenset("a"))]), "does not see 1 of its own"),
+        (
+            isolation.TenantListings([replace(LOOK, returned_ids=frozenset(), expected_ids=frozenset())]),
+            "has no stored rows",
+        ),
     ),
     "access rules": lambda: Case(
         isolation.protect_every_table(),
@@ -181,7 +184,7 @@ CASES: dict[str, Callable[[], Case]] = {
         (request_logs.CustomerRequests([]), "no request was sent"),
     ),
     "version": lambda: Case(
-        request_logs.come_from(Versions("1.0.0", {})),
+        request_logs.report_installed_version(Versions("1.0.0", {})),
         request_logs.CustomerRequests([OK]),
         (
             request_logs.CustomerRequests([replace(OK, text='{"status": "ok", "version": "0.9"}')]),
@@ -199,7 +202,7 @@ CASES: dict[str, Callable[[], Case]] = {
         ),
     ),
     "spread": lambda: Case(
-        request_logs.every_instance_served(),
+        request_logs.every_pod_served(),
         request_logs.RequestLogs(frozenset("ab"), {"application": {"d1": frozenset("a"), "d2": frozenset("b")}}),
         (
             request_logs.RequestLogs(frozenset("a"), {"application": {"d1": frozenset("a"), "d2": frozenset()}}),
@@ -208,7 +211,7 @@ CASES: dict[str, Callable[[], Case]] = {
         (request_logs.RequestLogs(frozenset("a"), {"application": {}}), "no ready pod"),
     ),
     "nobody found": lambda: Case(
-        request_logs.find_nobody(),
+        request_logs.are_all_404(),
         request_logs.CustomerRequests([replace(OK, status=404)]),
         (request_logs.CustomerRequests([replace(OK, status=404), OK]), "200"),
         (request_logs.CustomerRequests([]), "no request was sent"),
@@ -219,11 +222,11 @@ CASES: dict[str, Callable[[], Case]] = {
         (request_logs.RequestLogs(frozenset("a"), {"front": {"n1": frozenset("a")}}), "front has logged the request"),
     ),
     "stock left": lambda: Case(
-        sales.leaves(9),
-        sales.Remaining(10, 9, 9),
-        (sales.Remaining(10, 10, 10), "stock unchanged after a confirmed sale"),
-        (sales.Remaining(10, 9, 10), "9 shown, 10 stored"),
-        (sales.Remaining(10, 90, 90), "90 shown"),
+        sales.has_stock_of(9),
+        sales.RemainingStock(10, 9, 9),
+        (sales.RemainingStock(10, 10, 10), "stock unchanged after a confirmed sale"),
+        (sales.RemainingStock(10, 9, 10), "9 shown, 10 stored"),
+        (sales.RemainingStock(10, 90, 90), "90 shown"),
     ),
     "same": lambda: Case(
         comparison.has_no_differences(),
@@ -240,16 +243,16 @@ CASES: dict[str, Callable[[], Case]] = {
         (visibility.ReplicaVisibility(["a"], ["a"]), "visible on 1 of 1"),
     ),
     "read-only followers": lambda: Case(
-        replication_at_rest.are_refused_as_read_only(),
-        replication_at_rest.WriteAttempts([("db-1", "25006")]),
-        (replication_at_rest.WriteAttempts([("db-1", "")]), "db-1 accepted a write"),
-        (replication_at_rest.WriteAttempts([("db-1", "42501")]), "rejected the write with SQLSTATE 42501"),
+        replica_checks.are_refused_as_read_only(),
+        replica_checks.WriteAttempts([("db-1", "25006")]),
+        (replica_checks.WriteAttempts([("db-1", "")]), "db-1 accepted a write"),
+        (replica_checks.WriteAttempts([("db-1", "42501")]), "rejected the write with SQLSTATE 42501"),
     ),
     "basket": lambda: Case(
-        baskets.lies_on_the_master("basket"),
-        baskets.ValuePlace("redis-0", "redis-0.x", True, True),
-        (baskets.ValuePlace("redis-0", "redis-0.x", False, True), "does not lead to redis-0"),
-        (baskets.ValuePlace("redis-0", "redis-0.x", True, False), "basket is not on redis-0"),
+        baskets.is_on_primary("basket"),
+        baskets.ValueLocation("redis-0", "redis-0.x", True, True),
+        (baskets.ValueLocation("redis-0", "redis-0.x", False, True), "does not lead to redis-0"),
+        (baskets.ValueLocation("redis-0", "redis-0.x", True, False), "basket is not on redis-0"),
     ),
     "ledger": lambda: Case(
         ledger.keeps_every_confirmed_write(1, what="sales"),
@@ -261,35 +264,41 @@ CASES: dict[str, Callable[[], Case]] = {
     ),
     "verdict": lambda: Case(
         keeps_the_promise("x"),
-        Judged(Verdict("kept", "2 s")),
+        ExplainedVerdict(Verdict("kept", "2 s")),
         (
-            Judged(
+            ExplainedVerdict(
                 Verdict("broken", "away for 44 s"), ["lease of 80 s makes takeover slower than 30 s"], [("bar", "89 s")]
             ),
             "lease of 80 s makes takeover slower than 30 s; away for 44 s",
         ),
     ),
     "following": lambda: Case(
-        following.all_follow_within(10),
-        following.Followed([FOLLOW]),
-        (following.Followed([replace(FOLLOW, seconds=None, told="read-only")]), "pods confirm no write"),
-        (following.Followed([replace(FOLLOW, seconds=11.0)]), "wrote 11.0 s after"),
-        (following.Followed([replace(FOLLOW, same_life=False)]), "django-a was restarted"),
-        (following.Followed([]), "no pods"),
+        reconnection.all_reconnect_within(10),
+        reconnection.PodReconnections([FOLLOW]),
+        (
+            reconnection.PodReconnections([replace(FOLLOW, seconds=None, failure_reason="read-only")]),
+            "pods confirm no write",
+        ),
+        (reconnection.PodReconnections([replace(FOLLOW, seconds=11.0)]), "wrote 11.0 s after"),
+        (reconnection.PodReconnections([replace(FOLLOW, not_restarted=False)]), "django-a was restarted"),
+        (reconnection.PodReconnections([]), "no pods"),
     ),
     "turned away": lambda: Case(
-        served.turned_away_at_most(1.0),
+        served.has_error_rate_at_most(1.0),
         replace(SERVED, failed=30),
-        (replace(SERVED, failed=31, told=["31 x cut"]), "31 of 3000 requests failed: 31 x cut"),
-        (replace(SERVED, failed=31, told=["31 x cut"], causes=["all instances out"]), "all instances out; 31 of 3000"),
-        (replace(SERVED, hidden=["e was an endpoint before its port was open"]), "before its port was open"),
+        (replace(SERVED, failed=31, errors=["31 x cut"]), "31 of 3000 requests failed: 31 x cut"),
+        (
+            replace(SERVED, failed=31, errors=["31 x cut"], causes=["all instances out"]),
+            "all instances out; 31 of 3000",
+        ),
+        (replace(SERVED, masked_problems=["e was an endpoint before its port was open"]), "before its port was open"),
     ),
     "speed": lambda: Case(served.were_served_within(95, 2), SERVED, (replace(SERVED, p95=3.0), "3.00 s")),
     "gap": lambda: Case(
-        served.were_never_all_refused_for(1.0), SERVED, (replace(SERVED, gap=1.2), "no request succeeded for 1.20 s")
+        served.has_no_gap_longer_than(1.0), SERVED, (replace(SERVED, gap=1.2), "no request succeeded for 1.20 s")
     ),
     "taken out": lambda: Case(
-        served.never_taken_out(),
+        served.stayed_in_service(),
         served.OutOfService([], 3),
         (served.OutOfService(["a", "b", "c"], 3), "all pods taken out of service while the cache was down"),
         (served.OutOfService(["a"], 3), "1 of 3 pods"),
@@ -317,7 +326,7 @@ def test_matcher_rejects_a_wrong_value_and_names_the_cause(name: str, index: int
 @pytest.mark.parametrize("kind", ["unknown", "inconclusive", "invalid"])
 def test_an_inconclusive_measurement_neither_passes_nor_fails(kind: Any) -> None:
     with pytest.raises(Unknown):
-        keeps_the_promise("x").matches(Judged(Verdict(kind, "only 12 of 200")))
+        keeps_the_promise("x").matches(ExplainedVerdict(Verdict(kind, "only 12 of 200")))
 
 
 def test_too_few_confirmed_writes_are_inconclusive() -> None:
@@ -333,15 +342,15 @@ def test_a_ledger_read_from_too_few_members_is_inconclusive() -> None:
 
 def test_too_few_requests_are_inconclusive() -> None:
     with pytest.raises(Unknown):
-        served.turned_away_at_most(1.0).matches(replace(SERVED, requests=2999))
+        served.has_error_rate_at_most(1.0).matches(replace(SERVED, requests=2999))
     with pytest.raises(Unknown, match="no request was sent"):
-        served.were_never_all_refused_for(1.0).matches(replace(SERVED, gap=1.2, pause=0.3))
+        served.has_no_gap_longer_than(1.0).matches(replace(SERVED, gap=1.2, pause=0.3))
     with pytest.raises(Unknown, match="not percentile 99"):
         served.were_served_within(99, 2).matches(SERVED)
 
 
 def test_a_correct_but_late_first_sale_fails() -> None:
-    day = selling.WorkingDay(None, sales.Remaining(10, 9, 9), 31.0)  # type: ignore[arg-type]  # its sale is not looked at
+    day = selling.FirstSaleResult(None, sales.RemainingStock(10, 9, 9), 31.0)  # type: ignore[arg-type]  # its sale is not looked at
     assert "31.0 s" in mismatch(selling.succeeds_within(30), day)
     assert selling.succeeds_within(30).matches(replace(day, seconds=3.0))
 
@@ -358,7 +367,7 @@ def test_a_correct_but_late_first_sale_fails() -> None:
 def test_unapplied_and_unknown_migrations_are_both_reported(
     shipped: list[str], planned: list[str], applied: set[str], found: list[str]
 ) -> None:
-    assert opening.unapplied(shipped, planned, applied) == found
+    assert opening.compare_migrations(shipped, planned, applied) == found
 
 
 def test_numbers_and_numeric_strings_are_compared_by_value() -> None:

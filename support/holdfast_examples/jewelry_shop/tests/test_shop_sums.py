@@ -14,7 +14,7 @@ from holdfast.clients.http import HttpResponse
 from holdfast_examples.common.binding import sales
 from holdfast_examples.jewelry_shop.binding.sales import prices
 from holdfast_examples.jewelry_shop.binding.tenants import row_snapshot
-from holdfast_examples.jewelry_shop.binding.tenants.row_snapshot import RowSnapshot, left_behind
+from holdfast_examples.jewelry_shop.binding.tenants.row_snapshot import RowSnapshot, describe_row_changes
 
 
 @pytest.mark.parametrize(
@@ -32,21 +32,21 @@ from holdfast_examples.jewelry_shop.binding.tenants.row_snapshot import RowSnaps
 def test_expected_amounts_round_half_up_and_tax_the_discounted_subtotal(
     goods: str, reduction: str, rate: str, wanted: str
 ) -> None:
-    amounts = prices.compute(prices.read_goods(goods), prices.read_reduction(reduction), Decimal(rate))
+    amounts = prices.compute_amounts(prices.parse_sale_lines(goods), prices.parse_discount(reduction), Decimal(rate))
     assert [amounts.subtotal, amounts.discount, amounts.tax, amounts.total] == [
         Decimal(text) for text in wanted.split()
     ]
 
 
-GOODS = prices.read_goods("2 x 10.00 less 1.00")
+GOODS = prices.parse_sale_lines("2 x 10.00 less 1.00")
 BODY = '{"subtotal": "19.00", "discount_amount": "9.00", "tax_amount": "1.00", "tax": "1.00", "total": "11.00",'
 BODY += '"items": [{"quantity": 2, "unit_price": "10.00", "discount": "1.00", "subtotal": "19.00"}]}'
 PREVIEW, SOLD = HttpResponse("POST", "/t", 200, BODY), HttpResponse("POST", "/s", 201, BODY)
 ROW = {"subtotal": "19.00", "discount_amount": "9.00", "tax": "1.00", "total": "11.00"}
 LINE = {"quantity": 2, "unit_price": "10.00", "discount": "1.00", "subtotal": "19.00"}
 RATE = Decimal(10)
-WANTED = prices.compute(GOODS, prices.read_reduction("9.00"), RATE)
-PRICED = prices.Priced(GOODS, RATE, WANTED, PREVIEW, SOLD, [ROW], [LINE])
+WANTED = prices.compute_amounts(GOODS, prices.parse_discount("9.00"), RATE)
+PRICED = prices.QuotedSale(GOODS, RATE, WANTED, PREVIEW, SOLD, [ROW], [LINE])
 
 
 def with_amounts(answer: HttpResponse, **figures: str) -> HttpResponse:
@@ -107,8 +107,8 @@ def with_tables(**tables: Any) -> RowSnapshot:
     ],
 )
 def test_added_removed_and_changed_rows_are_reported(after: RowSnapshot, words: str) -> None:
-    assert left_behind(BEFORE, BEFORE, "a refused sale") == []
-    assert any(words in text for text in left_behind(BEFORE, after, "a refused sale"))
+    assert describe_row_changes(BEFORE, BEFORE, "a refused sale") == []
+    assert any(words in text for text in describe_row_changes(BEFORE, after, "a refused sale"))
 
 
 class FakeDatabase:

@@ -16,49 +16,53 @@ _STABILITY_POLL_S = 1.0  # between polls of a state that must not change
 
 
 @dataclass(frozen=True, slots=True)
-class Since:
+class LimitStart:
     """The `time.monotonic()` of the scenario's latest action, from which time limits are measured."""
 
     at: float
 
 
 @dataclass(frozen=True, slots=True)
-class Check:
+class CloudCheck:
     """An assertion that a list of problems is empty. It holds the expected state and the failure's headline."""
 
-    promise: str
-    broken: str
+    expected: str
+    headline: str
 
-    def now(self, complaints: Iterable[str]) -> None:
+    def assert_now(self, complaints: Iterable[str]) -> None:
         """Raise Broken if `complaints` contains any problem."""
-        expect(list(complaints), _has_no_problems(self.promise), self.broken)
+        expect(list(complaints), _has_no_problems(self.expected), self.headline)
 
-    def within(
+    def assert_within(
         self, world: World, limit: float, find_problems: Callable[[], Iterable[str]], lasting: float = 0.0
     ) -> None:
         """Poll until there are no problems. Raise Broken if some remain `limit` seconds after the latest action.
 
         `lasting` is the number of seconds for which the result must then stay free of problems.
         """
-        since = world.things.find(Since)
+        since = world.things.find(LimitStart)
         remaining_s = max(0.0, limit - (time.monotonic() - since.at)) if since else float(limit)
-        matcher = _has_no_problems(f"{self.promise}, within {limit:g} s")
+        matcher = _has_no_problems(f"{self.expected}, within {limit:g} s")
         world.eventually(
-            lambda _: list(find_problems()), matcher, remaining_s, self.broken, lasting=lasting, pause=_POLL_PAUSE
+            lambda _: list(find_problems()), matcher, remaining_s, self.headline, lasting=lasting, pause=_POLL_PAUSE
         )
 
-    def soon(self, world: World, find_problems: Callable[[], Iterable[str]], extra_s: float = 0.0) -> None:
+    def assert_eventually(self, world: World, find_problems: Callable[[], Iterable[str]], extra_s: float = 0.0) -> None:
         """Poll until there are no problems, or raise Broken after the default timeout plus `extra_s` seconds.
 
         Use this where the promise has no time limit.
         """
-        matcher, timeout_s = _has_no_problems(self.promise), world.suite.limits.at_rest + extra_s
-        world.eventually(lambda _: list(find_problems()), matcher, timeout_s, self.broken, pause=_POLL_PAUSE)
+        matcher, timeout_s = _has_no_problems(self.expected), world.suite.limits.at_rest + extra_s
+        world.eventually(lambda _: list(find_problems()), matcher, timeout_s, self.headline, pause=_POLL_PAUSE)
 
-    def during(self, span: float, find_problems: Callable[[], Iterable[str]]) -> None:
+    def assert_throughout(self, span: float, find_problems: Callable[[], Iterable[str]]) -> None:
         """Poll for `span` seconds, and raise Broken at the first problem."""
         throughout(
-            lambda _: list(find_problems()), _has_no_problems(self.promise), span, self.broken, every=_STABILITY_POLL_S
+            lambda _: list(find_problems()),
+            _has_no_problems(self.expected),
+            span,
+            self.headline,
+            every=_STABILITY_POLL_S,
         )
 
 
@@ -67,12 +71,12 @@ def _has_no_problems(promise: str) -> ComplaintMatcher[list[str]]:
     return without_complaints(promise, list)
 
 
-def count_from_now(world: World) -> None:
+def start_limit_timer(world: World) -> None:
     """Make later steps measure their time limits from now."""
-    world.things.put(Since(time.monotonic()))
+    world.things.put(LimitStart(time.monotonic()))
 
 
-def count_from_the_end(world: World) -> None:
+def start_limit_timer_after_fault(world: World) -> None:
     """Wait for the active fault to end, and make later steps measure their time limits from then.
 
     A fault that was injected under traffic runs for its full duration.
@@ -82,9 +86,9 @@ def count_from_the_end(world: World) -> None:
         incident.await_end()
     else:
         ScenarioFaults(world).wait_for_end()
-    count_from_now(world)
+    start_limit_timer(world)
 
 
-def moment_of(text: object) -> float:
+def parse_timestamp(text: object) -> float:
     """Convert an ISO 8601 timestamp from a record or a log line to Unix time."""
     return datetime.fromisoformat(str(text)).timestamp()

@@ -18,23 +18,23 @@ from holdfast import HttpResponse, Installation, Pod, Unknown, World
 from holdfast.plugin.checks import RejectionReason
 from holdfast.plugin.traffic import Leftover
 from holdfast_examples.common.binding import telemetry
-from holdfast_examples.common.binding.doors import demand_open
+from holdfast_examples.common.binding.capabilities import require_capabilities
 from holdfast_examples.persys_cloud.binding import tls_requests
-from holdfast_examples.persys_cloud.binding.checks import Check, moment_of
+from holdfast_examples.persys_cloud.binding.checks import CloudCheck, parse_timestamp
 from holdfast_examples.persys_cloud.binding.engines import Engines
 from holdfast_examples.persys_cloud.binding.reasons import REASONS
-from holdfast_examples.persys_cloud.binding.records import NODES, WORKLOADS, Record, Records
-from holdfast_examples.persys_cloud.binding.settings import AGENT, DATABASE, GATEWAY, GITHUB, SCHEDULER, Own
-from holdfast_examples.persys_cloud.binding.tls_requests import ANSWER_S, Request, TlsEndpoint
+from holdfast_examples.persys_cloud.binding.records import NODES, WORKLOADS, EtcdRecords, Record
+from holdfast_examples.persys_cloud.binding.settings import AGENT, DATABASE, GATEWAY, GITHUB, SCHEDULER, CloudSettings
+from holdfast_examples.persys_cloud.binding.tls_requests import RESPONSE_TIMEOUT_S, EndpointRequest, TlsEndpoint
 
-OURS = "hf-"  # id prefix of holdfast's workloads
-STAND_IN = "t-"  # id prefix of holdfast's fake servers
+TEST_WORKLOAD_PREFIX = "hf-"  # id prefix of holdfast's workloads
+FAKE_SERVER_PREFIX = "t-"  # id prefix of holdfast's fake servers
 RUNNING, STOPPED, COMPLETED, FAILED, GONE = "Running", "Stopped", "Completed", "Failed", "gone"
-GONE_ASTRAY = "the gateway keeps calling a scheduler that no longer exists"
+STALE_SCHEDULER = "the gateway keeps calling a scheduler that no longer exists"
 _ABANDONED_AFTER_S = 3600.0  # an older test workload must belong to a run that was killed
 _CLEAN_UP_CONCURRENCY = 8
 _REMOVAL_S = 120.0  # enough for the largest scenario on a busy node
-_REMOVED = Check("all of the scenario's workloads removed", "The test workloads could not be removed")
+_REMOVED = CloudCheck("all of the scenario's workloads removed", "The test workloads could not be removed")
 # Route that only the example has -> the key in the profile's `own` that enables it.
 _OPTIONAL_ROUTES = {
     re.compile(r"/workloads/(?!schedule$)[^/]+"): "workload_routes",
@@ -49,18 +49,18 @@ class Order:
     """A customer's request to run a workload, with its expected outcome and the responses so far."""
 
     body: dict[str, Any]
-    goal: str = RUNNING
-    services: int = 1
+    expected_status: str = RUNNING
+    service_count: int = 1
     pages: Sequence[tuple[int, str, str]] = ()  # (port, path, expected text)
     exit_code: int | None = None
-    cause: str = ""  # text that the status reason must contain if the workload fails
-    fetched_by: str = ""  # URL segment that identifies this order's clones at the GitHub stub
-    slow: bool = False  # starts so slowly that the status must show its progress
-    hit: bool = False  # the scenario has disrupted it on purpose
+    expected_reason: str = ""  # text that the status reason must contain if the workload fails
+    clone_marker: str = ""  # URL segment that identifies this order's clones at the GitHub stub
+    starts_slowly: bool = False  # starts so slowly that the status must show its progress
+    disrupted: bool = False  # the scenario has disrupted it on purpose
     restarted: bool = False  # by the customer
-    stored_at: int = 0  # of a removed workload: an etcd revision at which its record still existed
-    first_on: str = ""  # the server in its record when that was first read
-    answers: list[HttpResponse] = field(default_factory=list)
+    last_known_revision: int = 0  # of a removed workload: an etcd revision at which its record still existed
+    first_server: str = ""  # the server in its record when that was first read
+    responses: list[HttpResponse] = field(default_factory=list)
 
     @property
     def id(self) -> str:
@@ -70,7 +70,7 @@ class Order:
     @property
     def server(self) -> str:
         """The server that the workload was first placed on, from the first response or else from its record."""
-        return str(self.answers[0].json_field("nodeId") or self.first_on)
+        return str(self.responses[0].json_field("nodeId") or self.first_server)
 
 
 class Cloud(Installation):
@@ -78,21 +78,23 @@ class Cloud(Installation):
 
     reasons = {**Installation.reasons, **REASONS}  # noqa: RUF012 (as in its base)
     version_setting = "SERVICE_VERSION"
-    calm_s = 0.5  # two polls suffice: removing the workloads afterwards takes seconds and needs every component
+    stable_period_s = (
+        0.5  # two polls suffice: removing the workloads afterwards takes seconds and needs every component
+    )
 
     def __init__(self, world: World) -> None:
         super().__init__(world)
         self.orders: list[Order] = []  # accepted orders only
-        self.meant: Sequence[Order] = ()  # what steps call "the workload" or "the web servers"
-        self.answers: list[HttpResponse] = []  # from gateways, schedulers and agents
-        self.server = ""  # what steps call "this server"
+        self.current_orders: Sequence[Order] = ()  # what steps call "the workload" or "the web servers"
+        self.responses: list[HttpResponse] = []  # from gateways, schedulers and agents
+        self.current_server = ""  # what steps call "this server"
         self._world, self._id_counter, self._started = world, itertools.count(1), time.monotonic()
         self._used_ports: set[int] = set()
 
     @cached_property
-    def own(self) -> Own:
+    def own(self) -> CloudSettings:
         """The settings specific to Persys Cloud, from the profile's `own` section."""
-        return Own.model_validate(self.profile.own)
+        return CloudSettings.model_validate(self.profile.own)
 
     @property
     def ready_page(self) -> str:  # type: ignore[override]
@@ -106,15 +108,15 @@ class Cloud(Installation):
         """
         reason = super().reason(text)
         if reason.json_fields:
-            demand_open(self.profile, "answer_fields")
+            require_capabilities(self.profile, "answer_fields")
         return reason
 
     @property
-    def it(self) -> Order:
+    def current_order(self) -> Order:
         """The order that steps call "the workload". Raises Unknown if there is none."""
-        if not self.meant:
+        if not self.current_orders:
             raise Unknown("this step needs a workload, but no order has been accepted")
-        return self.meant[0]
+        return self.current_orders[0]
 
     # Names and time.
 
@@ -124,16 +126,20 @@ class Cloud(Installation):
 
         Once per run, it also removes old workloads that killed runs have left behind.
         """
-        demand_open(self.profile, "example_servers")  # on other servers, workloads cannot be watched or safely removed
-        prefix = f"{OURS}{secrets.token_hex(4)}-"
+        require_capabilities(
+            self.profile, "example_servers"
+        )  # on other servers, workloads cannot be watched or safely removed
+        prefix = f"{TEST_WORKLOAD_PREFIX}{secrets.token_hex(4)}-"
         if self.own.workload_routes and self._suite.once.first("remove the workloads of runs that were killed"):
-            for name, record in self.records.read(WORKLOADS + OURS).items():
-                if self.now() - moment_of(record["createdAt"]) > _ABANDONED_AFTER_S:
-                    self.ask(self.schedulers.to("DELETE", f"/workloads/{name}"))
-            self.left_data.swept("workloads", _ABANDONED_AFTER_S)
+            for name, record in self.records.read(WORKLOADS + TEST_WORKLOAD_PREFIX).items():
+                if self.now() - parse_timestamp(record["createdAt"]) > _ABANDONED_AFTER_S:
+                    self.send_request(self.schedulers.build_request("DELETE", f"/workloads/{name}"))
+            self.left_data.forget_removed("workloads", _ABANDONED_AFTER_S)
         remedy = "Delete them, or a later run that orders workloads will remove them once they are an hour old."
         leftover = Leftover("the cloud", "workloads", prefix, remedy)
-        self.left_data.removed_by("remove the test workloads", lambda: self._remove_test_workloads(prefix), leftover)
+        self.left_data.register_removal(
+            "remove the test workloads", lambda: self._remove_test_workloads(prefix), leftover
+        )
         return prefix
 
     def new_id(self) -> str:
@@ -152,7 +158,7 @@ class Cloud(Installation):
         return time.monotonic() + self._clock_offset
 
     @property
-    def started(self) -> float:
+    def scenario_started_at(self) -> float:
         """The Unix time at which the scenario began, on the cluster's clock."""
         return self._started + self._clock_offset
 
@@ -167,20 +173,20 @@ class Cloud(Installation):
         """Return the `certificate` and `key` from a TLS Secret."""
         return {"certificate": self.secret(f"{secret}/tls.crt"), "key": self.secret(f"{secret}/tls.key")}
 
-    def demanding(self, name: str) -> dict[str, str]:
+    def verification_options(self, name: str) -> dict[str, str]:
         """Return TLS options that require a server certificate for `name`, signed by the platform's CA."""
         return {"authority": self.secret(self.own.authority), "name": name}
 
     @cached_property
     def gateway(self) -> TlsEndpoint:
         """The endpoint of the gateways' Service, with a customer's client certificate."""
-        tls = self.certificate(self.own.customer_certificate) | self.demanding(self.own.gateway_name)
+        tls = self.certificate(self.own.customer_certificate) | self.verification_options(self.own.gateway_name)
         return TlsEndpoint(self._qualify_host(os.environ.get("API_GATEWAY_URL") or self.profile.site.url), tls)
 
     @cached_property
     def schedulers(self) -> TlsEndpoint:
         """The endpoint of the schedulers' Service, with an operator's client certificate."""
-        tls = self.certificate(self.own.operator_certificate) | self.demanding(self.own.scheduler_name)
+        tls = self.certificate(self.own.operator_certificate) | self.verification_options(self.own.scheduler_name)
         return TlsEndpoint(self._qualify_host(os.environ.get("PROW_SCHEDULER_URL") or self.own.scheduler), tls)
 
     def secure(self, part: str, address: str) -> TlsEndpoint:
@@ -188,7 +194,7 @@ class Cloud(Installation):
         service = self.gateway if part == GATEWAY else self.schedulers
         return TlsEndpoint(f"https://{address}:{urlsplit(service.base).port}", service.tls)
 
-    def plain(self, part: str, pod: Pod | None = None) -> TlsEndpoint:
+    def http_endpoint(self, part: str, pod: Pod | None = None) -> TlsEndpoint:
         """Return the plain HTTP endpoint of a component's pod, or of its Service if no pod is given."""
         return TlsEndpoint(f"http://{pod.ip}:{self.profile.entry(part).port}" if pod else self.service(part).base)
 
@@ -197,98 +203,102 @@ class Cloud(Installation):
         host = urlsplit(url).hostname or ""
         return url if "." in host else url.replace(f"//{host}", f"//{host}.{self.namespace}")
 
-    def ask_all(
-        self, requests: Sequence[Request], concurrency: int = 0, within: float = ANSWER_S
+    def send_all(
+        self, requests: Sequence[EndpointRequest], concurrency: int = 0, within: float = RESPONSE_TIMEOUT_S
     ) -> list[HttpResponse]:
         """Send the requests, and record and return their responses. Network errors are returned as responses too.
 
         A `concurrency` of 0 sends all at once. The scenario is skipped if the installation lacks one of the routes.
         """
-        paths = {request.call.path for request in requests}
+        paths = {request.http_request.path for request in requests}
         for route, profile_key in _OPTIONAL_ROUTES.items():
             if any(route.fullmatch(path) for path in paths):
-                demand_open(self.profile, profile_key)
+                require_capabilities(self.profile, profile_key)
         responses = tls_requests.send(self, requests, concurrency, within)
-        self.answers += responses
+        self.responses += responses
         return responses
 
-    def ask(self, request: Request) -> HttpResponse:
+    def send_request(self, request: EndpointRequest) -> HttpResponse:
         """Send one request, and record and return its response."""
-        return self.ask_all([request])[0]
+        return self.send_all([request])[0]
 
-    def shown(self, path: str, name: str) -> Any:
+    def get_json_field(self, path: str, name: str) -> Any:
         """GET a path from the gateway, and return the JSON field `name`. Raise Unknown if it is missing."""
-        response = self.ask(self.gateway.to("GET", path))
+        response = self.send_request(self.gateway.build_request("GET", path))
         if response.json_field(name) is None:
             raise Unknown(f"the gateway's response has no field {name!r}: {response}")
         return response.json_field(name)
 
-    def aside(self, request: Request) -> HttpResponse:
+    def send_unrecorded(self, request: EndpointRequest) -> HttpResponse:
         """Send a request without recording its response. Use this for internal endpoints that customers never see."""
-        return tls_requests.send(self, [request], 1, ANSWER_S)[0]
+        return tls_requests.send(self, [request], 1, RESPONSE_TIMEOUT_S)[0]
 
     # Direct access to the platform's state.
 
     @cached_property
-    def records(self) -> Records:
+    def records(self) -> EtcdRecords:
         """A client for the platform's etcd database."""
-        return Records(lambda path, body: self.aside(self.plain(DATABASE).to("POST", path, body)))
+        return EtcdRecords(
+            lambda path, body: self.send_unrecorded(self.http_endpoint(DATABASE).build_request("POST", path, body))
+        )
 
     @cached_property
     def engines(self) -> Engines:
         """A client for the container engines of all servers."""
-        demand_open(self.profile, "example_servers")
+        require_capabilities(self.profile, "example_servers")
         return Engines(self, self.own)
 
-    def calls_at_github(self, marker: str) -> list[str]:
+    def github_requests(self, marker: str) -> list[str]:
         """Return the paths of the requests to the GitHub stub that have `marker` in their path or request ID."""
-        demand_open(self.profile, "repositories")
-        response = self.aside(self.plain(GITHUB).to("GET", f"/_calls?about={marker}"))
+        require_capabilities(self.profile, "repositories")
+        response = self.send_unrecorded(self.http_endpoint(GITHUB).build_request("GET", f"/_calls?about={marker}"))
         if response.json_field("calls") is None:
             raise Unknown(f"the GitHub stub did not return its request log: {response}")
         return list(response.json_field("calls"))
 
-    def log_of(self, part: str) -> str:
+    def read_component_log(self, part: str) -> str:
         """Return the logs of a component's pods, from just before the scenario began."""
         container, seconds = self.profile.entry(part).container, math.ceil(time.monotonic() - self._started) + 1
         pods = [pod for pod in self.parts.pods(part) if pod.ip and not pod.leaving]
         return "\n".join(self.cluster.logs(self.namespace, pod.name, container, since_s=seconds) for pod in pods)
 
-    def lines(self, part: str, **fields: object) -> list[Record]:
+    def read_log_events(self, part: str, **fields: object) -> list[Record]:
         """Return a component's JSON log lines from this scenario that have the given field values, oldest first."""
-        demand_open(self.profile, "cloud_telemetry")
+        require_capabilities(self.profile, "cloud_telemetry")
         matching = []
-        for line in telemetry.json_lines(self.log_of(part)):
-            if fields.items() <= line.items() and moment_of(line["ts"]) >= self.started:
+        for line in telemetry.json_lines(self.read_component_log(part)):
+            if fields.items() <= line.items() and parse_timestamp(line["ts"]) >= self.scenario_started_at:
                 matching.append(line)
         return sorted(matching, key=lambda line: str(line["ts"]))
 
     def servers(self) -> dict[str, Record]:
         """Return the servers that the gateway lists, by name, without holdfast's fake servers."""
         return {
-            node["nodeId"]: node for node in self.shown("/nodes", "nodes") if not node["nodeId"].startswith(STAND_IN)
+            node["nodeId"]: node
+            for node in self.get_json_field("/nodes", "nodes")
+            if not node["nodeId"].startswith(FAKE_SERVER_PREFIX)
         }
 
     def status_pages(self, part: str) -> Mapping[str, HttpResponse]:
         """Return the /health response of each ready gateway or scheduler pod, by pod name."""
         pods = self.parts.ready_pods(part)
-        endpoints = [(self.secure(part, pod.ip) if part == GATEWAY else self.plain(part, pod)) for pod in pods]
-        responses = self.ask_all([endpoint.to("GET", "/health") for endpoint in endpoints])
+        endpoints = [(self.secure(part, pod.ip) if part == GATEWAY else self.http_endpoint(part, pod)) for pod in pods]
+        responses = self.send_all([endpoint.build_request("GET", "/health") for endpoint in endpoints])
         return {pod.name: response for pod, response in zip(pods, responses, strict=True)}
 
     # Health checks and clean-up.
 
-    def unserved(self) -> list[str]:
+    def client_errors(self) -> list[str]:
         """Return the problems that readiness does not show: failed service discovery, and wrongly listed servers."""
         try:
-            problems = list(self.astray())
+            problems = list(self.discovery_problems())
             if self.own.example_servers:
                 problems.extend(self._registration_problems())
         except Unknown as unknown:
             return [str(unknown)]
         return problems
 
-    def astray(self) -> Iterator[str]:
+    def discovery_problems(self) -> Iterator[str]:
         """Yield a problem for each gateway that reports it does not use a ready scheduler from service discovery."""
         if not self.own.status_pages:
             return
@@ -297,7 +307,7 @@ class Cloud(Installation):
             if page.json_field("source") != "discovery":
                 yield f"{name} does not use service discovery ({page.json_field('discoveryError') or page})"
             elif str(page.json_field("prow_scheduler")).partition(":")[0] not in scheduler_ips:
-                yield f"{GONE_ASTRAY} ({name})"
+                yield f"{STALE_SCHEDULER} ({name})"
 
     def _registration_problems(self) -> Iterator[str]:
         """Yield a problem for each mismatch between the ready agent pods and the active servers in the database."""
@@ -307,7 +317,7 @@ class Cloud(Installation):
         for name, _ in sorted(ready - active):
             yield f"the server {name} is ready, but is not registered as active"
         for name, _ in sorted(active - ready):
-            if not name.startswith(STAND_IN):
+            if not name.startswith(FAKE_SERVER_PREFIX):
                 yield f"the server {name} is registered as active, but has no ready pod at its address"
 
     def _remove_test_workloads(self, prefix: str) -> None:
@@ -322,8 +332,9 @@ class Cloud(Installation):
                 self.records.delete(WORKLOADS + prefix)
             records = self.records.read(WORKLOADS + prefix)
             to_delete = [name for name, record in records.items() if record.get("desiredState") != "Deleted"]
-            self.ask_all(
-                [self.schedulers.to("DELETE", f"/workloads/{name}") for name in to_delete], _CLEAN_UP_CONCURRENCY
+            self.send_all(
+                [self.schedulers.build_request("DELETE", f"/workloads/{name}") for name in to_delete],
+                _CLEAN_UP_CONCURRENCY,
             )
             if records:
                 return [f"{len(records)} workloads are still there"]
@@ -331,10 +342,10 @@ class Cloud(Installation):
                 self.engines.delete(container)
             for server, volume in self.engines.volumes(prefix):
                 self.engines.delete_volume(server, volume)
-            self.records.delete(NODES + STAND_IN + prefix)
+            self.records.delete(NODES + FAKE_SERVER_PREFIX + prefix)
             return []
 
-        _REMOVED.soon(self._world, remove_remaining, _REMOVAL_S)
+        _REMOVED.assert_eventually(self._world, remove_remaining, _REMOVAL_S)
 
 
 def cloud_of(world: World) -> Cloud:

@@ -8,8 +8,8 @@ import struct
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 
-ADDRESS, SERVICE = 1, 33  # the types A and SRV
-FOUND, NO_SUCH_NAME = 0, 3  # the RCODEs NOERROR and NXDOMAIN
+TYPE_A, TYPE_SRV = 1, 33  # the types A and SRV
+NOERROR, NXDOMAIN = 0, 3  # the RCODEs NOERROR and NXDOMAIN
 _HEADER = struct.Struct(">6H")  # id, flags and four section counts
 _RECORD_HEADER = struct.Struct(">HHIH")  # type, class, TTL and data length
 _CLASS_IN = 1
@@ -22,7 +22,7 @@ _SRV_PORT_OFFSET = 4  # after the priority and the weight
 
 
 @dataclass(frozen=True, slots=True)
-class Names:
+class DnsResponse:
     """A DNS response: its RCODE, the A records (name -> address) and the SRV records (target, port)."""
 
     code: int
@@ -30,14 +30,14 @@ class Names:
     services: Sequence[tuple[str, int]]
 
 
-def question(name: str, record_type: int) -> bytes:
+def encode_query(name: str, record_type: int) -> bytes:
     """Encode a DNS query as a UDP datagram."""
     labels = b"".join(bytes([len(label)]) + label.encode() for label in name.split("."))
     header = _HEADER.pack(secrets.randbits(16), 0, 1, 0, 0, 1)  # an id has 16 bits
     return header + labels + b"\0" + struct.pack(">HH", record_type, _CLASS_IN) + _EDNS_RECORD
 
 
-def read(datagram: bytes) -> Names:
+def decode_response(datagram: bytes) -> DnsResponse:
     """Decode the A and SRV records in all sections of a DNS response."""
     _, flags, questions, *counts = _HEADER.unpack_from(datagram)
     offset, addresses, services = _HEADER.size, {}, []
@@ -47,13 +47,13 @@ def read(datagram: bytes) -> Names:
         name, offset = _decode_name(datagram, offset)
         record_type, _, _, length = _RECORD_HEADER.unpack_from(datagram, offset)
         offset += _RECORD_HEADER.size
-        if record_type == ADDRESS:
+        if record_type == TYPE_A:
             addresses[name] = socket.inet_ntoa(datagram[offset : offset + length])
-        elif record_type == SERVICE:
+        elif record_type == TYPE_SRV:
             (port,) = struct.unpack_from(">H", datagram, offset + _SRV_PORT_OFFSET)
             services.append((_decode_name(datagram, offset + _SRV_PORT_OFFSET + 2)[0], port))  # a port has two bytes
         offset += length
-    return Names(flags & _RCODE_MASK, addresses, services)
+    return DnsResponse(flags & _RCODE_MASK, addresses, services)
 
 
 def _decode_name(datagram: bytes, offset: int) -> tuple[str, int]:

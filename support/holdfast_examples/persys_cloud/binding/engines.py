@@ -10,7 +10,7 @@ from typing import Any, Protocol
 from urllib.parse import urlencode
 
 from holdfast import Installation, Pod, Unknown
-from holdfast_examples.persys_cloud.binding.settings import AGENT, Own
+from holdfast_examples.persys_cloud.binding.settings import AGENT, CloudSettings
 
 _WORKLOAD_LABEL = "workloadId"
 _REQUEST_TIMEOUT_S = 20.0  # an engine that is starting many containers is slow to list them
@@ -54,7 +54,7 @@ class Container:
 
 
 @dataclass(frozen=True, slots=True)
-class Event:
+class ContainerEvent:
     """A container's `start` or `die` event, with its Unix time."""
 
     workload: str
@@ -66,7 +66,7 @@ class Event:
 class Engines:
     """A client for all servers' container engines. Methods raise Unknown or ApiError if an engine does not respond."""
 
-    def __init__(self, system: Installation, settings: Own) -> None:
+    def __init__(self, system: Installation, settings: CloudSettings) -> None:
         self._system, self._settings = system, settings
 
     def servers(self) -> list[str]:
@@ -81,7 +81,7 @@ class Engines:
             containers.extend(_parse_container(server, entry) for entry in json.loads(text))
         return containers
 
-    def events(self, since: float) -> list[Event]:
+    def events(self, since: float) -> list[ContainerEvent]:
         """Return all servers' container start and exit events since a Unix time, oldest first.
 
         An engine loses its events when it restarts.
@@ -94,7 +94,7 @@ class Engines:
                 if entry["Action"] in ("start", "die"):
                     actor = entry["Actor"]
                     workload = actor["Attributes"].get(_WORKLOAD_LABEL, "")
-                    events.append(Event(workload, actor["ID"], entry["Action"], entry["timeNano"] / 1e9))
+                    events.append(ContainerEvent(workload, actor["ID"], entry["Action"], entry["timeNano"] / 1e9))
         return sorted(events, key=lambda event: event.at)
 
     def inspect(self, container: Container) -> Any:
@@ -138,7 +138,7 @@ class Engines:
         """Delete an unused volume, if it exists."""
         self._call_api(server, "DELETE", f"/volumes/{name}", allowed_status=404)
 
-    def run_foreign(self, server: str, name: str) -> None:
+    def run_unmanaged(self, server: str, name: str) -> None:
         """Start a web server container that the platform does not manage: it has none of the platform's labels."""
         self._call_api(
             server,
@@ -148,7 +148,7 @@ class Engines:
         )
         self._call_api(server, "POST", f"/containers/{name}/start")
 
-    def stored_kilobytes(self) -> dict[str, int]:
+    def disk_usage_kb(self) -> dict[str, int]:
         """Return the disk usage of each server's container engine, in kilobytes."""
         command = ["du", "-skx", self._settings.engine_storage]
         return {server: int(self._exec(server, command, check=False).split()[0]) for server in self.servers()}

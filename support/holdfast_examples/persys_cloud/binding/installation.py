@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from holdfast.plugin.traffic import Traffic
 from holdfast_examples.persys_cloud.binding.cloud import Cloud
-from holdfast_examples.persys_cloud.binding.operating import order_flow
+from holdfast_examples.persys_cloud.binding.operating import order_traffic
 
 
 class PersysCloud(Cloud):
@@ -12,4 +12,4 @@ class PersysCloud(Cloud):
 
     def customers(self, doing: str) -> Traffic:
         """Start the background traffic for the step "customers are <doing>", such as "ordering workloads"."""
-        return order_flow.DOING[doing](self)
+        return order_traffic.TRAFFIC_BY_ACTIVITY[doing](self)

@@ -15,15 +15,15 @@ from hamcrest import equal_to, greater_than
 
 from holdfast import Cluster, NotFound
 from holdfast.faults.intents import InContainer, Remedy
-from holdfast.faults.processes import ExecFault, Place, container_state, output_of
-from holdfast.faults.proof import seen
+from holdfast.faults.processes import ContainerRef, ExecFault, container_state, output_of
+from holdfast.faults.proof import wait_for_evidence
 
 
 @dataclass(slots=True)
 class PacketsDropped(ExecFault):
     """Drops a pod's packets until a timer in the pod ends the fault after `seconds`. Kubelet probes still arrive."""
 
-    place: Place
+    place: ContainerRef
     inward: Sequence[tuple[str, int]]  # (source address, port of the pod)
     outward: Sequence[int]  # destination ports, at any address
     seconds: float
@@ -59,7 +59,7 @@ class PacketsDropped(ExecFault):
         """Wait until iptables has dropped a packet, and return a description of that evidence."""
         count = f"iptables -w -L {self._chain} -n -v -x | awk '$3 == \"DROP\" {{print $1}}'"
         reason = f"At least one packet of {self.place} must be dropped"
-        dropped = seen(
+        dropped = wait_for_evidence(
             lambda _: int(self._run(cluster, count) or 0), greater_than(0), min(within, self.seconds), reason
         )
         return f"{dropped} packets of {self.place} were dropped"
@@ -72,7 +72,9 @@ class PacketsDropped(ExecFault):
     def verify_reverted(self, cluster: Cluster, within: float) -> str:
         """Wait until the iptables rules are gone, and return a description of that evidence."""
         reason = f"The iptables rules that block {self.place} must be removed"
-        seen(lambda _: self._chain in self._run(cluster, "iptables -w -S"), equal_to(False), within, reason)
+        wait_for_evidence(
+            lambda _: self._chain in self._run(cluster, "iptables -w -S"), equal_to(False), within, reason
+        )
         return f"the network paths of {self.place} are open"
 
     @property

@@ -17,12 +17,12 @@ def _to_base64(text: str) -> str:
     return base64.b64encode(text.encode()).decode()
 
 
-def beginning_with(prefix: str) -> dict[str, str]:
+def prefix_range(prefix: str) -> dict[str, str]:
     """Return the fields of an etcd range request that selects all keys with this prefix."""
     return {"key": _to_base64(prefix), "range_end": _to_base64(prefix[:-1] + chr(ord(prefix[-1]) + 1))}
 
 
-def texts_of(range_response: Any) -> dict[str, str]:
+def decode_range_response(range_response: Any) -> dict[str, str]:
     """Decode an etcd range response into a mapping from each key's last path segment to its value."""
     values = {}
     for entry in range_response.get("kvs", ()):
@@ -31,28 +31,28 @@ def texts_of(range_response: Any) -> dict[str, str]:
     return values
 
 
-class Records:
+class EtcdRecords:
     """A client for the platform's etcd. Every method raises Unknown if a request fails."""
 
     def __init__(self, post: Callable[[str, Any], HttpResponse]) -> None:
         self._post = post
 
-    def texts(self, prefix: str, revision: int = 0) -> dict[str, str]:
+    def read_raw(self, prefix: str, revision: int = 0) -> dict[str, str]:
         """Return the raw values under a key prefix, by each key's last path segment. Revision 0 means the latest."""
-        return texts_of(self._call_api("kv/range", beginning_with(prefix) | {"revision": revision}))
+        return decode_range_response(self._call_api("kv/range", prefix_range(prefix) | {"revision": revision}))
 
     def read(self, prefix: str, revision: int = 0) -> dict[str, Record]:
         """Return the JSON values under a key prefix, by each key's last path segment. Revision 0 means the latest."""
-        return {name: json.loads(text) for name, text in self.texts(prefix, revision).items()}
+        return {name: json.loads(text) for name, text in self.read_raw(prefix, revision).items()}
 
     def revision(self) -> int:
         """Return etcd's current revision."""
         return int(self._call_api("kv/range", {"key": _to_base64(LEADER)})["header"]["revision"])
 
-    def changes(self, prefix: str) -> list[int]:
+    def change_revisions(self, prefix: str) -> list[int]:
         """Return the sorted revisions at which the keys with this prefix were created or last modified."""
         revisions = set()
-        for entry in self._call_api("kv/range", beginning_with(prefix) | {"keys_only": True}).get("kvs", ()):
+        for entry in self._call_api("kv/range", prefix_range(prefix) | {"keys_only": True}).get("kvs", ()):
             revisions.add(int(entry["create_revision"]))
             revisions.add(int(entry["mod_revision"]))
         return sorted(revisions)
@@ -79,7 +79,7 @@ class Records:
 
     def delete(self, prefix: str) -> int:
         """Delete all keys with this prefix, and return how many there were."""
-        return int(self._call_api("kv/deleterange", beginning_with(prefix)).get("deleted", 0))
+        return int(self._call_api("kv/deleterange", prefix_range(prefix)).get("deleted", 0))
 
     def _get_entry(self, key: str, revision: int) -> Any:
         """Return etcd's entry for a key at a revision (0 for the latest), or None if the key did not exist."""

@@ -11,10 +11,10 @@ from dataclasses import dataclass, field
 from hamcrest import equal_to
 
 from holdfast import Cluster
-from holdfast.faults.changes import Change, undone
+from holdfast.faults.changes import SpecChange, reverted_object_names
 from holdfast.faults.intents import Remedy
-from holdfast.faults.proof import seen
-from holdfast.faults.sizes import resized
+from holdfast.faults.proof import wait_for_evidence
+from holdfast.faults.sizes import replica_count_change
 from holdfast.plugin.faults import Permission
 
 
@@ -27,7 +27,7 @@ class ScaledUp:
     seconds: float
     kind: str = field(default="instance-added", init=False)
     _original_replicas: int = field(default=0, init=False)
-    _change: Change = field(init=False, repr=False, compare=False)
+    _change: SpecChange = field(init=False, repr=False, compare=False)
 
     @property
     def target(self) -> str:
@@ -47,7 +47,7 @@ class ScaledUp:
         """Read the replica count and prepare the patch. Return the state before the fault."""
         body = cluster.get("statefulsets", self.name, self.namespace)
         self._original_replicas = int(body["spec"]["replicas"])
-        self._change = resized(self.namespace, "statefulsets", body, self._original_replicas + 1)
+        self._change = replica_count_change(self.namespace, "statefulsets", body, self._original_replicas + 1)
         return f"{self._original_replicas} instances"
 
     def remedies(self) -> Sequence[Remedy]:
@@ -56,14 +56,16 @@ class ScaledUp:
 
     def undone(self, cluster: Cluster) -> list[str]:
         """Return a message if something else, such as a controller, has undone the scale-up."""
-        return undone([self._change], cluster)
+        return reverted_object_names([self._change], cluster)
 
     def inject(self, cluster: Cluster) -> None:
-        self._change.make(cluster)
+        self._change.inject(cluster)
 
     def verify_injected(self, cluster: Cluster, within: float) -> str:
         """Wait until the new pod exists, and return that evidence. The scenario checks the pod's readiness."""
-        seen(lambda _: self._added_pod_exists(cluster), equal_to(True), within, f"{self.added} must be created")
+        wait_for_evidence(
+            lambda _: self._added_pod_exists(cluster), equal_to(True), within, f"{self.added} must be created"
+        )
         return f"{self.added} was created"
 
     def revert(self, cluster: Cluster) -> None:
@@ -71,7 +73,9 @@ class ScaledUp:
 
     def verify_reverted(self, cluster: Cluster, within: float) -> str:
         """Wait until the added pod is gone, and return that evidence."""
-        seen(lambda _: self._added_pod_exists(cluster), equal_to(False), within, f"{self.added} must be gone")
+        wait_for_evidence(
+            lambda _: self._added_pod_exists(cluster), equal_to(False), within, f"{self.added} must be gone"
+        )
         return f"{self.name} has {self._original_replicas} replicas again"
 
     def _added_pod_exists(self, cluster: Cluster) -> bool:

@@ -14,7 +14,7 @@ _KEY_REFERENCE_PATTERN = r"^[^/]+/[^/]+$"
 _REQUIRED_SETTINGS = {"signed_messages": "agent_secret", "github_standin": "token_key", "repositories": "github"}
 
 
-class Own(Section):
+class CloudSettings(Section):
     """The settings that differ between installations of Persys Cloud."""
 
     scheduler: str = Field(pattern=r"^https://[^/]+:\d+$")
@@ -101,7 +101,7 @@ class Own(Section):
     """whether requests get IDs, and log fields and metrics have the same names as in the example"""
 
     @model_validator(mode="after")
-    def _check_required_settings(self) -> Own:
+    def _check_required_settings(self) -> CloudSettings:
         """Reject a profile that enables a feature without the setting that the feature needs."""
         for feature, key in _REQUIRED_SETTINGS.items():
             if getattr(self, feature) and not getattr(self, key):

@@ -3,11 +3,11 @@
 from __future__ import annotations
 
 from holdfast.plugin.system import System
-from holdfast_examples.persys_cloud.binding.settings import Own
+from holdfast_examples.persys_cloud.binding.settings import CloudSettings
 
 SYSTEM = System(
     "persys-cloud",
-    own=Own,
+    own=CloudSettings,
     installation=f"{__package__}.installation:PersysCloud",
     words=f"{__package__}.words:WORDS",
     former_words=f"{__package__}.words:FORMERLY",

@@ -8,7 +8,7 @@ from typing import Any
 
 from holdfast import HttpRequest, HttpResponse, Installation
 
-ANSWER_S = 7.0  # above the promised five seconds, so that a late response is measured as late
+RESPONSE_TIMEOUT_S = 7.0  # above the promised five seconds, so that a late response is measured as late
 
 
 @dataclass(frozen=True, slots=True)
@@ -18,36 +18,40 @@ class TlsEndpoint:
     base: str
     tls: Mapping[str, str] = field(default_factory=dict, repr=False)
 
-    def to(self, method: str, path: str, body: Any = None, headers: Mapping[str, str] | None = None) -> Request:
+    def build_request(
+        self, method: str, path: str, body: Any = None, headers: Mapping[str, str] | None = None
+    ) -> EndpointRequest:
         """Build a request to this endpoint. A string body is sent unchanged, and any other as JSON."""
-        return Request(self, HttpRequest(method, path, body, headers or {}))
+        return EndpointRequest(self, HttpRequest(method, path, body, headers or {}))
 
 
 @dataclass(frozen=True, slots=True)
-class Request:
-    """A request with its endpoint. `at` schedules it for a Unix time on the cluster, within the next few seconds."""
+class EndpointRequest:
+    """A request with its endpoint. `send_at` schedules it for a Unix time on the cluster, within the next few seconds."""
 
-    way: TlsEndpoint
-    call: HttpRequest
-    at: float = 0.0
+    endpoint: TlsEndpoint
+    http_request: HttpRequest
+    send_at: float = 0.0
 
 
-def send(system: Installation, requests: Sequence[Request], concurrency: int, within: float) -> list[HttpResponse]:
+def send(
+    system: Installation, requests: Sequence[EndpointRequest], concurrency: int, within: float
+) -> list[HttpResponse]:
     """Send each request from the observer on a new connection. A `concurrency` of 0 sends all at once."""
-    calls = [request.call.with_ids(system.run) for request in requests]
+    calls = [request.http_request.with_ids(system.run) for request in requests]
     queries = []
     for request, call in zip(requests, calls, strict=True):
         body_key = "text" if isinstance(call.body, str) else "json"
         query: dict[str, Any] = {
             "kind": "http",
-            "url": request.way.base + call.path,
+            "url": request.endpoint.base + call.path,
             "method": call.method,
             "headers": call.headers,
-            "tls": request.way.tls,
+            "tls": request.endpoint.tls,
             body_key: call.body,
         }
-        if request.at:
-            query["at"] = request.at
+        if request.send_at:
+            query["at"] = request.send_at
         queries.append(query)
     if not queries:
         return []

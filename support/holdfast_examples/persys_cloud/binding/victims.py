@@ -13,29 +13,29 @@ from itertools import product
 from hamcrest import equal_to, greater_than
 
 from holdfast import Cluster, Pod, PodDeleted, ScenarioFaults, Unknown, Workload, World, inject
-from holdfast.checks.workloads.replacement import await_full_number, stop_all
+from holdfast.checks.workloads.replacement import await_all_replicas, stop_all
 from holdfast.faults.base import Injection
 from holdfast.faults.crashes import ProcessesKilled
 from holdfast.faults.node_agent.effects import PodsCutOff
 from holdfast.faults.node_agent.fault import why_no_agent
-from holdfast.faults.processes import Place, ProcessesFrozen
-from holdfast.faults.proof import seen
-from holdfast.faults.releases import Released
+from holdfast.faults.processes import ContainerRef, ProcessesFrozen
+from holdfast.faults.proof import wait_for_evidence
+from holdfast.faults.releases import RolloutFault
 from holdfast.faults.scripts import Processes
 from holdfast.plugin.faults import Fault, Hit, Means, PodLoss, Victim, Whom, means, run
 from holdfast.plugin.traffic import Incident
 from holdfast.scenario.injection.disturbances import job_settings
 from holdfast.scenario.injection.injector import injector
 from holdfast.scenario.injection.victim import VictimAction
-from holdfast.scenario.traffic.watch import FULL_STRENGTH_S
-from holdfast_examples.common.binding.doors import demand_open
-from holdfast_examples.common.binding.overrides import change, change_of
+from holdfast.scenario.traffic.watch import FULL_RECOVERY_S
+from holdfast_examples.common.binding.capabilities import require_capabilities
+from holdfast_examples.common.binding.overrides import override_environment, override_hit
 from holdfast_examples.persys_cloud.binding.access import decoys
-from holdfast_examples.persys_cloud.binding.checks import count_from_now
+from holdfast_examples.persys_cloud.binding.checks import start_limit_timer
 from holdfast_examples.persys_cloud.binding.cloud import Cloud, cloud_of
-from holdfast_examples.persys_cloud.binding.operating import announced, leading
-from holdfast_examples.persys_cloud.binding.operating.announced import Out
-from holdfast_examples.persys_cloud.binding.operating.parts_at_work import Before
+from holdfast_examples.persys_cloud.binding.operating import leader_election, service_discovery
+from holdfast_examples.persys_cloud.binding.operating.component_health import OriginalPods
+from holdfast_examples.persys_cloud.binding.operating.service_discovery import FrozenScheduler
 from holdfast_examples.persys_cloud.binding.packet_drop import PacketsDropped
 from holdfast_examples.persys_cloud.binding.scaled_up import ScaledUp
 from holdfast_examples.persys_cloud.binding.settings import AGENT, DNS, GATEWAY, SCHEDULER
@@ -55,7 +55,9 @@ class _PodTerminating(PodDeleted):
             pods = (pod["metadata"] for pod in cluster.list("pods", self.namespace))
             return any(metadata["name"] == self.pod and "deletionTimestamp" not in metadata for metadata in pods)
 
-        seen(lambda _: pod_is_undeleted(), equal_to(False), within, f"The pod {self.pod} must start terminating")
+        wait_for_evidence(
+            lambda _: pod_is_undeleted(), equal_to(False), within, f"The pod {self.pod} must start terminating"
+        )
         return f"pod {self.pod} is terminating or gone"
 
 
@@ -68,8 +70,8 @@ def _inject_fault(world: World, fault: Fault, affected_pods: Sequence[Pod]) -> I
     if world.find_incident(Incident):
         injection = fault_injector.inject(fault, [], affected_pods, alongside=True)
     else:
-        injection = inject(world, fault, affected_pods, alongside=fault_injector.struck)
-    count_from_now(world)
+        injection = inject(world, fault, affected_pods, alongside=fault_injector.has_injected)
+    start_limit_timer(world)
     return injection
 
 
@@ -78,13 +80,13 @@ def _inject_pod_loss(world: World, fault: Fault, pod: Pod) -> None:
     injection = _inject_fault(world, fault, [pod])
     traffic = world.find_traffic()
     injector(world).end(injection, [traffic.run] if traffic else [])
-    count_from_now(world)
+    start_limit_timer(world)
 
 
 def _prepare_leader_fault(world: World) -> tuple[Workload, Pod]:
     """Run the checks that precede a fault, and return the scheduler workload and its leader's pod."""
     ScenarioFaults(world).prepare()  # first, because the leader may change during its checks
-    return world.the(Workload, SCHEDULER), leading.leader(cloud_of(world))
+    return world.the(Workload, SCHEDULER), leader_election.find_leader_pod(cloud_of(world))
 
 
 def _crash_leader(world: World) -> None:
@@ -99,8 +101,8 @@ def _shut_leader_down(world: World) -> None:
 
 def _freeze_leader(world: World, seconds: float) -> None:
     schedulers, pod = _prepare_leader_fault(world)
-    world.things.put(Out(pod.name))
-    _inject_fault(world, schedulers.frozen([pod], seconds), [pod])
+    world.things.put(FrozenScheduler(pod.name))
+    _inject_fault(world, schedulers.freeze_fault([pod], seconds), [pod])
 
 
 def _replace_one_scheduler(world: World) -> None:
@@ -110,7 +112,7 @@ def _replace_one_scheduler(world: World) -> None:
     uids: set[str] = set()
     for workload in world.installation.workloads:
         uids.update(existing.uid for existing in workload.pods())
-    world.things.put(Before(frozenset(uids)))
+    world.things.put(OriginalPods(frozenset(uids)))
     _inject_pod_loss(world, PodDeleted(world.installation.namespace, pod.name, by_force=True), pod)
 
 
@@ -119,8 +121,8 @@ def _replace_schedulers_in_turn(world: World) -> None:
     schedulers = world.the(Workload, SCHEDULER)
     for pod in schedulers.ready_pods():
         _inject_pod_loss(world, schedulers.lost(pod), pod)
-        await_full_number(world, SCHEDULER)
-    count_from_now(world)
+        await_all_replicas(world, SCHEDULER)
+    start_limit_timer(world)
 
 
 def _replace_schedulers_at_once(world: World) -> None:
@@ -128,38 +130,38 @@ def _replace_schedulers_at_once(world: World) -> None:
     schedulers = world.the(Workload, SCHEDULER)
     for pod in schedulers.ready_pods():
         _inject_pod_loss(world, PodDeleted(world.installation.namespace, pod.name, by_force=True), pod)
-    await_full_number(world, SCHEDULER)
-    count_from_now(world)
+    await_all_replicas(world, SCHEDULER)
+    start_limit_timer(world)
 
 
 def _delete_leader_dns_entry(world: World) -> None:
     """Delete the leading scheduler's DNS entry from the database. The scheduler is expected to restore it."""
     cloud, (_, pod) = cloud_of(world), _prepare_leader_fault(world)
-    if not cloud.records.delete(announced.entries_of(cloud) + pod.name):
+    if not cloud.records.delete(service_discovery.scheduler_dns_prefix(cloud) + pod.name):
         raise Unknown(f"{pod.name} has no DNS entry in the database to delete")
-    count_from_now(world)
+    start_limit_timer(world)
 
 
 def _find_current_server(world: World) -> tuple[Cloud, Pod]:
     """Return the cloud, and the agent pod that steps call "this server". Raise Unknown if there is none."""
-    demand_open(world.installation.profile, "example_servers")
+    require_capabilities(world.installation.profile, "example_servers")
     cloud = cloud_of(world)
-    pods = [pod for pod in cloud.parts.pods(AGENT) if pod.name == cloud.server]
+    pods = [pod for pod in cloud.parts.pods(AGENT) if pod.name == cloud.current_server]
     if not pods:
         raise Unknown('no earlier step has chosen "this server", or its pod no longer exists')
     return cloud, pods[0]
 
 
-def _engine_container(cloud: Cloud, pod: Pod) -> Place:
+def _engine_container(cloud: Cloud, pod: Pod) -> ContainerRef:
     """Return the location of the container that runs the container engine in an agent's pod."""
-    return Place(cloud.namespace, pod.name, cloud.own.engine)
+    return ContainerRef(cloud.namespace, pod.name, cloud.own.engine)
 
 
 def _disrupt_server(make_fault: Callable[[Cloud, Pod], Fault], world: World) -> None:
     """Inject a crash or deletion into the current server, and wait until all agents are ready again."""
     cloud, pod = _find_current_server(world)
     _inject_pod_loss(world, make_fault(cloud, pod), pod)
-    await_full_number(world, AGENT)
+    await_all_replicas(world, AGENT)
 
 
 def _crash_agent(world: World) -> None:
@@ -172,10 +174,10 @@ def _crash_agent(world: World) -> None:
     world.eventually(
         lambda _: _find_current_server(world)[1].restarts,
         greater_than(before),
-        FULL_STRENGTH_S,
+        FULL_RECOVERY_S,
         "The agent has not restarted",
     )
-    await_full_number(world, AGENT)
+    await_all_replicas(world, AGENT)
 
 
 def _freeze_engine(world: World, seconds: float) -> None:
@@ -209,11 +211,11 @@ def _partition_server(world: World, seconds: float, *, both_ways: bool) -> None:
 
 def _add_server(world: World) -> None:
     """Scale the agents up by one replica, which becomes the one that steps call "this server"."""
-    demand_open(world.installation.profile, "example_servers")
+    require_capabilities(world.installation.profile, "example_servers")
     cloud = cloud_of(world)
     fault = ScaledUp(cloud.namespace, cloud.profile.entry(AGENT).name, _MAX_FAULT_S)
     _inject_fault(world, fault, [])
-    cloud.server = fault.added
+    cloud.current_server = fault.added
 
 
 def _empty_dns(world: World) -> None:
@@ -221,22 +223,24 @@ def _empty_dns(world: World) -> None:
     cloud = cloud_of(world)
     entry = cloud.profile.entry(DNS)
     changed = {"spec": {"containers": [{"name": entry.container, "args": cloud.own.empty_dns}]}}
-    _inject_fault(world, Released(cloud.namespace, entry.name, changed, "settings without names", _MAX_FAULT_S), [])
+    _inject_fault(world, RolloutFault(cloud.namespace, entry.name, changed, "settings without names", _MAX_FAULT_S), [])
 
 
 def _remove_fallback_address(world: World) -> None:
     """Clear the scheduler address that the gateways fall back to when service discovery fails."""
-    change(world, GATEWAY, {"PROW_SCHEDULER_ADDR": ""}, "no configured address")
+    override_environment(world, GATEWAY, {"PROW_SCHEDULER_ADDR": ""}, "no configured address")
 
 
 def _announce_fake_scheduler(world: World, get_certificate: Callable[[Cloud], Mapping[str, str]]) -> None:
     """Add a fake scheduler to service discovery. It presents the certificate that `get_certificate` returns."""
-    decoys.announce(world, get_certificate(cloud_of(world)))
+    decoys.register_fake_scheduler(world, get_certificate(cloud_of(world)))
 
 
 def _fake_scheduler_actions(get_certificate: Callable[[Cloud], Mapping[str, str]]) -> dict[str, VictimAction]:
     """Return the actions, by step text, for a fake scheduler with this kind of certificate."""
-    hit = Hit(Means("store command (put)"), Whom.OTHER, seconds=decoys.ANNOUNCED_S, target="one more scheduler entry")
+    hit = Hit(
+        Means("store command (put)"), Whom.OTHER, seconds=decoys.DNS_ENTRY_TTL_S, target="one more scheduler entry"
+    )
     return {"is announced": run(_announce_fake_scheduler, get_certificate).hitting(hit)}
 
 
@@ -293,10 +297,14 @@ OWN = [
     ),
     Victim(
         "a false scheduler with a certificate of another authority",
-        _fake_scheduler_actions(decoys.of_another_authority),
+        _fake_scheduler_actions(decoys.untrusted_ca_certificate),
     ),
-    Victim("a false scheduler with a certificate for another name", _fake_scheduler_actions(decoys.for_another_name)),
-    Victim("the gateway", {"loses its configured address": run(_remove_fallback_address).hitting(change_of(GATEWAY))}),
+    Victim(
+        "a false scheduler with a certificate for another name", _fake_scheduler_actions(decoys.wrong_name_certificate)
+    ),
+    Victim(
+        "the gateway", {"loses its configured address": run(_remove_fallback_address).hitting(override_hit(GATEWAY))}
+    ),
     Victim("the agent of this server", {"crashes": _server_action(_crash_agent, means.CRASH)}),
     Victim(
         "the engine of this server",
@@ -325,7 +333,7 @@ OWN = [
         {
             "is stopped": run(stop_all, DNS, _MAX_FAULT_S).hitting(Hit(means.SCALE_DOWN, Whom.ALL, DNS, _MAX_FAULT_S)),
             "forgets every name": run(_empty_dns).hitting(Hit(means.RELEASE, Whom.WORKLOAD, DNS, _MAX_FAULT_S)),
-            "is as before": run(announced.restore_dns).hitting(),
+            "is as before": run(service_discovery.restore_dns).hitting(),
         },
     ),
 ]

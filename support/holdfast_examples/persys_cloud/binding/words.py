@@ -6,47 +6,61 @@ from collections.abc import Iterable, Mapping
 
 from holdfast_examples.persys_cloud.binding import reasons
 from holdfast_examples.persys_cloud.binding.access import certificates, github, signatures
-from holdfast_examples.persys_cloud.binding.operating import announced, order_flow, parts_at_work, room, servers, trails
-from holdfast_examples.persys_cloud.binding.workloads import faulty, hidden_commands, kinds, mishaps, ordering, sights
+from holdfast_examples.persys_cloud.binding.operating import (
+    component_health,
+    order_logs,
+    order_traffic,
+    placement,
+    servers,
+    service_discovery,
+)
+from holdfast_examples.persys_cloud.binding.workloads import (
+    command_injection,
+    container_repairs,
+    invalid_orders,
+    kinds,
+    ordering,
+    workload_state,
+)
 
 # A mapping converts each phrase to a value. Phrases in a list are passed to the step unchanged.
 WORDS: Mapping[str, Mapping[str, object] | Iterable[str]] = {
     "Subjects": {
-        "the answers of all parts": parts_at_work.look_up,
-        "the servers": servers.look_up,
-        "the certificates of gateways and schedulers": certificates.look_up,
+        "the answers of all parts": component_health.probe_components,
+        "the servers": servers.read_server_listing,
+        "the certificates of gateways and schedulers": certificates.check_server_certificates,
     },
-    "Doing": list(order_flow.DOING),
+    "Doing": list(order_traffic.TRAFFIC_BY_ACTIVITY),
     "Reason": list(reasons.REASONS),
     "Trial": {
-        **signatures.FORGED,
-        "a server registers once": signatures.register_wrongly,
-        "a customer sends one order": faulty.send_mistakes,
-        "a person tries to finish the sign-in once": github.come_back_wrongly,
+        **signatures.FORGERY_ACTIONS,
+        "a server registers once": signatures.send_invalid_registrations,
+        "a customer sends one order": invalid_orders.send_invalid_orders,
+        "a person tries to finish the sign-in once": github.send_invalid_callbacks,
     },
-    "Pretence": {**certificates.PRETENCES, "asks for the repositories": github.ask_with},
+    "Pretence": {**certificates.UNAUTHORIZED_ACTIONS, "asks for the repositories": github.request_with_forged_token},
     "Credentials": [*certificates.CREDENTIALS, github.OTHER_ISSUER],
-    "Message": signatures.SENT,
+    "Message": signatures.INVALID_MESSAGES,
     "Ordered": kinds.KINDS,
-    "Several": kinds.SEVERAL,
-    "Wish": ordering.WISHES,
-    "Status": sights.STATUSES,
-    "Mishap": list(mishaps.MISHAPS),
-    "Source": announced.SOURCES,
-    "Unable": parts_at_work.UNABLE,
+    "Several": kinds.BATCH_KINDS,
+    "Wish": ordering.STATUS_BY_VERB,
+    "Status": workload_state.STATUSES,
+    "Mishap": list(container_repairs.DISRUPTIONS),
+    "Source": service_discovery.SOURCES,
+    "Unable": component_health.MISSING_DEPENDENCIES,
     "Errand": {
-        **ordering.ERRANDS,
-        "orders a workload for a label that only one server has": room.order_by_label,
-        "orders a workload for a port that is free on only one server": room.order_taken_port,
-        "orders a workload for a label that no server has": room.order_unknown_label,
-        "orders a workload for this server": room.order_for_this_server,
-        "orders a workload for a test server that records its commands": signatures.order_on_a_stand_in,
-        "sends 20 large orders at once to all schedulers, and each server has room for four": room.order_large_ones,
-        "orders under a false name": certificates.order_as_somebody_else,
-        "hides commands in every text of an order": hidden_commands.send,
-        "has one order accepted, one refused and one repaired": trails.order_three_ways,
-        "asks for the workloads with an invalid request number": trails.ask_with_unusable_number,
-        "orders a workload with a secret and signs in, while strangers send forged requests": trails.use_every_secret,
+        **ordering.CUSTOMER_ACTIONS,
+        "orders a workload for a label that only one server has": placement.order_by_label,
+        "orders a workload for a port that is free on only one server": placement.order_taken_port,
+        "orders a workload for a label that no server has": placement.order_unknown_label,
+        "orders a workload for this server": placement.order_for_this_server,
+        "orders a workload for a test server that records its commands": signatures.order_on_decoy_server,
+        "sends 20 large orders at once to all schedulers, and each server has room for four": placement.order_beyond_capacity,
+        "orders under a false name": certificates.order_with_spoofed_name,
+        "hides commands in every text of an order": command_injection.send_injection_orders,
+        "has one order accepted, one refused and one repaired": order_logs.place_logged_orders,
+        "asks for the workloads with an invalid request number": order_logs.request_with_invalid_id,
+        "orders a workload with a secret and signs in, while strangers send forged requests": order_logs.use_every_secret,
     },
 }
 

@@ -17,7 +17,7 @@ from typing import Any
 import httpx
 import yaml
 from ref_processes import Program
-from ref_testing import HERE, PYTHON, free_port, surroundings, until
+from ref_testing import LOOPBACK_IP, PYTHON, free_port, image_environment, until
 
 HOME = Path(__file__).parents[1]
 WEB, JOB = "localhost/persys-web:1", "localhost/persys-batch:1"
@@ -51,7 +51,7 @@ def create_certificate(folder: Path, name: str, authority: Path | None = None) -
     key_options = ["-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-noenc", "-subj", f"/CN={name}"]
     files = [
         "-addext",
-        f"subjectAltName=DNS:{name},IP:{HERE}",
+        f"subjectAltName=DNS:{name},IP:{LOOPBACK_IP}",
         "-keyout",
         cert_dir / "tls.key",
         "-out",
@@ -69,25 +69,25 @@ class Cloud:
         self._folder, self._exit_stack, self._numbers = folder, exit_stack, itertools.count(1)
         self.authority = create_certificate(folder, "authority")
         database, github, central, secure, self.gateway_port = (free_port() for _ in range(5))
-        peers = f"--listen-peer-urls=http://{HERE}:{free_port()}"
-        clients = [f"--{which}-client-urls=http://{HERE}:{database}" for which in ("listen", "advertise")]
+        peers = f"--listen-peer-urls=http://{LOOPBACK_IP}:{free_port()}"
+        clients = [f"--{which}-client-urls=http://{LOOPBACK_IP}:{database}" for which in ("listen", "advertise")]
         unsynced = "--unsafe-no-fsync"  # a heartbeat has one second, which a busy disk must not use up
         self._spawn(["etcd", f"--data-dir={folder}/etcd", unsynced, peers, *clients], executable=etcd())
         documents = yaml.safe_load_all((HOME / "manifests" / "settings.yaml").read_text())
-        image = surroundings(HOME / "requirements.txt")
+        image = image_environment(HOME / "requirements.txt")
         self._environment: dict[str, str] = {}
         for document in documents:
             self._environment |= document.get("data", {})
         self._environment |= _TIMES | image
         self._environment |= {
             "PYTHONPATH": f"{image['PYTHONPATH']}:{HOME / 'app'}",
-            "LISTEN_ADDRESS": HERE,
-            "POD_IP": HERE,
-            "ETCD_ENDPOINTS": f"{HERE}:{database}",
-            "COREDNS_ADDR": f"{HERE}:{free_port()}",
-            "PROW_SCHEDULER_ADDR": f"{HERE}:{secure}",
-            "CENTRAL_URL": f"http://{HERE}:{central}",
-            "GITHUB_URL": f"http://{HERE}:{github}",
+            "LISTEN_ADDRESS": LOOPBACK_IP,
+            "POD_IP": LOOPBACK_IP,
+            "ETCD_ENDPOINTS": f"{LOOPBACK_IP}:{database}",
+            "COREDNS_ADDR": f"{LOOPBACK_IP}:{free_port()}",
+            "PROW_SCHEDULER_ADDR": f"{LOOPBACK_IP}:{secure}",
+            "CENTRAL_URL": f"http://{LOOPBACK_IP}:{central}",
+            "GITHUB_URL": f"http://{LOOPBACK_IP}:{github}",
             "COMPOSE_ROOT": str(HOME / "images"),
             "AGENT_SECRET": base64.b64encode(b"k" * 32).decode(),
             "JWT_KEY": "j" * 32,
@@ -127,7 +127,8 @@ class Cloud:
         """Start a fake container engine and its agent, and return the agent."""
         socket = self._folder / f"{name}.sock"
         self._spawn(
-            [PYTHON, HOME / "tests" / "small_engine.py", socket, HERE, self._folder / name], env=self._environment
+            [PYTHON, HOME / "tests" / "small_engine.py", socket, LOOPBACK_IP, self._folder / name],
+            env=self._environment,
         )
         return self._start_program("agent", name, ENGINE_SOCKET=str(socket))
 
@@ -138,7 +139,7 @@ class Cloud:
         cert_dir = create_certificate(folder, name, self.authority if trusted else None)
         context = ssl.create_default_context(cafile=self.authority / "tls.crt")
         context.load_cert_chain(cert_dir / "tls.crt", cert_dir / "tls.key")
-        return httpx.Client(base_url=f"https://{HERE}:{port}", verify=context, trust_env=False, timeout=60)
+        return httpx.Client(base_url=f"https://{LOOPBACK_IP}:{port}", verify=context, trust_env=False, timeout=60)
 
     def engine(self, server: str) -> httpx.Client:
         """Return a client for a server's container engine, which bypasses the platform."""

@@ -3,7 +3,7 @@
 from types import SimpleNamespace
 
 import pytest
-from persys_cloud.scheduler.agents import Seen
+from persys_cloud.scheduler.agents import WorkloadReport
 from persys_cloud.scheduler.decisions import decide
 from persys_cloud.scheduler.records import Workload
 
@@ -21,7 +21,7 @@ SETTINGS = SimpleNamespace(launch_grace_s=0, retry_policy="limited", retry_max=5
 def test_an_exited_container_is_restarted_only_if_it_is_not_being_deleted(states, actions):
     workload, decided = Workload.model_construct(id="web", status="Running", has_run=True), []
     for state in states:
-        report = Seen([{"status": state, "services": 1, "exitCode": 0}] if state else [])
+        report = WorkloadReport([{"status": state, "services": 1, "exitCode": 0}] if state else [])
         workload, action = decide(workload, report, SETTINGS)
         decided.append(action)
     assert decided == actions

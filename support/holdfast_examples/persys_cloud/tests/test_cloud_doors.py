@@ -13,12 +13,12 @@ from real_cloud import Cloud, create_certificate
 
 from holdfast.base.errors import Refusal, Skipped
 from holdfast.profiles import load_profile
-from holdfast_examples.common.tests.near_system import PASSED, Json, NearSystem
-from holdfast_examples.common.tests.near_system import shipped_steps as shipped_steps
-from holdfast_examples.common.tests.shut_doors import promises_by_reach, published, scenarios, shut_for
+from holdfast_examples.common.tests.local_system import PASSED, Json, LocalSystem
+from holdfast_examples.common.tests.local_system import shipped_steps as shipped_steps
+from holdfast_examples.common.tests.scenario_coverage import promises_by_coverage, published, scenarios, unmet_needs
 from holdfast_examples.persys_cloud.binding.cloud import cloud_of
 from holdfast_examples.persys_cloud.binding.installation import PersysCloud
-from holdfast_examples.persys_cloud.binding.operating import leading, order_flow
+from holdfast_examples.persys_cloud.binding.operating import leader_election, order_traffic
 from holdfast_examples.persys_cloud.binding.workloads import kinds
 from support.tests.marks import marks_tests
 
@@ -34,7 +34,7 @@ HARMLESS = [
 
 @pytest.fixture(scope="module")
 @marks_tests("servers")
-def near() -> Iterator[NearSystem]:
+def near() -> Iterator[LocalSystem]:
     """Start the cloud as local processes, and yield a runner for scenarios against it."""
     with tempfile.TemporaryDirectory(prefix="cloud-") as folder, ExitStack() as exit_stack:
         cloud = Cloud(Path(folder), exit_stack)
@@ -49,7 +49,7 @@ def near() -> Iterator[NearSystem]:
         }.items():
             cert_dir = create_certificate(Path(folder), name, cloud.authority)
             secrets |= {f"{secret}-tls/{file}": (cert_dir / file).read_text() for file in ("tls.crt", "tls.key")}
-        yield NearSystem(ports, {}, secrets)
+        yield LocalSystem(ports, {}, secrets)
 
 
 def as_published(request: Json, response: Json) -> Json:
@@ -61,32 +61,35 @@ def as_published(request: Json, response: Json) -> Json:
 
 @pytest.mark.parametrize(("scenario", "tags"), HARMLESS)
 def test_a_scenario_passes_or_is_skipped_for_a_feature_in_its_tags(
-    near: NearSystem, scenario: Any, tags: set[str]
+    near: LocalSystem, scenario: Any, tags: set[str]
 ) -> None:
-    reasons = set(map(PUBLISHED.lacking, shut_for(PUBLISHED, tags)))
+    reasons = set(map(PUBLISHED.unmet_need, unmet_needs(PUBLISHED, tags)))
     assert near.play(scenario, PUBLISHED, as_published) in (reasons or {PASSED})
 
 
-def test_the_health_check_after_each_scenario_uses_no_disabled_feature(near: NearSystem) -> None:
-    assert near.begin(PUBLISHED, as_published).installation.unserved() == []
+def test_the_health_check_after_each_scenario_uses_no_disabled_feature(near: LocalSystem) -> None:
+    assert near.begin(PUBLISHED, as_published).installation.client_errors() == []
 
 
 @pytest.mark.parametrize(
     ("feature", "use"),
     [
-        ("workload_routes", lambda cloud: cloud.ask(cloud.gateway.to("DELETE", "/workloads/hf-1"))),
-        ("stop_and_start", lambda cloud: cloud.ask(cloud.gateway.to("PUT", "/workloads/hf-1/desired-state"))),
-        ("output", lambda cloud: cloud.ask(cloud.gateway.to("GET", "/workloads/hf-1/logs?tail=1"))),
-        ("repair_statistics", lambda cloud: cloud.shown("/reconciliation/stats", "stats")),
+        ("workload_routes", lambda cloud: cloud.send_request(cloud.gateway.build_request("DELETE", "/workloads/hf-1"))),
+        (
+            "stop_and_start",
+            lambda cloud: cloud.send_request(cloud.gateway.build_request("PUT", "/workloads/hf-1/desired-state")),
+        ),
+        ("output", lambda cloud: cloud.send_request(cloud.gateway.build_request("GET", "/workloads/hf-1/logs?tail=1"))),
+        ("repair_statistics", lambda cloud: cloud.get_json_field("/reconciliation/stats", "stats")),
         ("answer_fields", lambda cloud: cloud.reason("it contains a mistake")),
-        ("answer_fields", order_flow.DOING["ordering workloads"]),
-        ("leader", leading.leader),
+        ("answer_fields", order_traffic.TRAFFIC_BY_ACTIVITY["ordering workloads"]),
+        ("leader", leader_election.find_leader_pod),
         ("repositories", kinds.repository),
-        ("cloud_telemetry", lambda cloud: cloud.lines("scheduler")),
+        ("cloud_telemetry", lambda cloud: cloud.read_log_events("scheduler")),
     ],
 )
 def test_using_a_disabled_feature_skips_the_scenario(
-    near: NearSystem, feature: str, use: Callable[[PersysCloud], object]
+    near: LocalSystem, feature: str, use: Callable[[PersysCloud], object]
 ) -> None:
     profile = EXAMPLE.model_copy(update={"own": EXAMPLE.own | {feature: False}})
     with pytest.raises(Skipped, match=rf"\(profile key own\.{feature}\)"):
@@ -101,5 +104,5 @@ def test_a_profile_that_enables_a_feature_without_its_setting_is_rejected(tmp_pa
 
 
 def test_the_number_of_promises_that_each_profile_can_check() -> None:
-    assert tuple(map(len, promises_by_reach(EXAMPLE))) == (42, 0, 0)
-    assert tuple(map(len, promises_by_reach(PUBLISHED))) == (0, 2, 40)
+    assert tuple(map(len, promises_by_coverage(EXAMPLE))) == (42, 0, 0)
+    assert tuple(map(len, promises_by_coverage(PUBLISHED))) == (0, 2, 40)

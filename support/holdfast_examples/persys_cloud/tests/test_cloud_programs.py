@@ -13,7 +13,7 @@ from urllib.parse import urlsplit
 import httpx
 import pytest
 from real_cloud import JOB, SERVERS, Cloud
-from ref_processes import ANYBODY
+from ref_processes import HTTP_CLIENT
 from ref_testing import until
 
 from support.tests.marks import marks_tests
@@ -128,14 +128,14 @@ def test_unauthorised_callers_are_rejected_and_logged(cloud: Cloud) -> None:
     direct_client = cloud.caller("customer-anna", cloud.schedulers[0].settings["SECURE_PORT"])
     assert direct_client.get("/workloads").json()["error"]["code"] == "caller_not_allowed"
     for url in (f"{cloud.agents[SERVERS[0]].url}/docker/run", f"{cloud.schedulers[0].url}/nodes/register"):
-        assert ANYBODY.post(url, json={}).json()["error"]["code"] == "auth_missing"
+        assert HTTP_CLIENT.post(url, json={}).json()["error"]["code"] == "auth_missing"
 
 
 def test_an_oauth_callback_works_only_once(cloud: Cloud) -> None:
-    link = ANYBODY.get(f"{cloud.gateway.url}/auth/login").json()["URL"]
-    callback_url = f"{cloud.gateway.url}/auth/?{urlsplit(ANYBODY.get(link).headers['location']).query}"
-    token = ANYBODY.get(callback_url).json()["token"]
-    assert ANYBODY.get(callback_url).json()["error"]["code"] == "bad_state"
+    link = HTTP_CLIENT.get(f"{cloud.gateway.url}/auth/login").json()["URL"]
+    callback_url = f"{cloud.gateway.url}/auth/?{urlsplit(HTTP_CLIENT.get(link).headers['location']).query}"
+    token = HTTP_CLIENT.get(callback_url).json()["token"]
+    assert HTTP_CLIENT.get(callback_url).json()["error"]["code"] == "bad_state"
     assert (
         len(cloud.customer.get("/github/list/repos", headers={"authorization": f"Bearer {token}"}).json()["repos"]) == 2
     )

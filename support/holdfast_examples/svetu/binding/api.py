@@ -16,14 +16,14 @@ from urllib.parse import urlencode
 
 from holdfast import HttpRequest, HttpResponse
 
-DESCRIPTIONS = Path(__file__).with_name("listings.binpb")
+DESCRIPTOR_SET = Path(__file__).with_name("listings.binpb")
 SERVICE = "listings.v1.ListingsService"
 MONOLITH, LISTINGS, COPIER = "monolith", "listings service", "copier"  # the workloads' names in a profile
 OPEN, LIST, SEARCH, PUBLISH, CHANGE, REMOVE = "open", "list", "search", "publish", "change", "remove"
 READS = (OPEN, LIST, SEARCH)
-SIDE = "x-served-side"  # names the backend that served the request
-HELPED = "x-fallback"  # says why the monolith responded in place of the listings service
-SIDES = {"monolith": MONOLITH, "microservice": LISTINGS}  # by the value of x-served-side
+SERVED_SIDE_HEADER = "x-served-side"  # names the backend that served the request
+FALLBACK_HEADER = "x-fallback"  # says why the monolith responded in place of the listings service
+BACKENDS_BY_HEADER = {"monolith": MONOLITH, "microservice": LISTINGS}  # by the value of x-served-side
 _PATH = "/api/v1/marketplace"
 _PRIVATE_SELLER = {"source_type": "c2c"}  # listings of shops (b2c) always stay with the monolith
 TITLE = "Test lamp"  # the title of every test listing starts with this
@@ -42,13 +42,13 @@ class Listing:
     seller: int
     description: str = ""
     removed: bool = False
-    key: str = ""  # requests with the same idempotency key publish only one listing
+    idempotency_key: str = ""  # requests with the same idempotency key publish only one listing
     category: int = 1
     pictures: Sequence[tuple[str, bool]] = ()  # (URL, whether it is the main picture), in display order
-    of_shop: bool = False
+    belongs_to_shop: bool = False
 
     @property
-    def told(self) -> Mapping[str, Any]:
+    def editable_fields(self) -> Mapping[str, Any]:
         """The fields that a seller enters: title, price and description."""
         return {"title": self.title, "price": float(self.price), "description": self.description}
 
@@ -56,17 +56,17 @@ class Listing:
 def new_listing(seller: int) -> Listing:
     """Return an unpublished listing with a unique title, so that a search for it finds no other."""
     title = f"{TITLE} {secrets.token_hex(6)}"
-    return Listing(0, title, PRICE, seller, DESCRIPTION, key=str(uuid.uuid4()))
+    return Listing(0, title, PRICE, seller, DESCRIPTION, idempotency_key=str(uuid.uuid4()))
 
 
 def _listing_request(method: str, listing: Listing, body: Any = None, **headers: str) -> HttpRequest:
     """Build an HTTP request to the listing's URL, or to the collection if the listing has no id yet."""
-    source_type = "b2c" if listing.of_shop else "c2c"
+    source_type = "b2c" if listing.belongs_to_shop else "c2c"
     path = f"{_PATH}/listings/{listing.id}" if listing.id else f"{_PATH}/listings"
     return HttpRequest(method, f"{path}?source_type={source_type}", body, headers)
 
 
-def search(**terms: object) -> HttpRequest:
+def search_request(**terms: object) -> HttpRequest:
     """Build a request that searches private sellers' listings by `query`, `category_id`, `min_price` or
     `max_price`.
     """
@@ -75,38 +75,38 @@ def search(**terms: object) -> HttpRequest:
 
 
 # For each operation, the function that builds the HTTP request to the monolith.
-OVER_HTTP: Mapping[str, Callable[[Listing], HttpRequest]] = {
+HTTP_REQUEST_BUILDERS: Mapping[str, Callable[[Listing], HttpRequest]] = {
     OPEN: lambda listing: _listing_request("GET", listing),
-    SEARCH: lambda listing: search(query=listing.title),
+    SEARCH: lambda listing: search_request(query=listing.title),
     PUBLISH: lambda listing: _listing_request(
         "POST",
         listing,
-        {**_PRIVATE_SELLER, "category_id": listing.category, **listing.told},
-        **{"Idempotency-Key": listing.key},
+        {**_PRIVATE_SELLER, "category_id": listing.category, **listing.editable_fields},
+        **{"Idempotency-Key": listing.idempotency_key},
     ),
-    CHANGE: lambda listing: _listing_request("PUT", listing, {**_PRIVATE_SELLER, **listing.told}),
+    CHANGE: lambda listing: _listing_request("PUT", listing, {**_PRIVATE_SELLER, **listing.editable_fields}),
     REMOVE: lambda listing: _listing_request("DELETE", listing, _PRIVATE_SELLER),
 }
 _CREATE_DEFAULTS = {"currency": "RSD", "quantity": 1}
 # For each operation, the function that builds the gRPC call to the listings service.
-OVER_GRPC: Mapping[str, Callable[[Listing], HttpRequest]] = {
+GRPC_REQUEST_BUILDERS: Mapping[str, Callable[[Listing], HttpRequest]] = {
     OPEN: lambda listing: HttpRequest("", "GetListing", {"id": listing.id}),
     LIST: lambda listing: HttpRequest("", "ListListings", {"user_id": listing.seller, "limit": _PAGE_SIZE}),
     SEARCH: lambda listing: HttpRequest("", "SearchListings", {"query": listing.title, "limit": _PAGE_SIZE}),
     PUBLISH: lambda listing: HttpRequest(
         "",
         "CreateListing",
-        {**_CREATE_DEFAULTS, "category_id": listing.category, "user_id": listing.seller, **listing.told},
-        {"X-Idempotency-Key": listing.key},
+        {**_CREATE_DEFAULTS, "category_id": listing.category, "user_id": listing.seller, **listing.editable_fields},
+        {"X-Idempotency-Key": listing.idempotency_key},
     ),
     CHANGE: lambda listing: HttpRequest(
-        "", "UpdateListing", {"id": listing.id, "user_id": listing.seller, **listing.told}
+        "", "UpdateListing", {"id": listing.id, "user_id": listing.seller, **listing.editable_fields}
     ),
     REMOVE: lambda listing: HttpRequest("", "DeleteListing", {"id": listing.id, "user_id": listing.seller}),
 }
 
 
-def shown(response: HttpResponse) -> Sequence[Mapping[str, Any]]:
+def listings_in_response(response: HttpResponse) -> Sequence[Mapping[str, Any]]:
     """Return the listings in a response from either backend.
 
     If the body wraps no listing, as when it only has a new listing's id, the body itself is the only item.

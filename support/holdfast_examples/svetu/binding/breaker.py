@@ -9,52 +9,54 @@ from dataclasses import dataclass
 from hamcrest import equal_to
 
 from holdfast import Broken, ComplaintMatcher, Deadline, World, eventually, without_complaints
-from holdfast_examples.common.binding.doors import demand_open
+from holdfast_examples.common.binding.capabilities import require_capabilities
 from holdfast_examples.svetu.binding.api import LISTINGS
-from holdfast_examples.svetu.binding.market import BREAKER, INVITED, market_of
-from holdfast_examples.svetu.binding.visits import come
+from holdfast_examples.svetu.binding.market import BREAKER_STATE_METRIC, INVITED, market_of
+from holdfast_examples.svetu.binding.visits import perform_action
 
 _STATE_OPEN = 2  # 0 is closed, and 1 is half-open
 _TRIPS_METRIC = "marketplace_circuit_breaker_trips_total"
 _CLOSE_TIMEOUT_S = 60.0  # twice the time for which svetu's test document lets the breaker stay open
 
 
-def figures(world: World) -> Mapping[str, float]:
+def read_monolith_metrics(world: World) -> Mapping[str, float]:
     """Return the current metrics of the monolith pod that gets the scenario's requests."""
     system = market_of(world)
-    return system.figures(system.monoliths[system.only_at or 0])
+    return system.monolith_metrics(system.monolith_pods[system.pinned_pod_index or 0])
 
 
 def has_opened() -> ComplaintMatcher[Mapping[str, float]]:
     """Match metrics which show that the circuit breaker is open and has tripped at least once."""
 
     def complaints(metrics: Mapping[str, float]) -> list[str]:
-        state, trips = metrics.get(BREAKER), metrics.get(_TRIPS_METRIC)
+        state, trips = metrics.get(BREAKER_STATE_METRIC), metrics.get(_TRIPS_METRIC)
         if state == _STATE_OPEN and trips:
             return []
         return [
-            f"{BREAKER} is {state} (expected {_STATE_OPEN}, open), and {_TRIPS_METRIC} is {trips} (expected at least 1)"
+            f"{BREAKER_STATE_METRIC} is {state} (expected {_STATE_OPEN}, open), and {_TRIPS_METRIC} is {trips} (expected at least 1)"
         ]
 
     return without_complaints("an open circuit breaker", complaints)
 
 
 @dataclass(slots=True)
-class Trials:
+class BreakerTrialCalls:
     """The number of successful trial calls since the circuit breaker opened, and its state after them."""
 
     successful: int = 0
     state: float = _STATE_OPEN
 
 
-def try_until_closed(world: World) -> Trials:
+def try_until_closed(world: World) -> BreakerTrialCalls:
     """Open listings as an invited customer until the circuit breaker closes, for at most a minute."""
-    demand_open(world.installation.profile, "side_headers")
-    people, trials = market_of(world).people(INVITED, 1), Trials()
+    require_capabilities(world.installation.profile, "side_headers")
+    people, trials = market_of(world).people(INVITED, 1), BreakerTrialCalls()
 
     def request_and_read_state(_: Deadline) -> float:
-        trials.successful += sum(visit.side == LISTINGS for visit in come(world, people, "open a listing").visits)
-        trials.state = figures(world).get(BREAKER, _STATE_OPEN)
+        trials.successful += sum(
+            visit.served_by == LISTINGS for visit in perform_action(world, people, "open a listing").visits
+        )
+        trials.state = read_monolith_metrics(world).get(BREAKER_STATE_METRIC, _STATE_OPEN)
         return trials.state
 
     with contextlib.suppress(Broken):
@@ -62,10 +64,10 @@ def try_until_closed(world: World) -> Trials:
     return trials
 
 
-def closed_it_after(expected_calls: int) -> ComplaintMatcher[Trials]:
+def closed_after_trial_calls(expected_calls: int) -> ComplaintMatcher[BreakerTrialCalls]:
     """Match if the circuit breaker closed after exactly `expected_calls` successful trial calls."""
 
-    def complaints(trials: Trials) -> list[str]:
+    def complaints(trials: BreakerTrialCalls) -> list[str]:
         calls = f"{trials.successful} successful trial calls"
         if trials.state:
             return [f"the circuit breaker had not closed after {_CLOSE_TIMEOUT_S:g} s and {calls}"]

@@ -6,11 +6,26 @@ from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 
 from holdfast import ComplaintMatcher, Deadline, ScenarioFaults, Unknown, World, throughout, without_complaints
-from holdfast_examples.common.binding.doors import demand_open
-from holdfast_examples.common.binding.rows import Row, differences, plain
-from holdfast_examples.svetu.binding.api import HELPED, LISTINGS, MONOLITH, OPEN, SEARCH, Listing, shown
-from holdfast_examples.svetu.binding.market import INVITED, MAIN, ORDINARY, TABLES, Marketplace, market_of
-from holdfast_examples.svetu.binding.visits import OTHER_PICTURES, Visit
+from holdfast_examples.common.binding.capabilities import require_capabilities
+from holdfast_examples.common.binding.rows import Row, differences, normalize_value
+from holdfast_examples.svetu.binding.api import (
+    FALLBACK_HEADER,
+    LISTINGS,
+    MONOLITH,
+    OPEN,
+    SEARCH,
+    Listing,
+    listings_in_response,
+)
+from holdfast_examples.svetu.binding.market import (
+    INVITED,
+    MAIN_PICTURE_COLUMNS,
+    ORDINARY,
+    TABLES,
+    Marketplace,
+    market_of,
+)
+from holdfast_examples.svetu.binding.visits import PICTURES_DIFFER, Visit
 
 # Selects every field that both backends store. It leaves out the listings of shops, which are not replicated.
 _SELECT_LISTINGS = """
@@ -43,22 +58,22 @@ _MAX_VISITED_LISTINGS = 10  # how many listings are also requested from both bac
 
 
 @dataclass(frozen=True, slots=True)
-class InStep:
+class BackendComparison:
     """The result of comparing the listings in the monolith with those in the listings service."""
 
-    number: int  # how many listings of private sellers the monolith has
+    listing_count: int  # how many listings of private sellers the monolith has
     missing: Mapping[str, Collection[int]]  # for each backend, the ids that only the other backend has
-    different: Sequence[tuple[Row, Row]]  # (the monolith's row, the listings service's row)
-    index: Sequence[Row] = ()  # listings whose entry in the search index is wrong
-    seen: Sequence[Visit] = field(default=())  # requests to both backends for the scenario's listings
-    apart: Collection[int] = ()  # the ids of all listings with any difference
+    differing_rows: Sequence[tuple[Row, Row]]  # (the monolith's row, the listings service's row)
+    index_mismatches: Sequence[Row] = ()  # listings whose entry in the search index is wrong
+    visits: Sequence[Visit] = field(default=())  # requests to both backends for the scenario's listings
+    differing_ids: Collection[int] = ()  # the ids of all listings with any difference
 
     def __str__(self) -> str:
-        summary = "; ".join(complaints(self)) or "identical in both backends"
-        return f"{self.number} listings; {summary}"
+        summary = "; ".join(describe_inconsistencies(self)) or "identical in both backends"
+        return f"{self.listing_count} listings; {summary}"
 
 
-def look(system: Marketplace, only_ids: Collection[int] | None = None) -> InStep:
+def compare_backends(system: Marketplace, only_ids: Collection[int] | None = None) -> BackendComparison:
     """Compare both databases and the search index, and request the scenario's listings from both backends.
 
     If `only_ids` is given, differences in the databases and the index count only for those listings.
@@ -67,7 +82,9 @@ def look(system: Marketplace, only_ids: Collection[int] | None = None) -> InStep
     def is_selected(listing_id: int) -> bool:
         return only_ids is None or listing_id in only_ids
 
-    queries = {side: _SELECT_LISTINGS.format(table=table, main=MAIN[side]) for side, table in TABLES.items()}
+    queries = {
+        side: _SELECT_LISTINGS.format(table=table, main=MAIN_PICTURE_COLUMNS[side]) for side, table in TABLES.items()
+    }
     digests: dict[str, dict[int, str]] = {}
     for side, query in queries.items():
         digests[side] = {
@@ -92,8 +109,8 @@ def look(system: Marketplace, only_ids: Collection[int] | None = None) -> InStep
                 int(row["id"]): row for row in system.stored(side, _SELECT_BY_IDS.format(all=query), detailed_ids)
             }
 
-    latest_listings = list(system.made.values())[-_MAX_VISITED_LISTINGS:]
-    return InStep(
+    latest_listings = list(system.listings_by_id.values())[-_MAX_VISITED_LISTINGS:]
+    return BackendComparison(
         len(digests[MONOLITH]),
         {LISTINGS: monolith_ids - service_ids, MONOLITH: service_ids - monolith_ids},
         [(rows[MONOLITH][listing_id], rows[LISTINGS][listing_id]) for listing_id in detailed_ids],
@@ -110,12 +127,12 @@ def _request_from_both_backends(system: Marketplace, listings: Sequence[Listing]
     """
     for (person,) in (system.people(ORDINARY, 1), system.people(INVITED, 1)):
         for operation in (OPEN, SEARCH):
-            requests = [(person, person.call(operation, listing)) for listing in listings]
-            for listing, response in zip(listings, system.ask(requests), strict=True):
+            requests = [(person, person.build_request(operation, listing)) for listing in listings]
+            for listing, response in zip(listings, system.send_as_users(requests), strict=True):
                 yield Visit(person, operation, listing, response)
 
 
-def complaints(comparison: InStep) -> list[str]:
+def describe_inconsistencies(comparison: BackendComparison) -> list[str]:
     """Return a message for each inconsistency between the two backends, starting with its likely cause."""
     problems: list[str] = []
     for target, source in ((LISTINGS, MONOLITH), (MONOLITH, LISTINGS)):
@@ -123,15 +140,17 @@ def complaints(comparison: InStep) -> list[str]:
             problems.append(
                 f"listings published in the {source} did not reach the {target}: {_summarise_ids(missing_ids)}"
             )
-    for monolith_row, service_row in comparison.different:
+    for monolith_row, service_row in comparison.differing_rows:
         details = "; ".join(differences(monolith_row, service_row, list(monolith_row)))
         cause = _classify_difference(monolith_row, service_row)
         problems.append(f"{cause}: listing {monolith_row['id']} in the {LISTINGS}: {details}")
     for state, cause in _INDEX_PROBLEMS.items():
-        listing_ids = [int(row["id"]) for row in comparison.index if (row["found"], row["for_sale"]) == state]
+        listing_ids = [
+            int(row["id"]) for row in comparison.index_mismatches if (row["found"], row["for_sale"]) == state
+        ]
         if listing_ids:
             problems.append(f"{cause}: {_summarise_ids(listing_ids)}")
-    for visit in comparison.seen:
+    for visit in comparison.visits:
         problems.extend(_visibility_problems(visit))
     return problems
 
@@ -140,10 +159,10 @@ def _classify_difference(monolith_row: Row, service_row: Row) -> str:
     """Return a message that says in which way two copies of a listing differ."""
     if monolith_row["version"] != service_row["version"]:
         return "a change to a listing was not copied to the other backend"
-    if plain(monolith_row["price"]) != plain(service_row["price"]):
+    if normalize_value(monolith_row["price"]) != normalize_value(service_row["price"]):
         return f"prices differ between the {MONOLITH} and the {LISTINGS}"
     if monolith_row["pictures"] != service_row["pictures"]:
-        return OTHER_PICTURES
+        return PICTURES_DIFFER
     return "the copy of a listing differs from the original"
 
 
@@ -152,16 +171,19 @@ def _visibility_problems(visit: Visit) -> list[str]:
 
     A removed listing must return 404 and be absent from searches. Any other must appear once, with the right content.
     """
-    if HELPED in visit.answer.headers:
+    if FALLBACK_HEADER in visit.response.headers:
         return [f"the {MONOLITH} had to respond in place of the {LISTINGS}"]
-    titles = [listing.get("title") for listing in shown(visit.answer)]
+    titles = [listing.get("title") for listing in listings_in_response(visit.response)]
     if titles.count(visit.listing.title) > 1:
         return [f"publishing a listing once created a duplicate: {visit.listing.title}"]
     if not visit.listing.removed:
-        return [f"a customer got a wrong response from the {visit.side}: {problem}" for problem in visit.wrong()]
-    still_visible = not visit.wrong() if visit.deed == SEARCH else visit.answer.status != 404
+        return [
+            f"a customer got a wrong response from the {visit.served_by}: {problem}"
+            for problem in visit.response_problems()
+        ]
+    still_visible = not visit.response_problems() if visit.operation == SEARCH else visit.response.status != 404
     if still_visible:
-        return [f"a removed listing is still there for customers of the {visit.side}: {visit.listing.id}"]
+        return [f"a removed listing is still there for customers of the {visit.served_by}: {visit.listing.id}"]
     return []
 
 
@@ -170,22 +192,26 @@ def _summarise_ids(listing_ids: Collection[int]) -> str:
     return f"{len(listing_ids)} listings, such as id {min(listing_ids)}"
 
 
-def are_the_same() -> ComplaintMatcher[InStep]:
+def are_the_same() -> ComplaintMatcher[BackendComparison]:
     """Match if both backends hold the same listings, at least one, and searches find them."""
     return without_complaints(
         "the same listings in both backends",
-        lambda comparison: complaints(comparison) if comparison.number else ["the monolith has no listings to compare"],
+        lambda comparison: (
+            describe_inconsistencies(comparison)
+            if comparison.listing_count
+            else ["the monolith has no listings to compare"]
+        ),
     )
 
 
-def demand_nothing_copied(world: World, duration_s: float) -> None:
+def assert_nothing_copied(world: World, duration_s: float) -> None:
     """Raise Broken if one of the scenario's listings reaches the listings service within `duration_s` seconds.
 
     Raises Unknown if the scenario has published no listing.
     """
-    demand_open(world.installation.profile, "copier")
+    require_capabilities(world.installation.profile, "copier")
     system = market_of(world)
-    if not system.made:
+    if not system.listings_by_id:
         raise Unknown("no listing was published, so none could be copied; publish one in an earlier step")
     nothing_copied: ComplaintMatcher[Sequence[Row]] = without_complaints(
         "no new listing in the listings service",
@@ -194,11 +220,15 @@ def demand_nothing_copied(world: World, duration_s: float) -> None:
     headline = "Listings were copied to the listings service although the rollout is switched off"
     query = "SELECT id FROM listings WHERE id = ANY(%s)"
     throughout(
-        lambda _: system.stored(LISTINGS, query, list(system.made)), nothing_copied, duration_s, headline, every=1.0
+        lambda _: system.stored(LISTINGS, query, list(system.listings_by_id)),
+        nothing_copied,
+        duration_s,
+        headline,
+        every=1.0,
     )
 
 
-def demand_same(world: World, limit: float, *, after_failure: bool = False) -> None:
+def assert_backends_in_sync(world: World, limit: float, *, after_failure: bool = False) -> None:
     """Raise Broken unless both backends hold the same listings within `limit` seconds.
 
     With `after_failure`, the time starts when the scenario's faults end. Listings that other users change during the
@@ -211,11 +241,11 @@ def demand_same(world: World, limit: float, *, after_failure: bool = False) -> N
         headline += ": changes made during the outage were never copied"
     initially_differing_ids: Collection[int] | None = None
 
-    def compare(_: Deadline) -> InStep:
+    def compare(_: Deadline) -> BackendComparison:
         nonlocal initially_differing_ids
-        comparison = look(market_of(world), initially_differing_ids)
+        comparison = compare_backends(market_of(world), initially_differing_ids)
         if initially_differing_ids is None:
-            initially_differing_ids = comparison.apart
+            initially_differing_ids = comparison.differing_ids
         return comparison
 
     world.eventually(compare, are_the_same(), limit, headline)

@@ -7,7 +7,7 @@ from dataclasses import dataclass, field, replace
 
 from holdfast import ComplaintMatcher, without_complaints
 from holdfast.plugin.traffic import (
-    LONGEST_S,
+    MAX_PROBE_RUN_S,
     Attempt,
     HttpProbe,
     Incident,
@@ -21,21 +21,21 @@ from holdfast.plugin.traffic import (
     read_note,
     row_of_table,
 )
-from holdfast_examples.common.binding.doors import demand_open
+from holdfast_examples.common.binding.capabilities import require_capabilities
 from holdfast_examples.common.binding.rows import Row
 from holdfast_examples.svetu.binding.api import (
     CHANGE,
+    HTTP_REQUEST_BUILDERS,
     MONOLITH,
     OPEN,
-    OVER_HTTP,
     PRICE,
     PUBLISH,
     SEARCH,
-    SIDE,
+    SERVED_SIDE_HEADER,
     TITLE,
     Listing,
 )
-from holdfast_examples.svetu.binding.market import LISTINGS_LEFT, Marketplace, Person
+from holdfast_examples.svetu.binding.market import LEFTOVER_LISTINGS, Marketplace, Person
 
 _PUBLISH_PROBE = "publications"
 _SERVICE_PROBE = "invited-open"
@@ -52,7 +52,7 @@ _PROBE_TITLES = {
 _STRICT_ACTIVITY = "using both sides of the marketplace"
 # Requests per second, by activity, customer group and operation. The totals are those that the promises name:
 # 50 during a fault, and 40 in a load test.
-DOING: Mapping[str, Mapping[str, Mapping[str, float]]] = {
+RATES_BY_ACTIVITY: Mapping[str, Mapping[str, Mapping[str, float]]] = {
     "using the marketplace": {"invited": {OPEN: 20, SEARCH: 2.5, CHANGE: 2.5}, "ordinary": {OPEN: 20, SEARCH: 5}},
     _STRICT_ACTIVITY: {"invited": {OPEN: 15, SEARCH: 5}, "ordinary": {OPEN: 15, SEARCH: 5}},
 }
@@ -65,7 +65,7 @@ _SELECT_PUBLISHED = (
 
 
 @dataclass(slots=True)
-class Customers(Traffic):
+class MarketplaceTraffic(Traffic):
     """Traffic to both backends. The probes also record a failure if the wrong backend serves a request."""
 
     system: Marketplace = field(kw_only=True)
@@ -94,39 +94,43 @@ class Customers(Traffic):
         table_exists = self.system.stored(MONOLITH, "SELECT 1 WHERE to_regclass('marketplace_listings') IS NOT NULL")
         return self.system.stored(MONOLITH, _SELECT_PUBLISHED, f"lg:{self.ledger}:%") if table_exists else []
 
-    def noticed(self, attempt: Attempt) -> Attempt:
+    def as_client_sees(self, attempt: Attempt) -> Attempt:
         """Return the attempt as a customer sees it: unless `strict` is set, a response from either backend is fine."""
-        return replace(attempt, outcome="ok", error="") if SIDE in attempt.error and not self.strict else attempt
+        return (
+            replace(attempt, outcome="ok", error="")
+            if SERVED_SIDE_HEADER in attempt.error and not self.strict
+            else attempt
+        )
 
     def explain(self, told: Collection[str]) -> Sequence[str]:
         """Return the likely causes of the error messages, `told`, that customers received."""
         if not told:
             return []
-        causes = [*self.system.damage(), *self.system.unserved()]
-        if any(SIDE in error for error in told):
+        causes = [*self.system.find_corruption(), *self.system.client_errors()]
+        if any(SERVED_SIDE_HEADER in error for error in told):
             causes.append("the monolith had to respond in place of the listings service")
         if any("temporarily_unavailable" in error for error in told):
             causes.append("customers got errors instead of a fallback response from the monolith")
         return causes
 
 
-def come(system: Marketplace, activity: str) -> Customers:
-    """Start the background traffic for an activity in `DOING`, and register the clean-up of its listings.
+def start_traffic(system: Marketplace, activity: str) -> MarketplaceTraffic:
+    """Start the background traffic for an activity in `RATES_BY_ACTIVITY`, and register the clean-up of its listings.
 
     Half of the requests come from invited customers and half from ordinary ones, and each group gets its own verdict.
     In addition, an invited seller keeps publishing listings.
     """
-    demand_open(system.profile, "side_headers", "copier")
+    require_capabilities(system.profile, "side_headers", "copier")
     people = {group: system.people(group, 1)[0] for group in _EXPECTED_BACKENDS}
-    base_url = system.door.base
+    base_url = system.monolith_client.base
     seller = people["invited"]
-    listing = system.settled_listing(seller)
+    listing = system.publish_and_replicate(seller)
     ledger = new_ledger(system)
 
     probes: list[HttpProbe | WriteProbe] = []
-    for group, rates in DOING[activity].items():
+    for group, rates in RATES_BY_ACTIVITY[activity].items():
         for operation, rate in rates.items():
-            request = OVER_HTTP[operation](listing)
+            request = HTTP_REQUEST_BUILDERS[operation](listing)
             probes.append(
                 HttpProbe(
                     f"{group}-{operation}",
@@ -136,13 +140,13 @@ def come(system: Marketplace, activity: str) -> Customers:
                     request.method,
                     request.body,
                     expect_words="" if operation == CHANGE else listing.title,
-                    expect_headers={SIDE: _EXPECTED_BACKENDS[group]},
+                    expect_headers={SERVED_SIDE_HEADER: _EXPECTED_BACKENDS[group]},
                 )
             )
     groups = {probe.name: probe.name.partition("-")[0] for probe in probes}
 
     title = f"{TITLE} {{seq}}"
-    request = OVER_HTTP[PUBLISH](Listing(0, title, PRICE, seller.number, "{note}"))
+    request = HTTP_REQUEST_BUILDERS[PUBLISH](Listing(0, title, PRICE, seller.user_id, "{note}"))
     probes.append(
         WriteProbe(
             _PUBLISH_PROBE,
@@ -156,8 +160,8 @@ def come(system: Marketplace, activity: str) -> Customers:
             rejected=_DEFINITE_REJECTIONS,
         )
     )
-    tracked_listings = system.left_data.expect(LISTINGS_LEFT, counted=False)
-    run = system.observer.start(ProbePlan(probes, LONGEST_S))
+    tracked_listings = system.left_data.track(LEFTOVER_LISTINGS, counted=False)
+    run = system.observer.start(ProbePlan(probes, MAX_PROBE_RUN_S))
     spec = TrafficSpec(
         peer_probes=[_MONOLITH_PROBE],
         min_successes=_MIN_READS,
@@ -165,13 +169,13 @@ def come(system: Marketplace, activity: str) -> Customers:
         titles=_PROBE_TITLES,
         groups=groups,
     )
-    customers = Customers(
+    customers = MarketplaceTraffic(
         run, ledger, _SERVICE_PROBE, specification=spec, system=system, strict=activity == _STRICT_ACTIVITY
     )
 
     def remove_listings() -> None:
         _remove_published_listings(customers, seller)
-        tracked_listings.stays(0)
+        tracked_listings.set_remaining(0)
 
     system.clean_up("remove the listings that the test seller published", remove_listings)
     return customers
@@ -179,28 +183,28 @@ def come(system: Marketplace, activity: str) -> Customers:
 
 def _request_headers(system: Marketplace, person: Person) -> Mapping[str, str]:
     """Return the Host and Authorization headers for this person's requests."""
-    return {"Host": system.website.host, "Authorization": f"Bearer {system.sign_in(person)}"}
+    return {"Host": system.website.host, "Authorization": f"Bearer {system.token_for(person)}"}
 
 
-def _remove_published_listings(customers: Customers, seller: Person) -> None:
+def _remove_published_listings(customers: MarketplaceTraffic, seller: Person) -> None:
     """Delete every listing that the traffic published.
 
     That includes confirmed listings that have not reached the monolith yet, and stored ones that were never confirmed.
     """
     stored_ids = {int(row["id"]) for row in customers.rows()}
     confirmed_ids = {int(attempt.facts["id"]) for attempt in customers.attempts(_PUBLISH_PROBE) if attempt.ok}
-    listings = [Listing(listing_id, "", PRICE, seller.number) for listing_id in stored_ids | confirmed_ids]
+    listings = [Listing(listing_id, "", PRICE, seller.user_id) for listing_id in stored_ids | confirmed_ids]
     customers.system.remove([(seller, listing) for listing in listings])
 
 
-def since_fault(incident: Incident) -> Sequence[Attempt]:
+def attempts_since_fault(incident: Incident) -> Sequence[Attempt]:
     """Stop the traffic, and return its requests for an existing listing that ended after the fault began."""
     incident.stop_all()
     attempts = incident.traffic.attempts(*incident.traffic.specification.groups)
-    return [attempt for attempt in attempts if attempt.end >= incident.fault]
+    return [attempt for attempt in attempts if attempt.end >= incident.fault_started_at]
 
 
-def deny_no_listing() -> ComplaintMatcher[Sequence[Attempt]]:
+def never_report_listing_missing() -> ComplaintMatcher[Sequence[Attempt]]:
     """Match if no request for an existing listing got a 404, or a page that lacks the listing."""
 
     def complaints(attempts: Sequence[Attempt]) -> list[str]:

@@ -78,4 +78,4 @@ class GrpcService:
 
 def health_problem(system: Installation, address: str, within: float, service: str = "") -> str:
     """Return what is wrong with the gRPC health check at this address; empty if it reports SERVING."""
-    return grpc_health.trouble(system.observer, address, within, service)
+    return grpc_health.check_health(system.observer, address, within, service)

@@ -12,4 +12,4 @@ class Svetu(Marketplace):
 
     def customers(self, doing: str) -> Traffic:
         """Start the traffic of the step "customers are <doing>"."""
-        return customers.come(self, doing)
+        return customers.start_traffic(self, doing)

@@ -27,27 +27,27 @@ from holdfast import (
     expect,
 )
 from holdfast.plugin.checks import RejectionReason
-from holdfast.plugin.traffic import LONGEST_S, Leftover
+from holdfast.plugin.traffic import MAX_PROBE_RUN_S, Leftover
 from holdfast_examples.common.binding import jwt, stores, telemetry
-from holdfast_examples.common.binding.doors import demand_open
-from holdfast_examples.common.binding.overrides import change, changes_settings
-from holdfast_examples.common.binding.responses import answered
+from holdfast_examples.common.binding.capabilities import require_capabilities
+from holdfast_examples.common.binding.overrides import changes_settings, override_environment
+from holdfast_examples.common.binding.responses import has_http_status
 from holdfast_examples.common.binding.rows import Row
 from holdfast_examples.svetu.binding import api
 from holdfast_examples.svetu.binding.api import COPIER, DESCRIPTION, LISTINGS, MONOLITH, PUBLISH, REMOVE, TITLE, Listing
 from holdfast_examples.svetu.binding.grpc import GrpcService
 from holdfast_examples.svetu.binding.reasons import REASONS
-from holdfast_examples.svetu.binding.settings import Own
+from holdfast_examples.svetu.binding.settings import MarketplaceSettings
 
 DATABASES = {MONOLITH: "monolith database", LISTINGS: "listings database"}
 TABLES = {MONOLITH: "marketplace_listings", LISTINGS: "listings"}
-MAIN = {MONOLITH: "is_main", LISTINGS: "is_primary"}  # the column that marks a listing's main picture
+MAIN_PICTURE_COLUMNS = {MONOLITH: "is_main", LISTINGS: "is_primary"}  # the column that marks a listing's main picture
 # Kinds of users. A "similar" user's id resembles that of an invited (canary) customer. A "direct" user calls the
 # listings service without the monolith.
 ORDINARY, INVITED, STAFF, SIMILAR, DIRECT = "ordinary", "invited", "staff", "similar", "direct"
 VISITOR, MIXED = "visitor", "mixed"
-SWITCH = "USE_MARKETPLACE_MICROSERVICE"
-BREAKER = "marketplace_circuit_breaker_state"  # a metric of each monolith pod; 0 means closed
+FEATURE_FLAG = "USE_MARKETPLACE_MICROSERVICE"
+BREAKER_STATE_METRIC = "marketplace_circuit_breaker_state"  # a metric of each monolith pod; 0 means closed
 _FIRST_STAFF_ID = 900_000  # higher than any customer's id
 _CLEANUP_CONCURRENCY = 8
 _REPLICATION_TIMEOUT_S = 5.0  # the promised time for a change to reach the other backend
@@ -68,7 +68,7 @@ _SELECT_ABANDONED = """
 SELECT id, user_id FROM marketplace_listings WHERE NOT is_deleted AND title LIKE %s
   AND (description = %s OR starts_with(description, 'lg:')) AND created_at < now() - make_interval(secs => %s)
 """
-LISTINGS_LEFT = Leftover(
+LEFTOVER_LISTINGS = Leftover(
     "the marketplace",
     "listings",
     TITLE,
@@ -80,13 +80,13 @@ LISTINGS_LEFT = Leftover(
 class Person:
     """A test user of the marketplace. User id 0 is a visitor who is not signed in."""
 
-    number: int
+    user_id: int
     staff: bool = False
     direct: bool = False  # calls the listings service without the monolith
 
-    def call(self, operation: str, listing: Listing) -> HttpRequest:
+    def build_request(self, operation: str, listing: Listing) -> HttpRequest:
         """Build this user's request for an operation on a listing: gRPC for a direct caller, and otherwise HTTP."""
-        builders = api.OVER_GRPC if self.direct else api.OVER_HTTP
+        builders = api.GRPC_REQUEST_BUILDERS if self.direct else api.HTTP_REQUEST_BUILDERS
         return builders[operation](listing)
 
 
@@ -105,11 +105,11 @@ class Marketplace(Installation):
             self.profile = self.profile.model_copy(
                 update={"workloads": {**self.profile.workloads, LISTINGS: http_only}}
             )
-        self.published: dict[Person, Listing] = {}  # each seller's latest listing, in its expected state
-        self.made: dict[int, Listing] = {}  # all of the scenario's listings, by id
+        self.latest_by_seller: dict[Person, Listing] = {}  # each seller's latest listing, in its expected state
+        self.listings_by_id: dict[int, Listing] = {}  # all of the scenario's listings, by id
         self.settings: dict[str, str] = {}  # the monolith's settings that this scenario has overridden
         # If set, the index of the monolith pod that gets all requests. Each pod has its own circuit breaker.
-        self.only_at: int | None = None
+        self.pinned_pod_index: int | None = None
         self._eventually = world.eventually
         self._tokens: dict[Person, str] = {}
         self._sellers: dict[int, Person] = {}
@@ -131,37 +131,41 @@ class Marketplace(Installation):
         users = users_by_kind.get(kind) or [Person(user_id) for user_id in ordinary_ids]
         return [users[index % len(users)] for index in range(number)]
 
-    def keep(self, seller: Person, listing: Listing) -> None:
+    def track_listing(self, seller: Person, listing: Listing) -> None:
         """Record the expected state of a seller's latest listing, and have it deleted after the scenario."""
-        if not self.made:
-            self.left_data.removed_by("remove the test listings", self._remove_test_listings, LISTINGS_LEFT)
-        self.published[seller] = self.made[listing.id] = listing
+        if not self.listings_by_id:
+            self.left_data.register_removal("remove the test listings", self._remove_test_listings, LEFTOVER_LISTINGS)
+        self.latest_by_seller[seller] = self.listings_by_id[listing.id] = listing
         self._sellers[listing.id] = seller
 
     def _remove_test_listings(self) -> None:
         """Delete this scenario's listings, and any that killed runs have left behind."""
-        self.remove([(self._sellers[listing.id], listing) for listing in self.made.values() if not listing.removed])
+        self.remove(
+            [(self._sellers[listing.id], listing) for listing in self.listings_by_id.values() if not listing.removed]
+        )
         abandoned = (
-            self.stored(MONOLITH, _SELECT_ABANDONED, f"{TITLE} %", DESCRIPTION, LONGEST_S) if self.own.copier else []
+            self.stored(MONOLITH, _SELECT_ABANDONED, f"{TITLE} %", DESCRIPTION, MAX_PROBE_RUN_S)
+            if self.own.copier
+            else []
         )
         self.remove([(Person(row["user_id"]), Listing(row["id"], "", Decimal(0), row["user_id"])) for row in abandoned])
         if self.own.copier:
-            self.left_data.swept(LISTINGS_LEFT.what, LONGEST_S)
+            self.left_data.forget_removed(LEFTOVER_LISTINGS.what, MAX_PROBE_RUN_S)
 
     def publish(self, seller: Person, listing: Listing) -> Listing:
         """Publish a listing, and return it with its new id. Raises Broken if the request fails."""
-        (response,) = self.ask([(seller, seller.call(PUBLISH, listing))])
-        expect(response, answered(200, 201), "A listing could not be published while preparing the test")
-        published = replace(listing, id=int(api.shown(response)[0]["id"]))
-        self.keep(seller, published)
+        (response,) = self.send_as_users([(seller, seller.build_request(PUBLISH, listing))])
+        expect(response, has_http_status(200, 201), "A listing could not be published while preparing the test")
+        published = replace(listing, id=int(api.listings_in_response(response)[0]["id"]))
+        self.track_listing(seller, published)
         return published
 
-    def settled_listing(self, seller: Person) -> Listing:
+    def publish_and_replicate(self, seller: Person) -> Listing:
         """Publish a new listing, and return it once it is in both databases and in the search index.
 
         Raises Broken if it does not arrive in time. Without a copier, it is only in the backend that serves the seller.
         """
-        listing = self.publish(seller, api.new_listing(seller.number))
+        listing = self.publish(seller, api.new_listing(seller.user_id))
         locations: list[tuple[str, str, str]] = []
         if self.own.copier:
             locations.extend((side, table, "id") for side, table in TABLES.items())
@@ -190,8 +194,8 @@ class Marketplace(Installation):
             """Try to delete the remaining listings, and return how many to retry."""
             for direct in (False, True):
                 batch = [(seller, listing) for seller, listing in remaining if seller.direct is direct]
-                requests = [(seller, seller.call(REMOVE, listing)) for seller, listing in batch]
-                for pair, response in zip(batch, self.ask(requests, _CLEANUP_CONCURRENCY), strict=True):
+                requests = [(seller, seller.build_request(REMOVE, listing)) for seller, listing in batch]
+                for pair, response in zip(batch, self.send_as_users(requests, _CLEANUP_CONCURRENCY), strict=True):
                     if response.status == 200:
                         remaining.remove(pair)
                     elif response.status != 404:
@@ -201,12 +205,12 @@ class Marketplace(Installation):
         with contextlib.suppress(Broken):
             eventually(delete_remaining, equal_to(0), _REPLICATION_TIMEOUT_S, "Every listing must be removed")
         for failure in failures:
-            expect(failure, answered(200), "A test listing could not be removed")
+            expect(failure, has_http_status(200), "A test listing could not be removed")
 
     @cached_property
-    def own(self) -> Own:
+    def own(self) -> MarketplaceSettings:
         """The marketplace-specific settings, from the profile's `own` section."""
-        return Own.model_validate(self.profile.own)
+        return MarketplaceSettings.model_validate(self.profile.own)
 
     @property
     def ready_page(self) -> str:  # type: ignore[override]
@@ -227,30 +231,36 @@ class Marketplace(Installation):
         """The rollout settings that the operator has configured, from their ConfigMap."""
         return dict(self.cluster.get("configmaps", self.own.rollout, self.namespace).get("data", {}))
 
-    def set(self, world: World, settings: Mapping[str, str], description: str) -> None:
+    def override_settings(self, world: World, settings: Mapping[str, str], description: str) -> None:
         """Override settings of the monolith until the scenario ends. `description` names the change in messages.
 
         If this turns the rollout's feature flag on or off, the copier gets the new value too.
         """
-        was_enabled = {**self.rollout, **self.settings}.get(SWITCH) == "true"
+        was_enabled = {**self.rollout, **self.settings}.get(FEATURE_FLAG) == "true"
         self.settings |= settings
-        change(world, MONOLITH, self.settings, description, at_once=self.only_at is not None)
-        if self.own.copier and SWITCH in settings and was_enabled != (settings[SWITCH] == "true"):
-            change(world, COPIER, {SWITCH: settings[SWITCH]}, description)
+        override_environment(
+            world, MONOLITH, self.settings, description, ignore_old_pods=self.pinned_pod_index is not None
+        )
+        if self.own.copier and FEATURE_FLAG in settings and was_enabled != (settings[FEATURE_FLAG] == "true"):
+            override_environment(world, COPIER, {FEATURE_FLAG: settings[FEATURE_FLAG]}, description)
 
     @property
-    def door(self) -> HttpClient:
-        """The HTTP client for the monolith: its website, or a single pod if `only_at` is set."""
-        return self.website if self.only_at is None else self.instance(self.monoliths[self.only_at], MONOLITH)
+    def monolith_client(self) -> HttpClient:
+        """The HTTP client for the monolith: its website, or a single pod if `pinned_pod_index` is set."""
+        return (
+            self.website
+            if self.pinned_pod_index is None
+            else self.pod_client(self.monolith_pods[self.pinned_pod_index], MONOLITH)
+        )
 
     @property
-    def monoliths(self) -> Sequence[Pod]:
+    def monolith_pods(self) -> Sequence[Pod]:
         """The monolith's ready pods, sorted by name. Raises Unknown if there are none."""
         if pods := sorted(self.parts.ready_pods(MONOLITH), key=lambda pod: pod.name):
             return pods
         raise Unknown("no pod of the monolith is ready")
 
-    def way_to(self, side: str) -> GrpcService | HttpClient:
+    def backend_client(self, side: str) -> GrpcService | HttpClient:
         """Return a client for a backend, normally through its Service.
 
         While the backend's database is down, its pods are not ready, so the client connects directly to a pod.
@@ -258,26 +268,26 @@ class Marketplace(Installation):
         database_down = not self.parts.ready_pods(DATABASES[side])
         direct_pod = next((pod for pod in self.parts.pods(side) if database_down and not pod.leaving), None)
         if side == MONOLITH:
-            return self.instance(direct_pod, side) if direct_pod else self.door
+            return self.pod_client(direct_pod, side) if direct_pod else self.monolith_client
         service = next(iter(self.profile.entry(side).services))
         host = direct_pod.ip if direct_pod else f"{service}.{self.namespace}"
         base_url = f"http://{host}:{self.grpc_port}"
-        return GrpcService(self.observer, base_url, api.DESCRIPTIONS, api.SERVICE, self.run, self.own.grpc_package)
+        return GrpcService(self.observer, base_url, api.DESCRIPTOR_SET, api.SERVICE, self.run, self.own.grpc_package)
 
-    def sign_in(self, person: Person, **claim_overrides: object) -> str:
+    def token_for(self, person: Person, **claim_overrides: object) -> str:
         """Return a signed JWT for the person, with any claims overridden. For a visitor, return an empty string."""
-        if not person.number:
+        if not person.user_id:
             return ""
         if claim_overrides or person not in self._tokens:
             claims = {
                 "iss": "svetu",
-                "sub": str(person.number),
-                "user_id": person.number,
-                "email": f"customer-{person.number}@example.org",
+                "sub": str(person.user_id),
+                "user_id": person.user_id,
+                "email": f"customer-{person.user_id}@example.org",
                 "roles": ["admin"] if person.staff else [],
                 "exp": int((self.cluster.now() + _TOKEN_LIFETIME).timestamp()),
             }
-            token = jwt.signed({**claims, **claim_overrides}, self._signing_key)
+            token = jwt.sign_claims({**claims, **claim_overrides}, self._signing_key)
             return token if claim_overrides else self._tokens.setdefault(person, token)
         return self._tokens[person]
 
@@ -286,7 +296,7 @@ class Marketplace(Installation):
         """The private key that signs the test users' tokens."""
         return self.secret(self.own.signing_key)
 
-    def ask(
+    def send_as_users(
         self, requests: Sequence[tuple[Person, HttpRequest]], at_once: int = 0, token: str | None = None
     ) -> Sequence[HttpResponse]:
         """Send each request as its user, `at_once` at a time (0 means all together), and return the responses.
@@ -297,10 +307,10 @@ class Marketplace(Installation):
         if not requests:
             return ()
         first_person, _ = requests[0]
-        client = self.way_to(LISTINGS if first_person.direct else MONOLITH)
+        client = self.backend_client(LISTINGS if first_person.direct else MONOLITH)
         authorized: list[HttpRequest] = []
         for person, request in requests:
-            bearer_token = self.sign_in(person) if token is None else token
+            bearer_token = self.token_for(person) if token is None else token
             authorization = f"Bearer {bearer_token}" if bearer_token else ""  # an empty header is not sent at all
             authorized.append(replace(request, headers={**request.headers, "Authorization": authorization}))
         return client.send_all(authorized, at_once)
@@ -308,21 +318,21 @@ class Marketplace(Installation):
     def stored(self, side: str, statement: str, *params: object) -> list[Row]:
         """Run an SQL statement in the database of one backend (`MONOLITH` or `LISTINGS`), and return the rows."""
         if side == MONOLITH:
-            demand_open(self.profile, "copier")
+            require_capabilities(self.profile, "copier")
         database = stores.postgres(self, DATABASES[side])
         return database.sql.ask(database.leader_address, statement, list(params))
 
-    def events(self, workload: str, event: str) -> list[Mapping[str, Any]]:
+    def log_events(self, workload: str, event: str) -> list[Mapping[str, Any]]:
         """Return the recent JSON log lines of a workload's ready pods whose `event` field has this value."""
-        demand_open(self.profile, "market_telemetry")
+        require_capabilities(self.profile, "market_telemetry")
         container, pods = self.profile.entry(workload).container, self.parts.ready_pods(workload)
         logs = [self.cluster.logs(self.namespace, pod.name, container, since_s=_LOG_WINDOW_S) for pod in pods]
         lines = telemetry.json_lines("\n".join(logs), containing=f'"{event}"')
         return [line for line in lines if line.get("event") == event]
 
-    def figures(self, pod: Pod) -> Mapping[str, float]:
+    def monolith_metrics(self, pod: Pod) -> Mapping[str, float]:
         """Return the Prometheus metrics of a monolith pod, by name."""
-        demand_open(self.profile, "market_telemetry")
+        require_capabilities(self.profile, "market_telemetry")
         return telemetry.metric_totals(self, MONOLITH, pod)
 
     def for_sale(self, *, with_pictures: bool = False, of_shops: bool = False, direct: bool = False) -> list[Listing]:
@@ -333,7 +343,11 @@ class Marketplace(Installation):
         """
         side = LISTINGS if direct and not self.own.copier else MONOLITH
         rows = self.stored(
-            side, _SELECT_FOR_SALE.format(table=TABLES[side], main=MAIN[side]), of_shops, f"{TITLE} %", with_pictures
+            side,
+            _SELECT_FOR_SALE.format(table=TABLES[side], main=MAIN_PICTURE_COLUMNS[side]),
+            of_shops,
+            f"{TITLE} %",
+            with_pictures,
         )
         if not rows:
             raise Unknown("the marketplace has no active listing of the kind that this step needs; publish one first")
@@ -345,12 +359,12 @@ class Marketplace(Installation):
                 row["user_id"],
                 row["description"],
                 pictures=list(zip(row["pictures"] or (), row["main"] or (), strict=True)),
-                of_shop=of_shops,
+                belongs_to_shop=of_shops,
             )
             for row in rows
         ]
 
-    def unserved(self) -> list[str]:
+    def client_errors(self) -> list[str]:
         """Return a message for each monolith pod that is not calling the listings service.
 
         A pod whose circuit breaker is not closed also gets a request, because only requests can close the breaker.
@@ -359,17 +373,17 @@ class Marketplace(Installation):
             return []
         problems: list[str] = []
         for pod in self.parts.ready_pods(MONOLITH):
-            metrics = self.figures(pod)
+            metrics = self.monolith_metrics(pod)
             if not metrics.get("marketplace_microservice_connected"):
                 suffix = " again although it is ready" if self.parts.ready_pods(LISTINGS) else ""
                 problems.append(f"the monolith did not connect to the listings service{suffix} ({pod.name})")
-            elif metrics.get(BREAKER):
+            elif metrics.get(BREAKER_STATE_METRIC):
                 problems.append(f"the circuit breaker of {pod.name} is not closed")
-                headers = {"Authorization": f"Bearer {self.sign_in(self.people(INVITED, 1)[0])}"}
-                self.instance(pod, MONOLITH).ask(replace(api.search(query=TITLE), headers=headers))
+                headers = {"Authorization": f"Bearer {self.token_for(self.people(INVITED, 1)[0])}"}
+                self.pod_client(pod, MONOLITH).ask(replace(api.search_request(query=TITLE), headers=headers))
         return problems
 
-    def damage(self) -> Sequence[str]:
+    def find_corruption(self) -> Sequence[str]:
         """Return a message for each schema problem in the two databases. An unreachable database is skipped."""
         problems: list[str] = []
         for name in DATABASES.values():
@@ -378,7 +392,7 @@ class Marketplace(Installation):
         return problems
 
     @changes_settings(MONOLITH)
-    def lead_through_proxy(self, world: World, service: str) -> None:
+    def route_through_proxy(self, world: World, service: str) -> None:
         """Route the monolith's calls to `service` through the fault proxy until the scenario ends.
 
         Normally the monolith connects directly, because it uses the state of that connection to tell if the service is
@@ -387,8 +401,10 @@ class Marketplace(Installation):
         proxy = self.profile.fault_proxy
         if proxy is None:
             raise Unknown("this step needs a fault proxy; set `fault_proxy` in the profile")
-        self.only_at = 0
-        self.set(world, {"LISTINGS_GRPC_URL": f"{proxy.service}:{proxy.routes[service]}"}, "calls through the proxy")
+        self.pinned_pod_index = 0
+        self.override_settings(
+            world, {"LISTINGS_GRPC_URL": f"{proxy.service}:{proxy.routes[service]}"}, "calls through the proxy"
+        )
 
 
 def market_of(world: World) -> Marketplace:

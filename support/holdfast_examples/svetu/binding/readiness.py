@@ -9,12 +9,12 @@ from functools import partial
 
 from holdfast import ComplaintMatcher, SqlError, Unknown, World, attach_table, without_complaints
 from holdfast_examples.common.binding import stores
-from holdfast_examples.common.binding.doors import demand_open
+from holdfast_examples.common.binding.capabilities import require_capabilities
 from holdfast_examples.svetu.binding import rollout
 from holdfast_examples.svetu.binding.api import LISTINGS, SERVICE
 from holdfast_examples.svetu.binding.grpc import health_problem
-from holdfast_examples.svetu.binding.market import DATABASES, DIRECT, INVITED, SWITCH, market_of
-from holdfast_examples.svetu.binding.visits import are_served_by, come, come_from_index
+from holdfast_examples.svetu.binding.market import DATABASES, DIRECT, FEATURE_FLAG, INVITED, market_of
+from holdfast_examples.svetu.binding.visits import are_served_by, perform_action, use_search_index
 
 _CHECK_TIMEOUT_S = 3.0
 _LIST_ACTION, _SEARCH_ACTION = "ask for the listings of a seller", "search for a listing"
@@ -29,19 +29,19 @@ def _build_request_check(user_kind: str, action: str, user_count: int = 1) -> Ca
 
     def check(world: World) -> Sequence[str]:
         system = market_of(world)
-        switched_on = system.rollout.get(SWITCH) == "true"
+        switched_on = system.rollout.get(FEATURE_FLAG) == "true"
         if user_kind == INVITED:
-            demand_open(system.profile, "side_headers", "market_telemetry")
+            require_capabilities(system.profile, "side_headers", "market_telemetry")
         if user_kind == INVITED and not switched_on:
-            return system.unserved()
-        visits = come(
+            return system.client_errors()
+        visits = perform_action(
             world, system.people(user_kind, user_count), action if switched_on else _LIST_ACTION, at_once=user_count
         )
         if not switched_on:
             return [str(response) for response in visits.answers if response.status != 200]
         problems = list(are_served_by(LISTINGS).complaints(visits))
         if action == _SEARCH_ACTION and system.own.search_index:
-            problems.extend(come_from_index().complaints(visits))
+            problems.extend(use_search_index().complaints(visits))
         return problems
 
     return check
@@ -63,7 +63,7 @@ def _check_pod_health(world: World) -> Sequence[str]:
             check = partial(health_problem, system, f"{pod.ip}:{system.grpc_port}", _CHECK_TIMEOUT_S)
             problem = check() or check(f"{system.own.grpc_package}.{short_name}")
         else:
-            problem = system.exchanges[LISTINGS](pod.ip, _CHECK_TIMEOUT_S)
+            problem = system.health_checks[LISTINGS](pod.ip, _CHECK_TIMEOUT_S)
         if problem:
             problems.append(problem)
     return problems
@@ -76,7 +76,7 @@ def _check_schema(database: str, world: World) -> Sequence[str]:
 
 def _check_grpc_port(world: World) -> Sequence[str]:
     """Call the listings service's gRPC health check through its Service, and return a message if that fails."""
-    demand_open(world.installation.profile, "grpc_health")
+    require_capabilities(world.installation.profile, "grpc_health")
     system, entry = world.installation, world.installation.profile.entry(LISTINGS)
     service = next(iter(entry.services))
     address = f"{service}.{system.namespace}:{entry.grpc}"
@@ -92,14 +92,14 @@ CHECKS: Mapping[str, Callable[[World], Sequence[str]]] = {
     **{f"the {name}": partial(_check_schema, name) for name in DATABASES.values()},
     "the search index": _build_request_check(DIRECT, _SEARCH_ACTION),
     "a call through the monolith": _build_request_check(INVITED, "open a listing"),
-    "the rollout settings": lambda world: rollout.settings(world).differences(),
+    "the rollout settings": lambda world: rollout.inspect_rollout_settings(world).differences(),
     "ten concurrent readers": _build_request_check(DIRECT, "open a listing", _CONCURRENT_READERS),
 }
-HEALTH = ("the health of the listings service", "a first call to the listings service")
+HEALTH_CHECKS = ("the health of the listings service", "a first call to the listings service")
 
 
 @dataclass(frozen=True, slots=True)
-class Readiness:
+class SmokeCheckResults:
     """The results of the smoke checks: for each check's name, its problems and its duration in seconds."""
 
     checks: Mapping[str, tuple[Sequence[str], float]]
@@ -120,12 +120,12 @@ class Readiness:
         return [*failures, *delays]
 
 
-def pass_within(limit: float) -> ComplaintMatcher[Readiness]:
+def pass_within(limit: float) -> ComplaintMatcher[SmokeCheckResults]:
     """Match if every smoke check passed, and together they took at most `limit` seconds."""
     return without_complaints(f"every check passed, all within {limit:g} s", lambda results: results.complaints(limit))
 
 
-def look_up(world: World, names: Iterable[str] = CHECKS) -> Readiness:
+def run_smoke_checks(world: World, names: Iterable[str] = CHECKS) -> SmokeCheckResults:
     """Run the named smoke checks (by default all) in order, and attach a table of the results to the report."""
     _ = world.installation.observer  # start it now, so that its start-up is not timed as part of a check
     checks: dict[str, tuple[Sequence[str], float]] = {}
@@ -138,10 +138,10 @@ def look_up(world: World, names: Iterable[str] = CHECKS) -> Readiness:
         checks[name] = (problems, time.monotonic() - started)
     rows = [(name, "; ".join(problems) or "works", f"{seconds:.2f} s") for name, (problems, seconds) in checks.items()]
     attach_table("Is the marketplace ready?", ["check", "result", "took"], rows)
-    return Readiness(checks)
+    return SmokeCheckResults(checks)
 
 
-def connections(world: World) -> Mapping[str, int]:
+def count_database_connections(world: World) -> Mapping[str, int]:
     """Return the number of database connections of each ready pod of the listings service, by pod name.
 
     Raises Unknown if the database shows none from any of them.

@@ -13,13 +13,13 @@ def _rejection(text: str, status: int, monolith_code: str, grpc_code: str = "") 
     return RejectionReason(text, status, {"error.code": monolith_code}, alternatives=alternatives)
 
 
-UNCERTAIN = "the monolith does not know whether the listing was published"
+OUTCOME_UNKNOWN = "the monolith does not know whether the listing was published"
 _REJECTIONS = (
     _rejection("it contains a mistake", 400, "invalid_request", "INVALID_ARGUMENT"),
     _rejection("there is no such listing", 404, "listing_not_found", "NOT_FOUND"),
     _rejection("nobody is signed in", 401, "unauthorized", "UNAUTHENTICATED"),
     _rejection("only the seller may change it", 403, "permission_denied", "PERMISSION_DENIED"),
-    _rejection(UNCERTAIN, 503, "outcome_unknown"),
+    _rejection(OUTCOME_UNKNOWN, 503, "outcome_unknown"),
     _rejection("the listing cannot be looked up at the moment", 503, "temporarily_unavailable", "UNAVAILABLE"),
 )
 REASONS: Mapping[str, RejectionReason] = {reason.text: reason for reason in _REJECTIONS}

@@ -13,18 +13,18 @@ from hamcrest import equal_to
 from holdfast import Broken, ComplaintMatcher, Deadline, Unknown, World, attach_table, expect, without_complaints
 from holdfast.plugin.checks import Inspection
 from holdfast_examples.common.binding import telemetry
-from holdfast_examples.common.binding.doors import demand_open
-from holdfast_examples.common.binding.overrides import change, change_of
+from holdfast_examples.common.binding.capabilities import require_capabilities
+from holdfast_examples.common.binding.overrides import override_environment, override_hit
 from holdfast_examples.common.binding.rows import differences
 from holdfast_examples.svetu.binding.api import COPIER, LISTINGS, MONOLITH
-from holdfast_examples.svetu.binding.market import MIXED, SWITCH, Person, market_of
-from holdfast_examples.svetu.binding.visits import Visit, Visits, are_right, are_served_by, come
+from holdfast_examples.svetu.binding.market import FEATURE_FLAG, MIXED, Person, market_of
+from holdfast_examples.svetu.binding.visits import Visit, Visits, are_served_by, have_correct_responses, perform_action
 
 _PERCENT_SETTING = "MARKETPLACE_ROLLOUT_PERCENT"
-NEW_SETTINGS = [change_of(MONOLITH)]
-NEW_STAGE = [
-    *NEW_SETTINGS,
-    change_of(lambda system: [COPIER] if COPIER in system.profile.entries else [], only="the switch changes"),
+SETTINGS_CHANGE_HITS = [override_hit(MONOLITH)]
+STAGE_CHANGE_HITS = [
+    *SETTINGS_CHANGE_HITS,
+    override_hit(lambda system: [COPIER] if COPIER in system.profile.entries else [], only="the switch changes"),
 ]
 # For each rollout stage that the features name: the feature flag, and the percentage of customers.
 STAGES: Mapping[str, tuple[str, str]] = {
@@ -42,45 +42,45 @@ _REPEAT_COUNT = 100
 def set_stage(world: World, stage: tuple[str, str]) -> None:
     """Set the rollout's (feature flag, percentage) until the scenario ends."""
     switch, share = stage
-    market_of(world).set(
-        world, {SWITCH: switch, _PERCENT_SETTING: share}, f"feature flag {switch}, rollout at {share} %"
+    market_of(world).override_settings(
+        world, {FEATURE_FLAG: switch, _PERCENT_SETTING: share}, f"feature flag {switch}, rollout at {share} %"
     )
 
 
-def set_pause(world: World, seconds: float) -> None:
+def set_breaker_timeout(world: World, seconds: float) -> None:
     """Set how long the monolith's circuit breaker stays open. The setting is restored after the scenario."""
     description = f"a circuit breaker timeout of {seconds:g} s"
-    market_of(world).set(world, {"MARKETPLACE_CB_TIMEOUT": f"{seconds:g}s"}, description)
+    market_of(world).override_settings(world, {"MARKETPLACE_CB_TIMEOUT": f"{seconds:g}s"}, description)
 
 
 @dataclass(frozen=True, slots=True)
-class Step:
+class RolloutResult:
     """How customers were routed after one change of the rollout settings."""
 
-    switch: str
-    share: str  # the percentage as it was typed, which may be invalid
+    feature_flag: str
+    percentage: str  # the percentage as it was typed, which may be invalid
     people: Collection[Person]
     moved: Collection[Person]  # the customers whom the listings service served
-    arrived: int  # how many of the requests are in the listings service's log
-    refused: bool  # whether the monolith logged the percentage as invalid
-    wavering: bool = False  # whether one customer's repeated requests were served by both backends
+    logged_requests: int  # how many of the requests are in the listings service's log
+    logged_as_invalid: bool  # whether the monolith logged the percentage as invalid
+    served_by_both: bool = False  # whether one customer's repeated requests were served by both backends
     shops_moved: bool = False  # whether the monolith failed to serve a shop's listing itself
 
     @property
-    def mistyped(self) -> bool:
+    def has_invalid_percentage(self) -> bool:
         """Whether the percentage is not an integer from 0 to 100. The monolith must then treat it as 0."""
-        return not (self.share.isdecimal() and int(self.share) <= 100)
+        return not (self.percentage.isdecimal() and int(self.percentage) <= 100)
 
     @property
-    def announced(self) -> float:
+    def expected_moved(self) -> float:
         """The number of customers that these settings should route to the listings service."""
-        if self.switch != "true" or self.mistyped:
+        if self.feature_flag != "true" or self.has_invalid_percentage:
             return 0.0
-        return len(self.people) * int(self.share) / 100
+        return len(self.people) * int(self.percentage) / 100
 
     def __str__(self) -> str:
-        flag = self.switch or "empty"
-        percentage = self.share or "empty"
+        flag = self.feature_flag or "empty"
+        percentage = self.percentage or "empty"
         return (
             f"feature flag {flag}, percentage {percentage}: "
             f"the listings service served {len(self.moved)} of {len(self.people)} customers"
@@ -88,13 +88,13 @@ class Step:
 
 
 @dataclass(frozen=True, slots=True)
-class Steps:
+class RolloutResults:
     """The results of a series of rollout changes. The same customers make the requests after each change."""
 
-    steps: Sequence[Step]
+    steps: Sequence[RolloutResult]
 
 
-def grow(world: World, user_kind: str, user_count: int, table: Any) -> Steps:
+def apply_rollout_changes(world: World, user_kind: str, user_count: int, table: Any) -> RolloutResults:
     """Apply each rollout change in the table, have the users open a listing, and record which backend served them.
 
     Only the monolith is reconfigured, because replication does not matter here.
@@ -103,41 +103,51 @@ def grow(world: World, user_kind: str, user_count: int, table: Any) -> Steps:
     if table is None or set(table.headings) != {"switch", "share"}:
         raise Unknown('this step needs a table with the columns "switch" and "share"')
     system = market_of(world)
-    demand_open(system.profile, "side_headers", "market_telemetry", "copier")
-    steps: list[Step] = []
+    require_capabilities(system.profile, "side_headers", "market_telemetry", "copier")
+    steps: list[RolloutResult] = []
     for row in table:
         switch, share = row["switch"], row["share"]
-        system.only_at = 0
+        system.pinned_pod_index = 0
         description = f"feature flag {switch}, rollout at {share} %"
-        change(world, MONOLITH, {SWITCH: switch, _PERCENT_SETTING: share}, description, at_once=True)
+        override_environment(
+            world, MONOLITH, {FEATURE_FLAG: switch, _PERCENT_SETTING: share}, description, ignore_old_pods=True
+        )
 
-        batch = come(world, system.people(user_kind, user_count), "open a listing", _CONCURRENCY)
-        expect(batch, are_right(), f"Customers did not get the listing they requested with the rollout at {share} %")
-        moved = [visit.who for visit in batch.visits if visit.side == LISTINGS]
+        batch = perform_action(world, system.people(user_kind, user_count), "open a listing", _CONCURRENCY)
+        expect(
+            batch,
+            have_correct_responses(),
+            f"Customers did not get the listing they requested with the rollout at {share} %",
+        )
+        moved = [visit.person for visit in batch.visits if visit.served_by == LISTINGS]
 
         repeated_visits: list[Visit] = []
-        for pod_index in range(len(system.monoliths)):
-            system.only_at = pod_index
-            repeated_visits += come(world, [_REPEAT_CUSTOMER] * _REPEAT_COUNT, "open a listing", _CONCURRENCY).visits
-        shop_visits = come(world, system.people(MIXED, 3), "open a listing of a shop")  # one user of each kind
+        for pod_index in range(len(system.monolith_pods)):
+            system.pinned_pod_index = pod_index
+            repeated_visits += perform_action(
+                world, [_REPEAT_CUSTOMER] * _REPEAT_COUNT, "open a listing", _CONCURRENCY
+            ).visits
+        shop_visits = perform_action(
+            world, system.people(MIXED, 3), "open a listing of a shop"
+        )  # one user of each kind
         rejections = [
-            line for line in system.events(MONOLITH, "setting_rejected") if line.get("name") == _PERCENT_SETTING
+            line for line in system.log_events(MONOLITH, "setting_rejected") if line.get("name") == _PERCENT_SETTING
         ]
         steps.append(
-            Step(
+            RolloutResult(
                 switch,
                 share,
-                [visit.who for visit in batch.visits],
+                [visit.person for visit in batch.visits],
                 moved,
                 _count_logged_requests(world, batch, len(moved)),
-                refused=any(str(line.get("value")) == share for line in rejections),
-                wavering=len({visit.side for visit in repeated_visits}) > 1,
+                logged_as_invalid=any(str(line.get("value")) == share for line in rejections),
+                served_by_both=len({visit.served_by for visit in repeated_visits}) > 1,
                 shops_moved=not are_served_by(MONOLITH).matches(shop_visits),
             )
         )
-    system.only_at = 0  # old pods may still be behind the Service
+    system.pinned_pod_index = 0  # old pods may still be behind the Service
     attach_table("Routing after each rollout change", ["change"], [(str(step),) for step in steps])
-    return Steps(steps)
+    return RolloutResults(steps)
 
 
 def _count_logged_requests(world: World, visits: Visits, expected: int) -> int:
@@ -152,10 +162,12 @@ def _count_logged_requests(world: World, visits: Visits, expected: int) -> int:
     return count_logged(Deadline(_LOG_TIMEOUT_S))
 
 
-def _after_every_change(expectation: str, find_problems: Callable[[Step], list[str]]) -> ComplaintMatcher[Steps]:
+def _after_every_change(
+    expectation: str, find_problems: Callable[[RolloutResult], list[str]]
+) -> ComplaintMatcher[RolloutResults]:
     """Match if customers made requests after every rollout change, and `find_problems` reports nothing for any."""
 
-    def complaints(results: Steps) -> list[str]:
+    def complaints(results: RolloutResults) -> list[str]:
         if not results.steps or not all(step.people for step in results.steps):
             return ["no requests were made after a rollout change"]
         problems: list[str] = []
@@ -166,55 +178,59 @@ def _after_every_change(expectation: str, find_problems: Callable[[Step], list[s
     return without_complaints(expectation, complaints)
 
 
-def move_nobody() -> ComplaintMatcher[Steps]:
+def route_nobody_to_service() -> ComplaintMatcher[RolloutResults]:
     """Match if the monolith served every customer after each rollout change."""
 
-    def find_problems(step: Step) -> list[str]:
-        if not (step.moved or step.arrived):
+    def find_problems(step: RolloutResult) -> list[str]:
+        if not (step.moved or step.logged_requests):
             return []
-        if step.mistyped:
+        if step.has_invalid_percentage:
             return ["requests reached the listings service although the rollout percentage is invalid"]
         return ["requests reached the listings service although the rollout does not allow it"]
 
     return _after_every_change("every customer served by the monolith after each change", find_problems)
 
 
-def are_refused() -> ComplaintMatcher[Steps]:
+def log_invalid_percentages() -> ComplaintMatcher[RolloutResults]:
     """Match if the monolith logged a warning for each invalid rollout percentage, and for no valid one."""
 
-    def find_problems(step: Step) -> list[str]:
-        if step.refused == step.mistyped:
+    def find_problems(step: RolloutResult) -> list[str]:
+        if step.logged_as_invalid == step.has_invalid_percentage:
             return []
-        if step.mistyped:
+        if step.has_invalid_percentage:
             return ["the monolith logged no warning about an invalid rollout percentage"]
         return ["the monolith logged a valid rollout percentage as invalid"]
 
     return _after_every_change("a warning in the log for the invalid percentages only", find_problems)
 
 
-def move_the_announced_share() -> ComplaintMatcher[Steps]:
+def route_configured_share() -> ComplaintMatcher[RolloutResults]:
     """Match if the listings service served about the configured share of customers, and exactly so at 0 and 100 %."""
 
-    def find_problems(step: Step) -> list[str]:
-        expected, actual = step.announced, len(step.moved)
+    def find_problems(step: RolloutResult) -> list[str]:
+        expected, actual = step.expected_moved, len(step.moved)
         tolerance = 0 if expected in (0, len(step.people)) else expected * _TOLERANCE
         if step.shops_moved:
             return ["the listing of a shop was not served by the monolith"]
         if abs(actual - expected) > tolerance:
             comparison = "fewer" if actual < expected else "more"
             return [f"{comparison} customers were routed to the listings service than the expected {expected:.0f}"]
-        if step.arrived != actual:
-            return [f"the listings service logged {step.arrived} requests instead of {actual}"]
+        if step.logged_requests != actual:
+            return [f"the listings service logged {step.logged_requests} requests instead of {actual}"]
         return []
 
     return _after_every_change("the configured share of customers served by the listings service", find_problems)
 
 
-def keep_who_was_moved() -> ComplaintMatcher[Steps]:
+def have_sticky_routing() -> ComplaintMatcher[RolloutResults]:
     """Match if each customer stayed with one backend across restarts, unless a higher percentage moved them."""
 
-    def complaints(results: Steps) -> list[str]:
-        pairs = [(before, after) for before, after in pairwise(results.steps) if before.announced <= after.announced]
+    def complaints(results: RolloutResults) -> list[str]:
+        pairs = [
+            (before, after)
+            for before, after in pairwise(results.steps)
+            if before.expected_moved <= after.expected_moved
+        ]
         if not any(before.moved for before, _ in pairs):
             raise Unknown(
                 "sticky routing cannot be checked: the listings service served no customer before any change "
@@ -223,7 +239,7 @@ def keep_who_was_moved() -> ComplaintMatcher[Steps]:
         most_switched = 0
         for before, after in pairs:
             switched = set(before.moved) - set(after.moved)
-            if before.share == after.share:
+            if before.percentage == after.percentage:
                 switched |= set(after.moved) - set(before.moved)
             most_switched = max(most_switched, len(switched))
 
@@ -231,7 +247,9 @@ def keep_who_was_moved() -> ComplaintMatcher[Steps]:
         if most_switched:
             problems.append(f"{most_switched} customers switched backends after a restart")
         problems.extend(
-            f"one customer's requests were served by both backends ({step})" for step in results.steps if step.wavering
+            f"one customer's requests were served by both backends ({step})"
+            for step in results.steps
+            if step.served_by_both
         )
         return problems
 
@@ -247,39 +265,41 @@ _SETTING_METRICS = {
 
 
 @dataclass(frozen=True, slots=True)
-class Settings(Inspection):
+class RolloutSettings(Inspection):
     """The configured rollout settings, and the values that each monolith pod reports using."""
 
     mismatch_headline: ClassVar[str] = "The marketplace is not using the configured rollout settings"
-    wanted: Mapping[str, float]
-    told: Sequence[Mapping[str, float]]
-    unread: float  # the number of settings whose names no program recognises
+    configured: Mapping[str, float]
+    reported_by_pods: Sequence[Mapping[str, float]]
+    unrecognised_count: float  # the number of settings whose names no program recognises
 
     def differences(self) -> Sequence[str]:
         """Return a message for each setting that a pod reports with another value, and one for unrecognised
         settings.
         """
         problems: list[str] = []
-        if self.unread and not all(reported["the number of invited customers"] for reported in self.told):
+        if self.unrecognised_count and not all(
+            reported["the number of invited customers"] for reported in self.reported_by_pods
+        ):
             problems.append("the list of invited customers is empty, and a setting's name may be misspelt")
-        for reported in self.told:
-            problems.extend(differences(self.wanted, reported, list(_SETTING_METRICS)))
-        if self.unread:
-            problems.append(f"{self.unread:g} settings have names that the monolith does not recognise")
+        for reported in self.reported_by_pods:
+            problems.extend(differences(self.configured, reported, list(_SETTING_METRICS)))
+        if self.unrecognised_count:
+            problems.append(f"{self.unrecognised_count:g} settings have names that the monolith does not recognise")
         return problems
 
 
-def settings(world: World) -> Settings:
+def inspect_rollout_settings(world: World) -> RolloutSettings:
     """Read the configured rollout settings, and the values that each monolith pod reports in its metrics."""
     system = market_of(world)
     share = system.rollout.get(_PERCENT_SETTING, "")
-    enabled = system.rollout.get(SWITCH) == "true"
+    enabled = system.rollout.get(FEATURE_FLAG) == "true"
     percentage = int(share) if share.isdecimal() else 0
     configured = dict(zip(_SETTING_METRICS, map(float, (enabled, percentage, len(system.own.invited))), strict=True))
     reported: list[Mapping[str, float]] = []
     unrecognised_counts: list[float] = []
-    for pod in system.monoliths:
-        metrics = system.figures(pod)
+    for pod in system.monolith_pods:
+        metrics = system.monolith_metrics(pod)
         reported.append({setting: metrics.get(metric, 0) for setting, metric in _SETTING_METRICS.items()})
         unrecognised_counts.append(metrics.get("settings_unread", 0))
-    return Settings(configured, reported, max(unrecognised_counts, default=0))
+    return RolloutSettings(configured, reported, max(unrecognised_counts, default=0))

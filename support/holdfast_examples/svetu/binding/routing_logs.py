@@ -8,11 +8,11 @@ from functools import partial
 
 from holdfast import ComplaintMatcher, World, without_complaints
 from holdfast_examples.common.binding import telemetry
-from holdfast_examples.common.binding.counter_checks import CounterReadings, ExpectedRise, read_while
-from holdfast_examples.common.binding.doors import demand_open
-from holdfast_examples.svetu.binding.api import HELPED, LISTINGS, MONOLITH, SIDE
+from holdfast_examples.common.binding.capabilities import require_capabilities
+from holdfast_examples.common.binding.counter_checks import CounterReadings, ExpectedRise, scrape_during
+from holdfast_examples.svetu.binding.api import FALLBACK_HEADER, LISTINGS, MONOLITH, SERVED_SIDE_HEADER
 from holdfast_examples.svetu.binding.market import INVITED, ORDINARY, STAFF, market_of
-from holdfast_examples.svetu.binding.visits import Visit, Visits, come
+from holdfast_examples.svetu.binding.visits import Visit, Visits, perform_action
 
 _USERS_PER_KIND = 10
 # The expected routing at a rollout of 0 %, for each kind of user: (backend, `user_type` label, routing reason).
@@ -24,40 +24,40 @@ _EXPECTED_ROUTING: Mapping[str, tuple[str, str, str]] = {
 
 
 @dataclass(frozen=True, slots=True)
-class Everybody:
+class VisitsByUserKind:
     """The requests that each kind of user made, with their responses."""
 
     kinds: Mapping[str, Visits]
 
 
 @dataclass(frozen=True, slots=True)
-class Told:
+class RoutingLogs:
     """Requests with their expected routing, and what the two backends logged about them."""
 
     requests: Sequence[tuple[Visit, str, str]]  # (request, expected backend, expected routing reason)
-    lines: Mapping[str, Mapping[str, object]]  # the monolith's log lines, by request id
-    arrived: frozenset[str]  # the request ids in the listings service's log
+    monolith_lines: Mapping[str, Mapping[str, object]]  # the monolith's log lines, by request id
+    logged_by_service: frozenset[str]  # the request ids in the listings service's log
 
     def __str__(self) -> str:
-        return f"{len(self.requests)} requests, {len(self.arrived)} of them in the log of the {LISTINGS}"
+        return f"{len(self.requests)} requests, {len(self.logged_by_service)} of them in the log of the {LISTINGS}"
 
 
-def come_all(world: World) -> CounterReadings:
+def visit_as_every_user_kind(world: World) -> CounterReadings:
     """Open listings as each kind of user, and return the monolith's counter readings with the expected increases."""
     system = market_of(world)
     visits_by_kind: dict[str, Visits] = {}
-    demand_open(system.profile, "side_headers", "market_telemetry")
+    require_capabilities(system.profile, "side_headers", "market_telemetry")
 
     def open_listings() -> Iterator[None]:
         for kind in _EXPECTED_ROUTING:
-            visits_by_kind[kind] = come(world, system.people(kind, _USERS_PER_KIND), "open a listing")
+            visits_by_kind[kind] = perform_action(world, system.people(kind, _USERS_PER_KIND), "open a listing")
             yield
 
-    readings = read_while(system, MONOLITH, open_listings())
-    world.things.put(Everybody(visits_by_kind))
+    readings = scrape_during(system, MONOLITH, open_listings())
+    world.things.put(VisitsByUserKind(visits_by_kind))
     fallbacks = 0
     for visits in visits_by_kind.values():
-        fallbacks += sum(HELPED in response.headers for response in visits.answers)
+        fallbacks += sum(FALLBACK_HEADER in response.headers for response in visits.answers)
     expected_rises = [
         ExpectedRise(
             f"{user_type} requests to the {destination}",
@@ -76,32 +76,32 @@ def _has_route_labels(destination: str, user_type: str, labels: Mapping[str, str
     return (labels.get("destination"), labels.get("user_type")) == (destination, user_type)
 
 
-def read(world: World) -> Told:
-    """Read what both backends logged about the requests that `come_all` last sent."""
+def read_routing_logs(world: World) -> RoutingLogs:
+    """Read what both backends logged about the requests that `visit_as_every_user_kind` last sent."""
     system = market_of(world)
     requests: list[tuple[Visit, str, str]] = []
-    for kind, batch in world.things.get(Everybody).kinds.items():
+    for kind, batch in world.things.get(VisitsByUserKind).kinds.items():
         side, _, reason = _EXPECTED_ROUTING[kind]
         requests.extend((visit, side, reason) for visit in batch.visits)
-    all_visits = Visits("", [visit.answer for visit, _, _ in requests])
+    all_visits = Visits("", [visit.response for visit, _, _ in requests])
     logged_by_service = telemetry.logged_ids(system, all_visits, LISTINGS)
-    monolith_lines = {str(line.get("request_id")): line for line in system.events(MONOLITH, "request")}
-    return Told(requests, monolith_lines, logged_by_service)
+    monolith_lines = {str(line.get("request_id")): line for line in system.log_events(MONOLITH, "request")}
+    return RoutingLogs(requests, monolith_lines, logged_by_service)
 
 
-def is_true() -> ComplaintMatcher[Told]:
+def show_correct_routing() -> ComplaintMatcher[RoutingLogs]:
     """Match logs that name, for each request, the routing rule that applied and the backend that really served it."""
     return without_complaints(
         "the right backend and routing reason for each request", lambda logs: list(_find_log_problems(logs))
     )
 
 
-def _find_log_problems(logs: Told) -> Iterator[str]:
+def _find_log_problems(logs: RoutingLogs) -> Iterator[str]:
     """Yield a message for each request whose log lines disagree with its response or its expected routing."""
     for visit, expected_side, expected_reason in logs.requests:
-        request_id = visit.answer.request_id
-        served_side = visit.answer.headers.get(SIDE)
-        reached_service = request_id in logs.arrived
+        request_id = visit.response.request_id
+        served_side = visit.response.headers.get(SERVED_SIDE_HEADER)
+        reached_service = request_id in logs.logged_by_service
         if expected_side == "monolith" and reached_service:
             yield f"requests reached the {LISTINGS} although the rollout does not allow it: {request_id}"
         elif reached_service != (served_side == "microservice"):
@@ -110,7 +110,7 @@ def _find_log_problems(logs: Told) -> Iterator[str]:
                 f"but the log of the {LISTINGS} says otherwise"
             )
 
-        line = logs.lines.get(request_id, {})
+        line = logs.monolith_lines.get(request_id, {})
         if not line:
             yield f"request {request_id} is not in the log of the {MONOLITH}"
         elif line.get("reason") != expected_reason:
@@ -122,10 +122,10 @@ def _find_log_problems(logs: Told) -> Iterator[str]:
             )
 
 
-def demand_true(world: World, within: float = 10.0) -> None:
+def assert_routing_logged(world: World, within: float = 10.0) -> None:
     """Raise Broken unless the logs show which backend served each request, and why.
 
     Waits up to `within` seconds, because lines take a moment to appear in a pod's log.
     """
     headline = "The logs do not show correctly which backend served each request, and why"
-    world.eventually(lambda _: read(world), is_true(), within, headline)
+    world.eventually(lambda _: read_routing_logs(world), show_correct_routing(), within, headline)

@@ -7,7 +7,7 @@ from dataclasses import dataclass, replace
 from decimal import Decimal
 
 from holdfast import ComplaintMatcher, World, format_value, without_complaints
-from holdfast_examples.common.binding.doors import demand_open
+from holdfast_examples.common.binding.capabilities import require_capabilities
 from holdfast_examples.svetu.binding import api
 from holdfast_examples.svetu.binding.api import LISTINGS, MONOLITH, Listing
 from holdfast_examples.svetu.binding.market import INVITED, ORDINARY, Marketplace, market_of
@@ -24,35 +24,37 @@ _SEARCHES: Sequence[tuple[Mapping[str, int], Collection[int]]] = (
 
 
 @dataclass(frozen=True, slots=True)
-class Offers:
+class SearchableListings:
     """Test listings whose titles share a unique search word."""
 
     word: str
     listings: Sequence[Listing]
 
 
-def publish(system: Marketplace) -> Offers:
+def publish(system: Marketplace) -> SearchableListings:
     """Publish the listings for the search test as an ordinary seller. Raises Broken if that fails."""
     (seller,) = system.people(ORDINARY, 1)
-    title = api.new_listing(seller.number).title
+    title = api.new_listing(seller.user_id).title
     listings = [
-        replace(api.new_listing(seller.number), title=f"{title} no. {price}", category=category, price=Decimal(price))
+        replace(api.new_listing(seller.user_id), title=f"{title} no. {price}", category=category, price=Decimal(price))
         for category, price in _OFFERS
     ]
-    return Offers(title.split()[-1], [system.publish(seller, listing) for listing in listings])
+    return SearchableListings(title.split()[-1], [system.publish(seller, listing) for listing in listings])
 
 
-def wrong(system: Marketplace, offers: Offers) -> list[str]:
+def find_wrong_results(system: Marketplace, offers: SearchableListings) -> list[str]:
     """Run each search against both backends, and return a message for each one with wrong results."""
-    demand_open(system.profile, "side_headers", "copier")
+    require_capabilities(system.profile, "side_headers", "copier")
     problems: list[str] = []
     for kind, side in ((ORDINARY, MONOLITH), (INVITED, LISTINGS)):
         (person,) = system.people(kind, 1)
-        responses = system.ask([(person, api.search(query=offers.word, **terms)) for terms, _ in _SEARCHES], at_once=1)
+        responses = system.send_as_users(
+            [(person, api.search_request(query=offers.word, **terms)) for terms, _ in _SEARCHES], at_once=1
+        )
         for (terms, matching_indexes), response in zip(_SEARCHES, responses, strict=True):
             expected_ids = sorted(offers.listings[index].id for index in matching_indexes)
-            actual_ids = sorted(int(listing.get("id", 0)) for listing in api.shown(response))
-            if api.SIDES.get(response.headers.get(api.SIDE, "")) != side:
+            actual_ids = sorted(int(listing.get("id", 0)) for listing in api.listings_in_response(response))
+            if api.BACKENDS_BY_HEADER.get(response.headers.get(api.SERVED_SIDE_HEADER, "")) != side:
                 problems.append(f"the {side} did not serve a search that should have been routed to it")
             elif actual_ids != expected_ids:
                 filters = format_value(terms or "keyword only")
@@ -63,8 +65,10 @@ def wrong(system: Marketplace, offers: Offers) -> list[str]:
     return problems
 
 
-def demand_found(world: World, limit: float) -> None:
+def assert_searches_correct(world: World, limit: float) -> None:
     """Raise Broken unless every search returns exactly the matching listings within `limit` seconds."""
-    offers = world.things.get(Offers)
+    offers = world.things.get(SearchableListings)
     matcher: ComplaintMatcher[list[str]] = without_complaints("exactly the matching listings", list)
-    world.eventually(lambda _: wrong(market_of(world), offers), matcher, limit, "A search returned the wrong listings")
+    world.eventually(
+        lambda _: find_wrong_results(market_of(world), offers), matcher, limit, "A search returned the wrong listings"
+    )

@@ -7,7 +7,7 @@ from pydantic import Field
 from holdfast.plugin.system import Section
 
 
-class Own(Section):
+class MarketplaceSettings(Section):
     """The settings that describe your deployment of the marketplace."""
 
     signing_key: str = Field(pattern=r"^[^/]+/[^/]+$")

@@ -3,11 +3,11 @@
 from __future__ import annotations
 
 from holdfast.plugin.system import System
-from holdfast_examples.svetu.binding.settings import Own
+from holdfast_examples.svetu.binding.settings import MarketplaceSettings
 
 SYSTEM = System(
     "svetu",
-    own=Own,
+    own=MarketplaceSettings,
     installation=f"{__package__}.installation:Svetu",
     words=f"{__package__}.words:WORDS",
     former_words=f"{__package__}.words:FORMERLY",

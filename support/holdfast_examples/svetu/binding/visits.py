@@ -12,7 +12,7 @@ from hamcrest import equal_to
 from holdfast import ComplaintMatcher, Deadline, HttpResponse, World, expect, without_complaints
 from holdfast.plugin.checks import Comparison, RejectionReason
 from holdfast_examples.common.binding import telemetry
-from holdfast_examples.common.binding.doors import demand_open
+from holdfast_examples.common.binding.capabilities import require_capabilities
 from holdfast_examples.common.binding.rejections import RequestBatch
 from holdfast_examples.common.binding.rows import differences
 from holdfast_examples.svetu.binding import api
@@ -29,7 +29,7 @@ from holdfast_examples.svetu.binding.api import (
     Listing,
 )
 from holdfast_examples.svetu.binding.market import ORDINARY, TABLES, Marketplace, Person, market_of
-from holdfast_examples.svetu.binding.reasons import REASONS, UNCERTAIN
+from holdfast_examples.svetu.binding.reasons import OUTCOME_UNKNOWN, REASONS
 
 # Special kinds of listing that an action can target. The default, "", is the user's own listing or any for sale.
 _UNKNOWN, _WITH_PICTURES, _OF_SHOP, _OF_OTHER_SELLER, _INVALID = (
@@ -40,7 +40,7 @@ _UNKNOWN, _WITH_PICTURES, _OF_SHOP, _OF_OTHER_SELLER, _INVALID = (
     "mistaken",
 )
 # For each action that the features name: its operations in order, and the kind of listing that it targets.
-DEEDS: Mapping[str, tuple[Sequence[str], str]] = {
+ACTIONS: Mapping[str, tuple[Sequence[str], str]] = {
     "open a listing": ([OPEN], ""),
     "open five listings": ([OPEN] * 5, ""),
     "open an unknown listing": ([OPEN], _UNKNOWN),
@@ -57,7 +57,7 @@ DEEDS: Mapping[str, tuple[Sequence[str], str]] = {
     "remove a listing": ([REMOVE], ""),
     "publish, open, search for, change and remove a listing": ([PUBLISH, OPEN, SEARCH, CHANGE, REMOVE], ""),
 }
-OTHER_PICTURES = "a listing's pictures or their order differ between the two backends"
+PICTURES_DIFFER = "a listing's pictures or their order differ between the two backends"
 _LOG_TIMEOUT_S = 10.0  # a line usually appears in the pod's log in well under a second
 _MAX_EXAMPLES = 5
 _FALLBACK_REASONS = {"breaker_open": "the circuit breaker is open", "unavailable": "the service is unreachable"}
@@ -68,32 +68,36 @@ _UNUSED_LISTING_ID = 999_999_999  # the monolith's ids start at 1, and those of 
 class Visit:
     """One user's request for an operation on a listing, with its response."""
 
-    who: Person
-    deed: str
+    person: Person
+    operation: str
     listing: Listing
-    answer: HttpResponse
+    response: HttpResponse
 
     @property
-    def side(self) -> str:
+    def served_by(self) -> str:
         """The backend that served the request, or an empty string if the response does not say."""
-        return LISTINGS if self.who.direct else api.SIDES.get(self.answer.headers.get(api.SIDE, ""), "")
+        return (
+            LISTINGS
+            if self.person.direct
+            else api.BACKENDS_BY_HEADER.get(self.response.headers.get(api.SERVED_SIDE_HEADER, ""), "")
+        )
 
-    def wrong(self) -> list[str]:
+    def response_problems(self) -> list[str]:
         """Return a message for each way in which the response is wrong. The list is empty if it is correct."""
-        if not self.answer.status:
-            backend = LISTINGS if self.who.direct else MONOLITH
-            return [f"the {backend} did not respond: {self.answer.describe_error()}"]
-        if self.answer.status not in (200, 201):
-            return [f"{self.answer.path} returned {self.answer.status}: {self.answer.describe_error()}"]
-        if self.deed not in READS:
+        if not self.response.status:
+            backend = LISTINGS if self.person.direct else MONOLITH
+            return [f"the {backend} did not respond: {self.response.describe_error()}"]
+        if self.response.status not in (200, 201):
+            return [f"{self.response.path} returned {self.response.status}: {self.response.describe_error()}"]
+        if self.operation not in READS:
             return []
-        returned = {int(listing.get("id", 0)): listing for listing in api.shown(self.answer)}
+        returned = {int(listing.get("id", 0)): listing for listing in api.listings_in_response(self.response)}
         if self.listing.id not in returned:
             if not any(returned):
                 return [
                     f"the response for listing {self.listing.id} was successful but empty, which may hide an outage"
                 ]
-            if self.deed != OPEN:
+            if self.operation != OPEN:
                 return [f"listing {self.listing.id} is missing from the results"]
             returned_ids = ", ".join(map(str, returned))
             return [f"a customer got the wrong listing: {returned_ids} instead of {self.listing.id}"]
@@ -101,8 +105,8 @@ class Visit:
         actual = returned[self.listing.id]
         problems: list[str] = []
         if self.listing.pictures and api.pictures_of(actual) != list(self.listing.pictures):
-            problems.append(OTHER_PICTURES)
-        problems.extend(differences(self.listing.told, actual, list(self.listing.told)))
+            problems.append(PICTURES_DIFFER)
+        problems.extend(differences(self.listing.editable_fields, actual, list(self.listing.editable_fields)))
         return problems
 
 
@@ -115,37 +119,39 @@ class Visits(RequestBatch):
     def complaints(self, reason: RejectionReason) -> Sequence[str]:
         """Return messages about the requests that should have been rejected for this reason, but were not."""
         problems: list[str] = []
-        if any(visit.answer.status == 200 and visit.deed in READS for visit in self.visits):
+        if any(visit.response.status == 200 and visit.operation in READS for visit in self.visits):
             problems.append("a read returned 200 instead of an error, which hides a missing listing or an outage")
-        published_by_monolith = any(visit.answer.status == 201 and visit.side == MONOLITH for visit in self.visits)
-        if published_by_monolith and reason is REASONS[UNCERTAIN]:
+        published_by_monolith = any(
+            visit.response.status == 201 and visit.served_by == MONOLITH for visit in self.visits
+        )
+        if published_by_monolith and reason is REASONS[OUTCOME_UNKNOWN]:
             problems.append("publishing a listing once created a duplicate: the monolith published it again")
         return [*problems, *super(Visits, self).complaints(reason)]
 
     def beside_stored(self, world: World) -> Comparison:
         """Compare each confirmed change with the database of the backend that confirmed it, without waiting."""
-        if not all(visit.who.direct for visit in self.visits):
-            demand_open(world.installation.profile, "side_headers")
-        expect(self, are_right(), "The marketplace did not confirm the request")
+        if not all(visit.person.direct for visit in self.visits):
+            require_capabilities(world.installation.profile, "side_headers")
+        expect(self, have_correct_responses(), "The marketplace did not confirm the request")
         system = market_of(world)
         problems: list[str] = []
         for visit in self.visits:
-            query = f"SELECT * FROM {TABLES[visit.side]} WHERE id = %s"  # noqa: S608
-            rows = system.stored(visit.side, query, visit.listing.id)
+            query = f"SELECT * FROM {TABLES[visit.served_by]} WHERE id = %s"  # noqa: S608
+            rows = system.stored(visit.served_by, query, visit.listing.id)
             if [bool(row["is_deleted"]) for row in rows] != [visit.listing.removed]:
-                problems.append(f"{visit.deed}: a listing was confirmed before it was stored")
-            expected = {**visit.listing.told, "user_id": visit.listing.seller}
+                problems.append(f"{visit.operation}: a listing was confirmed before it was stored")
+            expected = {**visit.listing.editable_fields, "user_id": visit.listing.seller}
             for row in rows:
                 problems.extend(differences(expected, row, list(expected)))
         return Comparison("the listing", problems)
 
 
-def come(world: World, people: Sequence[Person], action: str, at_once: int = 1) -> Visits:
-    """Perform an action from `DEEDS` as each user, `at_once` at a time, and return the requests and responses.
+def perform_action(world: World, people: Sequence[Person], action: str, at_once: int = 1) -> Visits:
+    """Perform an action from `ACTIONS` as each user, `at_once` at a time, and return the requests and responses.
 
     Users work on their own listing. One who has none reads any that is for sale, or publishes one to change.
     """
-    operations, listing_kind = DEEDS[action]
+    operations, listing_kind = ACTIONS[action]
     system = market_of(world)
     visits: list[Visit] = []
     last_written: list[Listing] = []
@@ -162,18 +168,18 @@ def come(world: World, people: Sequence[Person], action: str, at_once: int = 1) 
         visits.extend(new_visits)
         if operation not in READS:
             last_written = [visit.listing for visit in new_visits]
-    return Visits(f"The request to {action}", [visit.answer for visit in visits], visits)
+    return Visits(f"The request to {action}", [visit.response for visit in visits], visits)
 
 
-def again(world: World) -> Visits:
+def repeat_last_requests(world: World) -> Visits:
     """Repeat the scenario's latest requests, with the same users and listings."""
-    demand_open(world.installation.profile, "publish_keys")
+    require_capabilities(world.installation.profile, "publish_keys")
     system = market_of(world)
     previous = world.things.get(Visits)
     repeated: list[Visit] = []
     for visit in previous.visits:
-        repeated.extend(_send_requests(system, [(visit.who, visit.listing)], visit.deed))
-    return replace(previous, answers=[visit.answer for visit in repeated], visits=repeated)
+        repeated.extend(_send_requests(system, [(visit.person, visit.listing)], visit.operation))
+    return replace(previous, answers=[visit.response for visit in repeated], visits=repeated)
 
 
 def _send_requests(
@@ -184,13 +190,13 @@ def _send_requests(
     at_once: int = 1,
 ) -> list[Visit]:
     """Send the operation for each (user, listing), and record the listing's new state after a successful write."""
-    requests = [(person, person.call(operation, listing)) for person, listing in targets]
+    requests = [(person, person.build_request(operation, listing)) for person, listing in targets]
     visits: list[Visit] = []
-    for (person, listing), response in zip(targets, system.ask(requests, at_once), strict=True):
-        listing_id = int(api.shown(response)[0].get("id", 0)) if operation == PUBLISH else listing.id
+    for (person, listing), response in zip(targets, system.send_as_users(requests, at_once), strict=True):
+        listing_id = int(api.listings_in_response(response)[0].get("id", 0)) if operation == PUBLISH else listing.id
         visit = Visit(person, operation, replace(listing, id=listing_id, removed=operation == REMOVE), response)
-        if operation not in READS and listing_kind != _OF_OTHER_SELLER and not visit.wrong():
-            system.keep(person, visit.listing)
+        if operation not in READS and listing_kind != _OF_OTHER_SELLER and not visit.response_problems():
+            system.track_listing(person, visit.listing)
         visits.append(visit)
     return visits
 
@@ -203,19 +209,19 @@ def _choose_listings(
     `offset` rotates the choice among the listings for sale, so that consecutive reads open different ones.
     """
     if operation == PUBLISH:
-        new_listings = [api.new_listing(person.number) for person in people]
+        new_listings = [api.new_listing(person.user_id) for person in people]
         if listing_kind == _INVALID:
             return [replace(listing, price=Decimal(0)) for listing in new_listings]
         return new_listings
     if listing_kind == _UNKNOWN:
         return [Listing(_UNUSED_LISTING_ID, "", Decimal(1), 0) for _ in people]
     if listing_kind == _OF_OTHER_SELLER:  # use a test listing, in case the marketplace wrongly allows the change
-        demand_open(system.profile, "copier")
-        return [system.settled_listing(system.people(ORDINARY, 1)[0])] * len(people)
+        require_capabilities(system.profile, "copier")
+        return [system.publish_and_replicate(system.people(ORDINARY, 1)[0])] * len(people)
 
     by_seller: dict[Person, Listing] = {}
     if not listing_kind and operation != SEARCH:
-        by_seller = {seller: listing for seller, listing in system.published.items() if not listing.removed}
+        by_seller = {seller: listing for seller, listing in system.latest_by_seller.items() if not listing.removed}
     if operation in READS:
         direct = all(person.direct for person in people)
         for_sale = system.for_sale(
@@ -223,10 +229,10 @@ def _choose_listings(
         )
         return [by_seller.get(person) or for_sale[index % len(for_sale)] for index, person in enumerate(people, offset)]
     # Use each listing only once: a user who appears twice needs two.
-    return [by_seller.pop(person) if person in by_seller else system.settled_listing(person) for person in people]
+    return [by_seller.pop(person) if person in by_seller else system.publish_and_replicate(person) for person in people]
 
 
-def are_right() -> ComplaintMatcher[Visits]:
+def have_correct_responses() -> ComplaintMatcher[Visits]:
     """Match if every read returned the requested listing, and every write was confirmed."""
 
     def complaints(batch: Visits) -> list[str]:
@@ -234,7 +240,7 @@ def are_right() -> ComplaintMatcher[Visits]:
             return ["no requests were made"]
         problems: list[str] = []
         for visit in batch.visits:
-            problems.extend(visit.wrong())
+            problems.extend(visit.response_problems())
         return problems
 
     return without_complaints("the right listing for every user", complaints)
@@ -244,7 +250,7 @@ def are_served_by(side: str) -> ComplaintMatcher[Visits]:
     """Match if this backend served every request, and every response is correct."""
 
     def complaints(batch: Visits) -> list[str]:
-        return [*_routing_problems(batch, side), *are_right().complaints(batch)]
+        return [*_routing_problems(batch, side), *have_correct_responses().complaints(batch)]
 
     return without_complaints(f"every response from the {side}", complaints)
 
@@ -254,12 +260,12 @@ def _routing_problems(batch: Visits, expected_side: str) -> list[str]:
     fallback_reasons: set[str] = set()
     misrouted: set[str] = set()
     for visit in batch.visits:
-        if visit.side == expected_side:
+        if visit.served_by == expected_side:
             continue
-        if reason := visit.answer.headers.get(api.HELPED):
+        if reason := visit.response.headers.get(api.FALLBACK_HEADER):
             fallback_reasons.add(_FALLBACK_REASONS.get(reason, reason))
-        backend = f"the {visit.side}" if visit.side else "an unknown backend"
-        misrouted.add(f"user {visit.who.number} by {backend}")
+        backend = f"the {visit.served_by}" if visit.served_by else "an unknown backend"
+        misrouted.add(f"user {visit.person.user_id} by {backend}")
 
     problems: list[str] = []
     if fallback_reasons:
@@ -271,10 +277,10 @@ def _routing_problems(batch: Visits, expected_side: str) -> list[str]:
     return problems
 
 
-def demand_side(world: World, side: str) -> None:
+def assert_served_by(world: World, side: str) -> None:
     """Raise Broken unless the responses and the listings service's log show that this backend served every request."""
     system, batch = world.installation, world.things.get(Visits)
-    demand_open(system.profile, "side_headers", "market_telemetry")
+    require_capabilities(system.profile, "side_headers", "market_telemetry")
     if side == MONOLITH:
         headline = "Requests reached the listings service although the rollout does not allow it"
         telemetry.require_not_logged(system, batch, LISTINGS, headline)
@@ -283,12 +289,12 @@ def demand_side(world: World, side: str) -> None:
         telemetry.require_logged(world, LISTINGS)
 
 
-def demand_asked_once(world: World) -> None:
+def assert_service_called_once(world: World) -> None:
     """Raise Broken unless each request led to exactly one call to the listings service, and to no fallback.
 
     It does not matter whether the service accepted or rejected the request.
     """
-    demand_open(world.installation.profile, "side_headers", "market_telemetry")
+    require_capabilities(world.installation.profile, "side_headers", "market_telemetry")
     system, batch = market_of(world), world.things.get(Visits)
     no_fallback: ComplaintMatcher[Visits] = without_complaints(
         "every response from the listings service", lambda visits: _routing_problems(visits, LISTINGS)
@@ -296,24 +302,24 @@ def demand_asked_once(world: World) -> None:
     expect(batch, no_fallback, "The monolith treated rejected requests as failures of the listings service")
 
     def distinct_call_counts(_: Deadline) -> list[int]:
-        calls = Counter(line.get("request_id") for line in system.events(LISTINGS, "call"))
+        calls = Counter(line.get("request_id") for line in system.log_events(LISTINGS, "call"))
         return sorted({calls[request_id] for request_id in batch.ids})
 
     headline = "The listings service was not called exactly once for each request"
     world.eventually(distinct_call_counts, equal_to([1]), _LOG_TIMEOUT_S, headline)
 
 
-def demand_from_index(world: World) -> None:
+def assert_search_index_used(world: World) -> None:
     """Raise Broken unless each of the latest searches used the search index."""
-    demand_open(world.installation.profile, "search_index")
-    expect(world.things.get(Visits), come_from_index(), "The listings service searches without its index")
+    require_capabilities(world.installation.profile, "search_index")
+    expect(world.things.get(Visits), use_search_index(), "The listings service searches without its index")
 
 
-def come_from_index() -> ComplaintMatcher[Visits]:
+def use_search_index() -> ComplaintMatcher[Visits]:
     """Match if the X-Search-Source header of every search response says that the index was used."""
 
     def complaints(batch: Visits) -> list[str]:
-        sources = {visit.answer.headers.get("x-search-source") for visit in batch.visits if visit.deed == SEARCH}
+        sources = {visit.response.headers.get("x-search-source") for visit in batch.visits if visit.operation == SEARCH}
         return [] if sources == {"index"} else ["the search index was not used"]
 
     return without_complaints("results from the search index", complaints)

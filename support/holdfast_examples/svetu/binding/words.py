@@ -6,7 +6,7 @@ import re
 from collections.abc import Iterable, Mapping
 from functools import partial
 
-from holdfast_examples.svetu.binding import customers, market, readiness, reasons, rollout, signed_in, visits
+from holdfast_examples.svetu.binding import access_checks, customers, market, readiness, reasons, rollout, visits
 
 # For each kind of user: (singular phrase, plural phrase, kind).
 _PEOPLE = (
@@ -28,22 +28,22 @@ def _third_person_singular(action: str) -> str:
 # Where the phrases are a list and not a mapping, each phrase is its own value.
 WORDS: Mapping[str, Mapping[str, object] | Iterable[str]] = {
     "Subject": {
-        "the readiness of the marketplace": readiness.look_up,
-        "the health of the listings service": partial(readiness.look_up, names=readiness.HEALTH),
+        "the readiness of the marketplace": readiness.run_smoke_checks,
+        "the health of the listings service": partial(readiness.run_smoke_checks, names=readiness.HEALTH_CHECKS),
     },
     "Back": {"are served by both sides": "were not served by both sides"},
-    "Subjects": {"the settings of the roll-out": rollout.settings},
-    "Doing": list(customers.DOING),
+    "Subjects": {"the settings of the roll-out": rollout.inspect_rollout_settings},
+    "Doing": list(customers.RATES_BY_ACTIVITY),
     "Group": [market.ORDINARY, market.INVITED],
     "Reason": list(reasons.REASONS),
-    "Trial": {"a seller publishes one listing": signed_in.enter_mistakes},
+    "Trial": {"a seller publishes one listing": access_checks.publish_invalid_listings},
     "Thing": {"listing": visits.Visits},
-    "Pretence": {"tries to change the listing of a seller": signed_in.pretend},
-    "Credentials": signed_in.CREDENTIALS,
+    "Pretence": {"tries to change the listing of a seller": access_checks.try_wrong_credentials},
+    "Credentials": access_checks.CREDENTIALS,
     "Who": {singular: kind for singular, _, kind in _PEOPLE},
     "People": {plural: kind for _, plural, kind in _PEOPLE} | {"people of every kind": market.MIXED},
-    "Deed": {_third_person_singular(action): action for action in visits.DEEDS},
-    "Deeds": list(visits.DEEDS),
+    "Deed": {_third_person_singular(action): action for action in visits.ACTIONS},
+    "Deeds": list(visits.ACTIONS),
     "Stage": rollout.STAGES,
 }
 

@@ -19,8 +19,8 @@ import pytest
 import yaml
 from market_customers import INVITED, PUBLIC, token
 from psycopg.rows import DictRow, dict_row
-from ref_processes import ANYBODY, FaultProxy, Postgres, Program, own_address
-from ref_testing import HERE, PYTHON, free_port, surroundings, until
+from ref_processes import HTTP_CLIENT, FaultProxy, Postgres, Program, unique_loopback_address
+from ref_testing import LOOPBACK_IP, PYTHON, free_port, image_environment, until
 from svetu import listings_pb2 as rpc
 
 from support.tests.marks import marks_tests
@@ -43,11 +43,17 @@ class Database(Postgres):
 
     def __init__(self, folder: Path, name: str, owner: str) -> None:
         super().__init__(folder, HOME / "manifests" / "database.sql", PASSWORDS | {"DATABASE": name, "OWNER": owner})
-        self.url, self._name = f"postgresql://{owner}@{HERE}:{self.port}/{name}", name
+        self.url, self._name = f"postgresql://{owner}@{LOOPBACK_IP}:{self.port}/{name}", name
 
     def rows(self, query: str, *values: Any) -> list[DictRow]:
         """Run a query as the read-only user `auditor`, and return the rows."""
-        params = {"host": HERE, "port": self.port, "dbname": self._name, "user": "auditor", "password": "auditor-word"}
+        params = {
+            "host": LOOPBACK_IP,
+            "port": self.port,
+            "dbname": self._name,
+            "user": "auditor",
+            "password": "auditor-word",
+        }
         with psycopg.connect(**params, row_factory=dict_row) as connection:
             return connection.execute(query, values).fetchall()
 
@@ -58,7 +64,7 @@ class Monolith(Program):
     def ask(self, method: str, path: str, customer: int = 0, headers: Any = None, **options: Any) -> httpx.Response:
         """Send a request to the marketplace's API as the user with the id `customer`. 0 is a visitor."""
         auth = token(customer) if customer else {}
-        return ANYBODY.request(f"{method}", f"{self.url}{PATH}{path}", headers=auth | (headers or {}), **options)
+        return HTTP_CLIENT.request(f"{method}", f"{self.url}{PATH}{path}", headers=auth | (headers or {}), **options)
 
     def listing(self, listing_id: int, customer: int = 0, **options: Any) -> httpx.Response:
         """Request a private seller's listing."""
@@ -81,7 +87,7 @@ class Market:
             data_folder.mkdir()
             self.databases[side] = Database(data_folder, name, owner)
             cleanup.callback(self.databases[side].stop)
-        image_env = surroundings(HOME / "requirements.txt")
+        image_env = image_environment(HOME / "requirements.txt")
         self._env = _deployed_settings() | {
             **image_env,
             "PYTHONPATH": f"{image_env['PYTHONPATH']}:{HOME / 'app'}",
@@ -99,9 +105,9 @@ class Market:
         for side in self.databases:
             subprocess.run([PYTHON, "-m", "svetu.migrate", side], env=self._env, check=True, stdout=subprocess.DEVNULL)
         rpc_port, proxy_port = free_port(), free_port()
-        self.proxy = FaultProxy(logs, own_address(), f"listings grpc {proxy_port} {HERE}:{rpc_port}")
+        self.proxy = FaultProxy(logs, unique_loopback_address(), f"listings grpc {proxy_port} {LOOPBACK_IP}:{rpc_port}")
         cleanup.callback(self.proxy.kill)
-        self.direct = f"{HERE}:{rpc_port}"
+        self.direct = f"{LOOPBACK_IP}:{rpc_port}"
         self._env["LISTINGS_GRPC_URL"] = f"{self.proxy.address}:{proxy_port}"
         self.listings = self.start("listings", RPC_PORT=str(rpc_port))
         self.copier = self.start("sync")

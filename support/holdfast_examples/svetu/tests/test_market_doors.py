@@ -12,9 +12,9 @@ from market_customers import KEY
 from holdfast.base.errors import Skipped
 from holdfast.profiles import load_profile
 from holdfast.scenario.world import World
-from holdfast_examples.common.tests.near_system import PASSED, Json, NearSystem
-from holdfast_examples.common.tests.near_system import shipped_steps as shipped_steps
-from holdfast_examples.common.tests.shut_doors import promises_by_reach, published, scenarios, shut_for
+from holdfast_examples.common.tests.local_system import PASSED, Json, LocalSystem
+from holdfast_examples.common.tests.local_system import shipped_steps as shipped_steps
+from holdfast_examples.common.tests.scenario_coverage import promises_by_coverage, published, scenarios, unmet_needs
 from holdfast_examples.svetu.binding import breaker, customers, rollout, routing_logs, visits
 from holdfast_examples.svetu.binding.market import market_of
 
@@ -34,7 +34,7 @@ HARMLESS = [
 
 
 @pytest.fixture
-def near(market: Any) -> NearSystem:
+def near(market: Any) -> LocalSystem:
     """Return an adapter that runs scenarios against the local processes instead of a cluster."""
     ports = {
         "monolith:3000": int(market.monolith.settings["PORT"]),
@@ -46,7 +46,7 @@ def near(market: Any) -> NearSystem:
     secrets = {f"{name}-postgres-credentials/auditor-password": "auditor-word" for name in ("svetu", "listings")}
     key = KEY.private_bytes(Encoding.PEM, PrivateFormat.PKCS8, NoEncryption()).decode()
     programs = {"monolith": market.monolith, "listings": market.listings}
-    return NearSystem(ports, programs, secrets | {"svetu-jwt-signing/private.pem": key}, market.monolith.settings)
+    return LocalSystem(ports, programs, secrets | {"svetu-jwt-signing/private.pem": key}, market.monolith.settings)
 
 
 def as_published(request: Json, response: Json) -> Json:
@@ -65,39 +65,39 @@ def as_published(request: Json, response: Json) -> Json:
 
 @pytest.mark.parametrize(("scenario", "tags"), HARMLESS)
 def test_a_scenario_passes_on_the_example_and_passes_or_skips_with_the_published_profile(
-    near: NearSystem, scenario: Any, tags: set[str]
+    near: LocalSystem, scenario: Any, tags: set[str]
 ) -> None:
     assert near.play(scenario, EXAMPLE) == PASSED
     outcome = near.play(scenario, PUBLISHED, as_published)
-    assert outcome in {PASSED, *map(PUBLISHED.lacking, shut_for(PUBLISHED, tags))}
+    assert outcome in {PASSED, *map(PUBLISHED.unmet_need, unmet_needs(PUBLISHED, tags))}
 
 
-def test_the_checks_after_each_scenario_use_no_disabled_feature(near: NearSystem) -> None:
+def test_the_checks_after_each_scenario_use_no_disabled_feature(near: LocalSystem) -> None:
     system = market_of(near.begin(PUBLISHED, as_published))
-    assert [*system.unserved(), *system.damage()] == []
-    assert system.exchanges["listings service"]("listings", 5) == ""
+    assert [*system.client_errors(), *system.find_corruption()] == []
+    assert system.health_checks["listings service"]("listings", 5) == ""
     assert system.ready_page == PUBLISHED.entry("monolith").health
 
 
 @pytest.mark.parametrize(
     ("door", "use"),
     [
-        ("side_headers", lambda world: customers.come(market_of(world), "using the marketplace")),
+        ("side_headers", lambda world: customers.start_traffic(market_of(world), "using the marketplace")),
         ("side_headers", breaker.try_until_closed),
-        ("side_headers", routing_logs.come_all),
-        ("market_telemetry", breaker.figures),
-        ("market_telemetry", rollout.settings),
-        ("publish_keys", visits.again),
+        ("side_headers", routing_logs.visit_as_every_user_kind),
+        ("market_telemetry", breaker.read_monolith_metrics),
+        ("market_telemetry", rollout.inspect_rollout_settings),
+        ("publish_keys", visits.repeat_last_requests),
     ],
 )
 def test_a_disabled_feature_skips_a_disruptive_scenario_too(
-    near: NearSystem, door: str, use: Callable[[World], Any]
+    near: LocalSystem, door: str, use: Callable[[World], Any]
 ) -> None:
     with pytest.raises(Skipped, match=rf"\(profile key own\.{door}\)"):
         use(near.begin(PUBLISHED, as_published))
 
 
-def test_the_service_is_called_under_the_package_of_the_profile(near: NearSystem) -> None:
+def test_the_service_is_called_under_the_package_of_the_profile(near: LocalSystem) -> None:
     (every_operation,) = (
         scenario
         for scenario, _ in scenarios("svetu")
@@ -124,5 +124,5 @@ def test_scenarios_with_shared_steps_that_read_json_logs_are_tagged() -> None:
 
 
 def test_number_of_promises_that_need_example_only_features() -> None:
-    assert tuple(map(len, promises_by_reach(EXAMPLE))) == (38, 0, 0)  # SV-803 has no scenario
-    assert tuple(map(len, promises_by_reach(PUBLISHED))) == (5, 4, 29)
+    assert tuple(map(len, promises_by_coverage(EXAMPLE))) == (38, 0, 0)  # SV-803 has no scenario
+    assert tuple(map(len, promises_by_coverage(PUBLISHED))) == (5, 4, 29)

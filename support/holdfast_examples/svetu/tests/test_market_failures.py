@@ -11,8 +11,8 @@ from uuid import uuid4
 import psycopg
 import pytest
 from market_customers import INVITED, ORDINARY, STAFF
-from ref_processes import Line
-from ref_testing import HERE, PYTHON, free_port, until
+from ref_processes import LossyProxy
+from ref_testing import LOOPBACK_IP, PYTHON, free_port, until
 
 pytest_plugins = ["real_market"]
 UNITS = {"S": 1000, "m": 1}  # milliseconds per unit of the grpc-timeout header
@@ -151,7 +151,7 @@ def test_a_publish_call_that_a_stopping_server_cancels_is_retried(market):
 def test_the_monolith_publishes_the_listing_if_it_cannot_connect_to_the_service(market):
     """Nothing was sent, so there can be no duplicate. A retry with the same key finds the same listing."""
     title, key, port = f"Ring {uuid4()}", str(uuid4()), free_port()
-    cut_off = market.start("monolith", LISTINGS_GRPC_URL=f"{HERE}:{port}")
+    cut_off = market.start("monolith", LISTINGS_GRPC_URL=f"{LOOPBACK_IP}:{port}")
     response = cut_off.publish(INVITED, key, title=title)
     assert routing(response) == (201, "monolith", "unavailable")
     assert cut_off.figures("marketplace_microservice_connected")[""] == 0
@@ -167,8 +167,8 @@ def test_publishing_never_fails_during_a_rolling_update_of_the_service(market):
     """The old process shuts down gracefully while the new one takes over, as it would behind a Service."""
     ports = [free_port(), free_port()]
     old, new = (market.start("listings", RPC_PORT=str(port), DRAIN_S="1") for port in ports)
-    with Line(ports[0]) as line:
-        seller = market.start("monolith", LISTINGS_GRPC_URL=f"{HERE}:{line.port}")
+    with LossyProxy(ports[0]) as line:
+        seller = market.start("monolith", LISTINGS_GRPC_URL=f"{LOOPBACK_IP}:{line.port}")
         assert routing(seller.publish(INVITED)) == (201, "microservice", None)
         line.target = ports[1]
         old.process.send_signal(signal.SIGTERM)

@@ -15,27 +15,27 @@ from holdfast.base.matchers import ComplaintMatcher
 from holdfast.base.matchers.base import mismatch
 from holdfast.clients.http import HttpRequest, HttpResponse
 from holdfast.profiles import load_profile
-from holdfast_examples.common.binding.rejections import is_refused_because
+from holdfast_examples.common.binding.rejections import is_rejected_because
 from holdfast_examples.svetu.binding import (
+    access_checks,
     api,
     consistency,
     readiness,
     reasons,
     rollout,
     routing_logs,
-    signed_in,
     visits,
     words,
 )
 from holdfast_examples.svetu.binding.api import LISTINGS, MONOLITH, Listing
 from holdfast_examples.svetu.binding.installation import Svetu
 from holdfast_examples.svetu.binding.market import Person
-from holdfast_examples.svetu.binding.settings import Own
+from holdfast_examples.svetu.binding.settings import MarketplaceSettings
 from holdfast_examples.svetu.binding.visits import Visit, Visits
 from support.tests.controls.control import fake
 
 EXAMPLE = load_profile("svetu")
-OWN = Own.model_validate(EXAMPLE.own)
+OWN = MarketplaceSettings.model_validate(EXAMPLE.own)
 LAMP = Listing(5, "Lamp 5", Decimal("45.50"), 7, "Bright")
 PAGE = {"id": 5, "title": "Lamp 5", "price": "45.50", "description": "Bright", "user_id": 7}
 PICTURES = [{"url": "a", "is_main": True}, {"url": "b", "is_main": False}]
@@ -86,7 +86,7 @@ def searched(source: str) -> Visits:
     ],
 )
 def test_a_wrong_listing_says_what_is_wrong(actual: Visits, message: str) -> None:
-    right = visits.are_right()
+    right = visits.have_correct_responses()
     assert right.matches(RIGHT)
     assert right.matches(visit(answer({"data": PAGE | {"images": PICTURES}}), listing=PICTURED))
     assert right.matches(visit(answer({"listing": PAGE | {"id": "5", "price": 45.5}}), who=DIRECT))
@@ -114,7 +114,7 @@ def test_the_response_headers_identify_the_backend() -> None:
 def test_a_rejection_reason_matches_the_error_codes_of_both_backends(
     reason: str, of_monolith: Any, of_service: Any
 ) -> None:
-    refused = is_refused_because(reasons.REASONS[reason])
+    refused = is_rejected_because(reasons.REASONS[reason])
     assert refused.matches(visit(refusal(*of_monolith)))
     assert refused.matches(visit(refusal(*of_service)))
     assert not refused.matches(visit(refusal(503, "outcome_unknown")))
@@ -122,7 +122,7 @@ def test_a_rejection_reason_matches_the_error_codes_of_both_backends(
 
 
 def test_a_fallback_after_an_unknown_outcome_is_reported_as_a_duplicate() -> None:
-    unsure, published = is_refused_because(reasons.REASONS[reasons.UNCERTAIN]), answer({}, 201, "monolith")
+    unsure, published = is_rejected_because(reasons.REASONS[reasons.OUTCOME_UNKNOWN]), answer({}, 201, "monolith")
     assert unsure.matches(visit(refusal(503, "outcome_unknown"), api.PUBLISH))
     assert "publishing a listing once created a duplicate" in mismatch(unsure, visit(published, api.PUBLISH))
 
@@ -157,7 +157,7 @@ def perform(monkeypatch: pytest.MonkeyPatch, action: str, *people: Person) -> Ma
     """Perform an action as these users on a fake marketplace, and return the fake."""
     market = Market()
     monkeypatch.setattr(visits, "market_of", lambda _: market)
-    visits.come(fake(), people, action)
+    visits.perform_action(fake(), people, action)
     return market
 
 
@@ -175,25 +175,25 @@ def test_whoever_has_no_listing_publishes_one_before_changing_it(monkeypatch: py
 
 
 def test_readers_open_different_listings(monkeypatch: pytest.MonkeyPatch) -> None:
-    market = perform(monkeypatch, "open a listing", DIRECT, replace(DIRECT, number=8))
+    market = perform(monkeypatch, "open a listing", DIRECT, replace(DIRECT, user_id=8))
     assert [call.body for _, call in market.asked] == [{"id": 5}, {"id": 6}]
 
 
 def test_singular_step_phrases_map_to_the_plural_actions() -> None:
     deeds: Any = words.WORDS["Deed"]
-    assert deeds["publishes, opens, searches for, changes and removes a listing"] in visits.DEEDS
+    assert deeds["publishes, opens, searches for, changes and removes a listing"] in visits.ACTIONS
     assert {"opens an unknown listing", "publishes a listing", "asks for the listings of a seller"} <= set(deeds)
 
 
 # Consistency between the backends
 
 ROW: Mapping[str, Any] = {"id": 5, "version": 1, "price": Decimal("45.50"), "pictures": "a, b", "title": "Lamp"}
-SAME = consistency.InStep(40, {MONOLITH: [], LISTINGS: []}, [])
+SAME = consistency.BackendComparison(40, {MONOLITH: [], LISTINGS: []}, [])
 
 
-def other(**change: Any) -> consistency.InStep:
+def other(**change: Any) -> consistency.BackendComparison:
     """Return a comparison in which the service's copy of a listing has these changes."""
-    return replace(SAME, different=[(ROW, {**ROW, **change})])
+    return replace(SAME, differing_rows=[(ROW, {**ROW, **change})])
 
 
 APART = replace(SAME, missing={MONOLITH: [], LISTINGS: [5, 6]})
@@ -210,28 +210,36 @@ REMOVED = replace(LAMP, removed=True)
         (other(pictures="b, a"), "a listing's pictures or their order differ between the two backends"),
         (other(title="Lump"), "the copy of a listing differs from the original"),
         (
-            replace(SAME, index=[{"id": 5, "found": True, "for_sale": False}]),
+            replace(SAME, index_mismatches=[{"id": 5, "found": True, "for_sale": False}]),
             "removed listings are still in the search index",
         ),
         (
-            replace(SAME, index=[{"id": 5, "found": False, "for_sale": True}]),
+            replace(SAME, index_mismatches=[{"id": 5, "found": False, "for_sale": True}]),
             "for sale are missing from the search index",
         ),
-        (replace(SAME, index=[{"id": 5, "found": True, "for_sale": True}]), "the search index has a wrong title"),
-        (replace(SAME, seen=OTHERS.visits), "wrong response from the listings service: a customer got the wrong"),
-        (replace(SAME, seen=visit(answer({"data": PAGE}), listing=REMOVED).visits), "a removed listing is still there"),
-        (replace(SAME, seen=visit(answer({"data": [PAGE, PAGE]}), api.SEARCH).visits), "created a duplicate"),
         (
-            replace(SAME, seen=HELPED.visits),
+            replace(SAME, index_mismatches=[{"id": 5, "found": True, "for_sale": True}]),
+            "the search index has a wrong title",
+        ),
+        (replace(SAME, visits=OTHERS.visits), "wrong response from the listings service: a customer got the wrong"),
+        (
+            replace(SAME, visits=visit(answer({"data": PAGE}), listing=REMOVED).visits),
+            "a removed listing is still there",
+        ),
+        (replace(SAME, visits=visit(answer({"data": [PAGE, PAGE]}), api.SEARCH).visits), "created a duplicate"),
+        (
+            replace(SAME, visits=HELPED.visits),
             "the monolith had to respond in place of the listings service",
         ),
-        (replace(SAME, number=0), "the monolith has no listings to compare"),
+        (replace(SAME, listing_count=0), "the monolith has no listings to compare"),
     ],
 )
-def test_an_inconsistency_between_the_backends_names_its_cause(actual: consistency.InStep, message: str) -> None:
+def test_an_inconsistency_between_the_backends_names_its_cause(
+    actual: consistency.BackendComparison, message: str
+) -> None:
     gone = visit(refusal(404, "listing_not_found"), listing=REMOVED).visits
     lost = visit(answer({"data": []}), api.SEARCH, listing=REMOVED).visits
-    assert consistency.are_the_same().matches(replace(SAME, seen=[*RIGHT.visits, *gone, *lost]))
+    assert consistency.are_the_same().matches(replace(SAME, visits=[*RIGHT.visits, *gone, *lost]))
     assert message in mismatch(consistency.are_the_same(), actual)
 
 
@@ -240,55 +248,80 @@ def test_an_inconsistency_between_the_backends_names_its_cause(actual: consisten
 PEOPLE = [Person(user_id) for user_id in range(100)]
 
 
-def step(share: str, moved: int, switch: str = "true", arrived: int = -1, *, refused: bool = False) -> rollout.Step:
+def step(
+    share: str, moved: int, switch: str = "true", arrived: int = -1, *, refused: bool = False
+) -> rollout.RolloutResult:
     """Return the result of a rollout change that routed `moved` of 100 customers to the listings service."""
     number = moved if arrived < 0 else arrived
-    return rollout.Step(switch, share, PEOPLE, PEOPLE[:moved], number, refused)
+    return rollout.RolloutResult(switch, share, PEOPLE, PEOPLE[:moved], number, refused)
 
 
-def steps(*all_: rollout.Step) -> rollout.Steps:
-    return rollout.Steps(all_)
+def steps(*all_: rollout.RolloutResult) -> rollout.RolloutResults:
+    return rollout.RolloutResults(all_)
 
 
 GROWING = steps(step("0", 0), step("10", 11), step("50", 49), step("100", 100))
 NOBODY = steps(step("100", 0, "false"), step("150", 0, refused=True))
-ANNOUNCED = rollout.move_the_announced_share()
-BACK = steps(step("10", 10), rollout.Step("true", "10", PEOPLE, PEOPLE[50:60], 10, refused=False))
+ANNOUNCED = rollout.route_configured_share()
+BACK = steps(step("10", 10), rollout.RolloutResult("true", "10", PEOPLE, PEOPLE[50:60], 10, logged_as_invalid=False))
 
 
 @pytest.mark.parametrize(
     ("matcher", "good", "bad", "message"),
     [
         (
-            rollout.move_the_announced_share(),
+            rollout.route_configured_share(),
             GROWING,
             steps(step("10", 7)),
             "fewer customers were routed to the listings service",
         ),
         (
-            rollout.move_the_announced_share(),
+            rollout.route_configured_share(),
             GROWING,
             steps(step("0", 1)),
             "more customers were routed to the listings service than the expected 0",
         ),
         (ANNOUNCED, GROWING, steps(step("10", 10, arrived=9)), "logged 9 requests instead of 10"),
         (ANNOUNCED, GROWING, steps(), "no requests were made"),
-        (rollout.keep_who_was_moved(), GROWING, BACK, "20 customers switched backends after a restart"),
+        (rollout.have_sticky_routing(), GROWING, BACK, "20 customers switched backends after a restart"),
         (
-            rollout.keep_who_was_moved(),
+            rollout.have_sticky_routing(),
             GROWING,
-            steps(step("10", 10), replace(step("50", 50), wavering=True)),
+            steps(step("10", 10), replace(step("50", 50), served_by_both=True)),
             "served by both backends",
         ),
         (ANNOUNCED, GROWING, steps(replace(step("10", 10), shops_moved=True)), "the listing of a shop"),
-        (rollout.move_nobody(), NOBODY, steps(step("12.5", 12)), "although the rollout percentage is invalid"),
-        (rollout.move_nobody(), NOBODY, steps(step("100", 0, "false", 3)), "although the rollout does not allow it"),
-        (rollout.are_refused(), NOBODY, steps(step("invalid", 0)), "no warning about an invalid rollout percentage"),
-        (rollout.are_refused(), NOBODY, steps(step("0", 0, refused=True)), "a valid rollout percentage as invalid"),
+        (
+            rollout.route_nobody_to_service(),
+            NOBODY,
+            steps(step("12.5", 12)),
+            "although the rollout percentage is invalid",
+        ),
+        (
+            rollout.route_nobody_to_service(),
+            NOBODY,
+            steps(step("100", 0, "false", 3)),
+            "although the rollout does not allow it",
+        ),
+        (
+            rollout.log_invalid_percentages(),
+            NOBODY,
+            steps(step("invalid", 0)),
+            "no warning about an invalid rollout percentage",
+        ),
+        (
+            rollout.log_invalid_percentages(),
+            NOBODY,
+            steps(step("0", 0, refused=True)),
+            "a valid rollout percentage as invalid",
+        ),
     ],
 )
 def test_rollout_matchers_describe_wrong_routing(
-    matcher: ComplaintMatcher[rollout.Steps], good: rollout.Steps, bad: rollout.Steps, message: str
+    matcher: ComplaintMatcher[rollout.RolloutResults],
+    good: rollout.RolloutResults,
+    bad: rollout.RolloutResults,
+    message: str,
 ) -> None:
     assert matcher.matches(good), mismatch(matcher, good)
     assert message in mismatch(matcher, bad)
@@ -296,13 +329,15 @@ def test_rollout_matchers_describe_wrong_routing(
 
 def test_sticky_routing_is_inconclusive_if_no_customer_was_moved() -> None:
     with pytest.raises(Unknown, match="the listings service served no customer"):
-        rollout.keep_who_was_moved().matches(steps(step("0", 0), step("0", 0)))
+        rollout.have_sticky_routing().matches(steps(step("0", 0), step("0", 0)))
 
 
 def test_a_misspelt_setting_is_named_first() -> None:
     configured = dict(zip(rollout._SETTING_METRICS, (1.0, 0.0, 3.0), strict=True))
-    assert not rollout.Settings(configured, [configured], 0).differences()
-    problems = rollout.Settings(configured, [configured | {"the number of invited customers": 0.0}], 1).differences()
+    assert not rollout.RolloutSettings(configured, [configured], 0).differences()
+    problems = rollout.RolloutSettings(
+        configured, [configured | {"the number of invited customers": 0.0}], 1
+    ).differences()
     assert problems[0] == "the list of invited customers is empty, and a setting's name may be misspelt"
     assert "the number of invited customers is 0.0 instead of 3.0" in problems
 
@@ -314,9 +349,9 @@ def line(**other: object) -> Mapping[str, object]:
     return {"side": "microservice", "served_side": "microservice", "reason": "canary_user", **other}
 
 
-def logged(arrived: Sequence[str] = ("r1",), side: str = "microservice", **other: object) -> routing_logs.Told:
+def logged(arrived: Sequence[str] = ("r1",), side: str = "microservice", **other: object) -> routing_logs.RoutingLogs:
     """Return the logs of one canary request. `other` overrides fields of the monolith's log line."""
-    return routing_logs.Told([(RIGHT.visits[0], side, "canary_user")], {"r1": line(**other)}, frozenset(arrived))
+    return routing_logs.RoutingLogs([(RIGHT.visits[0], side, "canary_user")], {"r1": line(**other)}, frozenset(arrived))
 
 
 @pytest.mark.parametrize(
@@ -326,16 +361,16 @@ def logged(arrived: Sequence[str] = ("r1",), side: str = "microservice", **other
         (logged(side="monolith"), "requests reached the listings service although the rollout does not allow it"),
         (logged(arrived=[]), "the log of the listings service says otherwise"),
         (logged(served_side="monolith"), "logged side=microservice and served_side=monolith"),
-        (replace(logged(), lines={}), "is not in the log of the monolith"),
+        (replace(logged(), monolith_lines={}), "is not in the log of the monolith"),
     ],
 )
-def test_a_wrong_routing_log_is_described(actual: routing_logs.Told, message: str) -> None:
-    assert routing_logs.is_true().matches(logged())
-    assert message in mismatch(routing_logs.is_true(), actual)
+def test_a_wrong_routing_log_is_described(actual: routing_logs.RoutingLogs, message: str) -> None:
+    assert routing_logs.show_correct_routing().matches(logged())
+    assert message in mismatch(routing_logs.show_correct_routing(), actual)
 
 
 def test_the_nine_smoke_checks_report_failures_and_delays() -> None:
-    passing = readiness.Readiness(dict.fromkeys(readiness.CHECKS, ((), 0.5)))
+    passing = readiness.SmokeCheckResults(dict.fromkeys(readiness.CHECKS, ((), 0.5)))
     assert not passing.complaints(10)
     late = replace(
         passing, checks={**passing.checks, "the gRPC port of the listings service": (["nobody listens there"], 3.5)}
@@ -351,9 +386,9 @@ def test_the_nine_smoke_checks_report_failures_and_delays() -> None:
 def test_people_of_each_kind_are_always_the_same() -> None:
     market: Any = fake(own=fake(invited=[1, 2, 3]))
     ordinary = Svetu.people(market, "ordinary", 1000)
-    assert (ordinary[0].number, ordinary[-1].number, len(set(ordinary))) == (4, 1003, 1000)
-    assert [person.number for person in Svetu.people(market, "invited", 4)] == [1, 2, 3, 1]
-    assert [person.number for person in Svetu.people(market, "similar", 3)] == [11, 12, 13]
+    assert (ordinary[0].user_id, ordinary[-1].user_id, len(set(ordinary))) == (4, 1003, 1000)
+    assert [person.user_id for person in Svetu.people(market, "invited", 4)] == [1, 2, 3, 1]
+    assert [person.user_id for person in Svetu.people(market, "similar", 3)] == [11, 12, 13]
     assert all(person.staff for person in Svetu.people(market, "staff", 2))
 
 
@@ -366,8 +401,8 @@ def test_a_backend_whose_database_is_down_is_called_at_its_pod_ip(
     )
     ways = {"door": "Service", "instance": lambda pod, _: pod.ip, "observer": None, "run": "r", "namespace": "svetu"}
     market: Any = fake(parts=parts, grpc_port=50051, own=OWN, profile=EXAMPLE, **ways)
-    assert str(Svetu.way_to(market, MONOLITH)) == monolith
-    assert vars(Svetu.way_to(market, LISTINGS))["_base"].startswith(f"http://{listings}:50051/")
+    assert str(Svetu.backend_client(market, MONOLITH)) == monolith
+    assert vars(Svetu.backend_client(market, LISTINGS))["_base"].startswith(f"http://{listings}:50051/")
 
 
 def test_listings_left_by_a_killed_run_are_removed_as_their_seller() -> None:
@@ -376,13 +411,13 @@ def test_listings_left_by_a_killed_run_are_removed_as_their_seller() -> None:
     market.left_data = fake(swept=lambda *args: swept.append(args))
     Svetu._remove_test_listings(market)
     assert swept == [("listings", 900.0)]
-    assert [(seller.number, listing.id) for seller, listing in removed] == [(1, 9)]
+    assert [(seller.user_id, listing.id) for seller, listing in removed] == [(1, 9)]
 
 
 def test_checks_are_inconclusive_without_listings_or_requests(monkeypatch: pytest.MonkeyPatch) -> None:
-    for module in (consistency, signed_in):
+    for module in (consistency, access_checks):
         monkeypatch.setattr(module, "market_of", lambda _: fake(made={}))
     with pytest.raises(Unknown, match="no listing was published"):
-        consistency.demand_nothing_copied(fake(installation=fake(profile=EXAMPLE)), 1)
+        consistency.assert_nothing_copied(fake(installation=fake(profile=EXAMPLE)), 1)
     with pytest.raises(Unknown, match="no requests were made"):
-        signed_in.demand_passed_on(fake(things=fake(get=lambda _: Visits("Nobody", []))))
+        access_checks.assert_tokens_forwarded(fake(things=fake(get=lambda _: Visits("Nobody", []))))

@@ -7,7 +7,7 @@ import json
 import pytest
 from ref_common import log, sabotage
 from svetu.monolith.router import Router, bucket
-from svetu.settings import Rollout
+from svetu.settings import RolloutSettings
 from svetu.tokens import Customer
 
 STAFF = Customer(900, staff=True)
@@ -21,7 +21,7 @@ def router(**changes: str) -> Router:
         "marketplace_rollout_percent": "0",
         "marketplace_canary_user_ids": "1, 2,3",
     }
-    settings = Rollout.model_construct(service_name="monolith", **(defaults | changes))
+    settings = RolloutSettings.model_construct(service_name="monolith", **(defaults | changes))
     sabotage.start(settings)
     return Router(settings, admin_override=True)
 
@@ -63,7 +63,7 @@ def test_the_first_matching_rule_decides(changes, customer, private, decision):
 
 @pytest.mark.parametrize("share", ["invalid", "-10", "150", "12.5", "", "\N{FULLWIDTH DIGIT FIVE}"])
 def test_an_invalid_percentage_is_logged_and_treated_as_zero(share, capsys):
-    log.start(Rollout.model_construct(service_name="monolith"))
+    log.start(RolloutSettings.model_construct(service_name="monolith"))
     actual = router(marketplace_rollout_percent=share).decide(Customer(7), private=True)
     assert actual.reason == "rollout_zero_percent"
     log_lines = [json.loads(line) for line in capsys.readouterr().out.splitlines()]

@@ -7,15 +7,15 @@ from behave.configuration import Configuration
 
 from holdfast.base.catalogue import promises
 from holdfast.base.feature_files import features_of
-from holdfast.runner.order import chosen_tags
-from holdfast.runner.tags import promise_ids, refuse_unknown_tags, spelt_out
+from holdfast.runner.order import selected_scenario_tags
+from holdfast.runner.tags import expand_tag_aliases, promise_ids, validate_tags
 
 
 def chosen(*selection: str) -> list[set[str]]:
     """Return the tags of each scenario that these tag expressions select."""
-    refuse_unknown_tags(selection)
-    config = spelt_out(Configuration([f"--tags={expression}" for expression in selection]))
-    return chosen_tags((feature for _, feature in features_of()), config)
+    validate_tags(selection)
+    config = expand_tag_aliases(Configuration([f"--tags={expression}" for expression in selection]))
+    return selected_scenario_tags((feature for _, feature in features_of()), config)
 
 
 @pytest.mark.parametrize(

@@ -8,9 +8,9 @@ import subprocess
 import time
 from pathlib import Path
 
-from .api import PATHS, Follower, State
+from .api import PATHS, ApiCache, ResourceWatcher
 from .node import Nft, PodAddresses
-from .table import Ruleset, frame_mark, render
+from .table import Ruleset, base_table_marker, render
 
 _POLL_INTERVAL_S = 0.05  # poll interval for the node's pod addresses: less than a container needs to start
 _TABLE_CHECK_INTERVAL_S = 5.0  # interval of the check that the table still exists
@@ -21,7 +21,7 @@ READY = Path("/tmp/fenced")  # noqa: S108 (the agent's own container): exists wh
 class PolicyAgent:
     """Renders the rules whenever something changes, and retries if they could not be applied."""
 
-    def __init__(self, node: str, state: State, addresses: PodAddresses, nft: Nft) -> None:
+    def __init__(self, node: str, state: ApiCache, addresses: PodAddresses, nft: Nft) -> None:
         self._node, self._state, self._addresses, self._nft = node, state, addresses, nft
         self._last_inputs: tuple[int, dict[str, str]] | None = None
         self._applied: Ruleset | None = None
@@ -30,11 +30,11 @@ class PolicyAgent:
 
     def step(self, now: float) -> None:
         """Bring the nftables rules up to date. Does nothing until every resource kind has been listed once."""
-        if not self._state.complete:
+        if not self._state.has_synced:
             return
         local_pods = self._addresses.read()
         with self._state.changed:
-            if not self._state.current and self._applied:
+            if not self._state.all_watches_connected and self._applied:
                 # The watch is down, so a policy may be unknown: new pods stay blocked until it is back.
                 local_pods = {address: uid for address, uid in local_pods.items() if address in self._applied.sending}
             inputs = (self._state.revision, local_pods)
@@ -62,15 +62,15 @@ class PolicyAgent:
         if now - self._last_table_check < _TABLE_CHECK_INTERVAL_S:
             return False
         self._last_table_check = now
-        return frame_mark() not in self._nft.chains()
+        return base_table_marker() not in self._nft.chains()
 
 
 def main() -> None:
     """Watch the Kubernetes API and update this node's nftables rules, forever."""
     logging.basicConfig(format="%(asctime)s %(levelname)s %(message)s", level=logging.INFO)
-    state = State()
+    state = ApiCache()
     for kind in PATHS:
-        Follower(kind, state).start()
+        ResourceWatcher(kind, state).start()
     agent = PolicyAgent(os.environ["NODE_NAME"], state, PodAddresses(), Nft())
     pause = _POLL_INTERVAL_S
     while True:

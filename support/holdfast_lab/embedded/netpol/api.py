@@ -29,7 +29,7 @@ PATHS = {
 }
 
 
-class State:
+class ApiCache:
     """A thread-safe cache of the API objects; `changed` is notified of changes that matter to policies."""
 
     def __init__(self) -> None:
@@ -40,12 +40,12 @@ class State:
         self._watched: set[str] = set()
 
     @property
-    def complete(self) -> bool:
+    def has_synced(self) -> bool:
         """Whether pods, namespaces and NetworkPolicies have each been listed at least once."""
         return self._listed == set(PATHS)
 
     @property
-    def current(self) -> bool:
+    def all_watches_connected(self) -> bool:
         """Whether the watches of all resource kinds are connected."""
         return self._watched == set(PATHS)
 
@@ -74,7 +74,7 @@ class State:
             if changed:
                 self._notify()
 
-    def follow(self, kind: str, *, following: bool) -> None:
+    def set_watch_status(self, kind: str, *, following: bool) -> None:
         """Record whether the watch of a resource kind is connected."""
         with self.changed:
             if following:
@@ -103,14 +103,14 @@ def _cache_entry(kind: str, body: Any) -> tuple[Any, Any]:
     return key, {"metadata": {"namespace": key[0], "name": key[1]}, "spec": body["spec"]}
 
 
-class Gone(Exception):
+class ResourceVersionExpired(Exception):
     """The resourceVersion is too old (410): list again."""
 
 
-class Follower(threading.Thread):
+class ResourceWatcher(threading.Thread):
     """Watches one resource kind and updates the cache. Exits the process on an unexpected error."""
 
-    def __init__(self, kind: str, state: State) -> None:
+    def __init__(self, kind: str, state: ApiCache) -> None:
         super().__init__(name=kind, daemon=True)
         self._kind, self._state = kind, state
         self._pause = threading.Event()  # never set; only used to sleep
@@ -120,13 +120,13 @@ class Follower(threading.Thread):
             while True:
                 try:
                     self._list_and_watch()
-                except Gone:
+                except ResourceVersionExpired:
                     logging.info("%s: the resourceVersion has expired; listing again", self._kind)
                 except (OSError, http.client.HTTPException, ValueError) as error:
                     logging.warning("%s: %s: %s", self._kind, type(error).__name__, error)
                     self._pause.wait(_RETRY_DELAY_S)
                 finally:
-                    self._state.follow(self._kind, following=False)
+                    self._state.set_watch_status(self._kind, following=False)
         except BaseException:
             logging.exception("unexpected error while watching %s; exiting", self._kind)
             os._exit(1)  # the kubelet starts the agent again; the table stays as it is
@@ -144,13 +144,13 @@ class Follower(threading.Thread):
         query = {"watch": "true", "allowWatchBookmarks": "true", "timeoutSeconds": WATCH_S, "resourceVersion": version}
         with ApiConnection() as connection:
             response = connection.get(PATHS[self._kind], query)
-            self._state.follow(self._kind, following=True)
+            self._state.set_watch_status(self._kind, following=True)
             for line in iter(response.readline, b""):
                 event = json.loads(line)
                 body = event["object"]
                 if event["type"] == "ERROR":
                     if body.get("code") == _GONE:
-                        raise Gone
+                        raise ResourceVersionExpired
                     raise ValueError(body.get("message"))
                 version = body["metadata"]["resourceVersion"]
                 if event["type"] != "BOOKMARK":
@@ -186,7 +186,7 @@ class ApiConnection:
         self._http.request(method, path, None if body is None else json.dumps(body), headers)
         response = self._http.getresponse()
         if response.status == _GONE:
-            raise Gone
+            raise ResourceVersionExpired
         if response.status >= http.client.MULTIPLE_CHOICES:
             raise http.client.HTTPException(f"the API server returned {response.status}: {response.read(300)!r}")
         self._http.sock.settimeout(_READ_TIMEOUT_S)

@@ -9,11 +9,11 @@ from collections.abc import Iterable
 from pathlib import Path
 from typing import Any
 
-from .table import TABLE, Ruleset, frame_mark, new_frame
+from .table import TABLE, Ruleset, base_table_commands, base_table_marker
 
 # The container runtime's CNI results. A pod's file exists from before its first process starts until after its last one
 # exits. The agent shares the node's PID namespace, so it can read them through PID 1.
-GIVEN = Path("/proc/1/root/var/lib/cni/results")
+CNI_RESULTS_DIR = Path("/proc/1/root/var/lib/cni/results")
 _NFT = ("nsenter", "--target", "1", "--mount", "--", "nft")  # the node's own program
 _MTIME_MARGIN_NS = 1_000_000_000  # far more than the resolution of file timestamps (4 ms)
 _NFT_TIMEOUT_S = 20.0  # a transaction usually takes 0.02 s
@@ -22,7 +22,7 @@ _NFT_TIMEOUT_S = 20.0  # a transaction usually takes 0.02 s
 class PodAddresses:
     """Reads the IP addresses of this node's pods from the CNI result files. Each file is read only once."""
 
-    def __init__(self, folder: Path = GIVEN) -> None:
+    def __init__(self, folder: Path = CNI_RESULTS_DIR) -> None:
         self._folder = folder
         # File name -> (pod uid, addresses), or None if the file has no pod address.
         self._results: dict[str, tuple[str, tuple[str, ...]] | None] = {}
@@ -83,11 +83,11 @@ class Nft:
     def put(self, ruleset: Ruleset) -> None:
         """Create the base table if it is missing, and switch all pods to the new rules atomically."""
         existing_chains = self.chains()
-        if frame_mark() not in existing_chains:
+        if base_table_marker() not in existing_chains:
             existing_chains = []
-            self._run("-f", "-", text=new_frame())
-        self._run("-f", "-", text=ruleset.preparation(existing_chains))
-        self._run("-f", "-", text=ruleset.replacement(existing_chains))
+            self._run("-f", "-", text=base_table_commands())
+        self._run("-f", "-", text=ruleset.add_chain_commands(existing_chains))
+        self._run("-f", "-", text=ruleset.switch_commands(existing_chains))
 
     def chains(self) -> list[str]:
         """Return the names of the chains in the agent's nftables table, or an empty list if it does not exist."""

@@ -21,13 +21,13 @@ _PEER_FIELDS = {"Ingress": ("from", "saddr"), "Egress": ("to", "daddr")}
 
 
 @dataclass(frozen=True)
-class Rules:
+class PolicyTranslator:
     """Translates a cluster's NetworkPolicies into nftables matches. `addresses` maps pod uids to their actual IPs."""
 
     cluster: ClusterState
     addresses: Mapping[str, str]
 
-    def permits(self, pod: NetworkedPod, direction: Direction) -> list[str] | None:
+    def allowed_matches(self, pod: NetworkedPod, direction: Direction) -> list[str] | None:
         """Return the nftables matches for the traffic that a pod may receive (Ingress) or send (Egress).
 
         None means that no policy selects the pod, so all traffic is allowed.

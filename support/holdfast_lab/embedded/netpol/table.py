@@ -15,14 +15,14 @@ from collections.abc import Collection, Iterable, Mapping
 from dataclasses import dataclass, field
 
 from .model import ClusterState, NetworkedPod
-from .rules import Direction, Rules
+from .rules import Direction, PolicyTranslator
 
 TABLE = "inet holdfast_fences"
 # Pod traffic passes `forward`, or `input` if it is for the node; traffic from the node to its pods, such as kubelet
 # probes, passes neither. Pods are on veth interfaces, and kube-proxy has already DNATed Service addresses. IPv6 is in
 # no map and so is dropped. Every SYN is checked, whatever conntrack says: a connection that died silently (a frozen
 # server, a lost node) stays established for days, and would admit the next one from the same port.
-FRAME = f"""\
+BASE_TABLE = f"""\
 table {TABLE} {{
     map sending {{ type ipv4_addr : verdict; }}
     map receiving {{ type ipv4_addr : verdict; }}
@@ -74,7 +74,7 @@ class Ruleset:
     receiving: Mapping[str, str] = field(default_factory=dict)
     chains: Mapping[str, tuple[str, ...]] = field(default_factory=dict)  # name -> rules
 
-    def preparation(self, existing_chains: Collection[str]) -> str:
+    def add_chain_commands(self, existing_chains: Collection[str]) -> str:
         """Return the nft commands for the first step of an update: add the chains that do not exist yet."""
         lines = []
         for name in sorted(set(self.chains) - set(existing_chains)):
@@ -82,7 +82,7 @@ class Ruleset:
             lines += [f"add rule {TABLE} {name} {rule}" for rule in self.chains[name]]
         return _join_lines(lines)
 
-    def replacement(self, existing_chains: Collection[str]) -> str:
+    def switch_commands(self, existing_chains: Collection[str]) -> str:
         """Return the nft commands for the second step of an update: switch pods to their new chains, delete
         the old.
         """
@@ -116,14 +116,14 @@ def _join_lines(lines: Iterable[str]) -> str:
     return "".join(f"{line}\n" for line in lines)
 
 
-def frame_mark() -> str:
+def base_table_marker() -> str:
     """Return the name of the empty marker chain that identifies this version of the base table."""
-    return f"frame_{_digest([FRAME])}"
+    return f"frame_{_digest([BASE_TABLE])}"
 
 
-def new_frame() -> str:
+def base_table_commands() -> str:
     """Return the nft commands that recreate the base table without any pod rules, so that it drops all pod traffic."""
-    return f"add table {TABLE}\ndelete table {TABLE}\n{FRAME}add chain {TABLE} {frame_mark()}\n"
+    return f"add table {TABLE}\ndelete table {TABLE}\n{BASE_TABLE}add chain {TABLE} {base_table_marker()}\n"
 
 
 def render(cluster: ClusterState, node: str, local_pods: Mapping[str, str]) -> Ruleset:
@@ -132,7 +132,7 @@ def render(cluster: ClusterState, node: str, local_pods: Mapping[str, str]) -> R
     A pod stays blocked if the API does not list it yet, or lists another pod with the same address. Other nodes would
     confuse the two pods.
     """
-    rules = Rules(cluster, _pod_addresses(cluster, node, local_pods))
+    rules = PolicyTranslator(cluster, _pod_addresses(cluster, node, local_pods))
     sending: dict[str, str] = {}
     receiving: dict[str, str] = {}
     chains: dict[str, tuple[str, ...]] = {}
@@ -157,11 +157,13 @@ def _claimed_by_another(cluster: ClusterState, owner: NetworkedPod, node: str, a
     return any(pod.address == address for pod in others)
 
 
-def _verdict(rules: Rules, pod: NetworkedPod, direction: Direction, chains: dict[str, tuple[str, ...]]) -> str:
+def _verdict(
+    rules: PolicyTranslator, pod: NetworkedPod, direction: Direction, chains: dict[str, tuple[str, ...]]
+) -> str:
     """Return the nftables verdict for a pod's traffic in one direction, adding any chain that it needs to `chains`."""
     # Permitted egress must also pass the receiver's ingress rules.
     permitted, prefix = ("goto landed", "from") if direction == "Egress" else ("accept", "to")
-    matches = rules.permits(pod, direction)
+    matches = rules.allowed_matches(pod, direction)
     if matches is None:
         return permitted
     content = tuple(f"{match} {permitted}".strip() for match in matches)

@@ -9,11 +9,11 @@ import os
 import threading
 from typing import Any
 
-from ..netpol.api import WATCH_S, ApiConnection, Gone
+from ..netpol.api import WATCH_S, ApiConnection, ResourceVersionExpired
 from .provisioner import CLAIMS, VOLUMES, Provisioner
 
 _RETRY_DELAY_S = 1.0
-_API_ERRORS = (OSError, http.client.HTTPException, ValueError, Gone)
+_API_ERRORS = (OSError, http.client.HTTPException, ValueError, ResourceVersionExpired)
 
 
 def _call_api(method: str, path: str, body: Any = None) -> Any:

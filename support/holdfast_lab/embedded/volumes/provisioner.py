@@ -31,7 +31,7 @@ def size_in_bytes(quantity: str) -> int:
     return math.ceil(float(number) * _UNITS[unit])
 
 
-def on_node(*arguments: str) -> None:
+def run_volume_script(*arguments: str) -> None:
     """Run node/volume.sh in the node's mount namespace. The pod uses hostPID, so PID 1 is the node's init process."""
     script = ["nsenter", "--target", "1", "--mount", "--", "/opt/holdfast/volume.sh"]
     subprocess.run([*script, *arguments], check=True, capture_output=True, timeout=60)
@@ -46,7 +46,7 @@ class Provisioner:
 
     node: str
     call: Callable[..., Any]  # sends an API request: (method, path, body) -> parsed response
-    disk: Callable[..., None] = on_node
+    disk: Callable[..., None] = run_volume_script
 
     def reconcile(self) -> bool:
         """Create volumes for pending claims, and delete released volumes. Return whether everything succeeded.

@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator, Sequence
 
-from holdfast.plugin.discovery import DeclaredWorkload, Found, Json, Namespace, PromisesAtRisk
+from holdfast.plugin.discovery import DeclaredWorkload, DiscoveredComponent, Json, Namespace, PromisesAtRisk
 from holdfast.plugin.store import Kind
 from holdfast_etcd.store import Etcd, EtcdSection
 
@@ -21,7 +21,7 @@ def _find_etcd_container(workload: DeclaredWorkload) -> Json | None:
     return workload.server(_CLIENT_PORT, _IMAGE_NAME)
 
 
-def _discover(_namespace: Namespace, workloads: Sequence[DeclaredWorkload]) -> Iterator[Found]:
+def _discover(_namespace: Namespace, workloads: Sequence[DeclaredWorkload]) -> Iterator[DiscoveredComponent]:
     """Yield each etcd cluster among the workloads, with a proposed profile entry and the risks in its manifests."""
     for workload in workloads:
         container = _find_etcd_container(workload)
@@ -31,10 +31,14 @@ def _discover(_namespace: Namespace, workloads: Sequence[DeclaredWorkload]) -> I
         if headless_services:
             entry = {**workload.entry(container, _CLIENT_PORT), "service": headless_services[0]["metadata"]["name"]}
             risks = list(workload.risks(container, _AT_RISK))
-            yield Found("etcd", workload.name, f"an etcd cluster of {workload.size} members", entry, risks)
+            yield DiscoveredComponent(
+                "etcd", workload.name, f"an etcd cluster of {workload.size} members", entry, risks
+            )
         else:
             description = "an etcd cluster without a headless Service, which holdfast needs to find its members"
-            yield Found("", workload.name, description, {})  # without a section, it is left out of the profile
+            yield DiscoveredComponent(
+                "", workload.name, description, {}
+            )  # without a section, it is left out of the profile
 
 
 KIND = Kind("etcd", EtcdSection, Etcd, runs=_find_etcd_container, discover=_discover)

@@ -12,7 +12,7 @@ from pydantic import Field
 from holdfast.plugin.faults import Fault
 from holdfast.plugin.store import (
     DIRECT,
-    LONGEST_S,
+    MAX_PROBE_RUN_S,
     MINORITY,
     Access,
     Deadline,
@@ -72,7 +72,7 @@ class EtcdSection(StoreSection):
     @property
     def switchover(self) -> bool:
         """Whether a planned change of leader can be tested, which needs a second member."""
-        return self.least > 1
+        return self.min_pods > 1
 
 
 class Etcd(Store, ReadsMembers, SwitchesOver, WritesToMember):
@@ -98,9 +98,11 @@ class Etcd(Store, ReadsMembers, SwitchesOver, WritesToMember):
         for pod in pods:
             try:
                 statuses[pod.name] = self._post(pod, "maintenance/status")
-            except Silent as error:
+            except EtcdRequestFailed as error:
                 errors[pod.name] = str(error)
-        self._access.judge(pods, errors)  # raises AccessDenied if the members are up, but holdfast is blocked
+        self._access.raise_if_blocked(
+            pods, errors
+        )  # raises AccessDenied if the members are up, but holdfast is blocked
 
         votes = _votes_by_pod(statuses)
         descriptions = [f"{name} follows {vote.leader} in term {vote.term}" for name, vote in votes.items()]
@@ -111,8 +113,8 @@ class Etcd(Store, ReadsMembers, SwitchesOver, WritesToMember):
             return Leadership(summary, [f"the members do not agree on a leader: {summary}"], follower_count, [])
 
         member_problems = [*errors.values(), *_describe_unhealthy_members(statuses, leader.name)]
-        if len(pods) < self.entry.least:
-            member_problems.append(f"{len(pods)} members instead of {self.entry.least}")
+        if len(pods) < self.entry.min_pods:
+            member_problems.append(f"{len(pods)} members instead of {self.entry.min_pods}")
         return Leadership(summary, [], follower_count, member_problems, leader, votes[leader.name].term)
 
     def risks(self, deadline: Deadline) -> list[str]:
@@ -122,7 +124,7 @@ class Etcd(Store, ReadsMembers, SwitchesOver, WritesToMember):
         for pod in self.ready_pods():
             if self._read_flag(pod, "unsafe-no-fsync") not in (None, "false"):
                 risks.append(f"{pod.name} runs with --unsafe-no-fsync")
-        return [*risks, *self.not_persistent()]
+        return [*risks, *self.ephemeral_data_risks()]
 
     def write(self) -> Traffic:
         """Start writing test keys under a unique prefix. They share one lease, so revoking it removes them all."""
@@ -132,7 +134,7 @@ class Etcd(Store, ReadsMembers, SwitchesOver, WritesToMember):
         host = f"{self.entry.service}.{self.system.namespace}"
         self._probe_settings = {"host": host, "port": self.entry.port, "prefix": _key_prefix(ledger), "lease": lease}
         probe = StoreProbe(f"{__package__}.probe", DIRECT, _WRITES_PER_S, ledger, self._probe_settings)
-        run = self.system.observer.start(ProbePlan([probe], LONGEST_S))
+        run = self.system.observer.start(ProbePlan([probe], MAX_PROBE_RUN_S))
         return Writers(run, ledger, DIRECT, members=self)
 
     def stored(self, pod: Pod, traffic: Traffic) -> Iterable[StoredRow]:
@@ -149,7 +151,7 @@ class Etcd(Store, ReadsMembers, SwitchesOver, WritesToMember):
     def write_beside(self, traffic: Traffic, pod: Pod) -> str:
         """Start a writer that uses only this member, even if the leader changes. Return its probe's name."""
         settings = {**self._probe_settings, "member": pod.ip}
-        rate = self.system.capped(_WRITES_PER_S / 2)
+        rate = self.system.cap_rate(_WRITES_PER_S / 2)
         probe = StoreProbe(f"{__package__}.probe", MINORITY, rate, traffic.ledger, settings)
         return start_member_writer(self, traffic, pod, probe)
 
@@ -187,7 +189,7 @@ class Etcd(Store, ReadsMembers, SwitchesOver, WritesToMember):
     def _post(self, pod: Pod, path: str, **body: object) -> Any:
         """Call a member's JSON gateway through the observer, and return the decoded response.
 
-        Raise AccessDenied if the member requires TLS or a login, and `Silent` for any other failure.
+        Raise AccessDenied if the member requires TLS or a login, and `EtcdRequestFailed` for any other failure.
         """
         url = f"http://{pod.ip}:{self.entry.port}/v3/{path}"
         response = self.system.observer.ask_http(url, method="POST", json=body, within=_REQUEST_TIMEOUT_S)
@@ -195,10 +197,10 @@ class Etcd(Store, ReadsMembers, SwitchesOver, WritesToMember):
             return response.json()
         if any(error in response.text for error in _ACCESS_ERRORS):
             raise access_denied(self.name, f"{pod.name} responded with {response.text.strip()}", _PLAIN_HTTP_REMEDY)
-        raise Silent(f"{pod.name} does not respond: {response.error or response.text.strip()}")
+        raise EtcdRequestFailed(f"{pod.name} does not respond: {response.error or response.text.strip()}")
 
 
-class Silent(Unknown):
+class EtcdRequestFailed(Unknown):
     """A member did not respond, or returned an error. If this is not caught, the result is inconclusive."""
 
 

@@ -12,17 +12,17 @@ from pathlib import Path
 import yaml
 
 from holdfast.base.paths import cache_dir
-from holdfast.base.progress import Steps
+from holdfast.base.progress import ProgressReporter
 from holdfast.discovery import namespace as namespaces
-from holdfast.discovery.changes import mended
-from holdfast.discovery.declared import declared_in, entries_in
-from holdfast.discovery.discover import described
+from holdfast.discovery.changes import with_fixes
+from holdfast.discovery.discover import classify_workloads
+from holdfast.discovery.profile_findings import components_by_entry, findings_by_entry
 from holdfast.discovery.workload import workloads
 from holdfast.kube.workloads import is_ready
 from holdfast.profiles import load_profile
 from holdfast.profiles.observer import OWN_IMAGE
 from holdfast.programs import conda
-from holdfast.scenario.judging.blame import changes_of
+from holdfast.scenario.judging.blame import suggested_fixes
 from holdfast_lab import kubectl
 from holdfast_lab.embedded.platform import EmbeddedProvider
 from support.tests.acceptance.accounts import administrator
@@ -65,7 +65,7 @@ class Trial:
 
     def helm(self, *arguments):
         helm = conda.Environment("helm", ["kubernetes-helm>=4,<5"], cache_dir())
-        helm.install(Steps())
+        helm.install(ProgressReporter())
         self.shell(shlex.join([str(helm.bin / "helm"), "--namespace", self.namespace, *arguments]))
 
     def pods(self, workload):
@@ -84,9 +84,9 @@ class Trial:
 
     def findings(self, *codes):
         """Return the findings with these codes that the manifests show."""
-        snapshot = namespaces.read(self.cluster, self.namespace)
+        snapshot = namespaces.read_namespace(self.cluster, self.namespace)
         matching = []
-        for findings in declared_in(snapshot, load_profile(self._profile_file())).values():
+        for findings in findings_by_entry(snapshot, load_profile(self._profile_file())).values():
             matching += [finding for finding in findings if finding.rule.code in codes]
         return matching
 
@@ -94,13 +94,15 @@ class Trial:
         """Return the printed steps for these findings, all of which the manifests must show."""
         findings = self.findings(*codes)
         assert {finding.rule.code for finding in findings} == set(codes)
-        return changes_of(findings)
+        return suggested_fixes(findings)
 
     def advice_for(self, entry, finding):
         """Return the printed steps for a finding that only a run would make."""
-        snapshot = namespaces.read(self.cluster, self.namespace)
-        entries = entries_in(snapshot, load_profile(self._profile_file()), described(snapshot, workloads(snapshot)))
-        return changes_of(mended(entries[entry], [finding]))
+        snapshot = namespaces.read_namespace(self.cluster, self.namespace)
+        entries = components_by_entry(
+            snapshot, load_profile(self._profile_file()), classify_workloads(snapshot, workloads(snapshot))
+        )
+        return suggested_fixes(with_fixes(entries[entry], [finding]))
 
     def paste(self, steps):
         for step in steps:

@@ -18,7 +18,7 @@ from typing import Any
 
 from holdfast_lab.embedded.netpol.model import ClusterState, NetworkedPod, Port
 from holdfast_lab.embedded.netpol.node import Nft
-from holdfast_lab.embedded.netpol.table import new_frame, render
+from holdfast_lab.embedded.netpol.table import base_table_commands, render
 from support.tests.acceptance.fences.table import PODS, SITUATIONS, A, B, Situation, with_addresses
 
 _PROGRAM = str(Path(__file__).with_name("fences_pod.py"))
@@ -205,7 +205,7 @@ def main() -> None:
     build()
     results: dict[str, Any] = {"cells": 0, "wrong": []}
     for machine in _MACHINES:
-        load(f"m{machine}", new_frame())
+        load(f"m{machine}", base_table_commands())
     opening = [cell for cell in SITUATIONS[0].cells if "name:" not in cell]
     results["open at the start"] = [cell for cell, answered in try_cells(opening).items() if answered]
     for situation in SITUATIONS:

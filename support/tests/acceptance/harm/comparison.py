@@ -4,9 +4,9 @@ import hashlib
 import json
 from fnmatch import fnmatchcase
 
-from holdfast.clusters.asleep import AWAKE_SIZE
+from holdfast.clusters.asleep import FORMER_REPLICAS_ANNOTATION
 from holdfast.faults.janitor_agent.restoring import MANAGER, fields_of
-from holdfast_lab.delivery import STAMP
+from holdfast_lab.delivery import MANIFESTS_ANNOTATION
 
 NEIGHBOUR = "next-door"
 OURS = f"{MANAGER} (Update)"
@@ -29,7 +29,9 @@ def facts_of(body, *, resized=False):
     """Identity, content and field owners. `resized`: others may set its replica count, but holdfast must not own it."""
     metadata = body["metadata"]
     notes = {
-        key: value for key, value in metadata.get("annotations", {}).items() if key not in (*_COUNTERS, AWAKE_SIZE)
+        key: value
+        for key, value in metadata.get("annotations", {}).items()
+        if key not in (*_COUNTERS, FORMER_REPLICAS_ANNOTATION)
     }
     facts = {key: value for key, value in body.items() if key not in ("metadata", "status", "kind", "apiVersion")}
     facts |= {"uid": metadata["uid"], "labels": metadata.get("labels", {}), "annotations": notes}
@@ -37,7 +39,7 @@ def facts_of(body, *, resized=False):
         facts |= {part: _digests(facts.get(part, {})) for part in ("data", "annotations")}
     if resized:
         facts["spec"] = {key: value for key, value in body["spec"].items() if key not in ("replicas", "suspend")}
-    ignored = (AWAKE_SIZE, "metadata.annotations")
+    ignored = (FORMER_REPLICAS_ANNOTATION, "metadata.annotations")
     if resized:
         ignored += _SLEEPING
     facts["owners"] = {}
@@ -70,7 +72,7 @@ def _is_idle_failover_key(body):
 
 
 def _has_slept(before, after):
-    asleep = any(AWAKE_SIZE in body["metadata"].get("annotations", {}) for body in (before, after))
+    asleep = any(FORMER_REPLICAS_ANNOTATION in body["metadata"].get("annotations", {}) for body in (before, after))
     old, new = (not {*_SLEEPING}.isdisjoint(owners_of(body).get(_SLEEP, [])) for body in (before, after))
     return asleep or (new and not old)
 
@@ -93,7 +95,9 @@ def redelivered(before, after):
     """Patterns for the examples that the run has delivered from other manifests, as for an optional program."""
     names = [name for name in before.keys() & after.keys() if "/namespaces/" in name]
     stamps = {
-        name: {snapshot[name]["metadata"].get("annotations", {}).get(STAMP) for snapshot in (before, after)}
+        name: {
+            snapshot[name]["metadata"].get("annotations", {}).get(MANIFESTS_ANNOTATION) for snapshot in (before, after)
+        }
         for name in names
     }
     return [f"{name.partition('/')[0]}/*" for name, values in stamps.items() if len(values) > 1]

@@ -72,7 +72,7 @@ class Store:
 def stores_of(cluster):
     """Return the PostgreSQL and Redis stores of the deployed examples and set-ups."""
     stores = []
-    for system in systems.among(systems.delivered(cluster)):
+    for system in systems.find_by_names(systems.deployed_namespaces(cluster)):
         profile = load_profile(system.name)
         for kind in ("postgres", "redis"):
             for name, section in profile.section(kind).items():

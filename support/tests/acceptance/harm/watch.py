@@ -11,7 +11,7 @@ from hamcrest import equal_to
 from holdfast.base.errors import Refusal
 from holdfast.base.waiting import SYSTEM_CLOCK, eventually
 from holdfast.clusters import fault_log
-from holdfast.clusters.asleep import is_asleep
+from holdfast.clusters.asleep import is_scaled_to_zero
 from holdfast.kube import ApiError
 from holdfast.kube.workloads import is_ready
 from holdfast.profiles.observer import OWN_IMAGE
@@ -127,7 +127,7 @@ def _snapshot(cluster, places):
 def _harm(cluster, before, places, stores, declared):
     after = _snapshot(cluster, places)
     old, new = states(before, after)
-    awake = [store for store in stores if not is_asleep(cluster, store.namespace)]
+    awake = [store for store in stores if not is_scaled_to_zero(cluster, store.namespace)]
     old |= {store.name: team_data.COUNT for store in awake}
     new |= dict(
         zip((store.name for store in awake), team_data.on_each(awake, lambda store: store.read(cluster)), strict=True)

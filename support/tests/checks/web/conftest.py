@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from holdfast.observer.agent.pace import Pace
+from holdfast.observer.agent.pace import RateController
 from holdfast.report.folders import RUN_DIR_VARIABLE
 from support.tests.journeys.closed_loop import closed_loop
 
@@ -28,10 +28,10 @@ def _a_run_of_its_own(
 @pytest.fixture(autouse=True)
 def _dense_on_any_host(monkeypatch: pytest.MonkeyPatch) -> None:
     """Make the observer send extra requests around a fault, even if a slow host kept the warm-up at the base rate."""
-    allow = Pace.allow
+    allow = RateController.set_max_rate
 
-    def at_least_twice(pace: Pace, most: float, now: float, *, dense: bool) -> None:
+    def at_least_twice(pace: RateController, most: float, now: float, *, dense: bool) -> None:
         pace._proven = max(pace._proven, 2.0 * dense)
         allow(pace, most, now, dense=dense)
 
-    monkeypatch.setattr(Pace, "allow", at_least_twice)
+    monkeypatch.setattr(RateController, "set_max_rate", at_least_twice)

@@ -14,8 +14,8 @@ from holdfast.base.limits import Limits
 from holdfast.base.settings import settings_from
 from holdfast.checks import nodes
 from holdfast.checks.web import generic_system, ingress_nodes
-from holdfast.checks.web.visitors import wrong_with
-from holdfast.checks.workloads import hung_instance, replacement, rollout
+from holdfast.checks.web.visitors import page_problem
+from holdfast.checks.workloads import hung_pod, replacement, rollout
 from holdfast.clusters.existing import ExistingProvider
 from holdfast.faults.base import FaultRunner
 from holdfast.faults.guards import Guards
@@ -23,9 +23,9 @@ from holdfast.faults.scripts import PROCESS_1
 from holdfast.kube.execution import ExecResult
 from holdfast.observer.observer import HttpAnswer
 from holdfast.profiles import load_profile
-from holdfast.profiles.live import completed
+from holdfast.profiles.live import complete_from_cluster
 from holdfast.runner.installations import installation_for
-from holdfast.runner.needs import Needs
+from holdfast.runner.needs import NeedsChecker
 from holdfast.runner.tags import find
 from holdfast.runner.vocabulary import all_victims
 from holdfast.scenario.injection.injector import Injector
@@ -35,7 +35,7 @@ from holdfast.scenario.world import World
 from holdfast.verdicts.attempts import Attempt, Journal
 from support.tests.controls.control import fake
 from support.tests.explained import raises_explained
-from support.tests.fakes.faults_fakes import FakeCluster, machine, ready_pod
+from support.tests.fakes.faults_fakes import FakeCluster, node_object, ready_pod
 from support.tests.fakes.notes_fake import PAGE, Notes
 from support.tests.profiles.test_settings import written
 
@@ -63,7 +63,7 @@ class Home(FakeCluster):
         self.put("namespaces", {"metadata": {"name": "kube-system"}})
         self.put("namespaces", {"metadata": {"name": SPACE, "labels": {"holdfast.dev/faults": "allowed"}}})
         for number, name in enumerate(("one", "two", "three")):
-            self.put("nodes", machine(name, control_plane=not number))
+            self.put("nodes", node_object(name, control_plane=not number))
         for number, name in enumerate(("notes", "front", "other")):
             self._deploy(name, f"10.0.{number}")
 
@@ -120,7 +120,7 @@ def world(tmp_path: Path, home: Home) -> World:
 def world_of(tmp_path: Path, home: Home, text: str) -> World:
     runner, notes = FaultRunner(home.as_cluster(), Guards(home.as_cluster(), "run"), "run"), Notes()
     suite: Any = fake(
-        profile=completed(load_profile(written(tmp_path, text)), home.as_cluster()),
+        profile=complete_from_cluster(load_profile(written(tmp_path, text)), home.as_cluster()),
         cluster=home,
         run="run",
         settings=settings_from({}),
@@ -155,7 +155,7 @@ def watch(world: World) -> None:
 def test_a_generic_feature_tests_only_its_website(world: World) -> None:
     system = world.installation
     assert isinstance(system, generic_system.GenericSystem)
-    assert (system.profile.site.host, system.serving, system.application) == (
+    assert (system.profile.site.host, system.website_workloads, system.application) == (
         "notes:8000",
         ["front", "server"],
         "server",
@@ -175,7 +175,7 @@ def test_a_generic_feature_tests_only_its_website(world: World) -> None:
 )
 def test_a_website_is_reached_as_its_customers_reach_it(tmp_path: Path, home: Home, change: str, asked: str) -> None:
     made = world_of(tmp_path, home, PROFILE.replace("notes:8000", change))
-    visits = ingress_nodes.visit(made.installation)
+    visits = ingress_nodes.request_at_every_address(made.installation)
     assert visits.late_or_failed(2) == []
     seen: Any = made.installation.observer
     assert seen.asked[0] == ("GET", asked, change.partition('"')[0])
@@ -192,15 +192,15 @@ def test_every_ingress_node_serves_the_page(tmp_path: Path, home: Home) -> None:
     made = world_of(tmp_path, home, PROFILE.replace("notes:8000", "notes.example.org"))
     seen: Any = made.installation.observer
     seen.broken = lambda url: "10.5.0.1" in url
-    told = ingress_nodes.visit(made.installation).late_or_failed(2)
+    told = ingress_nodes.request_at_every_address(made.installation).late_or_failed(2)
     assert len(told) == 1
     assert told[0].startswith("through two: / was answered 503")
 
 
 def test_the_cause_of_an_outage_is_listed_first(world: World) -> None:
     seen: Any = world.installation.observer
-    seen.broken, seen.silent = lambda _: True, {("10.0.0.0", 8000), ("10.0.0.1", 8000)}
-    told = ingress_nodes.visit(world.installation).late_or_failed(2)
+    seen.broken, seen.unresponsive = lambda _: True, {("10.0.0.0", 8000), ("10.0.0.1", 8000)}
+    told = ingress_nodes.request_at_every_address(world.installation).late_or_failed(2)
     assert told[0] == "notes routes to port 8000, where no process listens: 10.0.0.0, 10.0.0.1"
     assert told[1].startswith("through the Service notes: ")
 
@@ -210,7 +210,7 @@ def test_one_wrong_response_is_found_and_a_foreign_endpoint_is_named(world: Worl
     home.objects["endpointslices", SPACE, "notes-x"]["endpoints"].append(stranger)
     seen: Any = world.installation.observer
     seen.broken = lambda _: len(seen.asked) == 41
-    told = ingress_nodes.visit(world.installation).late_or_failed(2)
+    told = ingress_nodes.request_at_every_address(world.installation).late_or_failed(2)
     assert told[0] == "the Service notes also leads to pod maintenance, which the profile does not know"
 
 
@@ -231,18 +231,18 @@ def test_a_network_policy_is_named_only_if_it_shuts_customers_out(
     home.put("networkpolicies", {"metadata": {"name": "lock"}, "spec": spec}, SPACE)
     seen: Any = world.installation.observer
     seen.ask_http = lambda *_, **__: HttpAnswer(0, {}, "", 5.0, "time is over")
-    told = ingress_nodes.visit(world.installation).late_or_failed(2)
+    told = ingress_nodes.request_at_every_address(world.installation).late_or_failed(2)
     assert (told[0] == "the NetworkPolicy lock admits nothing from other namespaces to front") is named
 
 
 def test_an_error_page_is_no_page(world: World) -> None:
     site = world.installation.profile.site
-    page = ingress_nodes.visit(world.installation).pages["the Service notes"]
+    page = ingress_nodes.request_at_every_address(world.installation).pages["the Service notes"]
     assert (page.text, page.path) == (PAGE, "/start")
     other = site.model_copy(update={"contains": "Recipes"})
-    assert wrong_with(page, other) == '/start is a page without "Recipes"'
+    assert page_problem(page, other) == '/start is a page without "Recipes"'
     circling = replace(page, status=302, headers={"location": "/start?key=secret"})
-    assert wrong_with(circling, site).startswith("/start redirects to /start: ")
+    assert page_problem(circling, site).startswith("/start redirects to /start: ")
 
 
 def test_a_selector_that_fits_no_pod_is_named(world: World, home: Home) -> None:
@@ -250,13 +250,13 @@ def test_a_selector_that_fits_no_pod_is_named(world: World, home: Home) -> None:
     home.objects["endpointslices", SPACE, "notes-x"]["endpoints"] = []
     seen: Any = world.installation.observer
     seen.broken = lambda _: True
-    told = ingress_nodes.visit(world.installation).late_or_failed(2)
+    told = ingress_nodes.request_at_every_address(world.installation).late_or_failed(2)
     assert told[0] == "notes has no endpoints: no pod has the labels of its selector, app=fornt"
 
 
 def test_an_instance_of_the_website_is_one_of_each_workload_that_serves_it(world: World, home: Home) -> None:
     watch(world)
-    VICTIMS["an instance of the website"].lose(world, "is shut down")
+    VICTIMS["an instance of the website"].inject_one_off(world, "is shut down")
     assert [mutation for mutation in home.mutations if mutation.startswith("delete pods")] == [
         "delete pods front-0",
         "delete pods notes-0",
@@ -265,14 +265,14 @@ def test_an_instance_of_the_website_is_one_of_each_workload_that_serves_it(world
 
 
 def test_maintenance_evicts_two_pods_of_each_website_workload(world: World, home: Home) -> None:
-    home.kept = {"front-1": 429, "notes-1": 429}
+    home.eviction_statuses = {"front-1": 429, "notes-1": 429}
     home.put("poddisruptionbudgets", {"metadata": {"name": "all"}, "spec": {"selector": {}}}, SPACE)
     watch(world)
-    seen = replacement.ask_for_two_of_each(world)
+    seen = replacement.evict_two_pods_of_each(world)
     assert seen.parts == ["front", "server"]
-    assert replacement.one_at_a_time().matches(seen)
+    assert replacement.allows_one_eviction_at_a_time().matches(seen)
     with raises_explained(Unknown, headline="no workload.*two pods"):
-        replacement.one_at_a_time().matches(replacement.Maintenance([], []))
+        replacement.allows_one_eviction_at_a_time().matches(replacement.EvictionResults([], []))
 
 
 def test_a_release_restarts_every_website_workload(world: World, home: Home) -> None:
@@ -283,7 +283,9 @@ def test_a_release_restarts_every_website_workload(world: World, home: Home) -> 
     assert story.part == "front"
 
 
-@pytest.mark.parametrize("doing", [replacement.ask_for_two_of_each, rollout.release, replacement.begin_to_count])
+@pytest.mark.parametrize(
+    "doing", [replacement.evict_two_pods_of_each, rollout.release, replacement.start_counting_requests]
+)
 def test_requests_count_only_after_the_preparation_for_the_fault(world: World, doing: Any) -> None:
     looked: list[bool] = []
     watch(world)
@@ -293,7 +295,7 @@ def test_requests_count_only_after_the_preparation_for_the_fault(world: World, d
 
 
 def test_who_receives_requests_is_known_without_a_service_in_the_profile(world: World) -> None:
-    assert hung_instance.in_service(world.installation) == {"10.0.0.0", "10.0.0.1"}
+    assert hung_pod.ready_endpoint_ips(world.installation) == {"10.0.0.0", "10.0.0.1"}
 
 
 NOTHING: Any = None
@@ -317,7 +319,7 @@ def test_a_server_that_is_process_1_is_not_frozen(world: World, home: Home, answ
     home.answer = lambda *_: answer
     tag, profile = find("needs.freezing"), world.installation.profile
     assert tag
-    lacking = Needs(home.as_cluster(), ExistingProvider([], ""), profile).lacking([tag])
+    lacking = NeedsChecker(home.as_cluster(), ExistingProvider([], ""), profile).why_unmet([tag])
     assert lacking.startswith(told)
     assert bool(lacking) == bool(told)
 
@@ -329,23 +331,23 @@ def test_autoscaling_is_promised_only_with_an_autoscaled_workload(tmp_path: Path
     for old, there in (("deployment: other", False), ("deployment: notes", True)):
         text = PROFILE.replace(f"{old}, replicas: 2", f"{old}, {scaler}")
         profile = world_of(tmp_path, home, text).installation.profile
-        assert bool(Needs(home.as_cluster(), ExistingProvider([], ""), profile).lacking([tag])) != there
+        assert bool(NeedsChecker(home.as_cluster(), ExistingProvider([], ""), profile).why_unmet([tag])) != there
 
 
 @pytest.mark.parametrize("node_faults", [object(), None])
 def test_the_chosen_node_runs_a_pod_of_the_website(world: World, node_faults: Any) -> None:
     world.suite.platform = fake(node_faults=node_faults)
-    nodes.LOADS["an instance of the website"](world)
-    machine = world.things.get(nodes.DoomedNode)
-    assert (machine.name, machine.lacking, list(machine.pods)) == ("three", [], ["front", "server"])
+    nodes.NODE_PREPARATIONS["an instance of the website"](world)
+    machine = world.things.get(nodes.TargetNode)
+    assert (machine.name, machine.missing_workloads, list(machine.pods)) == ("three", [], ["front", "server"])
 
 
 def test_a_website_that_ran_only_on_the_lost_node_is_reported(world: World) -> None:
-    lost = nodes.LostNode(world, fake(), None, nodes.DoomedNode("two", {}), entrances=[])
+    lost = nodes.LostNode(world, fake(), None, nodes.TargetNode("two", {}), ingress_nodes=[])
     before = world.installation.parts.ready_pods("server")
-    lost.instances = {"front": before, "server": before[:1], "other": before[:1]}
+    lost.ready_pods_before = {"front": before, "server": before[:1], "other": before[:1]}
     assert lost.explain(NOTHING, 60) == ["every pod was on the lost node: server"]
-    assert lost.other_ways([], 60) == ()
+    assert lost.extra_endpoints([], 60) == ()
 
 
 def test_the_probe_through_an_ingress_node_is_awaited_when_the_customers_are_back(world: World, monkeypatch) -> None:
@@ -358,7 +360,7 @@ def test_the_probe_through_an_ingress_node_is_awaited_when_the_customers_are_bac
     run = fake(attempts=attempts, marks={"before": 0.0}, journal=Journal())
     traffic = nodes.Traffic(run, "", "looks")
     traffic.running_probes.extra_runs.append(run)
-    lost = nodes.LostNode(world, traffic, None, nodes.DoomedNode("two", {}), entrances=["one"])
+    lost = nodes.LostNode(world, traffic, None, nodes.TargetNode("two", {}), ingress_nodes=["one"])
     lost.injection = fake(before="before")
     lost.settle(60)
     assert list(counts) == [70]
@@ -369,7 +371,7 @@ def test_a_readiness_check_that_cannot_notice_a_hanging_instance_is_the_cause(wo
 
     def told(**check: object) -> str:
         home.objects["pods", SPACE, pod.name]["spec"]["containers"] = [{"name": "server", **check}]
-        return "".join(hung_instance._readiness_probe_weaknesses(world.installation, pod))
+        return "".join(hung_pod._readiness_probe_weaknesses(world.installation, pod))
 
     assert told() == "it has no readiness probe"
     assert "is a tcpSocket" in told(readinessProbe={"tcpSocket": {"port": 8000}})

@@ -15,7 +15,7 @@ from holdfast.clusters.existing import ExistingProvider
 from holdfast.kube import Json
 from holdfast.observer.observer import HttpAnswer
 from holdfast.profiles.workload import WorkloadSection
-from holdfast.runner.needs import Needs
+from holdfast.runner.needs import NeedsChecker
 from holdfast.runner.tags import find
 from holdfast.scenario.platform.workloads import Workload
 from holdfast.scenario.world import World
@@ -80,7 +80,9 @@ def in_place(home: Home, kind: str) -> Json:
 def lacking(world: World) -> str:
     tag = find("needs.rollout")
     assert tag
-    return Needs(world.installation.cluster, ExistingProvider([], ""), world.installation.profile).lacking([tag])
+    return NeedsChecker(world.installation.cluster, ExistingProvider([], ""), world.installation.profile).why_unmet(
+        [tag]
+    )
 
 
 def pods(world: World) -> list[str]:
@@ -126,9 +128,9 @@ def test_a_release_of_several_is_complete_only_with_the_last(tmp_path: Path, hom
     watch(world)
     world.things.put(rollout.release(world))
     changed = [bool(body["spec"]["template"]["metadata"]) for body in home.list("deployments", SPACE)]
-    assert (changed, rollout.under_way(world)) == ([True, True, False], [])
+    assert (changed, rollout.unfinished_rollouts(world)) == ([True, True, False], [])
     home.objects["deployments", SPACE, "front"]["status"]["updatedReplicas"] = 1
-    assert rollout.under_way(world)
+    assert rollout.unfinished_rollouts(world)
 
 
 @pytest.mark.parametrize(("kind", "count"), [("StatefulSet", "updatedReplicas"), ("DaemonSet", "numberAvailable")])
@@ -140,10 +142,10 @@ def test_a_release_without_conditions_is_complete_by_its_counts(
     assert (lacking(world), world.installation.parts.state("server").complaints()) == ("", [])
     watch(world)
     world.things.put(rollout.release(world))
-    rollout.demand_complete(world, 1)
+    rollout.assert_rollout_complete(world, 1)
     home.objects[f"{kind.lower()}s", SPACE, "notes"]["status"] = status | {count: 1}
     with raises_explained(Broken, headline="release.*not complete"):
-        rollout.demand_complete(world, 0)
+        rollout.assert_rollout_complete(world, 0)
 
 
 @pytest.mark.parametrize(("entry", "told"), [(BOTH, "3 of 4"), ("daemonset: notes, replicas: 2", "1 of 2")])
@@ -158,7 +160,7 @@ def test_every_old_pod_counts_while_a_version_cannot_start(tmp_path: Path, home:
     world.things.put(release_without_image(world, home))
     del home.objects["pods", SPACE, "notes-1"]
     with raises_explained(Broken, detail=f"{told} old pods serve"):
-        rollout.demand_stuck(world, 1)
+        rollout.assert_rollout_stuck(world, 1)
 
 
 def test_a_version_that_cannot_start_adds_nothing_that_a_self_heal_would_leave(tmp_path: Path, home: Home) -> None:
@@ -209,7 +211,7 @@ def test_an_unknown_kind_is_not_released(tmp_path: Path, home: Home) -> None:
 @pytest.mark.parametrize("entry", [BOTH, "owner: Rollout/notes"])
 def test_only_a_single_known_workload_is_scaled_down(tmp_path: Path, home: Home, entry: str) -> None:
     with raises_explained(Unknown, headline="cannot be scaled down"):
-        served_by(tmp_path, home, entry).the(Workload, "server").stopped([], 10)
+        served_by(tmp_path, home, entry).the(Workload, "server").scale_down_fault([], 10)
 
 
 @pytest.mark.parametrize(
@@ -224,8 +226,8 @@ def test_health_is_checked_at_its_own_port(tmp_path: Path, home: Home, ip: str, 
     world = served_by(tmp_path, home, f"deployment: notes, health: /ready{more}")
     observer: Any = world.installation.observer
     observer.ask_http = lambda asked, **_: HttpAnswer(200 if asked == url else 404, {}, "", 0.0, "")
-    assert world.the(Workload, "server").silence(ip, 1, 8000) == ""
-    assert world.the(Workload, "server").silence("10.0.0.2", 1, 8000) == "fails its health check: 404"
+    assert world.the(Workload, "server").health_check_error(ip, 1, 8000) == ""
+    assert world.the(Workload, "server").health_check_error("10.0.0.2", 1, 8000) == "fails its health check: 404"
 
 
 def asking(cpu: str, **more: str) -> Json:

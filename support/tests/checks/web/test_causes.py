@@ -33,7 +33,7 @@ def test_a_release_that_ends_all_instances_at_once_is_the_cause(world: World, ho
 
 
 def test_a_service_that_waits_for_no_readiness_is_the_cause_unless_it_is_headless(world: World, home: Home) -> None:
-    (name, *_) = world.installation.addresses.in_front_of("server")
+    (name, *_) = world.installation.service_reader.services_of("server")
     spec = home.objects["services", SPACE, name]["spec"]
     spec["publishNotReadyAddresses"] = True
     assert f"{name} leads to pods that are not ready" in causes_of_errors(world, CUT)[0]

@@ -17,16 +17,16 @@ from pydantic import ValidationError
 
 from holdfast.base.errors import Unknown
 from holdfast.checks.web import certificates
-from holdfast.observer.agent.queries import ask
-from holdfast.observer.agent.tls import serving
+from holdfast.observer.agent.queries import run_query
+from holdfast.observer.agent.tls import server_tls_context
 from holdfast.profiles import load_profile
 from holdfast.profiles.website import Web
 from holdfast_lab.sabotage import catalogue
-from holdfast_lab.secret_values import missing
+from holdfast_lab.secret_values import generate_missing
 from holdfast_lab.systems import SETUPS, ExampleSystem
 from support.tests.checks.web.test_any_website import PROFILE, SPACE, Home, world_of
 from support.tests.explained import raises_explained
-from support.tests.fakes.certificates import issue, served
+from support.tests.fakes.certificates import issue, running_http_server
 
 NAME = "notes.example.test"
 ROOT = issue("Root", days=900)
@@ -36,7 +36,7 @@ GOOD = issue("notes", ROOT, [NAME])
 
 def ask_several(questions: Sequence[Mapping[str, Any]], _: int, within: float) -> list[dict[str, Any]]:
     assert {request["host"] for request in questions} == {"127.0.0.1"}
-    return [asyncio.run(ask({**request, "within": within})) for request in questions]
+    return [asyncio.run(run_query({**request, "within": within})) for request in questions]
 
 
 def secret(home: Home, name: str, values: Mapping[str, str]) -> None:
@@ -55,11 +55,11 @@ def told_at(folder: Path, home: Home, port: int, authority: str = "trust/ca.crt"
     site = f'https://{NAME}", address: "127.0.0.1:{port}", authority: "{authority}'
     system = world_of(folder, home, PROFILE.replace("http://notes:8000", site)).installation
     system.observer.ask_several = ask_several  # type: ignore[method-assign,assignment]
-    return "; ".join(certificates.are_trusted(14).complaints(certificates.look(system)))
+    return "; ".join(certificates.are_trusted(14).complaints(certificates.read_certificates(system)))
 
 
 def told(folder: Path, home: Home, tls: ssl.SSLContext | None, authority: str = "trust/ca.crt") -> str:
-    with served(BaseHTTPRequestHandler, tls) as port:
+    with running_http_server(BaseHTTPRequestHandler, tls) as port:
         return told_at(folder, home, port, authority)
 
 
@@ -102,7 +102,7 @@ def test_a_port_that_speaks_no_tls_is_not_trusted(tmp_path: Path, home: Home) ->
         def handle(self) -> None:
             self.wfile.write(b"HTTP/1.1 400 Bad Request\r\n\r\n")
 
-    with served(Plain, None) as port:
+    with running_http_server(Plain, None) as port:
         assert "the TLS handshake fails" in told_at(tmp_path, home, port)
 
 
@@ -148,23 +148,23 @@ def test_a_url_without_a_host_and_port_to_verify_is_a_mistake(url: str) -> None:
 def test_a_service_may_have_any_of_its_names(tmp_path: Path, home: Home, name: str, trusted: bool) -> None:
     text = PROFILE.replace("http://notes:8000", 'https://notes:8000", authority: "trust/ca.crt')
     system: Any = world_of(tmp_path, home, text).installation
-    with served(BaseHTTPRequestHandler, issue("notes", ROOT, [name]).context()) as port:
+    with running_http_server(BaseHTTPRequestHandler, issue("notes", ROOT, [name]).context()) as port:
         here = {"host": "127.0.0.1", "port": port}
         system.observer.ask_several = lambda asked, *more: ask_several([request | here for request in asked], *more)
-        assert certificates.are_trusted(14).matches(certificates.look(system)) is trusted
+        assert certificates.are_trusted(14).matches(certificates.read_certificates(system)) is trusted
 
 
 @pytest.mark.parametrize("own_default", [False, True], ids=["as Contour", "as Traefik"])
 def test_the_notes_are_trusted_until_they_are_sabotaged(tmp_path: Path, home: Home, own_default: bool) -> None:
     """Traefik shows a certificate of its own in the place of one that has another name."""
     notes = ExampleSystem("notes", SETUPS)
-    sabotage, made = catalogue(notes)["WB-S-09"], missing(notes.secrets, {}, notes.namespace)
+    sabotage, made = catalogue(notes)["WB-S-09"], generate_missing(notes.secrets, {}, notes.namespace)
     authority = load_profile(str(notes.folder / "profile-https.yaml")).site.authority
     for name, values in made.items():
         secret(home, name, values)
 
     def showing(name: str) -> ssl.SSLContext:
-        return serving({"certificate": made[name]["tls.crt"], "key": made[name]["tls.key"]})
+        return server_tls_context({"certificate": made[name]["tls.crt"], "key": made[name]["tls.key"]})
 
     assert told(tmp_path, home, showing("notes-tls"), authority) == ""
     spec = sabotage.steps[0]["patch"]["body"]["spec"]

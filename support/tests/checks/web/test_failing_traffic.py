@@ -11,11 +11,11 @@ import pytest
 
 from holdfast.base.errors import Broken
 from holdfast.base.limits import Limits
-from holdfast.base.stops import StopNote
-from holdfast.checks.web import endurance
+from holdfast.base.stops import StopMarker
+from holdfast.checks.web import soak_test
 from holdfast.checks.workloads import replacement, rollout
 from holdfast.faults.pods import PodDeleted
-from holdfast.faults.releases import Released
+from holdfast.faults.releases import RolloutFault
 from holdfast.observer.agent import ramp, runs
 from holdfast.observer.observer import Observer
 from holdfast.observer.plan import HttpProbe, ProbePlan
@@ -23,20 +23,20 @@ from holdfast.report.folders import RUN_DIR_VARIABLE, results_dir
 from holdfast.runner import lifecycle
 from holdfast.scenario import traffic
 from holdfast.scenario.injection.injector import injector, warm_up
-from holdfast.scenario.judging.outages import outages_of
+from holdfast.scenario.judging.outages import unreported_outages
 from holdfast.scenario.platform.workloads import PodLoss
 from holdfast.scenario.traffic import traffic_guard
 from holdfast.scenario.traffic.traffic_guard import TrafficFails
 from support.tests.checks.web.test_any_website import PROFILE, world_of
 from support.tests.checks.web.test_release_watched import Watched
 from support.tests.controls.control import fake
-from support.tests.fakes.certificates import served
+from support.tests.fakes.certificates import running_http_server
 
 WITHIN_S = 120.0  # never waited for, unless a test fails
 NEEDED = 20
 FAULTS = {
     "a release": rollout.release,
-    "a lost pod": lambda world: replacement.lose_instance(world, "server", PodLoss.SHUTDOWN),
+    "a lost pod": lambda world: replacement.take_down_pod(world, "server", PodLoss.SHUTDOWN),
 }
 
 
@@ -111,7 +111,7 @@ def site(tmp_path, monkeypatch):
     monkeypatch.setattr(runs, "_TRIED_S", 0.5)
     monkeypatch.setattr(ramp, "PEAK_SHARE", float("inf"))  # the ramp allows the planned rate, on a host of any speed
     with ExitStack() as stack:
-        made = Site(tmp_path, lambda handler: stack.enter_context(served(handler, None)))
+        made = Site(tmp_path, lambda handler: stack.enter_context(running_http_server(handler, None)))
         yield made
         for going in filter(None, (world.find_traffic() for world in made.worlds)):
             going.stop_all()
@@ -137,10 +137,10 @@ def refused(site, world, begin):
     with pytest.raises(TrafficFails) as caught:
         begin(world)
     assert site.broken() == []
-    assert not injector(world).struck
+    assert not injector(world).has_injected
     assert site.home.list("configmaps", "holdfast", "holdfast.dev/intent=true") == []
     world.traffic.stop_all()
-    assert outages_of(world.traffic) == []
+    assert unreported_outages(world.traffic) == []
     return caught.value
 
 
@@ -149,7 +149,7 @@ def test_no_fault_while_some_requests_keep_failing(site, fault):
     site.status = lambda _, seq: 500 if seq % 8 == 7 else 200
     world = site.visited()
     error = refused(site, world, FAULTS[fault])
-    assert not error.our_doing
+    assert not error.caused_by_own_load
     assert '"notes"' in error.sentence
     assert "status 500: Notes" in error.sentence
     assert "status 500: Notes" in error.explanation.observations[0]
@@ -157,18 +157,18 @@ def test_no_fault_while_some_requests_keep_failing(site, fault):
 
 
 def test_no_fault_after_a_failure_while_the_guards_are_at_work(site, monkeypatch):
-    world, precheck = site.visited(), Released.precheck
-    monkeypatch.setattr(Released, "precheck", lambda *told: fail_once(site, world) or precheck(*told))
-    assert not refused(site, world, rollout.release).our_doing
+    world, precheck = site.visited(), RolloutFault.precheck
+    monkeypatch.setattr(RolloutFault, "precheck", lambda *told: fail_once(site, world) or precheck(*told))
+    assert not refused(site, world, rollout.release).caused_by_own_load
 
 
 def test_no_fault_after_a_failure_of_a_probe_beside_the_leading_one(site):
     world = site.visited()
     probe = HttpProbe("beside", 20, [f"http://127.0.0.1:{site.port}/"])
     world.traffic.running_probes.extra_runs.append(world.installation.observer.start(ProbePlan([probe], WITHIN_S)))
-    replacement.begin_to_count(world)
+    replacement.start_counting_requests(world)
     fail_once(site, world, "beside")
-    assert not refused(site, world, rollout.release).our_doing
+    assert not refused(site, world, rollout.release).caused_by_own_load
 
 
 def test_a_probe_whose_failure_is_a_finding_neither_ends_its_run_nor_refuses_the_fault(site, monkeypatch):
@@ -222,10 +222,10 @@ def test_traffic_that_overloads_a_website_ends_without_the_run_and_is_not_repeat
 
     step = fake(exception=Broken("The pod notes-0 is not ready already."), error_message="")
     with pytest.raises(TrafficFails) as caught:
-        lifecycle.judge_traffic(world, step)
+        lifecycle.validate_traffic(world, step)
     assert step.exception is None
     overload = caught.value
-    assert overload.our_doing
+    assert overload.caused_by_own_load
     assert "overloaded" in overload.sentence
     assert '"notes"' in overload.sentence
     assert "most_per_second" in overload.remedy
@@ -237,25 +237,25 @@ def test_traffic_that_overloads_a_website_ends_without_the_run_and_is_not_repeat
     assert later.value.remedy.splitlines()[0] == overload.remedy.splitlines()[0]
     assert overload.explanation.observations[1] in later.value.explanation.observations[0]
     assert not site.home.runs.running
-    StopNote(results_dir()).remove()  # as the next run does
+    StopMarker(results_dir()).remove()  # as the next run does
     warm_up(site.visited())
 
 
 def test_a_website_that_fails_from_the_start_is_not_called_overloaded(site):
     site.status = lambda *_: 500
     world = site.visited()
-    assert not refused(site, world, rollout.release).our_doing
+    assert not refused(site, world, rollout.release).caused_by_own_load
     site.status = lambda *_: 200
     warm_up(site.visited())
 
 
 def test_a_soak_test_ends_when_the_website_goes_down_under_it(site, monkeypatch):
-    monkeypatch.setattr(endurance, "_POLL_INTERVAL_S", 0.1)
+    monkeypatch.setattr(soak_test, "_POLL_INTERVAL_S", 0.1)
     world = site.world()
-    site.status = lambda *_: 503 if world.things.find(replacement.Taken) else 200
+    site.status = lambda *_: 503 if world.things.find(replacement.SampleStart) else 200
     with pytest.raises(TrafficFails) as caught:
-        endurance.watch(world, "looking at pages", 600)
-    assert caught.value.our_doing
+        soak_test.run_soak_test(world, "looking at pages", 600)
+    assert caught.value.caused_by_own_load
     assert "overloaded" not in caught.value.sentence
     assert "most_per_second" in caught.value.remedy
 
@@ -265,12 +265,12 @@ def test_a_soak_test_fails_if_the_website_goes_down_after_warm_up(site, monkeypa
         site.status = lambda *_: 503
         return {}
 
-    monkeypatch.setattr(endurance, "_POLL_INTERVAL_S", 0.1)
-    monkeypatch.setattr(endurance, "_WARM_UP_SHARE", 0.0)
-    monkeypatch.setattr(endurance, "_scrape_all_pods", read)
+    monkeypatch.setattr(soak_test, "_POLL_INTERVAL_S", 0.1)
+    monkeypatch.setattr(soak_test, "_WARM_UP_SHARE", 0.0)
+    monkeypatch.setattr(soak_test, "_scrape_all_pods", read)
     world = site.world()
     with pytest.raises(Broken, match="stopped serving after") as caught:
-        endurance.watch(world, "looking at pages", 600)
-    lifecycle.judge_traffic(world, step := fake(exception=caught.value))
+        soak_test.run_soak_test(world, "looking at pages", 600)
+    lifecycle.validate_traffic(world, step := fake(exception=caught.value))
     assert step.exception is caught.value
     until(lambda: not site.home.runs.running)

@@ -11,7 +11,7 @@ import pytest
 from holdfast.base.errors import Broken, Unknown
 from holdfast.base.waiting import SYSTEM_CLOCK
 from holdfast.checks.web.jobs import interruption, verdict, watch
-from holdfast.journeys import amount
+from holdfast.journeys import write_estimates
 from holdfast.profiles import load_profile
 from holdfast.profiles.actions import Action
 from holdfast.profiles.background import Background
@@ -111,9 +111,9 @@ def world_of(monkeypatch):
         world = fake(things=Things(), installation=system, suite=fake(check_lease=lambda: None))
         customer = fake(actions={"runs": Action(get="/{id}")}, name="customer", told=list, for_each=queue.for_each)
         traffic = fake(writes=queue.writes, records={0: queue}, customer=customer, stop_all=queue.stop_all)
-        traffic.run, traffic.shown_s, traffic.ledger = fake(to_suite_time=float, mark=str), 10.0, "hf12"
+        traffic.run, traffic.visibility_timeout_s, traffic.ledger = fake(to_suite_time=float, mark=str), 10.0, "hf12"
         traffic.demand_proof = queue.demand_proof
-        world.things.put(watch.Jobs(world, traffic, Background(workers=["worker"], running="runs")))
+        world.things.put(watch.JobTracker(world, traffic, Background(workers=["worker"], running="runs")))
         return world
 
     return make
@@ -121,20 +121,20 @@ def world_of(monkeypatch):
 
 def through(world, fault):
     world.things.put(met := fault(world))
-    verdict.demand_done(world, LIMIT)
+    verdict.assert_jobs_done(world, LIMIT)
     return met
 
 
-@pytest.mark.parametrize("fault", [interruption.kill, interruption.release])
+@pytest.mark.parametrize("fault", [interruption.kill_workers, interruption.restart_workers])
 def test_jobs_that_are_done_in_time_are_watched_for_the_whole_limit(world_of, fault):
     met = through(world_of(queue := Queue()), fault)
-    assert (bool(met.met), met.out_of_grace, queue.caveats) == (True, {}, [])
+    assert (bool(met.met), met.killed_after_grace, queue.caveats) == (True, {}, [])
     assert queue.stopped < met.over + 5 < met.over + LIMIT <= queue.now
 
 
 def test_jobs_that_die_with_their_worker_break_the_promise(world_of):
     with pytest.raises(Broken) as raised:
-        through(world_of(Queue(again_after=inf)), interruption.kill)
+        through(world_of(Queue(again_after=inf)), interruption.kill_workers)
     explanation = raised.value.explanation
     assert "4 of them" in explanation.headline
     assert "60 s" in explanation.headline
@@ -148,7 +148,7 @@ def test_a_job_that_is_lost_before_it_runs_has_another_remedy(world_of):
             return inf if job - 1 < self.killed <= job else super().begins(job)
 
     with pytest.raises(Broken) as raised:
-        through(world_of(Dropping()), interruption.kill)
+        through(world_of(Dropping()), interruption.kill_workers)
     explanation = raised.value.explanation
     assert "1 of them" in explanation.headline
     assert explanation.observations[-1].endswith(": 1 job")
@@ -157,23 +157,23 @@ def test_a_job_that_is_lost_before_it_runs_has_another_remedy(world_of):
 
 def test_a_job_that_is_redelivered_too_late_breaks_the_promise(world_of):
     with pytest.raises(Broken) as raised:
-        through(world_of(Queue(again_after=57.5)), interruption.kill)
+        through(world_of(Queue(again_after=57.5)), interruption.kill_workers)
     assert any("jobs were done late" in text for text in raised.value.explanation.observations)
 
 
 def test_a_short_grace_period_is_the_cause_of_a_loss_and_else_a_caveat(world_of):
     cause = "the worker was killed at the end of its grace period (old, 2 s)"
     with pytest.raises(Broken) as broken:
-        through(world_of(Queue(grace=2, again_after=inf)), interruption.release)
+        through(world_of(Queue(grace=2, again_after=inf)), interruption.restart_workers)
     assert cause in broken.value.explanation.observations
     assert "longest job" in broken.value.explanation.remedies[0]
-    through(world_of(queue := Queue(grace=2)), interruption.release)
+    through(world_of(queue := Queue(grace=2)), interruption.restart_workers)
     assert queue.caveats == [f"All jobs were done, but {cause}."]
 
 
 def test_a_worker_that_sigterm_does_not_reach_needs_no_longer_grace_period(world_of):
     with pytest.raises(Broken) as raised:
-        through(world_of(Queue(deaf=True, again_after=inf)), interruption.release)
+        through(world_of(Queue(deaf=True, again_after=inf)), interruption.restart_workers)
     explanation = raised.value.explanation
     assert "(old, 20 s)" in explanation.observations[0]
     assert "`exec`" in explanation.remedies[0]
@@ -189,10 +189,10 @@ def test_a_lack_of_memory_is_not_blamed_on_the_grace_period(reason, out_of_grace
 @pytest.mark.parametrize(
     ("fault", "how"),
     [
-        (interruption.kill, {"takes": 0.2}),
-        (interruption.release, {"takes": 0.2}),
-        (interruption.release, {"worker": "another"}),
-        (interruption.release, {"worker": "celery@old0"}),
+        (interruption.kill_workers, {"takes": 0.2}),
+        (interruption.restart_workers, {"takes": 0.2}),
+        (interruption.restart_workers, {"worker": "another"}),
+        (interruption.restart_workers, {"worker": "celery@old0"}),
     ],
 )
 def test_a_fault_that_interrupted_no_job_is_inconclusive(world_of, fault, how):
@@ -201,25 +201,25 @@ def test_a_fault_that_interrupted_no_job_is_inconclusive(world_of, fault, how):
 
 
 def test_a_release_says_so_when_the_website_does_not_name_the_worker(world_of):
-    through(world_of(queue := Queue(worker="")), interruption.release)
+    through(world_of(queue := Queue(worker="")), interruption.restart_workers)
     assert "perhaps in another worker" in queue.caveats[0]
 
 
 def test_results_that_cannot_be_read_are_not_lost(world_of):
     with raises_explained(Unknown, headline=r"done within 60 s.*503"):
-        through(world_of(Queue(blind_from=14)), interruption.kill)
+        through(world_of(Queue(blind_from=14)), interruption.kill_workers)
 
 
 def test_results_that_a_list_may_omit_are_not_lost(world_of):
     with raises_explained(Unknown, headline=r"writes-0000\d\d .*another page"):
-        through(world_of(Queue(again_after=inf, paged=True)), interruption.kill)
+        through(world_of(Queue(again_after=inf, paged=True)), interruption.kill_workers)
 
 
 def test_the_clean_up_waits_for_results_and_names_those_that_may_still_come(world_of):
-    jobs = world_of(queue := Queue()).things.get(watch.Jobs)
+    jobs = world_of(queue := Queue()).things.get(watch.JobTracker)
     jobs.drain()
-    assert (jobs.open, queue.caveats) == ([], [])
-    world_of(queue := Queue(killed=9.5, again_after=inf)).things.get(watch.Jobs).drain()
+    assert (jobs.pending, queue.caveats) == ([], [])
+    world_of(queue := Queue(killed=9.5, again_after=inf)).things.get(watch.JobTracker).drain()
     assert queue.caveats[0].startswith("Jobs that were not done at the end: 4.")
 
 
@@ -232,10 +232,10 @@ def test_the_clean_up_waits_for_results_and_names_those_that_may_still_come(worl
     ],
 )
 def test_no_fault_is_injected_unless_workers_keep_up_and_a_job_is_seen_running(world_of, change, told):
-    watch._run_trial_jobs(world_of(Queue(now=0)).things.get(watch.Jobs))
+    watch._run_trial_jobs(world_of(Queue(now=0)).things.get(watch.JobTracker))
     vars(queue := Queue(now=0)).update(change)
     with raises_explained(Unknown, headline=told):
-        watch._run_trial_jobs(world_of(queue).things.get(watch.Jobs))
+        watch._run_trial_jobs(world_of(queue).things.get(watch.JobTracker))
 
 
 @pytest.mark.parametrize(
@@ -254,4 +254,6 @@ def test_a_job_that_cannot_be_followed_is_a_mistake_in_the_profile(keys, told):
 
 
 def test_the_number_of_jobs_is_announced():
-    assert '  admin, "orders a report": at most 900, usually about 60' in amount.lines(load_profile("django"))
+    assert '  admin, "orders a report": at most 900, usually about 60' in write_estimates.describe_write_estimates(
+        load_profile("django")
+    )

@@ -15,12 +15,12 @@ from holdfast.base.errors import Unknown
 from holdfast.base.hosts import with_port
 from holdfast.checks.web import ingress_nodes
 from holdfast.kube import Json
-from holdfast.observer.agent.queries import ask
+from holdfast.observer.agent.queries import run_query
 from holdfast.observer.observer import HttpAnswer
 from holdfast.observer.plan import HttpProbe
 from support.tests.checks.web.test_any_website import SPACE, Home, world_of
 from support.tests.explained import raises_explained
-from support.tests.fakes.certificates import issue, served
+from support.tests.fakes.certificates import issue, running_http_server
 from support.tests.fakes.observers_fakes import LOOPBACKS
 
 HOST = "notes.example.org"
@@ -53,7 +53,7 @@ def pages(answers: Mapping[str, tuple[int, str]]) -> type[BaseHTTPRequestHandler
 
 def really(url: str, *, headers: Mapping[str, str], **_: Any) -> HttpAnswer:
     assert urlsplit(url).hostname in ("127.0.0.1", "::1")
-    told = asyncio.run(ask({"kind": "http", "url": url, "headers": headers}))
+    told = asyncio.run(run_query({"kind": "http", "url": url, "headers": headers}))
     return HttpAnswer(told["status"], told["headers"], told["text"], 0.0, told["error"])
 
 
@@ -76,9 +76,12 @@ def probes(system: Any, doing: str = "looking at pages") -> list[HttpProbe]:
 
 @pytest.mark.parametrize("host", LOOPBACKS)
 def test_a_website_may_be_an_address_of_either_family(tmp_path: Path, host: str) -> None:
-    with served(pages({"/": (200, "")}), None, host) as port:
+    with running_http_server(pages({"/": (200, "")}), None, host) as port:
         system = system_of(tmp_path, f'url: "http://{with_port(host, port)}"')
-        assert (system.profile.site.service, ingress_nodes.visit(system).late_or_failed(2)) == ("", [])
+        assert (system.profile.site.service, ingress_nodes.request_at_every_address(system).late_or_failed(2)) == (
+            "",
+            [],
+        )
 
 
 def test_a_bare_ipv6_ingress_address_gets_brackets(tmp_path: Path) -> None:
@@ -90,9 +93,9 @@ def test_a_bare_ipv6_ingress_address_gets_brackets(tmp_path: Path) -> None:
     [(401, 401, ""), (302, 302, ""), (200, 401, "/ was answered 401"), (401, 200, "/ was answered 200")],
 )
 def test_the_page_has_the_status_that_the_profile_names(tmp_path: Path, agreed: int, status: int, told: str) -> None:
-    with served(pages({"/": (status, "/sign-in")}), None) as port:
+    with running_http_server(pages({"/": (status, "/sign-in")}), None) as port:
         system = system_of(tmp_path, at(port, f", status: {agreed}"))
-        found = "".join(ingress_nodes.visit(system).late_or_failed(2))
+        found = "".join(ingress_nodes.request_at_every_address(system).late_or_failed(2))
         assert (told in found, bool(found)) == (True, bool(told))
         if not told:
             assert [list(probe.expect_status) for probe in probes(system)] == [[agreed]]
@@ -101,11 +104,13 @@ def test_the_page_has_the_status_that_the_profile_names(tmp_path: Path, agreed: 
 @pytest.mark.parametrize(("name", "told"), [(HOST, ""), ("sso.example.org", "away from the website")])
 def test_a_redirect_to_https_is_followed_on_the_same_host_only(tmp_path: Path, name: str, told: str) -> None:
     with (
-        served(pages({"/": (302, "/start"), "/start": (200, "")}), issue("site", names=[HOST]).context()) as secure,
-        served(pages({"/": (308, f"https://{name}:{secure}/")}), None) as plain,
+        running_http_server(
+            pages({"/": (302, "/start"), "/start": (200, "")}), issue("site", names=[HOST]).context()
+        ) as secure,
+        running_http_server(pages({"/": (308, f"https://{name}:{secure}/")}), None) as plain,
     ):
         system = system_of(tmp_path, at(plain))
-        found = "".join(ingress_nodes.visit(system).late_or_failed(2))
+        found = "".join(ingress_nodes.request_at_every_address(system).late_or_failed(2))
         assert (told in found, bool(found)) == (True, bool(told))
         if not told:
             assert [list(probe.urls) for probe in probes(system)] == [[f"https://127.0.0.1:{secure}/start"]]
@@ -129,7 +134,7 @@ def routed(kind: str, paths: Mapping[str, str]) -> Home:
 def test_a_backend_that_the_page_does_not_reach_is_requested_at_its_own_path(
     tmp_path: Path, kind: str, status: int
 ) -> None:
-    with served(pages({"/": (200, ""), "/api": (status, "")}), None) as port:
+    with running_http_server(pages({"/": (200, ""), "/api": (status, "")}), None) as port:
         system = system_of(tmp_path, at(port), routed(kind, {"/": "front", "/api": "notes"}))
         traffic = system.customers("looking at pages")
     page, other = system.observer.plans[0].probes
@@ -138,7 +143,7 @@ def test_a_backend_that_the_page_does_not_reach_is_requested_at_its_own_path(
 
 
 def test_a_backend_that_is_down_before_the_fault_is_inconclusive(tmp_path: Path) -> None:
-    with served(pages({"/": (200, ""), "/api": (503, "")}), None) as port:
+    with running_http_server(pages({"/": (200, ""), "/api": (503, "")}), None) as port:
         system = system_of(tmp_path, at(port), routed("ingresses", {"/": "front", "/api": "notes"}))
         with raises_explained(Unknown, headline="server.* /api before.*503"):
             probes(system)
@@ -146,5 +151,5 @@ def test_a_backend_that_is_down_before_the_fault_is_inconclusive(tmp_path: Path)
 
 
 def test_a_backend_behind_the_proxy_needs_no_requests_of_its_own(tmp_path: Path) -> None:
-    with served(pages({"/": (200, "")}), None) as port:
+    with running_http_server(pages({"/": (200, "")}), None) as port:
         assert len(probes(system_of(tmp_path, at(port), routed("ingresses", {"/": "front"})))) == 1

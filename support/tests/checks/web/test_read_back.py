@@ -11,13 +11,13 @@ import pytest
 
 from holdfast.base.errors import Unknown
 from holdfast.base.matchers.base import mismatch
-from holdfast.checks.web.read_back import is_all_there
+from holdfast.checks.web.read_back import has_every_write_once
 from holdfast.profiles.website import Write
 from holdfast.verdicts.ledger import LedgerVerdict
 from support.tests.explained import raises_explained
 from support.tests.journeys.closed_loop import closed_loop
 from support.tests.journeys.lab import Lab, Scenario, laboratory
-from support.tests.journeys.shop import Asked, Told
+from support.tests.journeys.shop import ShopRequest, ShopResponse
 
 BY_NAME = {"path": "/notes", "body": {"key": "{id}"}, "read": "/notes/{id}", "remove": "/notes/{id}"}
 IN_LIST = {"path": "/notes", "body": {"key": "{id}"}, "read": "/notes"}
@@ -34,29 +34,35 @@ class Notes:
     confirms: int = 201
     broken: str = "nothing"  # the end of the paths that are not served
 
-    def __call__(self, asked: Asked) -> Told | None:
+    def __call__(self, asked: ShopRequest) -> ShopResponse | None:
         name = asked.path.removeprefix("/notes").strip("/")
         if asked.path.endswith(self.broken):
-            return Told(503, "upstream connect error")
+            return ShopResponse(503, "upstream connect error")
         if asked.method in ("POST", "PUT"):
             self.notes.append(name or asked.json["key"])
-            return Told(self.confirms, {"note": {"number": len(self.notes), "path": f"numbers/{len(self.notes)}"}})
+            return ShopResponse(
+                self.confirms, {"note": {"number": len(self.notes), "path": f"numbers/{len(self.notes)}"}}
+            )
         if asked.method == "DELETE":
             self.notes = [note for note in self.notes if note != name]
-            return Told(204)
+            return ShopResponse(204)
         if asked.path.startswith("/numbers/"):
-            return Told(200 if int(asked.path.removeprefix("/numbers/")) <= len(self.notes) else 404, "7 of 7")
+            return ShopResponse(200 if int(asked.path.removeprefix("/numbers/")) <= len(self.notes) else 404, "7 of 7")
         return self._page(name) if asked.path.startswith("/notes") else None
 
-    def _page(self, name: str) -> Told:
+    def _page(self, name: str) -> ShopResponse:
         found = [note for note in self.notes if name in ("", note)]
-        return Told(200, f"{self.echo.format(name)} {found}") if found or self.echo else Told(404, f"no note {name}")
+        return (
+            ShopResponse(200, f"{self.echo.format(name)} {found}")
+            if found or self.echo
+            else ShopResponse(404, f"no note {name}")
+        )
 
     def written(self, write: dict[str, Any]) -> Scenario:
         scenario = self.lab.scenario(write=write)
-        scenario.comes("writing")
-        scenario.served(FEW)
-        scenario.served(FEW)
+        scenario.start_default_traffic("writing")
+        scenario.wait_for_successes(FEW)
+        scenario.wait_for_successes(FEW)
         return scenario
 
 
@@ -68,7 +74,7 @@ def notes(tmp_path: Path) -> Iterator[Notes]:
 
 
 def told(seen: LedgerVerdict) -> str:
-    return mismatch(is_all_there(FEW), seen)
+    return mismatch(has_every_write_once(FEW), seen)
 
 
 @pytest.mark.parametrize("write", [BY_NAME, IN_LIST, BY_NUMBER, BY_PATH])
@@ -76,7 +82,7 @@ def told(seen: LedgerVerdict) -> str:
 def test_everything_is_found_once_whatever_else_a_page_says(notes: Notes, write: dict[str, Any], echo: str) -> None:
     notes.echo = echo
     seen = notes.written(write).ledger()
-    assert is_all_there(FEW).matches(seen), told(seen)
+    assert has_every_write_once(FEW).matches(seen), told(seen)
     assert seen.stored == len(notes.notes) - 1  # the first was the trial
 
 
@@ -86,7 +92,7 @@ def test_lost_and_duplicate_writes_are_reported(notes: Notes, write: dict[str, A
     scenario.ledger()
     notes.notes.append(next(note for note in notes.notes if note[10:16] == "000007"))
     assert told(scenario.ledger()).endswith(" confirmed, 1 is duplicated")
-    assert "duplicated: writes-000007" in scenario.ledger().listing()
+    assert "duplicated: writes-000007" in scenario.ledger().format_details()
     notes.notes = [note for note in notes.notes if note[10:16] > "000003"]
     assert told(scenario.ledger()).startswith("acknowledged writes are missing: 4")
 
@@ -101,7 +107,7 @@ def test_a_loss_is_reported_with_server_assigned_ids(notes: Notes) -> None:
 def test_what_was_surely_refused_must_not_be_there(notes: Notes) -> None:
     scenario = notes.written(BY_NAME)
     notes.confirms = 409
-    scenario.tried(1)
+    scenario.wait_for_attempts(1)
     seen = scenario.ledger()
     assert seen.phantom
     assert "stored although rejected" in told(seen)
@@ -109,7 +115,7 @@ def test_what_was_surely_refused_must_not_be_there(notes: Notes) -> None:
 
 def test_too_few_writes_are_inconclusive(notes: Notes) -> None:
     with raises_explained(Unknown, headline="too few confirmed writes"):
-        is_all_there(10_000).matches(notes.written(BY_NAME).ledger())
+        has_every_write_once(10_000).matches(notes.written(BY_NAME).ledger())
 
 
 def test_a_page_that_also_shows_unwritten_records_proves_nothing(notes: Notes) -> None:
@@ -129,7 +135,7 @@ def test_a_website_that_cannot_be_written_or_read_is_inconclusive(notes: Notes) 
 
 
 def test_everything_is_removed_again(notes: Notes) -> None:
-    assert notes.written(BY_NAME).ends() == []
+    assert notes.written(BY_NAME).run_clean_ups() == []
     assert notes.notes == []
 
 
@@ -137,21 +143,21 @@ def test_what_cannot_be_removed_is_counted(notes: Notes) -> None:
     scenario = notes.written(BY_NAME)
     scenario.ledger()
     notes.broken = ""
-    (error,) = scenario.ends()
+    (error,) = scenario.run_clean_ups()
     assert error.startswith(f"{len(notes.notes)} written records could not be deleted")
 
 
 def test_rejected_parallel_deletions_are_retried(notes: Notes) -> None:
     scenario, refused = notes.written(BY_NAME), set[str]()
 
-    def busy(asked: Asked) -> Told | None:
+    def busy(asked: ShopRequest) -> ShopResponse | None:
         if asked.method != "DELETE" or asked.path in refused:
             return notes(asked)
         refused.add(asked.path)
-        return Told(409)
+        return ShopResponse(409)
 
     notes.lab.shop.hook = busy
-    assert (scenario.ends(), notes.notes) == ([], [])
+    assert (scenario.run_clean_ups(), notes.notes) == ([], [])
 
 
 @pytest.mark.parametrize(
@@ -160,20 +166,20 @@ def test_rejected_parallel_deletions_are_retried(notes: Notes) -> None:
 )
 def test_only_the_id_placeholder_is_substituted(notes: Notes, body: dict[str, Any]) -> None:
     notes.written({**BY_NAME, "method": "PUT", "path": "/notes/{id}", "body": body})
-    sent = next(request for request in notes.lab.shop.asked if request.method == "PUT")
+    sent = next(request for request in notes.lab.shop.received if request.method == "PUT")
     assert (sent.json, sent.headers["content-type"]) == (body, "application/json")
 
 
 @pytest.mark.parametrize("name", ["id", "order.id", 'an order\'s "id"', "{x}", "0", "größe", "a..b"])
 def test_any_field_name_is_accepted(notes: Notes, name: str) -> None:
-    def answer(asked: Asked) -> Told | None:
+    def answer(asked: ShopRequest) -> ShopResponse | None:
         found: Any = notes(asked)
         if asked.method != "POST":
             return found  # type: ignore[no-any-return]
         nested = found.body["note"]["number"]
         for key in reversed(name.split(".")):
             nested = {key: nested}
-        return Told(200, nested)
+        return ShopResponse(200, nested)
 
     notes.lab.shop.hook = answer
     assert notes.written({**BY_NUMBER, "id": name}).ledger().clean

@@ -20,8 +20,8 @@ from holdfast.checks import sample
 from holdfast.checks import served as judged
 from holdfast.checks.web.causes import causes_of_errors
 from holdfast.checks.workloads import fault_window, rollout
-from holdfast.kube.rollouts import gap_in_rollout
-from holdfast.observer.agent.runs import Runs
+from holdfast.kube.rollouts import rollout_downtime_cause
+from holdfast.observer.agent.runs import AgentRuns
 from holdfast.observer.agent.server import AgentServer
 from holdfast.observer.observer import Observer
 from holdfast.scenario.traffic import traffic_guard
@@ -32,7 +32,7 @@ from support.tests.checks.web.test_any_website import CUT, NOTHING, PROFILE, SPA
 from support.tests.checks.web.test_any_workload import release_without_image
 from support.tests.controls.customers import attempts, customers, journal
 from support.tests.explained import raises_explained
-from support.tests.fakes.certificates import served
+from support.tests.fakes.certificates import running_http_server
 from support.tests.fakes.faults_fakes import ready_pod
 
 NEEDED = 20  # steady requests before the fault and after it: enough to see who is counted
@@ -59,7 +59,7 @@ class Watched(Home):
     def __init__(self, folder: Path) -> None:
         super().__init__()
         self.folder = folder
-        self.loop, self.runs, self.releases = asyncio.new_event_loop(), Runs(folder), list[float]()
+        self.loop, self.runs, self.releases = asyncio.new_event_loop(), AgentRuns(folder), list[float]()
         self.thread = threading.Thread(target=self.loop.run_forever, daemon=True)
         self.thread.start()
         pod = ready_pod("observer-1") | {"spec": {"nodeName": "one"}}
@@ -67,7 +67,7 @@ class Watched(Home):
         self.put("pods", pod, "holdfast")
 
     def proxy(self, _: str, __: str, ___: int, method: str, path: str, body: Any, within: float) -> tuple[int, bytes]:
-        asked = AgentServer(self.runs, "one", "").answer(f"{method} /{path}", json.dumps(body).encode())
+        asked = AgentServer(self.runs, "one", "").handle_request(f"{method} /{path}", json.dumps(body).encode())
         status, _, answer = asyncio.run_coroutine_threadsafe(asked, self.loop).result(within)
         return status, answer
 
@@ -84,9 +84,9 @@ class Watched(Home):
 
 @pytest.fixture
 def world(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[World]:
-    monkeypatch.setattr(fault_window, "_KNOWN_S", 0.5)
+    monkeypatch.setattr(fault_window, "_PROXY_UPDATE_S", 0.5)
     home = Watched(tmp_path)
-    with served(Site, None) as port:
+    with running_http_server(Site, None) as port:
         text = PROFILE.replace("notes:8000", f"127.0.0.1:{port}").replace("[front, server]", "[server]")
         made = world_of(tmp_path, home, text)
         made.installation._observer = lambda: Observer(home.as_cluster())  # type: ignore[assignment]
@@ -101,7 +101,7 @@ def world(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[World]:
 
 
 def complaints(world: World, percent: float = 0) -> str:
-    return "; ".join(judged.turned_away_at_most(percent).complaints(judged.served(world)))
+    return "; ".join(judged.has_error_rate_at_most(percent).complaints(judged.collect_statistics(world)))
 
 
 def test_a_failure_between_two_steady_requests_is_found(world: World, monkeypatch: pytest.MonkeyPatch) -> None:
@@ -123,7 +123,7 @@ def test_a_failure_between_two_steady_requests_is_found(world: World, monkeypatc
     told = complaints(world)
     assert told.startswith("1 of "), "no pod was seen to terminate, so that is no cause"
     assert "holdfast itself" not in told
-    assert judged.served(world).failed == 0, "a share is taken of the steady ones"
+    assert judged.collect_statistics(world).failed == 0, "a share is taken of the steady ones"
 
 
 def test_an_outage_during_the_rollback_is_reported(world: World, monkeypatch: pytest.MonkeyPatch) -> None:
@@ -145,11 +145,11 @@ def test_a_release_that_has_failed_is_rolled_back_without_a_full_sample(
 ) -> None:
     home: Any = world.suite.cluster
     world.traffic.needed_in_release = 3000
-    monkeypatch.setattr(own_load, "_NOTICED_S", 0.2)
+    monkeypatch.setattr(own_load, "_BACKOFF_DELAY_S", 0.2)
     monkeypatch.setattr(Site, "refused", staticmethod(lambda _: len(home.releases) == 1))
     world.things.put(release_without_image(world, home) if stuck else rollout.release(world))
-    result = judged.served(world, only_none_failed=True, percent=0)
-    assert not judged.turned_away_at_most(0).matches(result)
+    result = judged.collect_statistics(world, only_none_failed=True, percent=0)
+    assert not judged.has_error_rate_at_most(0).matches(result)
     assert result.needed == 0
     assert rollout.open_releases(world) == []
 
@@ -170,31 +170,33 @@ def test_a_release_is_in_effect_until_its_last_old_pod_is_gone(world: World) -> 
     metadata = home.objects["pods", SPACE, "notes-0"]["metadata"]
     metadata["deletionTimestamp"] = "2026-01-01T00:00:00Z"
     threading.Timer(0.7, metadata.pop, ["deletionTimestamp"]).start()
-    seen = judged.served(world)
+    seen = judged.collect_statistics(world)
     assert seen.effect
     assert seen.effect.seconds >= 0.7 + 0.5
-    assert NEEDED <= seen.effect.requests < seen.everybody.requests
-    assert seen.everybody.failed == 0
+    assert NEEDED <= seen.effect.requests < seen.all_requests.requests
+    assert seen.all_requests.failed == 0
 
 
 def test_a_version_that_cannot_start_is_in_effect_until_it_is_taken_back(world: World) -> None:
     world.things.put(release_without_image(world, world.suite.cluster))
     assert rollout.is_stuck(world)
-    seen = judged.served(world)
+    seen = judged.collect_statistics(world)
     assert seen.effect
     assert seen.effect.requests > NEEDED
-    assert (seen.everybody.failed, rollout.is_stuck(world)) == (0, False)
+    assert (seen.all_requests.failed, rollout.is_stuck(world)) == (0, False)
 
 
-def seen_with(until: float, *, pause: float = 0.0, failed: int = 0) -> judged.Served:
+def seen_with(until: float, *, pause: float = 0.0, failed: int = 0) -> judged.RequestStatistics:
     """Ten requests a second, 3000 in all; the fault is in effect from 30 s on."""
     made = [attempt for attempt in attempts("sales") if not 31 < attempt.start < 31 + pause]
     looking = customers(made)
     looking.leading = "sales"
-    return judged.Served(3000, failed, [], 0.1, 3000, effect=fault_window.count(looking, made, 30.0, until))
+    return judged.RequestStatistics(
+        3000, failed, [], 0.1, 3000, effect=fault_window.measure_window(looking, made, 30.0, until)
+    )
 
 
-@pytest.mark.parametrize("matcher", [judged.turned_away_at_most(0), judged.were_never_all_refused_for(1)])
+@pytest.mark.parametrize("matcher", [judged.has_error_rate_at_most(0), judged.has_no_gap_longer_than(1)])
 def test_too_few_requests_while_the_fault_is_in_effect_are_never_green(matcher: Any) -> None:
     assert matcher.matches(seen_with(40.0))
     with raises_explained(Unknown, headline=r"21 of 30 requests.* 2\.0 s"):
@@ -204,7 +206,7 @@ def test_too_few_requests_while_the_fault_is_in_effect_are_never_green(matcher: 
 
 
 def test_a_failed_request_counts_however_small_the_sample() -> None:
-    assert not judged.turned_away_at_most(0).matches(seen_with(32.0, failed=1))
+    assert not judged.has_error_rate_at_most(0).matches(seen_with(32.0, failed=1))
 
 
 @pytest.mark.parametrize(
@@ -221,7 +223,7 @@ def test_a_failed_request_counts_however_small_the_sample() -> None:
     ],
 )
 def test_which_strategies_leave_no_replica(replicas: int, rolling: dict[str, object], told: str) -> None:
-    assert gap_in_rollout({"spec": {"replicas": replicas, "strategy": {"rollingUpdate": rolling}}}) == told
+    assert rollout_downtime_cause({"spec": {"replicas": replicas, "strategy": {"rollingUpdate": rolling}}}) == told
 
 
 def test_the_strategy_of_every_workload_of_the_website_is_a_cause(tmp_path: Path) -> None:

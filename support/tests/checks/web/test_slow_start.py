@@ -11,7 +11,7 @@ from holdfast.journeys.customer import Customer
 from holdfast.observer.agent import pace, ramp
 from holdfast.observer.plan import HttpProbe, ProbePlan
 from holdfast.scenario.injection.injector import injector, warm_up
-from holdfast.scenario.platform.workloads import Parts
+from holdfast.scenario.platform.workloads import WorkloadReader
 from holdfast.scenario.traffic import Traffic, traffic_guard
 from holdfast.scenario.traffic.traffic_guard import TrafficFails, guard_of
 from support.tests.checks.web.test_any_website import PROFILE, world_of
@@ -25,7 +25,7 @@ def test_a_website_with_one_slow_worker_gets_the_time_for_a_full_sample(site, mo
     monkeypatch.setattr(ramp, "PEAK_SHARE", pace.PEAK_SHARE)
     monkeypatch.setattr(ramp, "_CONFIRM_S", 0.0)
     monkeypatch.setattr(ramp, "_LARGEST_BATCH", 2)
-    monkeypatch.setattr("holdfast.scenario.traffic.watch.HOLD_S", 0.1)
+    monkeypatch.setattr("holdfast.scenario.traffic.watch.STABLE_RECOVERY_S", 0.1)
     site.worker = threading.Lock()
     world = site.world()
     traffic_guard.start_traffic(world, traffic := replace(world.installation.customers("looking at pages"), needed=6))
@@ -49,7 +49,7 @@ def test_a_failure_of_the_writer_beside_a_website_is_blamed_on_the_store(site):
     plan = ProbePlan([HttpProbe("beside", 20, [f"http://127.0.0.1:{site.port}/"])], WITHIN_S)
     writer = Traffic(world.installation.observer.start(plan), "", "beside")
     guard_of(world).add_companion(writer, 'the store "db"')
-    replacement.begin_to_count(world)
+    replacement.start_counting_requests(world)
     fail_once(site, world, "beside")
     assert refused(site, world, rollout.release).sentence.startswith('holdfast\'s own writes to the store "db" failed')
     writer.stop_all()
@@ -61,9 +61,9 @@ def test_a_refused_crash_names_the_ephemeral_container_that_stays(site, monkeypa
 
     def attach(_cluster, place, *_):
         fail_once(site, world)
-        return ephemeral.Agent(place, "holdfast-crash-1", "")
+        return ephemeral.CrashAgent(place, "holdfast-crash-1", "")
 
-    monkeypatch.setattr(sigkill, "out_of_reach", lambda *_: "it has no shell")
+    monkeypatch.setattr(sigkill, "why_cannot_signal", lambda *_: "it has no shell")
     monkeypatch.setattr(ephemeral, "attach", attach)
     pod = world.installation.parts.ready_pods("server")[0]
     with raises_explained(TrafficFails, headline="no fault was injected", note=f"holdfast-crash-1 to {pod.name}"):
@@ -73,9 +73,9 @@ def test_a_refused_crash_names_the_ephemeral_container_that_stays(site, monkeypa
 def test_records_are_removed_only_when_the_website_is_ready_again(site, monkeypatch):
     world, polls, polls_at_removal = site.world(), [], []
     world.suite.limits = Limits(rejoin=WITHIN_S)
-    monkeypatch.setattr(readiness, "_ROUTED_S", 0.0)
-    monkeypatch.setattr(Parts, "ready_pods", lambda *_: polls.append("poll") or polls[2:])
+    monkeypatch.setattr(readiness, "_ROUTING_DELAY_S", 0.0)
+    monkeypatch.setattr(WorkloadReader, "ready_pods", lambda *_: polls.append("poll") or polls[2:])
     world.installation.clean_up("remove the records", lambda: polls_at_removal.extend(polls))
-    Customer(world.installation, {}).follow(fake(run=fake(journal=fake(attempts=list))))
+    Customer(world.installation, {}).share_session_with(fake(run=fake(journal=fake(attempts=list))))
     world.clean_ups.run()
     assert len(polls_at_removal) >= 3

@@ -9,7 +9,7 @@ from holdfast.base.errors import Broken, Unknown
 from holdfast.checks import dependencies
 from holdfast.failover.external.provider import ProviderFailover
 from holdfast.failover.external.store import Identity
-from holdfast.scenario.judging.judgement import Judged
+from holdfast.scenario.judging.judgement import ExplainedVerdict
 from holdfast.scenario.traffic import DIRECT, OUTSIDE, Traffic, Writers
 from holdfast.scenario.traffic.spec import TrafficSpec
 from holdfast.verdicts.downtime import Moment
@@ -33,12 +33,12 @@ def test_the_website_is_not_blamed_for_failures_only_from_outside(inside, outsid
     world, kinds = MagicMock(), {"looks": inside, OUTSIDE: outside}
     world.things.get.return_value.noun = "database"
     incident = world.incident
-    incident.fault = 0.0
+    incident.fault_started_at = 0.0
     incident.traffic = Traffic(ended([]), "", "looks", specification=TrafficSpec(peer_probes=[OUTSIDE]))
-    incident.judge.return_value = Judged(Verdict("broken", "away"), ["told"])
-    incident.way = lambda probe, *_: SimpleNamespace(verdict=Verdict(kinds[probe], ""))
+    incident.judge.return_value = ExplainedVerdict(Verdict("broken", "away"), ["told"])
+    incident.measure_endpoint = lambda probe, *_: SimpleNamespace(verdict=Verdict(kinds[probe], ""))
     incident.measure.return_value.evidence.relapses.count = 0
-    assert dependencies.judge_after_return(world, 5).causes == [cause, "told"]
+    assert dependencies.judge_after_store_recovery(world, 5).causes == [cause, "told"]
 
 
 @pytest.mark.parametrize(("promised", "result"), [(600, Unknown), (30, Broken)])

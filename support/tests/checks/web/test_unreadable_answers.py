@@ -10,15 +10,15 @@ import pytest
 from hamcrest import contains_string, is_not
 
 from holdfast.base.errors import Unknown
-from holdfast.checks.web.observer_blocked import refuse_if_blocked
-from holdfast.checks.web.pages import open_page, wrong_with
+from holdfast.checks.web.observer_blocked import require_observer_not_blocked
+from holdfast.checks.web.pages import open_page, page_problem
 from holdfast.clients.http import HttpRequest, IngressClient
 from holdfast.observer.agent import bodies, queries
 from support.tests.explained import raises_explained
 from support.tests.journeys.lab import Lab, laboratory
-from support.tests.journeys.shop import Told
+from support.tests.journeys.shop import ShopResponse
 
-BROTLI = Told(200, "an error", [("Content-Encoding", "br")])
+BROTLI = ShopResponse(200, "an error", [("Content-Encoding", "br")])
 USES = {
     "not in": lambda text: "error" not in text,
     "lower": lambda text: "error" not in text.lower(),
@@ -34,7 +34,7 @@ USES = {
 @pytest.fixture(scope="module")
 def lab(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Lab]:
     with laboratory(tmp_path_factory.mktemp("agent")) as found:
-        found.shop.pages = {"GET /": BROTLI, "GET /long": Told(200, "error " * 400)}
+        found.shop.pages = {"GET /": BROTLI, "GET /long": ShopResponse(200, "error " * 400)}
         yield found
 
 
@@ -80,5 +80,5 @@ def test_an_answer_that_is_too_large_to_receive(system: Any, monkeypatch: pytest
 
 def test_a_page_of_which_only_the_status_matters_is_served(system: Any) -> None:
     page = open_page(system.website, system.profile.site)
-    refuse_if_blocked(system, [page])
-    assert wrong_with(page, system.profile.site) == ""
+    require_observer_not_blocked(system, [page])
+    assert page_problem(page, system.profile.site) == ""

@@ -9,11 +9,11 @@ from types import SimpleNamespace
 import pytest
 
 from holdfast.base.errors import Unknown
-from holdfast.checks import places
+from holdfast.checks import failure_domains
 from holdfast.checks.web.reach import proof
 from holdfast.checks.web.reach.counters import COMMAND, TcpState, parse_tcp_state, proven_receivers
 from holdfast.checks.web.reach.routing import infer_routing
-from holdfast.checks.web.visitors import Visitors
+from holdfast.checks.web.visitors import PageTraffic
 from holdfast.checks.workloads import replacement
 from holdfast.kube.workloads import ZONE
 from holdfast.observer.clock import ClockReading
@@ -29,7 +29,7 @@ class Website:
         self.cluster = Home()
         self.world = world_of(folder, self.cluster, PROFILE.replace("[front, server]", "[server]"))
         run = SimpleNamespace(node="three", clock=ClockReading(0.0, 0.0), wait_confirmed=lambda *_: 50)
-        self.world.traffic = Visitors(run, "", "looks", system=self.world.installation)
+        self.world.traffic = PageTraffic(run, "", "looks", system=self.world.installation)
         self.service = self.cluster.objects["services", SPACE, "notes"]["spec"]
         self.endpoints = self.cluster.objects["endpointslices", SPACE, "notes-x"]["endpoints"]
         for endpoint, node in zip(self.endpoints, ("two", "three"), strict=True):
@@ -38,7 +38,7 @@ class Website:
         self.inferences = []
 
     def victim(self):
-        return replacement.lose_instance(self.world, "server", PodLoss.SHUTDOWN).pod.name
+        return replacement.take_down_pod(self.world, "server", PodLoss.SHUTDOWN).pod.name
 
 
 @pytest.fixture
@@ -46,8 +46,8 @@ def site(tmp_path, monkeypatch):
     website = Website(tmp_path)
     monkeypatch.setattr(proof, "warm_up", lambda _: None)
     monkeypatch.setattr(proof, "attach_inference", lambda _, source: website.inferences.append(source))
-    monkeypatch.setattr(replacement, "begin_to_count", lambda _: None)
-    monkeypatch.setattr(replacement, "let_happen", lambda *_, **__: None)
+    monkeypatch.setattr(replacement, "start_counting_requests", lambda _: None)
+    monkeypatch.setattr(replacement, "inject_workload_fault", lambda *_, **__: None)
     monkeypatch.setattr(replacement, "injector", lambda _: SimpleNamespace(end=lambda _: None))
     return website
 
@@ -83,7 +83,7 @@ def test_a_local_service_is_hit_on_the_observers_node(site):
     site.service["internalTrafficPolicy"] = "Local"
     assert site.victim() == "notes-1"
     site.world.traffic.run.node = "two"
-    assert places.node_with_traffic(site.world)[0] == "two"
+    assert failure_domains.node_with_traffic(site.world)[0] == "two"
 
 
 def test_session_affinity_needs_a_measurement(site, monkeypatch):

@@ -12,7 +12,7 @@ from holdfast.base.errors import Unknown
 from holdfast.checks import diagnosis
 from holdfast.checks.web import ingress_nodes
 from holdfast.kube.errors import Forbidden
-from holdfast.kube.ingresses import without_controller
+from holdfast.kube.ingresses import why_no_controller
 from holdfast.observer.observer import HttpAnswer
 from support.tests.checks.web.test_any_website import PROFILE, SPACE, Home, world_of
 from support.tests.explained import raises_explained
@@ -69,7 +69,7 @@ def test_a_policy_that_blocks_the_observer_is_inconclusive_with_a_remedy(
         Unknown,
         detail=r'deny in home.*not let.*\.name": "holdfast".*"port": 8000.*kubectl apply',
     ):
-        ingress_nodes.visit(answering(tmp_path, home, answer))
+        ingress_nodes.request_at_every_address(answering(tmp_path, home, answer))
 
 
 @pytest.mark.parametrize("doing", ["looking at pages", "writing"])
@@ -83,36 +83,44 @@ def test_continuous_traffic_gets_the_same_remedy(tmp_path: Path, home: Home, doi
 def test_a_refusal_is_red_once_the_observer_is_let_in(tmp_path: Path, home: Home, peer: Json) -> None:
     fence(home)
     fence(home, peer, name="allow")
-    assert "Connect call failed" in ingress_nodes.visit(answering(tmp_path, home, REJECTED)).late_or_failed(2)[-1]
+    assert (
+        "Connect call failed"
+        in ingress_nodes.request_at_every_address(answering(tmp_path, home, REJECTED)).late_or_failed(2)[-1]
+    )
 
 
 def test_a_service_without_endpoints_is_red_behind_any_policy(tmp_path: Path, home: Home) -> None:
     fence(home)
     home.objects["endpointslices", SPACE, "notes-x"]["endpoints"] = []
-    assert "notes has no endpoints" in ingress_nodes.visit(answering(tmp_path, home, DROPPED)).late_or_failed(2)[0]
+    assert (
+        "notes has no endpoints"
+        in ingress_nodes.request_at_every_address(answering(tmp_path, home, DROPPED)).late_or_failed(2)[0]
+    )
 
 
 def test_one_unresponsive_pod_fails_the_check(tmp_path: Path, home: Home) -> None:
-    assert ingress_nodes.visit(answering(tmp_path, home, DROPPED, HttpAnswer(200, {}, PAGE, 0.0, ""))).late_or_failed(2)
+    assert ingress_nodes.request_at_every_address(
+        answering(tmp_path, home, DROPPED, HttpAnswer(200, {}, PAGE, 0.0, ""))
+    ).late_or_failed(2)
 
 
 def test_a_policy_against_the_ingress_controller_is_red(tmp_path: Path, home: Home) -> None:
     fence(home)
     system = answering(tmp_path, home, HttpAnswer(504, {}, "Gateway Timeout", 2.0, ""), profile=PUBLIC)
-    assert ingress_nodes.visit(system).late_or_failed(2)
+    assert ingress_nodes.request_at_every_address(system).late_or_failed(2)
 
 
 @pytest.mark.parametrize(("answer", "remedy"), [(UNRESOLVED, "key `address`"), (DROPPED, "every firewall")])
 def test_an_unreachable_ingress_is_inconclusive(tmp_path: Path, home: Home, answer: HttpAnswer, remedy: str) -> None:
     with raises_explained(Unknown, detail=remedy):
-        ingress_nodes.visit(answering(tmp_path, home, answer, profile=PUBLIC))
+        ingress_nodes.request_at_every_address(answering(tmp_path, home, answer, profile=PUBLIC))
 
 
 def test_a_policy_in_the_observers_namespace_is_inconclusive(tmp_path: Path, home: Home) -> None:
     spec = {"podSelector": {}, "policyTypes": ["Egress"]}
     home.put("networkpolicies", {"metadata": {"name": "stay"}, "spec": spec}, "holdfast")
     with raises_explained(Unknown, detail="stay in holdfast.*egress"):
-        ingress_nodes.visit(answering(tmp_path, home, REJECTED, profile=PUBLIC))
+        ingress_nodes.request_at_every_address(answering(tmp_path, home, REJECTED, profile=PUBLIC))
 
 
 @pytest.mark.parametrize(
@@ -123,10 +131,10 @@ def test_a_policy_in_the_observers_namespace_is_inconclusive(tmp_path: Path, hom
     ],
 )
 def test_a_mesh_that_rejects_outside_clients_is_inconclusive(tmp_path: Path, home: Home, answer: HttpAnswer) -> None:
-    assert ingress_nodes.visit(answering(tmp_path, home, answer)).late_or_failed(2)
+    assert ingress_nodes.request_at_every_address(answering(tmp_path, home, answer)).late_or_failed(2)
     home.objects["pods", SPACE, "notes-0"]["spec"]["initContainers"] = [{"name": "istio-proxy"}]
     with raises_explained(Unknown, detail=r"service mesh \(istio-proxy\)"):
-        ingress_nodes.visit(answering(tmp_path, home, answer))
+        ingress_nodes.request_at_every_address(answering(tmp_path, home, answer))
 
 
 def ingress(named: str = "", **more: Any) -> Json:
@@ -164,7 +172,7 @@ CLASSES = [
     ],
 )
 def test_whether_a_controller_serves_an_ingress(body: Json, running: str, told: str) -> None:
-    found = without_controller(body, CLASSES, [pod(running)] if running else [])
+    found = why_no_controller(body, CLASSES, [pod(running)] if running else [])
     assert told in found
     assert bool(found) == bool(told)
 
@@ -173,7 +181,7 @@ def test_whether_a_controller_serves_an_ingress(body: Json, running: str, told: 
 def test_a_class_without_a_controller_is_the_first_cause(tmp_path: Path, home: Home, answer: HttpAnswer) -> None:
     home.put("ingresses", ingress("alb"), SPACE)
     system, cause = answering(tmp_path, home, answer, profile=PUBLIC), "there is no IngressClass alb"
-    assert cause in ingress_nodes.visit(system).late_or_failed(2)[0]
+    assert cause in ingress_nodes.request_at_every_address(system).late_or_failed(2)[0]
     assert diagnosis.diagnose(system, "entrance").causes == [], "it explains only a host that is not served"
     with raises_explained(Unknown, headline=cause):
         system.customers("looking at pages")
@@ -192,5 +200,8 @@ def test_the_class_is_named_without_permission_to_list_classes(
     monkeypatch.setattr(home, "list", refusing)
     home.put("ingresses", ingress("alb"), SPACE)
     system = answering(tmp_path, home, NOT_FOUND, profile=PUBLIC)
-    assert "check that a controller serves its class alb" in ingress_nodes.visit(system).late_or_failed(2)[0]
+    assert (
+        "check that a controller serves its class alb"
+        in ingress_nodes.request_at_every_address(system).late_or_failed(2)[0]
+    )
     assert diagnosis.diagnose(system, "entrance").causes == []

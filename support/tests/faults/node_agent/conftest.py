@@ -4,7 +4,7 @@ from collections.abc import Iterator
 
 import pytest
 
-from support.tests.faults.node_agent.lab import API_SERVER, NAME_SERVER, Node, a_node
+from support.tests.faults.node_agent.lab import API_SERVER, NAME_SERVER, Node, simulated_node
 from support.tests.faults.node_agent.packets import Pods
 from support.tests.marks import marks_tests
 
@@ -13,7 +13,7 @@ from support.tests.marks import marks_tests
 @marks_tests("servers")
 def whole_node() -> Iterator[Node]:
     """A simulated node that all tests of this package share."""
-    with a_node() as shared_node:
+    with simulated_node() as shared_node:
         yield shared_node
 
 

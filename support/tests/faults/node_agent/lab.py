@@ -26,15 +26,15 @@ from typing import Any
 import pytest
 from hamcrest import equal_to
 
-from holdfast.base.waiting import eventually, steadily
+from holdfast.base.waiting import eventually, fixed_interval
 from holdfast.faults.node_agent.fault import AgentFault, JobSettings
-from holdfast.faults.node_agent.program.kernel import Network
+from holdfast.faults.node_agent.program.kernel import NetworkNamespace
 from holdfast.kube.execution import ExecResult
 from holdfast.observer.install import NAMESPACE
-from holdfast.profiles.observer import Source
+from holdfast.profiles.observer import ObserverSection
 from support.tests.fakes.faults_fakes import FakeCluster, Json
 
-HANDS = JobSettings("run", Source())
+JOB_SETTINGS = JobSettings("run", ObserverSection())
 LONG_S = 600.0  # a fault duration that never expires during a test
 PATIENCE_S = 60.0  # the timeout for things that take milliseconds on an idle machine
 NODE, NAME_SERVER, API_SERVER = 1, 53, 44  # the last part of their addresses
@@ -48,7 +48,7 @@ def address(number: int, version: int = 4) -> str:
 
 
 def until(condition: Callable[[], object], expectation: str) -> None:
-    eventually(lambda _: bool(condition()), equal_to(True), PATIENCE_S, expectation, pause=steadily(0.02))
+    eventually(lambda _: bool(condition()), equal_to(True), PATIENCE_S, expectation, pause=fixed_interval(0.02))
 
 
 def child_of(pid: int) -> int:
@@ -78,7 +78,7 @@ class Pod:
     cgroup: Path
 
     def socket(self, kind: int, version: int = 4) -> socket.socket:
-        with Network(self.pid).entered():
+        with NetworkNamespace(self.pid).entered():
             pod_socket = socket.socket(socket.AF_INET if version == 4 else socket.AF_INET6, kind)
         pod_socket.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
         pod_socket.settimeout(PATIENCE_S)
@@ -107,7 +107,7 @@ class Agent:
             "cwd": self.home,
             "env": os.environ | server | {"AGENT_HOME": str(self.home)},
         }
-        command = [*self._node.enter, f"--wd={self.home}", *self._node.confining, "unshare", "--net"]
+        command = [*self._node.enter, f"--wd={self.home}", *self._node.agent_wrapper, "unshare", "--net"]
         with (self.home / "log").open("w") as log:
             self.process = subprocess.Popen([*command, *self._command], stdout=log, stderr=log, **self._process_options)
 
@@ -139,11 +139,11 @@ class Node(FakeCluster):
         super().__init__()
         self.folder, self.cgroup, self._pods = folder, cgroup, list[Pod]()
         self.agents: dict[str, Agent] = {}
-        self.changed: dict[str, str] = {}  # text replacements for the code of the next agents
-        self.confining: list[str] = []  # a command that wraps the next agents
+        self.code_replacements: dict[str, str] = {}  # text replacements for the code of the next agents
+        self.agent_wrapper: list[str] = []  # a command that wraps the next agents
         self.really_execs = False
-        self.itself = self._start("node", NODE, [*_OWN_NAMESPACES, "--net", "sh", "-c", _IDLE], cgroup)
-        self.enter = ["nsenter", f"--target={self.itself.pid}", "--pid", "--mount", "--net"]
+        self.host = self._start("node", NODE, [*_OWN_NAMESPACES, "--net", "sh", "-c", _IDLE], cgroup)
+        self.enter = ["nsenter", f"--target={self.host.pid}", "--pid", "--mount", "--net"]
         (folder / "resolv.conf").write_text(f"search shop\nnameserver {address(NAME_SERVER)}\n")
 
     def _start(self, name: str, number: int, command: Sequence[str], cgroup: Path) -> Pod:
@@ -158,7 +158,7 @@ class Node(FakeCluster):
     def connect(self) -> None:
         """Create the node's bridge and its resolv.conf."""
         bridge = f"ip link add pods type bridge; {_link_setup_script('pods', NODE)}"
-        self.itself.run(f"{bridge}; mount --bind {self.folder}/resolv.conf /etc/resolv.conf")
+        self.host.run(f"{bridge}; mount --bind {self.folder}/resolv.conf /etc/resolv.conf")
 
     def pod(self, *command: str, number: int = 0, own_network: bool = True, systemd: bool = False) -> Pod:
         """Start a pod. `number` gives it an address on the bridge, and `systemd` that cgroup driver's naming."""
@@ -171,7 +171,7 @@ class Node(FakeCluster):
         pod = self._start(name, number, [*self.enter, *inner], cgroup)
         if number:
             link = f"ip link add to{number} up master pods type veth peer name eth0 netns {pod.pid}"
-            subprocess.run(["nsenter", f"--target={self.itself.pid}", "--net", *link.split()], check=True)
+            subprocess.run(["nsenter", f"--target={self.host.pid}", "--net", *link.split()], check=True)
             pod.run(_link_setup_script("eth0", number))
         main = {
             "name": "main",
@@ -191,7 +191,7 @@ class Node(FakeCluster):
 
     def create(self, kind: str, body: Json, namespace: str | None = None) -> Json:
         name = body["metadata"]["name"]
-        self.agents[name] = Agent(self, body, self.changed)
+        self.agents[name] = Agent(self, body, self.code_replacements)
         metadata = {"name": name, "labels": body["spec"]["template"]["metadata"]["labels"]}
         container_status = {"name": body["spec"]["template"]["spec"]["containers"][0]["name"], "state": {"running": {}}}
         self.put("pods", {"metadata": metadata, "status": {"containerStatuses": [container_status]}}, NAMESPACE)
@@ -234,11 +234,11 @@ class Node(FakeCluster):
                 timer.join(PATIENCE_S)
         for name in self.agents:
             self.delete("jobs", name, NAMESPACE)
-        self.agents, self.changed, self.confining, self.really_execs = {}, {}, [], False
+        self.agents, self.code_replacements, self.agent_wrapper, self.really_execs = {}, {}, [], False
 
     def close(self) -> None:
         """Kill the node's PID 1, which ends all its processes."""
-        os.kill(self.itself.pid, signal.SIGKILL)
+        os.kill(self.host.pid, signal.SIGKILL)
         for pod in reversed(self._pods):
             pod.runtime.communicate(timeout=PATIENCE_S)
 
@@ -264,7 +264,7 @@ def _own_cgroup() -> Path:
 
 
 @contextlib.contextmanager
-def a_node() -> Iterator[Node]:
+def simulated_node() -> Iterator[Node]:
     with contextlib.ExitStack() as stack:
         cgroup = Path(tempfile.mkdtemp(prefix="holdfast-test-", dir=_own_cgroup()))
         stack.callback(lambda: [os.rmdir(directory) for directory, _, _ in os.walk(cgroup, topdown=False)])

@@ -13,7 +13,7 @@ from typing import Any, NamedTuple
 import pytest
 
 from holdfast.faults.node_agent.effects import PodsCutOff
-from support.tests.faults.node_agent.lab import HANDS, LONG_S, PATIENCE_S, Pod, address
+from support.tests.faults.node_agent.lab import JOB_SETTINGS, LONG_S, PATIENCE_S, Pod, address
 
 VERSIONS = (4, 6)
 _LOST_S = 0.1  # after which a packet counts as lost: the kernel delivers it before `send` returns
@@ -29,10 +29,10 @@ class Pods(NamedTuple):
 
 def cut(pod: Pod, rules: Sequence[Any], **options: Any) -> PodsCutOff:
     """Return a fault that drops the pod's packets by these rules."""
-    return PodsCutOff(HANDS, "shop", [pod.name], LONG_S, "cut off", rules, **options)
+    return PodsCutOff(JOB_SETTINGS, "shop", [pod.name], LONG_S, "cut off", rules, **options)
 
 
-def both(pod: Pod) -> list[str]:
+def both_addresses(pod: Pod) -> list[str]:
     return [address(pod.number, version) for version in VERSIONS]
 
 
@@ -52,7 +52,7 @@ def datagrams(source: Pod, target: Pod, version: int, ports: tuple[int, int]) ->
         yield [sender, receiver]
 
 
-def comes(receiver: socket.socket, within: float = _LOST_S) -> bool:
+def is_readable(receiver: socket.socket, within: float = _LOST_S) -> bool:
     """Return whether data arrives at the socket in time."""
     return bool(select.select([receiver], [], [], within)[0])
 
@@ -63,7 +63,7 @@ def _arrives(source: Pod, target: Pod, version: int, ports: tuple[int, int], wit
             sender.send(b".")
         except PermissionError:  # dropped on its way out
             return False
-        return comes(receiver, within)
+        return is_readable(receiver, within)
 
 
 def passes(source: Pod, target: Pod, version: int = 4, ports: tuple[int, int] = (0, 0)) -> bool:
@@ -75,7 +75,7 @@ def is_lost(source: Pod, target: Pod, version: int = 4, ports: tuple[int, int] =
     return not _arrives(source, target, version, ports, _LOST_S)
 
 
-def takes(source: Pod, target: Pod) -> float:
+def transit_seconds(source: Pod, target: Pod) -> float:
     """Return the seconds that one packet takes from one pod to the other."""
     with datagrams(source, target, 4, (0, 0)) as (sender, receiver):
         begun = time.monotonic()

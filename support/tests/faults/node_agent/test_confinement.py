@@ -11,7 +11,7 @@ from pathlib import Path
 import pytest
 
 from holdfast.base.errors import Skipped
-from holdfast.faults.node_agent.effects import both_ways
+from holdfast.faults.node_agent.effects import bidirectional_rules
 from support.tests.faults.node_agent.lab import PATIENCE_S, Node, until
 from support.tests.faults.node_agent.packets import Pods, cut, is_lost, passes
 from support.tests.faults.node_agent.test_containers import MIB, filled, frozen, is_full, server, with_volume
@@ -29,18 +29,18 @@ def own_cgroup(node: Node) -> Path:
     (node.cgroup / "cgroup.subtree_control").write_text("+cpu +memory")
     own = Path(tempfile.mkdtemp(dir=node.cgroup))
     (own / "memory.max").write_text(str(LIMIT))
-    node.confining = ["sh", "-c", f'echo 0 > {own}/cgroup.procs && exec unshare --cgroup "$@"', "sh"]
+    node.agent_wrapper = ["sh", "-c", f'echo 0 > {own}/cgroup.procs && exec unshare --cgroup "$@"', "sh"]
     return own
 
 
 def test_the_agent_finds_a_pod_from_its_own_cgroup_namespace(node: Node, pods: Pods, own_cgroup: Path) -> None:
-    node.begin(cut(pods.victim, both_ways(1)))
+    node.begin(cut(pods.victim, bidirectional_rules(1)))
     assert (own_cgroup / "cgroup.procs").read_text()
     assert is_lost(pods.victim, pods.peer)
 
 
 def test_an_agent_that_runs_out_of_memory_leaves_nothing(node: Node, pods: Pods, own_cgroup: Path) -> None:
-    agent = node.arm(fault := cut(pods.victim, both_ways(1)))
+    agent = node.arm(fault := cut(pods.victim, bidirectional_rules(1)))
     fault.inject(node.as_cluster())
     (own_cgroup / "memory.swap.max").write_text("0")
     (own_cgroup / "memory.max").write_text("0")

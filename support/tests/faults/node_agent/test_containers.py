@@ -14,11 +14,11 @@ from pathlib import Path
 import pytest
 
 from holdfast.base.errors import Skipped
-from holdfast.faults.node_agent.effects import ContainersFrozen, PodsCutOff, VolumesFilled, both_ways
+from holdfast.faults.node_agent.effects import ContainersFrozen, PodsCutOff, VolumesFilled, bidirectional_rules
 from holdfast.faults.node_agent.fault import AgentFault
 from holdfast.faults.proof import FaultFailed
-from support.tests.faults.node_agent.lab import HANDS, LONG_S, PATIENCE_S, Node, Pod, until
-from support.tests.faults.node_agent.packets import Pods, comes, is_lost
+from support.tests.faults.node_agent.lab import JOB_SETTINGS, LONG_S, PATIENCE_S, Node, Pod, until
+from support.tests.faults.node_agent.packets import Pods, is_lost, is_readable
 from support.tests.marks import marks_tests
 
 # Process 1 with four more threads and a child. It repeats its input, and says when it gets SIGUSR1.
@@ -41,7 +41,7 @@ def server(node: Node) -> Pod:
 
 
 def frozen(pod: Pod, seconds: float = LONG_S) -> ContainersFrozen:
-    return ContainersFrozen(HANDS, "shop", [pod.name], seconds, "main")
+    return ContainersFrozen(JOB_SETTINGS, "shop", [pod.name], seconds, "main")
 
 
 def with_volume(node: Node, mount: str = "mount -t tmpfs -o size=4m data /mnt", claimed: str = "4Mi") -> Pod:
@@ -53,7 +53,7 @@ def with_volume(node: Node, mount: str = "mount -t tmpfs -o size=4m data /mnt", 
 
 
 def filled(pod: Pod, seconds: float = LONG_S) -> VolumesFilled:
-    return VolumesFilled(HANDS, "shop", [pod.name], seconds, "main", "/mnt")
+    return VolumesFilled(JOB_SETTINGS, "shop", [pod.name], seconds, "main", "/mnt")
 
 
 def volume(pod: Pod) -> Path:
@@ -81,7 +81,7 @@ def test_a_freeze_stops_every_thread_and_loses_neither_input_nor_signals(node: N
     os.write(said.fileno(), b"hello\n")
     os.kill(pod.pid, signal.SIGUSR1)
     os.kill(pod.pid, signal.SIGCONT)  # which would end a SIGSTOP
-    assert not comes(heard)
+    assert not is_readable(heard)
     node.end(fault)
     assert {heard.readline(), heard.readline()} == {b"hello\n", b"signal\n"}
 
@@ -154,7 +154,7 @@ Made = tuple[AgentFault, Callable[[], bool]]  # and whether it is in effect
 @marks_tests("servers")
 def made(request: pytest.FixtureRequest, node: Node, pods: Pods) -> Made:
     if request.param == "drop":
-        fault = PodsCutOff(HANDS, "shop", [pods.victim.name], LONG_S, "cut off", both_ways(1))
+        fault = PodsCutOff(JOB_SETTINGS, "shop", [pods.victim.name], LONG_S, "cut off", bidirectional_rules(1))
         return fault, lambda: is_lost(pods.victim, pods.peer)
     if request.param == "freeze":
         pod = server(node)
@@ -187,8 +187,8 @@ def test_the_timer_ends_the_fault_and_it_cannot_begin_again(node: Node, made: Ma
 
 
 def test_deleting_the_job_removes_what_the_kernel_would_leave(node: Node, pods: Pods) -> None:
-    node.changed = {"_OWNER = 2": "_OWNER = 0"}
-    node.begin(fault := PodsCutOff(HANDS, "shop", [pods.victim.name], LONG_S, "cut off", both_ways(1)))
+    node.code_replacements = {"_OWNER = 2": "_OWNER = 0"}
+    node.begin(fault := PodsCutOff(JOB_SETTINGS, "shop", [pods.victim.name], LONG_S, "cut off", bidirectional_rules(1)))
     node.delete("jobs", fault.remedies()[0].name, "holdfast")
     until(lambda: not is_lost(pods.victim, pods.peer), "The agent must end it as it stops")
 
@@ -203,5 +203,5 @@ def test_an_agent_that_was_told_to_end_begins_nothing(node: Node) -> None:
 
 
 def test_an_agent_exits_if_it_never_receives_begin(node: Node) -> None:
-    node.changed = {"PATIENCE_S = 120.0": "PATIENCE_S = 0.2"}
+    node.code_replacements = {"PATIENCE_S = 120.0": "PATIENCE_S = 0.2"}
     assert node.arm(frozen(node.pod())).process.wait(PATIENCE_S) == 0

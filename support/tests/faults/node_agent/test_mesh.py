@@ -10,11 +10,20 @@ from collections.abc import Callable
 import pytest
 
 from holdfast.base.errors import Skipped
-from holdfast.faults.node_agent.effects import PacketsDelayed, PodsCutOff, both_ways
+from holdfast.faults.node_agent.effects import PacketsDelayed, PodsCutOff, bidirectional_rules
 from holdfast.faults.node_agent.program.network import DNS
 from holdfast.faults.proof import FaultFailed
-from support.tests.faults.node_agent.lab import HANDS, LONG_S, PATIENCE_S, Node, Pod, address
-from support.tests.faults.node_agent.packets import VERSIONS, Pods, both, comes, connection, cut, is_lost, needs_netem
+from support.tests.faults.node_agent.lab import JOB_SETTINGS, LONG_S, PATIENCE_S, Node, Pod, address
+from support.tests.faults.node_agent.packets import (
+    VERSIONS,
+    Pods,
+    both_addresses,
+    connection,
+    cut,
+    is_lost,
+    is_readable,
+    needs_netem,
+)
 from support.tests.faults.node_agent.sidecars import ENVOY, MESHES, PORT, SERVICE, listening, meshed, proxied, redirect
 
 pytestmark = pytest.mark.skipif(not (ENVOY.exists() and shutil.which("nft")), reason="needs nft and Envoy")
@@ -34,7 +43,9 @@ def pod_in(whole_node: Node, pods: Pods) -> In:
 
 
 def cut_from(pod: Pod, other: Pod, version: int = 4) -> PodsCutOff:
-    return cut(pod, both_ways(1, addresses=both(other)), witnesses=[(address(other.number, version), PORT)])
+    return cut(
+        pod, bidirectional_rules(1, addresses=both_addresses(other)), witnesses=[(address(other.number, version), PORT)]
+    )
 
 
 @pytest.mark.parametrize("mesh", MESHES)
@@ -49,7 +60,7 @@ def test_a_partition_is_proved_and_blocks_the_proxys_open_connection(
         far.send(b"in")
         with pod.socket(socket.SOCK_STREAM) as new:
             new.connect((SERVICE, PORT))  # the proxy still accepts
-        assert (comes(far), comes(near)) == (False, False)
+        assert (is_readable(far), is_readable(near)) == (False, False)
         with connection(pod, pods.api_server) as (spared, other):
             spared.send(b"ok")
             assert other.recv(2) == b"ok"
@@ -67,11 +78,13 @@ def test_full_isolation_blocks_proxied_inbound_traffic_except_from_exempt_addres
 ) -> None:
     pod = pod_in("istio")
     with connection(pods.peer, pod) as (peer, served), connection(pods.client, pod) as (client, still_served):
-        assert PAST in node.begin(cut(pod, [*both_ways(0, addresses=both(pods.client)), *both_ways(1)]))
+        assert PAST in node.begin(
+            cut(pod, [*bidirectional_rules(0, addresses=both_addresses(pods.client)), *bidirectional_rules(1)])
+        )
         peer.send(b"lost")
         client.send(b"ok")
-        assert comes(still_served, PATIENCE_S)
-        assert not comes(served)
+        assert is_readable(still_served, PATIENCE_S)
+        assert not is_readable(served)
 
 
 @pytest.mark.parametrize("mesh", MESHES)
@@ -97,11 +110,11 @@ def test_a_delay_is_proved_and_affects_the_proxys_traffic(node: Node, pods: Pods
     pod = pod_in(mesh)
     with listening(pods.peer, MESHES[mesh].tunnel) as server, proxied(pod, SERVICE, server) as (near, far):
         assert "(bypassing the mesh's proxy) takes" in node.begin(
-            PacketsDelayed(HANDS, "shop", [pod.name], LONG_S, 1.0)
+            PacketsDelayed(JOB_SETTINGS, "shop", [pod.name], LONG_S, 1.0)
         )
         near.send(b".")
-        assert not comes(far)
-        assert comes(far, PATIENCE_S)
+        assert not is_readable(far)
+        assert is_readable(far, PATIENCE_S)
 
 
 def test_a_partition_that_the_proxy_bypasses_is_not_proved(node: Node, pods: Pods, pod_in: In) -> None:
@@ -120,7 +133,7 @@ def test_a_partition_is_not_proved_if_only_service_traffic_bypasses_it(node: Nod
     service = address(pods.client.number)
     spec = {"clusterIP": service, "ports": [{"port": PORT}]}
     node.put("services", {"metadata": {"name": "db"}, "spec": spec}, "shop")
-    rules = both_ways(1, addresses=[service, *both(pods.peer)])
+    rules = bidirectional_rules(1, addresses=[service, *both_addresses(pods.peer)])
     node.arm(fault := cut(pod_in("istio"), rules, witnesses=[(address(pods.peer.number), PORT)]))
     node.objects.pop(("services", "shop", "db"))
     fault.inject(node.as_cluster())
@@ -136,7 +149,7 @@ def test_blocking_one_port_is_skipped_if_a_tunnel_would_bypass_it(node: Node, po
 
 @pytest.mark.parametrize("mesh", ["linkerd", "ambient"])
 def test_one_port_of_an_address_outside_the_mesh_can_be_blocked(node: Node, pods: Pods, pod_in: In, mesh: str) -> None:
-    rules = both_ways(1, addresses=both(pods.victim), other_ports=[PORT])
+    rules = bidirectional_rules(1, addresses=both_addresses(pods.victim), other_ports=[PORT])
     assert PAST in node.begin(cut(pod_in(mesh), rules, witnesses=[(address(pods.victim.number), PORT)]))
 
 
@@ -154,10 +167,10 @@ def test_the_probes_of_the_kubelet_are_spared_at_their_address_in_ambient_mode(
 ) -> None:
     source = {4: "169.254.7.127", 6: "fd16:9254:7127:1337:ffff:ffff:ffff:ffff"}[version]
     pod = node.pod(number=60 + version)
-    node.itself.run(f"ip addr add {source} dev lo")
-    pod.run(f"ip route add {source} via {address(node.itself.number, version)}")
-    node.begin(cut(pod, both_ways(1)))
-    with pod.socket(socket.SOCK_STREAM, version) as server, node.itself.socket(socket.SOCK_STREAM, version) as kubelet:
+    node.host.run(f"ip addr add {source} dev lo")
+    pod.run(f"ip route add {source} via {address(node.host.number, version)}")
+    node.begin(cut(pod, bidirectional_rules(1)))
+    with pod.socket(socket.SOCK_STREAM, version) as server, node.host.socket(socket.SOCK_STREAM, version) as kubelet:
         server.bind(("", 8081))
         server.listen()
         kubelet.bind((source, 0))

@@ -17,13 +17,13 @@ import pytest
 
 from holdfast.faults.node_agent.job import ArmedJob
 from holdfast.faults.node_agent.program.uncordon import MARK
-from holdfast.profiles.observer import Source
-from support.tests.fakes.certificates import issue, served
+from holdfast.profiles.observer import ObserverSection
+from support.tests.fakes.certificates import issue, running_http_server
 from support.tests.faults.node_agent.lab import LONG_S, PATIENCE_S, unpack, until
 
 pytestmark = pytest.mark.process
 
-JOB = ArmedJob("uncordon", "run", Source())
+JOB = ArmedJob("uncordon", "run", ObserverSection())
 QUICKLY = {
     "_REQUEST_TIMEOUT_S, _POLL_INTERVAL_S = 5.0, 1.0": "_REQUEST_TIMEOUT_S, _POLL_INTERVAL_S = 60.0, 0.02",
     "LINGER_S = 15.0": "LINGER_S = 0.0",
@@ -93,7 +93,7 @@ def start(api: Api, tmp_path: Path) -> Iterator[Start]:
 
     authority = issue("cluster")
     (tmp_path / "token").write_text("secret\n")
-    with served(Handler, issue("api", authority, ["127.0.0.1"]).context()) as port, ExitStack() as running:
+    with running_http_server(Handler, issue("api", authority, ["127.0.0.1"]).context()) as port, ExitStack() as running:
 
         def begin(seconds: float = LONG_S, says: str = "armed", *, trusts: bool = True) -> subprocess.Popen[str]:
             (tmp_path / "ca.crt").write_text((authority if trusts else issue("another")).pem)

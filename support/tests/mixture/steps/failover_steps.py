@@ -8,12 +8,22 @@ from typing import Any
 
 from behave import given, then, when
 
-from holdfast.report.attach import attach_all, attach_figures, attach_svg, attach_text
-from holdfast.report.charts import FAIL, INFO, OK, Bounds, ChartPoint, ChartSeries, FailoverChart, Span, failover_chart
-from holdfast.report.diagnostics import collect
-from holdfast.report.metrics import Answers
+from holdfast.report.attach import attach_all, attach_measurements, attach_svg, attach_text
+from holdfast.report.charts import (
+    FAIL,
+    INFO,
+    OK,
+    ChartInterval,
+    ChartOutage,
+    ChartPoint,
+    ChartSeries,
+    FailoverChart,
+    failover_chart,
+)
+from holdfast.report.diagnostics import collect_diagnostics
+from holdfast.report.metrics import LatencyStats
 from holdfast.report.outages import PublishedOutage
-from holdfast.verdicts.downtime import in_words
+from holdfast.verdicts.downtime import format_downtime
 
 RATES = {
     "reads at the entrance": 20,
@@ -43,9 +53,16 @@ def chart(until: float) -> FailoverChart:
         series=[ChartSeries(name, points(name, end)) for name, end in ends.items()],
         fault="holdfast-2 loses power",
         fault_until=40.0,
-        bounds=[Bounds("away", Span(0.35, until - 0.1), Span(-0.1, until + 0.1), in_words(until - 0.45, until + 0.2))],
+        bounds=[
+            ChartOutage(
+                "away",
+                ChartInterval(0.35, until - 0.1),
+                ChartInterval(-0.1, until + 0.1),
+                format_downtime(until - 0.45, until + 0.2),
+            )
+        ],
         limit=30,
-        bar=29,
+        allowed_by_settings=29,
         leader_before="jewelry-shop-db-0 on holdfast-2",
         leader_after="jewelry-shop-db-2 on holdfast-3",
         marks=[(until - 1.4, "jewelry-shop-db-2 takes over"), (40, "power is back")],
@@ -56,7 +73,7 @@ def figures(until: float) -> None:
     """Attaches the chart's figures with what they depend on."""
     attach_svg("what the shoppers saw", failover_chart(chart(until)))
     PublishedOutage("sales at the entrance", until - 0.45, until + 0.2, 30, tried=900).attach()
-    Answers("sales at the entrance", "in normal operation", 15.0, 0, {30: 290, 90: 10}).attach()
+    LatencyStats("sales at the entrance", "in normal operation", 15.0, 0, {30: 290, 90: 10}).attach()
     rows = [
         ("Down for at least", f"{until - 0.45:.1f} s", "first to last failed sale, 20 attempts a second"),
         ("Down for at most", f"{until + 0.2:.1f} s", "last sale before to first sale that holds for 5 s"),
@@ -65,7 +82,7 @@ def figures(until: float) -> None:
         ("Confirmed sales", "968", "all found again on every member; password=hunter" + "22"),
         ("Led before, and now", "db-0 on holdfast-2, db-2 on holdfast-3", "timeline 3, then 4"),
     ]
-    attach_figures(rows)
+    attach_measurements(rows)
 
 
 @given("shoppers are buying in the shop")
@@ -89,7 +106,7 @@ def sales_go_on(context: Any) -> None:
 def sales_stand_still(context: Any) -> None:
     """Broken."""
     figures(36.4)
-    attach_all(collect(FakeCluster(), "jewelry-shop"))
+    attach_all(collect_diagnostics(FakeCluster(), "jewelry-shop"))
     raise AssertionError(
         "Sales stood still for at least 35.9 seconds; promised are at most 30.\n"
         "Last seen: 503 not_done from the entrance at 36.3 s; leader lease still held by jewelry-shop-db-0\n"

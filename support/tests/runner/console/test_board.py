@@ -7,7 +7,7 @@ from dataclasses import replace
 import pytest
 
 from holdfast.base.explanation import Advice, Explanation, RunStop, Suggestion
-from holdfast.runner.console.board import Board
+from holdfast.runner.console.board import ProgressBoard
 from holdfast.runner.console.events import Event, EventFile
 
 BEGIN = Event("begin", "A crash", place="features/a.feature:3")
@@ -21,15 +21,15 @@ FAILED = Event("end", status="failed", seconds=40.0, message=replace(SEEN, cause
 class Shown:
     def __init__(self, *, live=False):
         self.time = 0.0
-        self.board = Board(live=live, clock=lambda: self.time)
+        self.board = ProgressBoard(live=live, clock=lambda: self.time)
         self.board.total = 3
 
     def __call__(self, *events, worker=1):
-        return [line.text for event in events for line in self.board.take(worker, event)]
+        return [line.text for event in events for line in self.board.handle_event(worker, event)]
 
     @property
     def now(self):
-        return [" ".join(line.text.split()) for line in self.board.now(ascii_only=True)]
+        return [" ".join(line.text.split()) for line in self.board.status_lines(ascii_only=True)]
 
 
 def test_a_log_has_each_step_when_it_ends_and_each_line_of_a_message_once():
@@ -82,12 +82,12 @@ def test_a_failed_step_is_shown_during_clean_up_and_after_its_worker_dies():
 def test_a_quiet_log_gets_a_heartbeat():
     shown = Shown()
     shown(Event("activity", "compiling"))
-    assert [line.text for line in shown.board.still()] == ["... 0 of 3 done, 0 s; compiling"]
+    assert [line.text for line in shown.board.heartbeat_lines()] == ["... 0 of 3 done, 0 s; compiling"]
     shown(Event("activity"), BEGIN, STEP)
     served = Event("served", "customers are served", "served")
     assert shown(served, served) == ["[1/3]   now: customers are served"]
     shown.time = 16
-    assert shown.board.still()[0].text == "[1/3]   ... 16 s so far: Then it is back; customers are served"
+    assert shown.board.heartbeat_lines()[0].text == "[1/3]   ... 16 s so far: Then it is back; customers are served"
 
 
 @pytest.mark.parametrize("live", [True, False])
@@ -125,7 +125,7 @@ def test_a_stop_is_printed_once_unless_a_fault_could_not_be_reverted():
 def test_each_event_of_a_worker_arrives_once():
     file = EventFile()
     file.send(BEGIN)
-    assert file.take() == [BEGIN]
+    assert file.read_new_events() == [BEGIN]
     file.send(RED)
-    assert (file.take(), file.take()) == ([RED], [])
+    assert (file.read_new_events(), file.read_new_events()) == ([RED], [])
     file.close()

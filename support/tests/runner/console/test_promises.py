@@ -5,10 +5,10 @@ from __future__ import annotations
 import io
 
 from holdfast.base.catalogue import Promise
-from holdfast.report.model import Check, run_of
-from holdfast.report.outages import Failure, PublishedOutage
-from holdfast.report.restores import RestoreFigure
-from holdfast.report.verdict import Judged, Result, RunVerdict
+from holdfast.report.model import ScenarioReport, build_run_report
+from holdfast.report.outages import FaultOutage, PublishedOutage
+from holdfast.report.restores import RestoreMeasurement
+from holdfast.report.verdict import PromiseResults, RunVerdict, ScenarioResult
 from holdfast.runner.console.promises import print_table
 
 
@@ -20,14 +20,16 @@ def table(statuses, outages=None, restores=()):
     """One scenario for each promise; `outages`: by promise, the bounds against a limit of 30 s."""
     judged, checks = [], []
     for name, status in statuses.items():
-        result = Result(name, status, [name], folder="web", subject="blog of staging", uuid=name)
+        result = ScenarioResult(name, status, [name], folder="web", subject="blog of staging", uuid=name)
         bounds = [outages[name]] if name in (outages or ()) else []
-        judged.append(Judged(name, 1, [result], result.subject))
+        judged.append(PromiseResults(name, 1, [result], result.subject))
         checks.append(
-            Check(result, outages=[Failure("", result, outage_of(*bound)) for bound in bounds], restores=restores)
+            ScenarioReport(
+                result, outages=[FaultOutage("", result, outage_of(*bound)) for bound in bounds], restores=restores
+            )
         )
     catalogue = {name: Promise(name, f"Title of {name}.", "") for name in statuses}
-    print_table(run_of(RunVerdict(judged), checks, {}, catalogue), stream := io.StringIO(), None)
+    print_table(build_run_report(RunVerdict(judged), checks, {}, catalogue), stream := io.StringIO(), None)
     return [" ".join(line.split()) for line in stream.getvalue().splitlines() if line]
 
 
@@ -47,7 +49,7 @@ def test_no_downtime_is_shown_if_no_request_failed():
 
 
 def test_a_restore_shows_its_own_measurements():
-    figures = [RestoreFigure("time", 6, 7, 600, "kept"), RestoreFigure("loss", 1200, None, 900, "broken")]
+    figures = [RestoreMeasurement("time", 6, 7, 600, "kept"), RestoreMeasurement("loss", 1200, None, 900, "broken")]
     lines = table({"A-1": "failed"}, {"A-1": (0, 0.4, 0)}, figures)
     assert lines[1] == "broken A-1 back after 7 s, loses over 20 minutes Title of A-1."
 
@@ -59,11 +61,15 @@ def test_a_long_table_omits_only_kept_promises():
 
 
 def test_the_shorter_of_two_outages_does_not_stand_for_a_promise():
-    results = [Result(name, "passed", ["A-1"], subject="blog of staging", uuid=name) for name in ("crash", "kill")]
+    results = [
+        ScenarioResult(name, "passed", ["A-1"], subject="blog of staging", uuid=name) for name in ("crash", "kill")
+    ]
     checks = [
-        Check(result, outages=[Failure("", result, outage_of(seconds, seconds + 1), "A-2")])
+        ScenarioReport(result, outages=[FaultOutage("", result, outage_of(seconds, seconds + 1), "A-2")])
         for result, seconds in zip(results, (1, 73), strict=True)
     ]
-    verdict = RunVerdict([Judged("A-1", 2, results, "blog of staging")])
-    print_table(run_of(verdict, checks, {}, {"A-1": Promise("A-1", "No loss.", "")}), stream := io.StringIO(), None)
+    verdict = RunVerdict([PromiseResults("A-1", 2, results, "blog of staging")])
+    print_table(
+        build_run_report(verdict, checks, {}, {"A-1": Promise("A-1", "No loss.", "")}), stream := io.StringIO(), None
+    )
     assert "kept A-1 No loss." in " ".join(stream.getvalue().split())

@@ -159,7 +159,7 @@ def test_what_counts_as_a_terminal(monkeypatch, name, value, live, coloured):
     for variable in {"TERM": "xterm", "CI": "", "NO_COLOR": "", name: value}.items():
         monkeypatch.setenv(*variable)
     stream = SimpleNamespace(isatty=lambda: True)
-    assert (terminal.is_live(stream), screen.is_coloured(stream, COLOURED)) == (live, coloured)
+    assert (terminal.is_interactive_terminal(stream), screen.is_coloured(stream, COLOURED)) == (live, coloured)
 
 
 def test_a_log_is_never_silent_for_long(monkeypatch):
@@ -175,7 +175,7 @@ def test_a_log_is_never_silent_for_long(monkeypatch):
 def test_a_long_step_of_a_command_has_a_heartbeat_whose_thread_ends_with_it(monkeypatch):
     beaten, before = threading.Event(), threading.active_count()
     monkeypatch.setattr(terminal, "QUIET_S", 0.0)
-    monkeypatch.setattr(terminal, "_LOOK_S", 0.001)
+    monkeypatch.setattr(terminal, "_POLL_INTERVAL_S", 0.001)
     monkeypatch.setattr(terminal, "write", lambda _, text: text == "... still rendering\n" and beaten.set())
     with terminal.HEARTBEAT.during("judging"), terminal.HEARTBEAT.during("rendering"):
         assert beaten.wait(HUNG_S)
@@ -185,9 +185,9 @@ def test_a_long_step_of_a_command_has_a_heartbeat_whose_thread_ends_with_it(monk
 def test_a_shipped_scenario_is_shown_by_a_path_that_selects_it(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     file = next((shipped_dir() / "features/web").glob("*.feature"))
-    shown = workspace.shown(SimpleNamespace(filename=os.path.relpath(file), line=7))
+    shown = workspace.display_location(SimpleNamespace(filename=os.path.relpath(file), line=7))
     assert shown == f"features/web/{file.name}:7"
-    assert workspace.places([shown]) == [f"{file}:7"]
+    assert workspace.resolve_feature_paths([shown]) == [f"{file}:7"]
 
 
 @pytest.mark.process

@@ -8,7 +8,7 @@ from unittest.mock import MagicMock
 import pytest
 
 from holdfast.observer.run import ObserverError, ProbeRun
-from holdfast.runner.console.served import Served
+from holdfast.runner.console.availability import AvailabilityMonitor
 from holdfast.scenario.traffic import Traffic
 
 
@@ -21,7 +21,7 @@ class Observed:
         run = ProbeRun("run", self.agent, 1.0)
         run.read()
         self.traffic = Traffic(run, "ledger", "page", beside=beside, titles={"proxy": "through the proxy"})
-        self.look = Served(self.traffic).look
+        self.look = AvailabilityMonitor(self.traffic).poll
 
     def write(self, event, **fields):
         self.file += json.dumps({"event": event, **fields}).encode() + b"\n"

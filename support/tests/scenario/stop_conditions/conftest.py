@@ -7,7 +7,7 @@ from collections.abc import Iterator
 import pytest
 
 from holdfast.observer.observer import Observer
-from support.tests.fakes.kubelet_fake import api_before, real_agent
+from support.tests.fakes.kubelet_fake import forwarding_api_server, real_agent
 from support.tests.marks import marks_tests
 from support.tests.scenario.stop_conditions.prometheus import Prometheus, prometheus
 
@@ -24,5 +24,5 @@ def metrics(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Prometheus]:
 def observer(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Observer]:
     """A client for a real observer process behind a fake API server."""
     folder = tmp_path_factory.mktemp("observer")
-    with real_agent(folder) as port, api_before(port, folder) as api:
+    with real_agent(folder) as port, forwarding_api_server(port, folder) as api:
         yield Observer(api.cluster)

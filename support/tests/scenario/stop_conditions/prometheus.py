@@ -14,8 +14,8 @@ from pathlib import Path
 import httpx
 from hamcrest import equal_to
 
-from holdfast.base.waiting import eventually, steadily
-from support.tests.fakes.certificates import served
+from holdfast.base.waiting import eventually, fixed_interval
+from support.tests.fakes.certificates import running_http_server
 
 _SCRAPE_TIMEOUT_S = 90.0  # on a busy machine; it takes five seconds to find its targets
 
@@ -25,24 +25,24 @@ class Prometheus:
     """A running Prometheus server, and the metrics that it scrapes."""
 
     url: str = ""
-    figures: dict[str, float] = field(default_factory=dict)  # series -> value
+    series_values: dict[str, float] = field(default_factory=dict)  # series -> value
 
-    def shows(self, series: str) -> list[float]:
+    def query(self, series: str) -> list[float]:
         """Query Prometheus for the current values of a series."""
         response = httpx.get(f"{self.url}/api/v1/query", params={"query": series}, trust_env=False, timeout=30)
         return [float(sample["value"][1]) for sample in response.raise_for_status().json()["data"]["result"]]
 
     def set(self, series: str, value: float) -> None:
         """Set the value of a series, and wait until Prometheus has scraped it."""
-        self.figures = self.figures | {series: value}
+        self.series_values = self.series_values | {series: value}
         has_value, retried_errors = equal_to([value]), (httpx.HTTPError,)
         eventually(
-            lambda _: self.shows(series),
+            lambda _: self.query(series),
             has_value,
             _SCRAPE_TIMEOUT_S,
             "Scraped",
             retrying=retried_errors,
-            pause=steadily(0.05),
+            pause=fixed_interval(0.05),
         )
 
 
@@ -56,12 +56,12 @@ def prometheus(folder: Path, host: str = "127.0.0.1") -> Iterator[Prometheus]:
             self.send_response(200)
             self.send_header("Content-Type", "text/plain; version=0.0.4")
             self.end_headers()
-            self.wfile.write("".join(f"{name} {value}\n" for name, value in server.figures.items()).encode())
+            self.wfile.write("".join(f"{name} {value}\n" for name, value in server.series_values.items()).encode())
 
         def log_message(self, *_: object) -> None:
             """Suppress the access log."""
 
-    with served(Metrics, None) as port, socket.create_server((host, 0)) as reserved_port:
+    with running_http_server(Metrics, None) as port, socket.create_server((host, 0)) as reserved_port:
         address = f"{host}:{reserved_port.getsockname()[1]}"
         reserved_port.close()
         # A scrape that is late makes every series stale; `last_over_time` still has them.

@@ -94,4 +94,6 @@ def test_each_condition_has_a_name(tmp_path: Path, written: str) -> None:
 def test_stop_conditions_need_no_additional_permission(tmp_path: Path) -> None:
     profile = loaded(tmp_path, AT, "token: monitoring/token")
     plain = profile.model_copy(update={"stop_when": {}})
-    assert rbac.rights_of(profile, rbac.uses()) == rbac.rights_of(plain, rbac.uses())
+    assert rbac.permissions_in_groups(profile, rbac.permission_groups()) == rbac.permissions_in_groups(
+        plain, rbac.permission_groups()
+    )

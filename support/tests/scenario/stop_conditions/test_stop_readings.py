@@ -13,15 +13,15 @@ from unittest.mock import MagicMock
 import pytest
 
 from holdfast.base.errors import ExitCode
-from holdfast.base.stops import Trip
-from holdfast.commands.profile_check.trial import tried
+from holdfast.base.stops import TrippedCondition
+from holdfast.commands.profile_check.connection_tests import add_connection_results
 from holdfast.observer.observer import HttpAnswer, Observer, ObserverError
 from holdfast.profiles import Profile
 from holdfast.scenario.guards import stop_conditions
 from holdfast.scenario.guards.stop_conditions import StopConditions
-from support.tests.fakes.certificates import issue, served
+from support.tests.fakes.certificates import issue, running_http_server
 from support.tests.fakes.faults_fakes import FakeCluster
-from support.tests.journeys.shop import Told, opened
+from support.tests.journeys.shop import ShopResponse, running_shop
 from support.tests.runner.test_profile_trial import PLATFORM, fitting
 from support.tests.scenario.stop_conditions.prometheus import Prometheus
 
@@ -41,12 +41,12 @@ def home() -> FakeCluster:
     return cluster
 
 
-def read(observer: Any, within: float = PATIENT_S, **condition: Any) -> Trip | None:
+def read(observer: Any, within: float = PATIENT_S, **condition: Any) -> TrippedCondition | None:
     conditions = StopConditions(profile_of(errors=condition), home().as_cluster(), lambda: observer, within)
     return conditions.prepare() or conditions.read()
 
 
-def told(trip: Trip | None) -> str:
+def told(trip: TrippedCondition | None) -> str:
     return f"{trip.words}: {trip.detail}" if trip else "goes on"
 
 
@@ -114,7 +114,7 @@ def test_any_series_over_the_limit_or_a_missing_value_stops_the_run(
     ],
 )
 def test_pages_and_credentials(observer: Observer, path: str, more: dict[str, Any], words: str) -> None:
-    with served(Page, None) as port:
+    with running_http_server(Page, None) as port:
         trip = read(observer, url=f"http://127.0.0.1:{port}/{path}", headers={"X-Scope-OrgID": 7}, **more)
     assert words in told(trip)
 
@@ -130,7 +130,7 @@ def test_pages_and_credentials(observer: Observer, path: str, more: dict[str, An
     ],
 )
 def test_certificates_are_verified(observer: Observer, name: str, more: dict[str, Any], words: str) -> None:
-    with served(Page, issue("site", AUTHORITY, [name]).context()) as port:
+    with running_http_server(Page, issue("site", AUTHORITY, [name]).context()) as port:
         assert words in told(read(observer, url=f"https://127.0.0.1:{port}/200", **more))
 
 
@@ -168,8 +168,8 @@ def test_a_partial_response_counts_as_unreadable(more: dict[str, Any], strict: b
 def test_expected_text_is_matched_against_the_visible_page(
     observer: Observer, header: tuple[str, str], words: str
 ) -> None:
-    with opened() as shop:
-        shop.pages["GET /"] = Told(200, "Tom &amp; <b>Jerry</b> ö", [header])
+    with running_shop() as shop:
+        shop.pages["GET /"] = ShopResponse(200, "Tom &amp; <b>Jerry</b> ö", [header])
         assert words in told(read(observer, url=f"http://127.0.0.1:{shop.port}/", contains="Tom & Jerry Ã¶"))
 
 
@@ -189,7 +189,7 @@ def test_another_observer_reads_for_one_that_the_fault_has_cut_off(observer: Obs
         "cannot connect": lambda *_: HttpAnswer(0, {}, "", 0, "not connected"),
     }[trouble]
     both = MagicMock(agents=lambda: [lost, *observer.agents()])
-    with served(Page, None) as port:
+    with running_http_server(Page, None) as port:
         assert read(both, url=f"http://127.0.0.1:{port}/200") is None
         assert "status 503" in told(read(both, url=f"http://127.0.0.1:{port}/503"))
     assert "could not be read" in told(read(MagicMock(agents=lambda: [lost]), 0.1, url="http://shop/"))
@@ -204,22 +204,22 @@ def test_profile_check_reads_each_condition_once(
     metrics.set("queue", 3)
     well = {"url": metrics.url, "query": "last_over_time(queue[1h])", "above": 10}
     cluster = cast(Any, home())
-    found = tried(fitting(profile_of(queue=well)), cluster, PLATFORM, observer)
-    assert (found.exit_code, found.tried[1:]) == (ExitCode.OK, ['  "queue" is 3'])
+    found = add_connection_results(fitting(profile_of(queue=well)), cluster, PLATFORM, observer)
+    assert (found.exit_code, found.connection_lines[1:]) == (ExitCode.OK, ['  "queue" is 3'])
     three = profile_of(queue=well | {"above": 2}, typo=well | {"query": "qeue"}, shut=well | {"token": "no/token"})
-    found = tried(fitting(three), cluster, PLATFORM, observer)
+    found = add_connection_results(fitting(three), cluster, PLATFORM, observer)
     assert found.exit_code == ExitCode.USAGE
     assert [difference.partition(", so a run would inject no faults")[0] for difference in found.differences] == [
         'stop_when: "queue" was 3, above its limit of 2',
         'stop_when: "typo" could not be read',
         'stop_when: "shut" could not be read',
     ]
-    assert tried(fitting(three), cluster, PLATFORM, "--read-only").tried == [
+    assert add_connection_results(fitting(three), cluster, PLATFORM, "--read-only").connection_lines == [
         "The stop conditions were not tested: --read-only."
     ]
 
 
-def read_through(http: Any, answer_s: float, travel_s: float) -> Trip | None:
+def read_through(http: Any, answer_s: float, travel_s: float) -> TrippedCondition | None:
     cluster, observer = home(), MagicMock(agents=lambda: [MagicMock(http=http)])
     cluster.travel_s = travel_s
     conditions = StopConditions(

@@ -13,15 +13,15 @@ import pytest
 from hamcrest import equal_to
 
 from holdfast.base.errors import Skipped
-from holdfast.base.stops import StopNote, Trip
-from holdfast.base.waiting import eventually, steadily
+from holdfast.base.stops import StopMarker, TrippedCondition
+from holdfast.base.waiting import eventually, fixed_interval
 from holdfast.faults import intents, stop
 from holdfast.faults.base import FaultRunner
 from holdfast.faults.nodes import ClusterPowerOff
 from holdfast.faults.pods import PodDeleted, PodsEvicted
-from holdfast.faults.processes import Place
-from holdfast.faults.proof import seen
-from holdfast.faults.stop import Stopped, StopWatch
+from holdfast.faults.processes import ContainerRef
+from holdfast.faults.proof import wait_for_evidence
+from holdfast.faults.stop import StopMonitor, Stopped
 from holdfast.kube import ApiError, Cluster
 from holdfast.observer.observer import Observer
 from holdfast.scenario.guards.stop_conditions import StopConditions
@@ -67,14 +67,18 @@ class Run:
     ended: threading.Event = field(default_factory=threading.Event)
 
     def __post_init__(self) -> None:
-        self.watch = StopWatch(StopNote(self.folder), self, lambda _: self.ended.set())
+        self.watch = StopMonitor(StopMarker(self.folder), self, lambda _: self.ended.set())
         self.runner = FaultRunner(self.cluster.as_cluster(), MagicMock(), "run", stop=self.watch)
 
     def prepare(self) -> None:
         return None
 
-    def read(self) -> Trip | None:
-        return Trip('"errors" was 2, above its limit of 1', "errors is 2", time.monotonic()) if self.bad else None
+    def read(self) -> TrippedCondition | None:
+        return (
+            TrippedCondition('"errors" was 2, above its limit of 1', "errors is 2", time.monotonic())
+            if self.bad
+            else None
+        )
 
     def trip(self) -> None:
         """Returns when the watch has reverted what it holds."""
@@ -95,11 +99,11 @@ def test_a_real_prometheus_ends_a_fault_in_the_background(
     metrics.set("waiting", 1)
     profile = profile_of(waiting={"url": metrics.url, "query": "last_over_time(waiting[1h])", "above": 5})
     cluster, fault = shop().as_cluster(), Lasting()
-    watch = StopWatch(StopNote(tmp_path), StopConditions(profile, cluster, lambda: observer, PATIENT_S))
+    watch = StopMonitor(StopMarker(tmp_path), StopConditions(profile, cluster, lambda: observer, PATIENT_S))
     FaultRunner(cluster, MagicMock(), "run", stop=watch).inject(fault)
     assert fault.on
     metrics.set("waiting", 9)
-    eventually(lambda _: fault.on, equal_to(False), LONG_S, "The fault must end", pause=steadily(0.05))
+    eventually(lambda _: fault.on, equal_to(False), LONG_S, "The fault must end", pause=fixed_interval(0.05))
     assert '"waiting" was 9, above its limit of 5. Every fault was ended within' in str(watch.close())
 
 
@@ -139,7 +143,7 @@ def test_an_injection_that_overtakes_its_revert_is_reverted_again(run: Run) -> N
 def test_the_wait_for_a_proof_is_cut_short(run: Run) -> None:
     def never(cluster: Cluster) -> None:
         run.bad = True
-        seen(lambda _: cluster.list("pods", "shop"), equal_to([]), 100 * LONG_S, "Never")
+        wait_for_evidence(lambda _: cluster.list("pods", "shop"), equal_to([]), 100 * LONG_S, "Never")
 
     with pytest.raises(Stopped) as raised:
         run.runner.inject(fault := Lasting(then=never))
@@ -171,9 +175,9 @@ def test_the_recovery_after_an_instantaneous_fault_is_watched_but_not_the_time_b
     run.runner.end(run.runner.inject(PodDeleted("shop", "db-1")))
     run.trip()
     with pytest.raises(Stopped, match="No active fault had to be reverted"):
-        run.watch.demand()
-    run.watch.let_clean_up()
-    run.watch.demand()
+        run.watch.raise_if_stopped()
+    run.watch.begin_clean_up()
+    run.watch.raise_if_stopped()
 
 
 def test_a_revert_is_retried_and_a_failed_one_is_not_reported_as_ended(
@@ -187,7 +191,7 @@ def test_a_revert_is_retried_and_a_failed_one_is_not_reported_as_ended(
     run.trip()
     assert not once.on
     with pytest.raises(Stopped) as raised:
-        run.watch.demand()
+        run.watch.raise_if_stopped()
     explanation = raised.value.explanation
     assert explanation.stop is not None
     assert not explanation.stop.faults_ended
@@ -198,9 +202,9 @@ def test_a_revert_is_retried_and_a_failed_one_is_not_reported_as_ended(
 
 
 def test_a_fault_that_cannot_be_ended_early_is_skipped(run: Run) -> None:
-    paused = ClientsPaused([Place("shop", "db-0", "postgres")], 30, tell := MagicMock())
+    paused = ClientsPaused([ContainerRef("shop", "db-0", "postgres")], 30, tell := MagicMock())
     for fault in (paused, ClusterPowerOff(tell, 30)):
         with pytest.raises(Skipped, match="`stop_when` could not end this fault early"):
             run.runner.inject(fault)
-        StopWatch().before(fault)
+        StopMonitor().check_before_fault(fault)
     assert (tell.mock_calls, run.cluster.mutations) == ([], [])

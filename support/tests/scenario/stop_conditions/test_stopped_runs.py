@@ -12,17 +12,17 @@ import pytest
 
 from holdfast.base.errors import ExitCode
 from holdfast.base.explanation import WHY
-from holdfast.base.progress import Steps
-from holdfast.base.stops import StopNote, Trip
+from holdfast.base.progress import ProgressReporter
+from holdfast.base.stops import StopMarker, TrippedCondition
 from holdfast.commands.test.in_cluster import _Run
 from holdfast.report import first_page
 from holdfast.report.chat import messages
 from holdfast.report.model import read_run
-from holdfast.report.outages import read_failures
+from holdfast.report.outages import read_fault_outages
 from holdfast.report.summary import summary
-from holdfast.report.verdict import PROMISE_PARAMETER, read_results, result_of
+from holdfast.report.verdict import PROMISE_PARAMETER, parse_result, read_results
 from holdfast.runner import rerun
-from holdfast.runner.conclusion import verdict_of
+from holdfast.runner.conclusion import read_run_verdict
 from support.tests.marks import marks_tests
 from support.tests.report.test_summary import WAITED
 from support.tests.runner.test_parallel import ALONE, PARALLEL, Ran, behave
@@ -145,9 +145,9 @@ def test_a_stopped_scenario_is_inconclusive_and_no_further_fault_is_injected(sto
 
 def test_the_report_shows_the_stop_and_the_run_can_be_continued(stopped: tuple[Ran, Path], tmp_path: Path) -> None:
     results = shutil.copytree(stopped[1] / "results", tmp_path / "results")
-    verdict = verdict_of(results)
+    verdict = read_run_verdict(results)
     page = first_page.render(read_run(results, verdict)).replace("&quot;", '"').replace("</dt><dd>", ": ")
-    for told in (page, summary(read_run(results, verdict)), messages.outcome(verdict, [])):
+    for told in (page, summary(read_run(results, verdict)), messages.run_result_message(verdict, [])):
         assert "A stop condition has stopped the run" in told
         assert f"{WHY}: errors is 2" in told
     assert verdict.lines()[-1].startswith(SENTENCE)
@@ -163,9 +163,9 @@ def test_no_promise_of_a_stopped_scenario_is_judged_by_its_earlier_steps() -> No
     ]
     labels = [{"name": "requirement", "value": promise_id} for promise_id in ("PG-103", "PG-104")]
     told = {"name": "a", "status": "broken", "labels": labels, "steps": steps}
-    assert [finding.status for finding in result_of(told).findings()] == ["passed", "failed"]
-    stopped = result_of(told | {"statusDetails": {"message": f"Not judged: {SENTENCE}"}})
-    assert [finding.status for finding in stopped.findings()] == ["broken"]
+    assert [finding.status for finding in parse_result(told).split_by_promise()] == ["passed", "failed"]
+    stopped = parse_result(told | {"statusDetails": {"message": f"Not judged: {SENTENCE}"}})
+    assert [finding.status for finding in stopped.split_by_promise()] == ["broken"]
 
 
 @pytest.mark.parametrize(("message", "shown"), [("Inconclusive: something else", 1), (f"Not judged: {SENTENCE}", 0)])
@@ -174,14 +174,16 @@ def test_an_outage_that_was_cut_short_is_no_measurement(tmp_path: Path, message:
     step = {"name": "When it hangs", "attachments": [{"name": "How long customers waited", "source": "outage"}]}
     told = {"name": "a", "status": "broken", "steps": [step], "statusDetails": {"message": message}}
     (tmp_path / "a-result.json").write_text(json.dumps(told))
-    assert len(read_failures(tmp_path)) == shown
+    assert len(read_fault_outages(tmp_path)) == shown
 
 
 def test_a_stopped_run_is_not_resumed_by_a_replacement_pod(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(_Run, "_begin", lambda *_: True)
-    monkeypatch.setattr(_Run, "_follow", lambda *_: StopNote(tmp_path).write(Trip('"errors" was 2', "", 0)))
+    monkeypatch.setattr(_Run, "_start_behave", lambda *_: True)
+    monkeypatch.setattr(
+        _Run, "_stream_results", lambda *_: StopMarker(tmp_path).write(TrippedCondition('"errors" was 2', "", 0))
+    )
     job = MagicMock(await_pod=MagicMock(side_effect=["first"]))
-    assert _Run(job, {}, [], {}, tmp_path, Steps()).to_its_end() == ExitCode.STOPPED
+    assert _Run(job, {}, [], {}, tmp_path, ProgressReporter()).run_to_completion() == ExitCode.STOPPED
 
 
 @pytest.mark.process

@@ -10,12 +10,12 @@ from math import inf
 from holdfast.base.errors import Refusal, Unknown
 from holdfast.base.explanation import Explanation
 from holdfast.base.waiting import SYSTEM_CLOCK, Deadline
-from holdfast.checks.web.observer_blocked import refuse_if_blocked
+from holdfast.checks.web.observer_blocked import require_observer_not_blocked
 from holdfast.checks.web.pages import open_page
 from holdfast.checks.web.site import SiteInstallation
 from holdfast.journeys import repeated, script
 from holdfast.journeys.customer import Session
-from holdfast.journeys.repeated import Journeys
+from holdfast.journeys.repeated import JourneyTraffic
 from holdfast.journeys.script import Script
 from holdfast.observer.observer import ObserverError
 from holdfast.profiles.background import Background
@@ -24,9 +24,9 @@ from holdfast.report.caveats import attach_caveat
 from holdfast.scenario.platform.installation import Installation
 from holdfast.scenario.traffic import traffic_guard
 from holdfast.scenario.world import World
-from holdfast.verdicts.ledger import name_of
+from holdfast.verdicts.ledger import format_write_id
 
-NEEDED = 3  # jobs before a fault and after it: each costs the workers real work, so there is no sample of hundreds
+MIN_JOBS = 3  # jobs before a fault and after it: each costs the workers real work, so there is no sample of hundreds
 _POLL_INTERVAL_S = 0.5
 _TRIAL_S = 10.0  # of jobs that show whether the workers keep up
 _BACKLOG_FACTOR, _SLACK_S = 2, 3.0  # a job is held up when it takes this multiple of the first one's time, plus so long
@@ -35,7 +35,7 @@ _PARALLEL_REQUESTS = 8
 
 
 @dataclass(slots=True, eq=False)
-class Job:
+class BackgroundJob:
     """A background job that the website has accepted. Times are on holdfast's clock."""
 
     session: Session
@@ -49,37 +49,37 @@ class Job:
         return str(self.session["values"].get("id"))
 
     @property
-    def least_s(self) -> float:
+    def min_duration_s(self) -> float:
         """The lower bound of the job's duration in seconds."""
         return self.undone - self.accepted
 
     @property
-    def most_s(self) -> float:
+    def max_duration_s(self) -> float:
         """The upper bound of the job's duration in seconds, or infinity if it is not done."""
         return self.done - self.accepted
 
 
 @dataclass(slots=True)
-class Jobs:
+class JobTracker:
     """Tracks the background jobs of one scenario."""
 
     world: World
-    traffic: Journeys
+    traffic: JourneyTraffic
     background: Background
-    known: dict[int, Job] = field(default_factory=dict)  # by the number of the attempt
-    trouble: str = ""  # the error of the last failed poll
+    known: dict[int, BackgroundJob] = field(default_factory=dict)  # by the number of the attempt
+    poll_error: str = ""  # the error of the last failed poll
 
     @property
-    def all(self) -> list[Job]:
+    def all(self) -> list[BackgroundJob]:
         """All accepted jobs, oldest first."""
         return sorted(self.known.values(), key=lambda job: job.accepted)
 
     @property
-    def open(self) -> list[Job]:
+    def pending(self) -> list[BackgroundJob]:
         """The jobs that have no result yet."""
         return [job for job in self.all if job.done == inf]
 
-    def look(self, only: Sequence[Job] | None = None) -> None:
+    def poll(self, only: Sequence[BackgroundJob] | None = None) -> None:
         """Record newly accepted jobs, and check the pending jobs (or `only` these) for results.
 
         If the poll fails, the error is stored, and the jobs' durations become less exact.
@@ -87,11 +87,13 @@ class Jobs:
         try:
             for attempt, write in self.traffic.writes(0):
                 if attempt.outcome == "ok" and attempt.seq not in self.known:
-                    self.known[attempt.seq] = Job(write["session"], self.traffic.run.to_suite_time(attempt.end))
-            jobs, begun = [job for job in self.open if only is None or job in only], SYSTEM_CLOCK.now()
-            results = list(self.traffic.records[0].found([job.session for job in jobs])) if jobs else []
+                    self.known[attempt.seq] = BackgroundJob(
+                        write["session"], self.traffic.run.to_suite_time(attempt.end)
+                    )
+            jobs, begun = [job for job in self.pending if only is None or job in only], SYSTEM_CLOCK.now()
+            results = list(self.traffic.records[0].count_copies([job.session for job in jobs])) if jobs else []
         except (ObserverError, Unknown) as error:
-            self.trouble = str(error)
+            self.poll_error = str(error)
             return
         for job, (copies, is_correct) in zip(jobs, results, strict=True):
             if copies > 1 or (copies and is_correct):
@@ -99,101 +101,109 @@ class Jobs:
             else:
                 job.undone = begun
 
-    def running(self, jobs: Sequence[Job]) -> list[Job]:
+    def running(self, jobs: Sequence[BackgroundJob]) -> list[BackgroundJob]:
         """Return those of the jobs that the website reports as running, and record their workers."""
         customer = self.traffic.customer
         assert customer is not None
         status_script = Script(customer.actions)
-        status_script.add(script.said_in(customer.actions, self.background.running), [("customer", customer.name)])
-        request = customer.told([{**step, "wait_s": 0} for step in status_script.steps])
+        status_script.add(
+            script.parse_action_call(customer.actions, self.background.running), [("customer", customer.name)]
+        )
+        request = customer.build_payload([{**step, "wait_s": 0} for step in status_script.steps])
         try:
-            results = customer.for_each(request, [job.session for job in jobs], _PARALLEL_REQUESTS, look=True)
+            results = customer.run_in_sessions(
+                request, [job.session for job in jobs], _PARALLEL_REQUESTS, read_only=True
+            )
         except ObserverError as error:
-            self.trouble = str(error)
+            self.poll_error = str(error)
             return []
         running = [(job, result) for job, result in zip(jobs, results, strict=True) if result.step < 0]
         for job, result in running:
             job.worker = str(result.values.get("worker", ""))
         return [job for job, _ in running]
 
-    def follow(self, until: Callable[[], bool], within: float) -> bool:
+    def poll_until(self, until: Callable[[], bool], within: float) -> bool:
         """Poll the jobs until `until` returns True. Return False if `within` seconds pass first."""
         deadline = Deadline(within)
         while True:
             self.world.suite.check_lease()
-            self.look()
+            self.poll()
             if (reached := until()) or deadline.over:
                 return reached
-            SYSTEM_CLOCK.sleep(deadline.left(at_most=max(_POLL_INTERVAL_S, len(self.open) / _JOBS_PER_S)))
+            SYSTEM_CLOCK.sleep(deadline.left(at_most=max(_POLL_INTERVAL_S, len(self.pending) / _JOBS_PER_S)))
 
-    def demand_proof(self) -> None:
+    def require_provable_losses(self) -> None:
         """Raise Unknown if the missing results could merely be on another page of a paginated list."""
-        self.traffic.demand_proof([name_of(repeated.WRITES, seq) for seq, job in self.known.items() if job.done == inf])
+        self.traffic.rule_out_pagination(
+            [format_write_id(repeated.WRITES, seq) for seq, job in self.known.items() if job.done == inf]
+        )
 
     def drain(self) -> None:
         """Stop submitting jobs and wait for the pending ones, so that no result appears after the clean-up."""
         self.traffic.stop_all()
-        usual = self.traffic.shown_s
+        usual = self.traffic.visibility_timeout_s
         with contextlib.suppress(Refusal):  # the run was halted
-            self.follow(lambda: all(job.least_s > usual for job in self.open), usual)
-        if self.open:
+            self.poll_until(lambda: all(job.min_duration_s > usual for job in self.pending), usual)
+        if self.pending:
             attach_caveat(
-                f"Jobs that were not done at the end: {len(self.open)}. If they are done later, their results stay; "
+                f"Jobs that were not done at the end: {len(self.pending)}. If they are done later, their results stay; "
                 f"their {{id}} begins with {self.traffic.ledger}."
             )
 
 
-def background_of(system: Installation) -> Background:
+def background_settings(system: Installation) -> Background:
     """Return the website's `background` section of the profile. Raise Unknown if it describes no job."""
     if not (system.profile.web and (background := system.profile.site.background) and background.job):
         raise Unknown("the profile names no `job` under `background` of the website")
     return background
 
 
-def begin(world: World) -> Jobs:
+def start_jobs(world: World) -> JobTracker:
     """Start submitting jobs as the scenario's traffic. Raise Unknown unless they run and the workers keep up."""
     system = world.installation
-    background, site = background_of(system), system.profile.site
+    background, site = background_settings(system), system.profile.site
     if isinstance(system, SiteInstallation):
-        refuse_if_blocked(system, [open_page(system.website, site)])
+        require_observer_not_blocked(system, [open_page(system.website, site)])
     journey = Journey(first=background.first or (site.journey.first if site.journey else []), again=[background.job])
-    traffic = repeated.start_usual(system, site.actions, journey, system.capped(1 / background.every_s))
-    traffic.specification = replace(traffic.specification, max_rate=0.0, min_successes=NEEDED, min_writes=NEEDED)
+    traffic = repeated.start_default_journey(system, site.actions, journey, system.cap_rate(1 / background.every_s))
+    traffic.specification = replace(traffic.specification, max_rate=0.0, min_successes=MIN_JOBS, min_writes=MIN_JOBS)
     traffic_guard.start_traffic(world, traffic)
-    jobs = Jobs(world, traffic, background)
+    jobs = JobTracker(world, traffic, background)
     traffic.finished = lambda: {job.id for job in jobs.all if job.done < inf}
     world.register("let the workers finish the jobs", jobs.drain)
     _run_trial_jobs(jobs)
     return jobs
 
 
-def _run_trial_jobs(jobs: Jobs) -> None:
+def _run_trial_jobs(jobs: JobTracker) -> None:
     """Raise Unknown unless the workers keep up with the first jobs, and the website shows which job is running.
 
     Without this, a backlog of holdfast's own making would be blamed on the fault.
     """
     background = jobs.background
-    count = max(NEEDED, round(_TRIAL_S / background.every_s))
+    count = max(MIN_JOBS, round(_TRIAL_S / background.every_s))
     seen_running = False
 
     def has_backlog() -> bool:
-        return any(job.least_s > _BACKLOG_FACTOR * jobs.all[0].most_s + _SLACK_S for job in jobs.all)
+        return any(job.min_duration_s > _BACKLOG_FACTOR * jobs.all[0].max_duration_s + _SLACK_S for job in jobs.all)
 
     def is_decided() -> bool:
         nonlocal seen_running
-        traffic_guard.guard_of(jobs.world).demand_going()
+        traffic_guard.guard_of(jobs.world).require_running()
         if not seen_running:
-            seen_running = bool(jobs.running(jobs.open))
+            seen_running = bool(jobs.running(jobs.pending))
         return has_backlog() or sum(job.done < inf for job in jobs.all[:count]) == count
 
     if (
-        not jobs.follow(is_decided, count * background.every_s + _BACKLOG_FACTOR * jobs.traffic.shown_s)
+        not jobs.poll_until(
+            is_decided, count * background.every_s + _BACKLOG_FACTOR * jobs.traffic.visibility_timeout_s
+        )
         or has_backlog()
     ):
         headline = f"The workers do not keep up with a job every {background.every_s:g} s, so no fault was injected."
-        observations = [f"{len(jobs.all) - len(jobs.open)} of {len(jobs.all)} jobs are done"]
-        if jobs.trouble:
-            observations.append(jobs.trouble)
+        observations = [f"{len(jobs.all) - len(jobs.pending)} of {len(jobs.all)} jobs are done"]
+        if jobs.poll_error:
+            observations.append(jobs.poll_error)
         remedy = "Raise `every_s` under `background` in the profile, or run more workers."
         raise Unknown(Explanation(headline, observations=observations, remedies=[remedy]))
     if not seen_running or jobs.running(jobs.all[:1]):

@@ -10,12 +10,12 @@ from holdfast.base.explanation import Explanation
 from holdfast.base.waiting import SYSTEM_CLOCK
 from holdfast.checks.web.reach.counters import COMMAND, TcpState, parse_tcp_state, proven_receivers
 from holdfast.checks.web.reach.routing import Routing, infer_routing
-from holdfast.checks.web.visitors import Visitors
-from holdfast.journeys.repeated import Journeys
+from holdfast.checks.web.visitors import PageTraffic
+from holdfast.journeys.repeated import JourneyTraffic
 from holdfast.kube import Json
 from holdfast.report.attach import attach_text
 from holdfast.report.inferences import attach_inference
-from holdfast.scenario.guards.pod_data.scan import output_in
+from holdfast.scenario.guards.pod_data.scan import exec_output
 from holdfast.scenario.injection.disturbances import observers_on
 from holdfast.scenario.injection.injector import warm_up
 from holdfast.scenario.platform.installation import Installation
@@ -58,7 +58,7 @@ def pods_with_traffic(world: World, workload: Workload) -> list[Pod]:
 def nodes_with_traffic(world: World) -> set[str]:
     """Return the nodes on which a pod of the website receives the scenario's requests."""
     nodes: set[str] = set()
-    for name in world.installation.serving:
+    for name in world.installation.website_workloads:
         nodes.update(pod.node for pod in pods_with_traffic(world, world.the(Workload, name)))
     return nodes
 
@@ -118,12 +118,12 @@ def _read_tcp_states(system: Installation, name: str) -> dict[str, TcpState]:
 
     def read(pod: Json) -> TcpState | None:
         for container in pod["spec"]["containers"]:  # they share one network, so any with `cat` will do
-            output = output_in(system.cluster, system.namespace, pod, container["name"], COMMAND)
+            output = exec_output(system.cluster, system.namespace, pod, container["name"], COMMAND)
             if state := parse_tcp_state(output or ""):
                 return state
         return None
 
-    pods = system.parts.bodies(name)
+    pods = system.parts.pod_objects(name)
     with ThreadPoolExecutor(_PARALLEL_READS) as pool:
         states = list(pool.map(read, pods))
     return {pod["metadata"]["name"]: state for pod, state in zip(pods, states, strict=True) if state}
@@ -132,12 +132,12 @@ def _read_tcp_states(system: Installation, name: str) -> dict[str, TcpState]:
 def _website_under_traffic(world: World) -> Installation | None:
     """Return the website that the scenario's traffic goes to, or None if it goes to none."""
     traffic = world.find_traffic()
-    if isinstance(traffic, Journeys) and traffic.customer:
+    if isinstance(traffic, JourneyTraffic) and traffic.customer:
         return traffic.customer.system
-    return traffic.system if isinstance(traffic, Visitors) else None
+    return traffic.system if isinstance(traffic, PageTraffic) else None
 
 
 def _sends_cookies(world: World) -> bool:
     """Return whether every attempt starts with the same cookies. Requests for pages send none."""
     traffic = world.traffic
-    return bool(isinstance(traffic, Journeys) and traffic.probe and traffic.probe.journey["session"]["cookies"])
+    return bool(isinstance(traffic, JourneyTraffic) and traffic.probe and traffic.probe.journey["session"]["cookies"])

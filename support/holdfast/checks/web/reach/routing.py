@@ -9,7 +9,7 @@ from dataclasses import dataclass, field
 
 from holdfast.kube import Json
 from holdfast.kube.lookups import find, try_list
-from holdfast.kube.routes import Route, of_host, routes_in, serving
+from holdfast.kube.routes import Route, routes_for_host, routes_for_request, routes_in
 from holdfast.kube.workloads import ZONE
 from holdfast.scenario.platform.installation import Installation
 from holdfast.scenario.platform.workloads import Pod
@@ -45,9 +45,9 @@ class Routing:
 def infer_routing(system: Installation, workload: str, observer_node: str, *, sends_cookies: bool) -> Routing:
     """Return which ready pods of a workload can receive requests that come from the observer's node."""
     site, pods = system.profile.site, system.parts.ready_pods(workload)
-    names = system.addresses.in_front_of(workload)
+    names = system.service_reader.services_of(workload)
     all_routes = _routes_to(system, names)
-    routes = serving(all_routes, site.hostname, site.page) or of_host(all_routes, site.hostname)
+    routes = routes_for_request(all_routes, site.hostname, site.page) or routes_for_host(all_routes, site.hostname)
     addressed = {site.service, *(route.service for route in routes)}
     names = [name for name in names if name in addressed] or names
     services = list(filter(None, (find(system.cluster, "services", name, system.namespace) for name in names)))
@@ -75,8 +75,8 @@ def infer_routing(system: Installation, workload: str, observer_node: str, *, se
 
 def _proxies_before(system: Installation, workload: str) -> list[Pod]:
     """Return the pods of the workload that the profile lists in front of this one."""
-    position = system.serving.index(workload)
-    return system.parts.ready_pods(system.serving[position - 1]) if position else []
+    position = system.website_workloads.index(workload)
+    return system.parts.ready_pods(system.website_workloads[position - 1]) if position else []
 
 
 def _routes_to(system: Installation, services: Collection[str]) -> list[Route]:
@@ -99,11 +99,11 @@ def _source_nodes(system: Installation, workload: str, observer_node: str, *, be
     """Return the nodes from which requests enter the workload's Service, or an empty set if they are not known."""
     site = system.profile.site
     if not behind_ingress:
-        if site.service in system.addresses.in_front_of(workload):
+        if site.service in system.service_reader.services_of(workload):
             return {observer_node}
         return {pod.node for pod in _proxies_before(system, workload)}
     nodes = {node["metadata"]["name"] for node in system.cluster.list("nodes")}
-    return nodes.intersection(list(system.entrances)[:1])
+    return nodes.intersection(list(system.ingress_by_node)[:1])
 
 
 def _endpoints_used_from(

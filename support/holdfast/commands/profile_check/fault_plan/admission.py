@@ -10,7 +10,7 @@ from holdfast.faults import means
 from holdfast.faults.base import Fault
 from holdfast.faults.drain import why_no_drain
 from holdfast.faults.node_agent.fault import AgentFault
-from holdfast.faults.processes import Place
+from holdfast.faults.processes import ContainerRef
 from holdfast.faults.sizes import ScaledDown
 from holdfast.kube import ApiError
 from holdfast.runner.dry_runs import DryRuns
@@ -29,7 +29,7 @@ class Admission:
     def __init__(self, system: Installation, dry_runs: DryRuns | None) -> None:
         self._system, self._dry_runs = system, dry_runs
 
-    def of(self, hit: Hit, name: str, *, by_agent: bool) -> None:
+    def check_hit(self, hit: Hit, name: str, *, by_agent: bool) -> None:
         """Dry-run the API requests that a planned fault always needs, whichever mechanism injects it.
 
         `name` is the targeted workload. It is empty if the target is a node, a zone or outgoing calls.
@@ -38,7 +38,7 @@ class Admission:
             return
         with contextlib.suppress(ApiError, Unknown):  # a run will report the same error
             if hit.means is means.LOAD:
-                dry_runs.load()
+                dry_runs.load_generator()
             elif pod := self._first_scheduled_pod(*([name] if name else hit.entries)):
                 if by_agent:
                     dry_runs.node_agent(pod.node)
@@ -54,31 +54,33 @@ class Admission:
         elif hit.means is means.DRAIN and not why_no_drain(self._system.cluster, self._system.profile):
             dry_runs.drain(pod.node, pod.name)
         elif hit.means is means.PARTITION:
-            dry_runs.policies()
+            dry_runs.network_policies()
         elif hit.means is means.RELEASE:
-            dry_runs.release(*self._kind_and_name(name), rollout.patch_for(self._system, hit.defect))
+            dry_runs.rollout(*self._kind_and_name(name), rollout.patch_for(self._system, hit.defect))
         elif hit.means is means.SCALE_DOWN:
-            dry_runs.size(*self._kind_and_name(name), lambda _: 0)
+            dry_runs.scaling(*self._kind_and_name(name), lambda _: 0)
         elif hit.means is means.RESIZE:
-            dry_runs.size(*self._kind_and_name(name), lambda replicas: replicas + 1, "scale")
+            dry_runs.scaling(*self._kind_and_name(name), lambda replicas: replicas + 1, "scale")
 
-    def of_fault(self, fault: Fault, name: str) -> None:
+    def check_fault(self, fault: Fault, name: str) -> None:
         """Dry-run the scale-down or the node agent's pod, if `fault` needs one for the workload `name`."""
         if self._dry_runs and isinstance(fault, ScaledDown):
-            self._dry_runs.size(fault.workload, fault.name, lambda _: fault.left)
+            self._dry_runs.scaling(fault.workload, fault.name, lambda _: fault.remaining_replicas)
         elif self._dry_runs and isinstance(fault, AgentFault) and (pod := self._first_scheduled_pod(name)):
             self._dry_runs.node_agent(pod.node)
 
-    def ephemeral(self, place: Place) -> None:
+    def check_ephemeral_container(self, place: ContainerRef) -> None:
         """Dry-run adding an ephemeral container that targets the container `place`."""
         if self._dry_runs:
-            self._dry_runs.ephemeral(place)
+            self._dry_runs.ephemeral_container(place)
 
-    def ephemeral_in(self, name: str) -> None:
+    def check_ephemeral_container_in(self, name: str) -> None:
         """Dry-run adding an ephemeral container to the first pod of the workload `name`."""
         with contextlib.suppress(ApiError):
             if pod := self._first_scheduled_pod(name):
-                self.ephemeral(Place(self._system.namespace, pod.name, self._system.profile.entry(name).container))
+                self.check_ephemeral_container(
+                    ContainerRef(self._system.namespace, pod.name, self._system.profile.entry(name).container)
+                )
 
     def _kind_and_name(self, name: str) -> tuple[str, str]:
         """Return a workload's plural kind and object name. Raises Unknown if another controller manages it."""

@@ -13,15 +13,15 @@ from holdfast.base.errors import Unknown
 from holdfast.base.limits import Limits
 from holdfast.base.settings import settings_from
 from holdfast.clusters.base import ClusterProvider
-from holdfast.commands.profile_check.admission import without
-from holdfast.commands.profile_check.check import Checked, pods_line
-from holdfast.commands.profile_check.fault_plan.hindrances import hindering
+from holdfast.commands.profile_check.admission import mark_skipped
+from holdfast.commands.profile_check.check import ProfileCheckResult, pods_line
+from holdfast.commands.profile_check.fault_plan.blocking_findings import blocking_finding_codes
 from holdfast.commands.profile_check.fault_plan.mechanisms import Mechanisms
-from holdfast.commands.profile_check.fault_plan.places import NodeTargets
+from holdfast.commands.profile_check.fault_plan.node_targets import NodeTargets
 from holdfast.commands.profile_check.fault_plan.targets import Targets
-from holdfast.discovery.namespace import at_once
+from holdfast.discovery.namespace import call_concurrently
 from holdfast.faults import means
-from holdfast.faults.guards import LONGEST_S
+from holdfast.faults.guards import MAX_FAULT_DURATION_S
 from holdfast.findings.finding import Finding
 from holdfast.kube import ApiError
 from holdfast.observer.observer import Observer
@@ -29,13 +29,13 @@ from holdfast.profiles import Profile
 from holdfast.profiles.systems import systems_in
 from holdfast.runner import step_faults, vocabulary
 from holdfast.runner.dry_runs import DryRuns
+from holdfast.runner.feature_targets import FeatureTarget, substitute_store
 from holdfast.runner.grammar import is_disruptive
 from holdfast.runner.installations import installation_for
 from holdfast.runner.own_steps import registry
-from holdfast.runner.reading.spelling import respelt
-from holdfast.runner.subjects import Subject, worded_for
+from holdfast.runner.reading.spelling import spelling_variants
 from holdfast.runner.tags import promise_ids
-from holdfast.scenario.injection.hits import PLACES, Hit, Whom
+from holdfast.scenario.injection.hits import NODE_TARGETS, Hit, Whom
 from holdfast.scenario.suite import Lazy, Suite
 from holdfast.scenario.world import Things, World
 
@@ -62,35 +62,35 @@ class _Plan:
     mechanisms: Mechanisms | None = None  # set when the plan is rendered
 
 
-def with_faults(
-    checked: Checked,
+def add_fault_list(
+    checked: ProfileCheckResult,
     platform: ClusterProvider,
     observer: Observer | str,
     *,
     full: bool = False,
     dry: DryRuns | None = None,
-) -> Checked:
+) -> ProfileCheckResult:
     """Return `checked` with the list of faults added, and with scenarios marked as skipped if their faults would be.
 
     This changes nothing in the cluster, and runs none of the workspace's Python.
     """
     profile, cluster = checked.profile, checked.snapshot
-    if profile is None or cluster is None or not checked.breaking:
+    if profile is None or cluster is None or not checked.disruptive:
         return checked
-    by_entry: dict[str, list[tuple[Subject, Any]]] = {}
-    for subject, scenario in checked.breaking:
+    by_entry: dict[str, list[tuple[FeatureTarget, Any]]] = {}
+    for subject, scenario in checked.disruptive:
         by_entry.setdefault(subject.entry, []).append((subject, scenario))
     entries = sorted(by_entry, key=bool)  # a team's own scenarios are never among those that are left out
     listed, omitted = (entries, []) if full else (entries[:_MAX_ENTRIES], entries[_MAX_ENTRIES:])
     get_observer = (lambda: observer) if isinstance(observer, Observer) else _raise_unavailable
     suite = Suite(settings_from(), profile, cluster, platform, Limits(), Lazy(get_observer), Lazy(_raise_unavailable))
-    with vocabulary.only(scope_of(profile)):
+    with vocabulary.temporary_scope(scope_of(profile)):
         plans = {entry: _plan_faults(suite, entry, by_entry[entry], checked.findings) for entry in listed}
     lines = ["Faults, with longest duration, mechanism and targets (a run rejects any fault that exceeds these):"]
     for first in range(0, len(listed), _MAX_ENTRIES):
         batch = listed[first : first + _MAX_ENTRIES]
         tasks = {entry: partial(_render_plan, plans[entry], checked.primaries, dry, full=full) for entry in batch}
-        for entry, rendered in at_once(tasks, _BATCH_TIMEOUT_S).items():
+        for entry, rendered in call_concurrently(tasks, _BATCH_TIMEOUT_S).items():
             if isinstance(rendered, ApiError):
                 lines.append(f"  {entry or _WHOLE_PROFILE}: its faults could not be listed ({rendered})")
             else:
@@ -102,19 +102,25 @@ def with_faults(
     reasons_by_entry: dict[str, Iterator[str]] = {}
     for entry, plan in plans.items():
         if plan.mechanisms:
-            doubts.update(plan.mechanisms.doubts)
+            doubts.update(plan.mechanisms.caveats)
         skip_reasons = _skip_reasons(plan)
         hindered += sum(blocked and not reason for blocked, reason in zip(plan.blocked, skip_reasons, strict=True))
         reasons_by_entry[entry] = iter(skip_reasons)
     # Put the reasons back into the order of the scenarios. Omitted entries and harmless scenarios have none.
-    disruptive_reasons = (next(reasons_by_entry.get(subject.entry, iter(())), "") for subject, _ in checked.breaking)
-    reasons = [next(disruptive_reasons) if tags & step_faults.BREAKING else "" for _, tags in checked.chosen]
+    disruptive_reasons = (next(reasons_by_entry.get(subject.entry, iter(())), "") for subject, _ in checked.disruptive)
+    reasons = [next(disruptive_reasons) if tags & step_faults.FAULT_TAGS else "" for _, tags in checked.runnable]
     if any(reasons):
-        checked = without(checked, reasons)
+        checked = mark_skipped(checked, reasons)
     spared = set() if omitted else _spared_workloads(list(plans.values()))
     spared_lines = {pods_line(name, entry.name) for name, entry in profile.entries.items() if entry.name in spared}
-    stopped_lines = [line for line in checked.hit if line not in spared_lines]
-    return replace(checked, hit=stopped_lines, faults=lines, hindered=hindered, open=[*checked.open, *doubts])
+    stopped_lines = [line for line in checked.disruption_lines if line not in spared_lines]
+    return replace(
+        checked,
+        disruption_lines=stopped_lines,
+        faults=lines,
+        blocked_count=hindered,
+        caveats=[*checked.caveats, *doubts],
+    )
 
 
 def _spared_workloads(plans: Sequence[_Plan]) -> set[str]:
@@ -127,7 +133,7 @@ def _spared_workloads(plans: Sequence[_Plan]) -> set[str]:
         entries = plan.world.installation.profile.entries
         for hits in plan.hits:
             for hit in hits:
-                if hit.whom in (*PLACES, Whom.OTHER):
+                if hit.whom in (*NODE_TARGETS, Whom.OTHER):
                     return set()
                 workloads = {entries[name].name for name in hit.entries if name in entries}
                 if hits[0] in plan.mechanisms.denied and not hits[0].only and hits[0].whom is not Whom.IN_TURN:
@@ -143,9 +149,11 @@ def _skip_reasons(plan: _Plan) -> list[str]:
     return [next((denied[hit] for hit in hits if hit in denied and not hit.only), "") for hits in plan.hits]
 
 
-def scope_of(profile: Profile) -> vocabulary.Scope:
+def scope_of(profile: Profile) -> vocabulary.StepScope:
     """Return the steps and parameter values that are available to this profile, except the workspace's own."""
-    return vocabulary.with_nouns(vocabulary.Scope([profile], systems_in(profile.promises), folders=profile.promises))
+    return vocabulary.with_nouns(
+        vocabulary.StepScope([profile], systems_in(profile.promises), folders=profile.promises)
+    )
 
 
 def _raise_unavailable() -> NoReturn:
@@ -153,13 +161,13 @@ def _raise_unavailable() -> NoReturn:
     raise Unknown("holdfast cannot install the observer or inject a fault while it only lists faults")
 
 
-def _plan_faults(suite: Suite, entry: str, scenarios: Sequence[tuple[Subject, Any]], findings: Findings) -> _Plan:
+def _plan_faults(suite: Suite, entry: str, scenarios: Sequence[tuple[FeatureTarget, Any]], findings: Findings) -> _Plan:
     """Collect the faults that the steps of these scenarios declare for one profile entry, without running them."""
     world = World(suite, "check", entry)
     system = world.installation = installation_for(world)
     plan, find = _Plan(world), cache(_find_step_match)
     for subject, scenario in scenarios:
-        system.stores_meant, world.things = {}, Things()  # what the steps of the last scenario have named
+        system.store_names_by_noun, world.things = {}, Things()  # what the steps of the last scenario have named
         tags = set(map(str, scenario.effective_tags))
         promises = set(promise_ids(tags)) or {str(scenario.location)}  # a team's scenario may have no promise id
         harmless = True
@@ -169,13 +177,13 @@ def _plan_faults(suite: Suite, entry: str, scenarios: Sequence[tuple[Subject, An
         for step in scenario.all_steps:
             if step.step_type == "then":
                 continue
-            step_text = worded_for(subject, suite.profile, step.name)
+            step_text = substitute_store(subject, suite.profile, step.name)
             match = find(step.step_type, step_text, step.filename)
             if match and not is_disruptive(match.func):
                 continue
             harmless = False
             try:
-                hits = step_faults.located(match, world)
+                hits = step_faults.resolve_step_faults(match, world)
             except Unknown:  # the run refuses the step, or injects nothing for it
                 continue
             if hits is None:
@@ -185,7 +193,7 @@ def _plan_faults(suite: Suite, entry: str, scenarios: Sequence[tuple[Subject, An
                 plan.hits[-1] += hits
                 key = (step_text + suffix, tuple(hits))
                 plan.promises.setdefault(key, set()).update(promises)
-                codes = [hindering(world, findings, hit, promises) for hit in hits]
+                codes = [blocking_finding_codes(world, findings, hit, promises) for hit in hits]
                 plan.blocking_codes.setdefault(key, set(codes[0])).intersection_update(*codes)
                 blocked_steps.append(all(codes))
         plan.blocked.append(bool(blocked_steps) and blocked_steps[0])
@@ -194,17 +202,20 @@ def _plan_faults(suite: Suite, entry: str, scenarios: Sequence[tuple[Subject, An
     return plan
 
 
-def _has_undeclared_step(scenario: Any, subject: Subject, world: World, find: Callable[[str, str, str], Any]) -> bool:
+def _has_undeclared_step(
+    scenario: Any, subject: FeatureTarget, world: World, find: Callable[[str, str, str], Any]
+) -> bool:
     """Return whether any step of the scenario does not declare its faults, and so might inject one."""
-    worded = partial(worded_for, subject, world.suite.profile)
+    worded = partial(substitute_store, subject, world.suite.profile)
     matches = (find(step.step_type, worded(step.name), step.filename) for step in scenario.all_steps)
-    return any(step_faults.located(match, world) is None for match in matches)
+    return any(step_faults.resolve_step_faults(match, world) is None for match in matches)
 
 
 def _find_step_match(kind: str, step_text: str, file: str) -> Any:
     """Return behave's match for a step, or None if neither holdfast nor an example system defines it."""
     steps = (
-        SimpleNamespace(step_type=kind, name=spelling, filename=file) for spelling in (step_text, *respelt(step_text))
+        SimpleNamespace(step_type=kind, name=spelling, filename=file)
+        for spelling in (step_text, *spelling_variants(step_text))
     )
     return next(filter(None, map(registry.find_match, steps)), None)
 
@@ -240,7 +251,7 @@ def _render_plan(plan: _Plan, primaries: Mapping[str, str], dry: DryRuns | None,
     if plan.undeclared:
         nodes = "" if system.profile.lacks.destructive or not platform.node_faults else ", any node"
         lines.append(
-            f"    No declared targets; these may hit any pod of the profile{nodes}, for up to {LONGEST_S:g} s:"
+            f"    No declared targets; these may hit any pod of the profile{nodes}, for up to {MAX_FAULT_DURATION_S:g} s:"
         )
         lines += [
             f"        {_with_promise_ids(step_text, promises)}" for step_text, promises in plan.undeclared.items()
@@ -255,14 +266,19 @@ def _pod_lines(plan: _Plan, targets: Targets, places: NodeTargets) -> list[str]:
         hits.extend(step_hits)
     names: list[str] = []
     for hit in hits:
-        if hit.whom not in (*PLACES, Whom.OTHER):
+        if hit.whom not in (*NODE_TARGETS, Whom.OTHER):
             names.extend(hit.entries)
     if plan.undeclared:
         names.extend(plan.world.installation.profile.entries)
     names = list(dict.fromkeys(names))
     listed = names if targets.full else names[:_MAX_WORKLOADS]
     rest = [f"pods of {len(names) - len(listed)} more workloads (--full names them)"] if listed != names else []
-    return [*dict.fromkeys(map(targets.with_nodes, listed)), *rest, *places.with_pods(hits), *places.in_answer(hits)]
+    return [
+        *dict.fromkeys(map(targets.pod_line, listed)),
+        *rest,
+        *places.pod_lines(hits),
+        *places.cordon_warnings(hits),
+    ]
 
 
 def _with_promise_ids(step_text: str, promises: set[str]) -> str:
@@ -274,10 +290,10 @@ def _table_rows(targets: Targets, places: NodeTargets, mechanisms: Mechanisms, h
     """Yield a row (duration, mechanism, targets) for each target of a planned fault."""
     duration = f"{hit.seconds:g} s" if hit.seconds else "once"
     condition = f"only if {hit.only}: " if hit.only else ""
-    if hit.whom in PLACES:
-        yield duration, mechanisms.of(hit, ""), places.of(hit)
+    if hit.whom in NODE_TARGETS:
+        yield duration, mechanisms.describe(hit, ""), places.describe(hit)
     elif hit.whom is Whom.OTHER:
-        yield duration, mechanisms.of(hit, ""), hit.target
+        yield duration, mechanisms.describe(hit, ""), hit.target
     else:
         for name in hit.entries[:1] if hit.means is means.SWITCHOVER else hit.entries:
-            yield duration, mechanisms.of(hit, name), condition + targets.among(hit, name)
+            yield duration, mechanisms.describe(hit, name), condition + targets.describe(hit, name)

@@ -13,13 +13,13 @@ from holdfast.failover.external import opt_in
 from holdfast.faults import means
 from holdfast.faults.base import Fault
 from holdfast.faults.crashes import running_containers
-from holdfast.faults.crashes.ephemeral import right_for
+from holdfast.faults.crashes.ephemeral import ephemeral_container_permission
 from holdfast.faults.means import NODE_AGENT, Consent, Means
-from holdfast.faults.processes import Place, out_of_reach
+from holdfast.faults.processes import ContainerRef, why_cannot_signal
 from holdfast.faults.scripts import Processes
 from holdfast.kube import ApiError
 from holdfast.kube.admission import NotAdmitted
-from holdfast.kube.rbac import lacking
+from holdfast.kube.rbac import find_missing_permissions
 from holdfast.observer.observer import ObserverError, RespError
 from holdfast.profiles.stores import Server
 from holdfast.profiles.workload import WorkloadSection
@@ -52,9 +52,9 @@ class Mechanisms:
         self._opt_ins: dict[Consent, bool] = {}
         self._admission = Admission(system, dry)
         self.denied: dict[Hit, str] = {}  # why a run would skip it
-        self.doubts: dict[str, None] = {}  # an ordered set of warnings that only a run can confirm
+        self.caveats: dict[str, None] = {}  # an ordered set of warnings that only a run can confirm
 
-    def of(self, hit: Hit, name: str) -> str:
+    def describe(self, hit: Hit, name: str) -> str:
         """Return how a planned fault would be injected into the workload `name`, such as "exec (SIGKILL)".
 
         If a run would skip the fault, return "skipped: " and the reason.
@@ -66,7 +66,9 @@ class Mechanisms:
         if hit.means is means.SWITCHOVER and not hit.only and self._rejects_switchover(hit, name):
             return f"{_SKIPPED}no switchover possible"
         try:
-            self._admission.of(hit, name, by_agent=hit.means.consent is NODE_AGENT and self._has_opt_in(NODE_AGENT))
+            self._admission.check_hit(
+                hit, name, by_agent=hit.means.consent is NODE_AGENT and self._has_opt_in(NODE_AGENT)
+            )
             return self._find_mechanism(hit, name)
         except NotAdmitted as reason:
             self.denied.setdefault(hit, str(reason))
@@ -82,7 +84,7 @@ class Mechanisms:
             return False
         if skip.only_on_nodes:
             nodes = " or ".join(skip.only_on_nodes)
-            self.doubts[f"A fault of the node {nodes} would be skipped, because {skip.reason}."] = None
+            self.caveats[f"A fault of the node {nodes} would be skipped, because {skip.reason}."] = None
             return False
         self.denied.setdefault(hit, skip.reason)
         return True
@@ -123,7 +125,7 @@ class Mechanisms:
         entry = profile.stores[name]
         if reason := opt_in.why_store_cannot_fail_over(profile, entry):
             return f"{_SKIPPED}{reason}"
-        self.doubts[opt_in.warning(entry)] = None
+        self.caveats[opt_in.failover_warning(entry)] = None
         return means.PROVIDER.mechanism
 
     def _inspect_pod(self, fault_type: Means, name: str) -> str:
@@ -132,8 +134,8 @@ class Mechanisms:
             means.CRASH: self._crash_mechanism,
             means.KILL: self._kill_mechanism,
             # A workload chooses its fault, which does nothing until it is injected.
-            means.FREEZE: lambda workload, pod: self._fault_mechanism(workload.frozen([pod], 1.0), name),
-            means.STOP_ONE: lambda workload, _: self._fault_mechanism(workload.one_stopped(1.0)[0], name),
+            means.FREEZE: lambda workload, pod: self._fault_mechanism(workload.freeze_fault([pod], 1.0), name),
+            means.STOP_ONE: lambda workload, _: self._fault_mechanism(workload.scale_down_by_one_fault(1.0)[0], name),
         }
         if self._system.profile.lacks.exec and not (fault_type is means.FREEZE and self._has_opt_in(NODE_AGENT)):
             return self._default_mechanism(fault_type, name)  # every inspector may need exec
@@ -155,15 +157,15 @@ class Mechanisms:
         """
         try:
             if fault_type in (means.CRASH, means.KILL):
-                self._admission.ephemeral_in(name)
+                self._admission.check_ephemeral_container_in(name)
         except NotAdmitted as reason:
             warning = f"A crash of process 1, or in an image without a shell, would be skipped, because {reason}."
-            self.doubts[warning] = None
+            self.caveats[warning] = None
         return fault_type.mechanism
 
     def _fault_mechanism(self, fault: Fault, name: str) -> str:
         """Return the mechanism label of a fault. Raises NotAdmitted if admission control would deny it."""
-        self._admission.of_fault(fault, name)
+        self._admission.check_fault(fault, name)
         return _MECHANISM_BY_FAULT_KIND.get(fault.kind, fault.kind)
 
     def _crash_mechanism(self, workload: Workload, pod: Pod) -> str:
@@ -174,21 +176,22 @@ class Mechanisms:
         """Return a label that says how all containers of the pod would be killed before it is deleted."""
         containers = running_containers(self._system.cluster.get("pods", pod.name, self._system.namespace))
         places = [
-            Place(self._system.namespace, pod.name, container) for container in containers or [workload.entry.container]
+            ContainerRef(self._system.namespace, pod.name, container)
+            for container in containers or [workload.entry.container]
         ]
         mechanisms = {self._sigkill_mechanism(place, [Processes.CONTAINER]) for place in places}
         return f"{' and '.join(sorted(mechanisms, reverse=True))} (SIGKILL), API (delete)"
 
-    def _sigkill_mechanism(self, place: Place, processes: Sequence[Processes]) -> str:
+    def _sigkill_mechanism(self, place: ContainerRef, processes: Sequence[Processes]) -> str:
         """Return "exec" if an exec can kill the processes, and otherwise "ephemeral container".
 
         Raises Skipped if an ephemeral container is needed but not allowed.
         """
-        if not out_of_reach(self._system.cluster, place, processes):
+        if not why_cannot_signal(self._system.cluster, place, processes):
             return _EXEC
         if not self._may_add_ephemeral_containers:
             raise Skipped(f"this account may not add an {_EPHEMERAL}")
-        self._admission.ephemeral(place)
+        self._admission.check_ephemeral_container(place)
         return _EPHEMERAL
 
     def _has_opt_in(self, consent: Consent) -> bool:
@@ -199,7 +202,9 @@ class Mechanisms:
 
     @cached_property
     def _may_add_ephemeral_containers(self) -> bool:
-        return not lacking(self._system.cluster, [right_for(self._system.namespace)])
+        return not find_missing_permissions(
+            self._system.cluster, [ephemeral_container_permission(self._system.namespace)]
+        )
 
 
 def _switchover_mechanism(entry: WorkloadSection) -> str:

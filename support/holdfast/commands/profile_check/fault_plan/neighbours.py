@@ -7,7 +7,7 @@ from collections.abc import Collection
 from holdfast.kube import Cluster, Json
 from holdfast.kube.workloads import is_finished
 
-IN_ANSWER = (
+CORDON_WARNING = (
     "Operators in any namespace may react to a cordon: CloudNativePG switches over every Cluster whose primary is on "
     "the node. Zalando's operator moves every primary off it, with downtime if there is no replica."
 )

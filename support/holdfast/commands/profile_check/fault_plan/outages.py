@@ -6,7 +6,7 @@ from dataclasses import dataclass
 
 from holdfast.base.errors import Skipped
 from holdfast.scenario.guards.outage_recovery import require_recovery
-from holdfast.scenario.injection.hits import PLACES, Hit, Whom
+from holdfast.scenario.injection.hits import NODE_TARGETS, Hit, Whom
 from holdfast.scenario.platform.installation import Installation
 from holdfast.scenario.platform.store_workload import StoreWorkload
 from holdfast.scenario.platform.workloads import Pod
@@ -34,7 +34,7 @@ def predict_skip(system: Installation, platform: Installation, hit: Hit, name: s
 
     `name` is empty for a node fault. A node may host any store of the `platform`, not only the `system` under test.
     """
-    if hit.whom in PLACES:
+    if hit.whom in NODE_TARGETS:
         return _predict_for_nodes(system, platform, hit)
     if name not in system.profile.stores:
         return None

@@ -18,13 +18,13 @@ class Targets:
     def __init__(self, system: Installation, primaries: Mapping[str, str], *, full: bool) -> None:
         self._system, self._primaries, self.full = system, primaries, full
 
-    def some(self, names: Sequence[str], separator: str = ", ") -> str:
+    def join_for_row(self, names: Sequence[str], separator: str = ", ") -> str:
         """Join names for a table row. Without --full, a long list ends in "and N more"."""
         if self.full or len(names) <= _MAX_NAMES_IN_ROW + 1:
             return separator.join(names)
         return f"{separator.join(names[:_MAX_NAMES_IN_ROW])} and {len(names) - _MAX_NAMES_IN_ROW} more"
 
-    def many(self, names: Sequence[str]) -> str:
+    def join_for_list(self, names: Sequence[str]) -> str:
         """Join names for a list of pods, which has more room than a table row. Only --full shows them all."""
         if self.full or len(names) <= _MAX_NAMES_IN_LIST + 1:
             return ", ".join(names)
@@ -39,18 +39,18 @@ class Targets:
         pods = self.pods(name)
         return next((pod for pod in pods if pod.name == self._primaries.get(name) or len(pods) == 1), None)
 
-    def with_nodes(self, name: str) -> str:
+    def pod_line(self, name: str) -> str:
         """Return a line that lists a workload's pods with their nodes."""
-        pods = self.many([_pod_with_node(pod) for pod in self.pods(name)]) or "none at present"
+        pods = self.join_for_list([_pod_with_node(pod) for pod in self.pods(name)]) or "none at present"
         return f"pods of {self._workload_name(name)}: {pods}"
 
-    def among(self, hit: Hit, name: str) -> str:
+    def describe(self, hit: Hit, name: str) -> str:
         """Describe which pods of the workload `name` a planned fault would hit, such as "the primary, now
         db-0 on n1".
         """
         pods, title, primary = self.pods(name), self._workload_name(name), self.primary(name)
-        others = self.some([pod.name for pod in pods if pod != primary])
-        all_pods = f"{title}: {self.some([pod.name for pod in pods])}" if pods else title
+        others = self.join_for_row([pod.name for pod in pods if pod != primary])
+        all_pods = f"{title}: {self.join_for_row([pod.name for pod in pods])}" if pods else title
         if hit.whom is Whom.WORKLOAD:
             return f"{self._system.profile.entry(name).kind} {all_pods}"
         if len(pods) == 1 and hit.whom not in (Whom.REPLICA, Whom.REPLICAS):
@@ -58,7 +58,7 @@ class Targets:
         if hit.whom is Whom.PRIMARY and not getattr(self._system.profile.entry(name), "has_leader", True):
             return f"{Whom.ONE.value} of {all_pods}"
         if hit.whom is Whom.PRIMARY and primary:
-            return f"the primary, now {_pod_with_node(primary)}{otherwise(others)}"
+            return f"the primary, now {_pod_with_node(primary)}{alternatives_suffix(others)}"
         targets_replicas = hit.whom in (Whom.SUCCESSOR, Whom.REPLICA, Whom.REPLICAS) and primary and others
         comma = "," if hit.whom is Whom.SUCCESSOR else ""
         candidates = f"{title}, now {others}" if targets_replicas else all_pods
@@ -69,7 +69,7 @@ class Targets:
         return " + ".join(self._system.profile.entry(name).names)
 
 
-def otherwise(names: str) -> str:
+def alternatives_suffix(names: str) -> str:
     """Return a suffix that lists alternative targets, such as "; else one of a, b", or "" if there are none."""
     if not names:
         return ""

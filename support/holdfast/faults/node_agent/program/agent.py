@@ -47,7 +47,7 @@ class Effect(Protocol):
         """Return whether the fault no longer affects the pod."""
 
 
-class Agent:
+class NodeAgentServer:
     """Starts, proves and ends a fault in several pods, and enforces its duration."""
 
     def __init__(self, effects: Mapping[str, Effect], seconds: float) -> None:
@@ -119,10 +119,10 @@ def run(plan: Mapping[str, Any]) -> None:
     from holdfast.faults.node_agent.program import container, kernel, network  # here: `ask` must start quickly
 
     kinds: Mapping[str, Callable[[str, Mapping[str, Any]], Effect]] = {
-        "drop": network.Dropping,
-        "delay": network.Delaying,
-        "freeze": container.Freezing,
-        "fill": container.Filling,
+        "drop": network.PacketDropEffect,
+        "delay": network.PacketDelayEffect,
+        "freeze": container.ContainerFreeze,
+        "fill": container.VolumeFill,
     }
     address = _HOME / "socket"
     effects: dict[str, Effect] = {}
@@ -137,7 +137,7 @@ def run(plan: Mapping[str, Any]) -> None:
                 _print(f"{IMPOSSIBLE}{pod}: {error}")
                 time.sleep(LINGER_S)  # for its log to be read
                 return
-    agent = Agent(effects, plan["seconds"])
+    agent = NodeAgentServer(effects, plan["seconds"])
     try:
         if not restarted:
             with socket.create_server(str(address), family=socket.AF_UNIX) as listener:

@@ -28,7 +28,7 @@ def _ptrace(request: int, thread: int, signal: int = 0) -> bool:
     return not kernel.LIBC.ptrace(*map(ctypes.c_long, (request, thread, 0, signal)))
 
 
-class Freezing:
+class ContainerFreeze:
     """Freezes every thread of a container with ptrace, including PID 1.
 
     The cgroup freezer is unsuitable: it would outlive the agent, and the runtime refuses an exec probe in a frozen
@@ -41,7 +41,7 @@ class Freezing:
         self._frozen: list[int] = []
 
     def prepare(self) -> None:
-        if not (pids := kernel.members(self._container)):
+        if not (pids := kernel.cgroup_pids(self._container)):
             raise Impossible(_INVISIBLE)
         for pid in pids:
             status = kernel.read(pid, "status")
@@ -68,7 +68,7 @@ class Freezing:
 
     def _list_thread_ids(self) -> list[int]:
         thread_ids: list[int] = []
-        for pid in kernel.members(self._container):
+        for pid in kernel.cgroup_pids(self._container):
             with contextlib.suppress(OSError):
                 thread_ids += [int(task.name) for task in (PROC / str(pid) / "task").iterdir()]
         return thread_ids
@@ -103,7 +103,7 @@ class Freezing:
         return all(kernel.state(thread) != _TRACED for thread in self._frozen)
 
 
-class Filling:
+class VolumeFill:
     """Fills a container's volume with an unlinked file, provided that its PVC has a file system of its own."""
 
     def __init__(self, _: str, plan: Mapping[str, Any]) -> None:
@@ -112,14 +112,14 @@ class Filling:
 
     def prepare(self) -> None:
         """Open the empty filler file. Raise Impossible if the volume may share its file system."""
-        if not (pids := kernel.members(self._plan["container"])):
+        if not (pids := kernel.cgroup_pids(self._plan["container"])):
             raise Impossible(_INVISIBLE)
         folder = os.open(f"{PROC}/{pids[0]}/root{self._plan['folder']}", os.O_RDONLY | os.O_DIRECTORY)
         try:
             space = os.fstatvfs(folder)
             mount_ids = re.findall(r"mnt_id:\s*(\d+)", kernel.read("self", f"fdinfo/{folder}"))
-            container_mounts = mounts.parsed(kernel.read(pids[0], "mountinfo"))
-            node_mounts = mounts.parsed(kernel.read(1, "mountinfo"))
+            container_mounts = mounts.parse_mountinfo(kernel.read(pids[0], "mountinfo"))
+            node_mounts = mounts.parse_mountinfo(kernel.read(1, "mountinfo"))
             mount = next((entry for entry in container_mounts if entry.id in mount_ids), None)
             size = space.f_blocks * space.f_frsize
             if reason := mounts.why_shared(mount, size, self._plan, container_mounts, node_mounts):

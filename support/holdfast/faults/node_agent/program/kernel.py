@@ -37,7 +37,7 @@ def state(pid: int | str) -> str:
     return (read(pid, "stat").rpartition(") ")[2] or "X")[0]
 
 
-def members(identity: str) -> list[int]:
+def cgroup_pids(identity: str) -> list[int]:
     """Return the PIDs of the live processes whose cgroup is named after this pod UID or container id."""
     if not identity:
         return []
@@ -53,20 +53,20 @@ def members(identity: str) -> list[int]:
     return pids
 
 
-class Network:
+class NetworkNamespace:
     """A handle to a process's network namespace, which stays valid when the pod's containers restart."""
 
     def __init__(self, pid: int | str) -> None:
         self._file = os.open(PROC / str(pid) / "ns/net", os.O_RDONLY)
 
     @classmethod
-    def of_pod(cls, uid: str, addresses: Sequence[str] = ()) -> Network:
+    def of_pod(cls, uid: str, addresses: Sequence[str] = ()) -> NetworkNamespace:
         """Return a pod's network namespace. Raise Impossible if it is the node's, or cannot be found.
 
         It is identified by the pod's address, because a pod may run nested containers with namespaces of their own.
         """
         node_inode = (PROC / "1/ns/net").stat().st_ino
-        pids = members(uid)
+        pids = cgroup_pids(uid)
         for pid in pids:
             with contextlib.suppress(FileNotFoundError, ProcessLookupError):
                 network = cls(pid)
@@ -97,7 +97,7 @@ class Network:
 @contextlib.contextmanager
 def scratch_network() -> Iterator[None]:
     """Run the block in a new, empty network namespace, to test harmlessly what the kernel supports."""
-    with Network("thread-self").entered():
+    with NetworkNamespace("thread-self").entered():
         _check_libc_result(LIBC.unshare(_NEWNET))
         yield
 
@@ -149,7 +149,7 @@ class Netlink:
                 self._socket.setsockopt(socket.SOL_SOCKET, option, _BUFFER)
         self._socket.setblocking(False)
 
-    def ask(self, *messages: bytes) -> list[bytes]:
+    def request(self, *messages: bytes) -> list[bytes]:
         """Send netlink messages and return the bodies of the responses. Raise OSError if the kernel rejects one."""
         self._socket.send(b"".join(messages))
         responses = list(self._receive_queued())  # the kernel has queued them all by the time that `send` returns

@@ -16,17 +16,17 @@ from collections.abc import Iterator
 from typing import NamedTuple
 
 from holdfast.faults.node_agent.program import kernel
-from holdfast.faults.node_agent.program.kernel import LIBC, PROC, Network
+from holdfast.faults.node_agent.program.kernel import LIBC, PROC, NetworkNamespace
 
-KNOCK_S = 0.5  # a connection inside the cluster takes milliseconds
+CONNECT_TIMEOUT_S = 0.5  # a connection inside the cluster takes milliseconds
 _ZTUNNEL_MARK = 0x539
 _LISTEN = "0A"  # the state in /proc/net/tcp
 _OWNER = re.compile(r"^Uid:.*\t(\d+)\nGid:.*\t(\d+)$", re.MULTILINE)  # fsuid and fsgid, which the rules compare
 
-Place = tuple[str, int]
+HostAndPort = tuple[str, int]
 
 
-class Caller(NamedTuple):
+class SocketIdentity(NamedTuple):
     """The owner and packet mark of a socket, which a mesh's redirection rules match on."""
 
     user: int = 0
@@ -34,46 +34,46 @@ class Caller(NamedTuple):
     mark: int = 0
 
 
-ANYBODY = Caller()
+DEFAULT_IDENTITY = SocketIdentity()
 
 
 class PacketRoute(NamedTuple):
     """An endpoint, and the socket identity with which packets to it really leave the pod."""
 
-    place: Place
-    caller: Caller
-    answered: bool  # whether the endpoint responded before the fault
+    endpoint: HostAndPort
+    caller: SocketIdentity
+    responded: bool  # whether the endpoint responded before the fault
 
     @property
     def proxied(self) -> bool:
         """Whether a mesh's proxy intercepts the application's connections to this endpoint."""
-        return self.caller != ANYBODY
+        return self.caller != DEFAULT_IDENTITY
 
 
-class Knocks:
+class ConnectionTester:
     """Makes test TCP connections from the network namespace of the pod with this UID."""
 
-    def __init__(self, network: Network, uid: str) -> None:
+    def __init__(self, network: NetworkNamespace, uid: str) -> None:
         self._network, self._uid = network, uid
 
-    def way_to(self, endpoint: Place) -> PacketRoute | None:
+    def find_route(self, endpoint: HostAndPort) -> PacketRoute | None:
         """Find a socket identity whose connections to the endpoint leave the pod. Return None if a proxy intercepts
         all.
         """
         for caller in self._candidate_identities():
-            with self.trying(endpoint, caller) as (connection, elapsed):
+            with self.timed_connection(endpoint, caller) as (connection, elapsed):
                 if elapsed is None or not self._is_accepted_locally(connection):
                     return PacketRoute(endpoint, caller, elapsed is not None)
         return None
 
-    def seconds(self, route: PacketRoute, within: float = KNOCK_S) -> float | None:
+    def connect_time(self, route: PacketRoute, within: float = CONNECT_TIMEOUT_S) -> float | None:
         """Return the seconds until a connection over this route is accepted or refused, or None without a response."""
-        with self.trying(route.place, route.caller, within) as (_, elapsed):
+        with self.timed_connection(route.endpoint, route.caller, within) as (_, elapsed):
             return elapsed
 
     @contextlib.contextmanager
-    def trying(
-        self, endpoint: Place, caller: Caller, within: float = KNOCK_S
+    def timed_connection(
+        self, endpoint: HostAndPort, caller: SocketIdentity, within: float = CONNECT_TIMEOUT_S
     ) -> Iterator[tuple[socket.socket, float | None]]:
         """Connect, and yield the socket and the seconds until it was accepted or refused (None without a response)."""
         with self._network.entered(), _socket_owner(caller):
@@ -89,18 +89,20 @@ class Knocks:
                 elapsed = time.monotonic() - started
             yield connection, elapsed
 
-    def listening(self) -> set[int]:
+    def listening_ports(self) -> set[int]:
         """Return the TCP ports on which the pod listens."""
         return {int(local.partition(":")[2], 16) for local, _, state in self._sockets() if state == _LISTEN}
 
-    def _candidate_identities(self) -> Iterator[Caller]:
+    def _candidate_identities(self) -> Iterator[SocketIdentity]:
         """Yield the socket identities that may bypass a mesh: the default, each user in the pod, and
         ztunnel's mark.
         """
-        yield ANYBODY
-        matches = (_OWNER.search(kernel.read(pid, "status")) for pid in kernel.members(self._uid))
-        yield from sorted({Caller(int(match[1]), int(match[2])) for match in matches if match} - {ANYBODY})
-        yield Caller(mark=_ZTUNNEL_MARK)
+        yield DEFAULT_IDENTITY
+        matches = (_OWNER.search(kernel.read(pid, "status")) for pid in kernel.cgroup_pids(self._uid))
+        yield from sorted(
+            {SocketIdentity(int(match[1]), int(match[2])) for match in matches if match} - {DEFAULT_IDENTITY}
+        )
+        yield SocketIdentity(mark=_ZTUNNEL_MARK)
 
     def _is_accepted_locally(self, connection: socket.socket) -> bool:
         """Return whether a socket in the same pod, such as a proxy's, has accepted this connection."""
@@ -121,7 +123,7 @@ class Knocks:
 
 
 @contextlib.contextmanager
-def _socket_owner(caller: Caller) -> Iterator[None]:
+def _socket_owner(caller: SocketIdentity) -> Iterator[None]:
     """Give the sockets that are created in the block this user and group."""
     group, user = LIBC.setfsgid(caller.group), LIBC.setfsuid(caller.user)
     try:

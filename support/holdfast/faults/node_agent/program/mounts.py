@@ -33,7 +33,7 @@ class Mount:
     type: str
 
 
-def parsed(mountinfo: str) -> list[Mount]:
+def parse_mountinfo(mountinfo: str) -> list[Mount]:
     """Parse the content of /proc/<pid>/mountinfo."""
 
     def unescape_octal(path: str) -> str:

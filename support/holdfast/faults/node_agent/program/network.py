@@ -12,8 +12,14 @@ from pathlib import Path
 from typing import Any
 
 from holdfast.faults.node_agent.program import kernel, nftables
-from holdfast.faults.node_agent.program.kernel import Impossible, Netlink, Network
-from holdfast.faults.node_agent.program.knocks import ANYBODY, KNOCK_S, Knocks, PacketRoute, Place
+from holdfast.faults.node_agent.program.kernel import Impossible, Netlink, NetworkNamespace
+from holdfast.faults.node_agent.program.knocks import (
+    CONNECT_TIMEOUT_S,
+    DEFAULT_IDENTITY,
+    ConnectionTester,
+    HostAndPort,
+    PacketRoute,
+)
 
 KUBELET = "kubelet"  # a placeholder in a rule's addresses, for the one from which the node reaches this pod
 API, DNS = "api", "dns"  # placeholders in a plan's witnesses
@@ -32,9 +38,9 @@ class _NetworkEffect:
 
     def __init__(self, plan: Mapping[str, Any]) -> None:
         self._plan = plan
-        self._network = Network.of_pod(plan["uid"], plan["addresses"])
-        self._tester = Knocks(self._network, plan["uid"])
-        self._witnesses: list[Place] = []
+        self._network = NetworkNamespace.of_pod(plan["uid"], plan["addresses"])
+        self._tester = ConnectionTester(self._network, plan["uid"])
+        self._witnesses: list[HostAndPort] = []
         for witness in plan["witnesses"]:
             self._witnesses.extend(_resolve_witness(witness))
         self._route: PacketRoute | None = None
@@ -43,12 +49,12 @@ class _NetworkEffect:
     def _choose_route(self) -> None:
         """Choose the route for test connections: to the first endpoint that responds, or else to one that does not."""
         for endpoint in self._witnesses:
-            route = self._tester.way_to(endpoint)
+            route = self._tester.find_route(endpoint)
             if route is None:
                 continue
-            if route.answered or not self._route:
+            if route.responded or not self._route:
                 self._route = route
-            if route.answered:
+            if route.responded:
                 return
 
     def _require_route(self) -> None:
@@ -66,7 +72,7 @@ class _NetworkEffect:
         return " (bypassing the mesh's proxy)" if self._route and self._route.proxied else ""
 
 
-class Dropping(_NetworkEffect):
+class PacketDropEffect(_NetworkEffect):
     """Drops a pod's packets with nftables, according to the plan's `rules`."""
 
     def __init__(self, name: str, plan: Mapping[str, Any]) -> None:
@@ -93,10 +99,10 @@ class Dropping(_NetworkEffect):
         """Raise Impossible if the kernel rejects the rules, or a service mesh would defeat them or their proof."""
         try:
             with kernel.scratch_network():
-                nftables.Table(self._name).make(self._rules)
+                nftables.Table(self._name).create(self._rules)
         except OSError as error:
             raise Impossible(f"the kernel of its node rejects the nftables rules ({error.strerror})") from error
-        listening = self._tester.listening()
+        listening = self._tester.listening_ports()
         ports: set[int] = set()
         for rule in self._drop_rules:
             # A rule with addresses and only remote ports is for a store outside the cluster, which has no tunnel.
@@ -116,7 +122,7 @@ class Dropping(_NetworkEffect):
             self._may_use_gateway = bool(self._bypass_note) and all("addresses" in rule for rule in self._drop_rules)
 
     def begin(self) -> None:
-        self._table.make(self._rules)
+        self._table.create(self._rules)
 
     def proof(self) -> str:
         """Return evidence that packets are dropped. If there is none, return "" and put the reason in `doubt`."""
@@ -128,18 +134,18 @@ class Dropping(_NetworkEffect):
             return ""
         self._may_use_gateway = False
         route = self._route
-        responds = route is not None and self._tester.seconds(route) is not None
+        responds = route is not None and self._tester.connect_time(route) is not None
         if route and responds and self._is_total_loss:
-            self.doubt = f"{_format_endpoint(route.place)} is still reachable"
+            self.doubt = f"{_format_endpoint(route.endpoint)} is still reachable"
             return ""
-        if not (dropped := self._table.counted(nftables.DROPPED)):
+        if not (dropped := self._table.packet_count(nftables.DROPPED)):
             self.doubt = "no packet has been dropped"
             return ""
         if not self._is_total_loss:
-            return f"nftables has dropped {dropped} of {self._table.counted(nftables.SEEN)} packets"
+            return f"nftables has dropped {dropped} of {self._table.packet_count(nftables.SEEN)} packets"
         evidence = f"nftables has dropped {dropped} packets"
-        if route and route.answered:
-            evidence += f", and {_format_endpoint(route.place)} is no longer reachable{self._bypass_note}"
+        if route and route.responded:
+            evidence += f", and {_format_endpoint(route.endpoint)} is no longer reachable{self._bypass_note}"
         return evidence + self._remark
 
     def _drops_proxy_traffic(self) -> bool:
@@ -150,10 +156,10 @@ class Dropping(_NetworkEffect):
         """
         assert self._route is not None
         with contextlib.ExitStack() as connections:
-            for host, port in self._plan["services"][:_MAX_TESTED_SERVICES] or [self._route.place]:
-                connections.enter_context(self._tester.trying((host, port), ANYBODY))
-            deadline = time.monotonic() + KNOCK_S
-            while not (dropped := self._table.counted(nftables.DROPPED)) and time.monotonic() < deadline:
+            for host, port in self._plan["services"][:_MAX_TESTED_SERVICES] or [self._route.endpoint]:
+                connections.enter_context(self._tester.timed_connection((host, port), DEFAULT_IDENTITY))
+            deadline = time.monotonic() + CONNECT_TIMEOUT_S
+            while not (dropped := self._table.packet_count(nftables.DROPPED)) and time.monotonic() < deadline:
                 time.sleep(0.01)
         return bool(dropped)
 
@@ -164,7 +170,7 @@ class Dropping(_NetworkEffect):
         return not self._table.exists()
 
 
-class Delaying(_NetworkEffect):
+class PacketDelayEffect(_NetworkEffect):
     """Delays every outgoing packet of a pod with netem, by the plan's `late` seconds."""
 
     def __init__(self, _: str, plan: Mapping[str, Any]) -> None:
@@ -178,12 +184,12 @@ class Delaying(_NetworkEffect):
         """Raise Impossible if the kernel lacks netem, or no endpoint responds with which to measure the delay."""
         try:
             with kernel.scratch_network():
-                Netlink(socket.NETLINK_ROUTE).ask(self._add_netem_request(1))
+                Netlink(socket.NETLINK_ROUTE).request(self._add_netem_request(1))
         except FileNotFoundError as error:
             raise Impossible("the kernel of its node has no netem (sch_netem)") from error
         self._choose_route()
         self._require_route()
-        if not (self._route and self._route.answered):
+        if not (self._route and self._route.responded):
             raise Impossible("it reaches neither DNS nor the API server, so no delay could be proved")
 
     def _add_netem_request(self, device: int) -> bytes:
@@ -196,13 +202,13 @@ class Delaying(_NetworkEffect):
 
     def begin(self) -> None:
         for device in self._devices:
-            self._netlink.ask(self._add_netem_request(device))
+            self._netlink.request(self._add_netem_request(device))
 
     def proof(self) -> str:
         """Return evidence that a connection is delayed. If there is none, return "" and put the reason in `doubt`."""
         assert self._route is not None
-        elapsed = self._tester.seconds(self._route, self._delay_s + KNOCK_S)
-        endpoint = _format_endpoint(self._route.place)
+        elapsed = self._tester.connect_time(self._route, self._delay_s + CONNECT_TIMEOUT_S)
+        endpoint = _format_endpoint(self._route.endpoint)
         if elapsed is None or elapsed < self._delay_s:
             self.doubt = f"{endpoint} does not respond" if elapsed is None else f"{endpoint} responds without the delay"
             return ""
@@ -212,10 +218,10 @@ class Delaying(_NetworkEffect):
         """Remove the netem qdisc from each device. The kernel leaves any other root qdisc alone."""
         for device in self._devices:
             with contextlib.suppress(OSError):
-                self._netlink.ask(kernel.message(_DELQDISC, kernel.ACK, _qdisc(device)))
+                self._netlink.request(kernel.message(_DELQDISC, kernel.ACK, _qdisc(device)))
 
     def is_over(self) -> bool:
-        qdiscs = self._netlink.ask(kernel.message(_NEWQDISC + 2, kernel.DUMP, bytes(20)))  # RTM_GETQDISC
+        qdiscs = self._netlink.request(kernel.message(_NEWQDISC + 2, kernel.DUMP, bytes(20)))  # RTM_GETQDISC
         return all(struct.unpack_from("I", qdisc, 8)[0] != _HANDLE for qdisc in qdiscs)
 
 
@@ -224,7 +230,7 @@ def _qdisc(device: int) -> bytes:
     return struct.pack("BxxxiIII", 0, device, _HANDLE, _ROOT, 0) + kernel.attribute(1, "netem")
 
 
-def _format_endpoint(endpoint: Place) -> str:
+def _format_endpoint(endpoint: HostAndPort) -> str:
     host, port = endpoint
     return f"[{host}]:{port}" if ":" in host else f"{host}:{port}"
 
@@ -234,7 +240,7 @@ def _node_source_addresses(address: str) -> list[str]:
 
     This sends nothing, because it only connects a UDP socket.
     """
-    with Network(1).entered():
+    with NetworkNamespace(1).entered():
         udp_socket = socket.socket(kernel.family_of(address), socket.SOCK_DGRAM)
     with udp_socket, contextlib.suppress(OSError):
         udp_socket.connect((address, 9))
@@ -242,7 +248,7 @@ def _node_source_addresses(address: str) -> list[str]:
     return []
 
 
-def _resolve_witness(witness: Any) -> list[Place]:
+def _resolve_witness(witness: Any) -> list[HostAndPort]:
     """Resolve "api", "dns" or a host and port to a list of at most one endpoint for test connections."""
     if witness == API:
         return [(os.environ["KUBERNETES_SERVICE_HOST"], int(os.environ["KUBERNETES_SERVICE_PORT"]))]

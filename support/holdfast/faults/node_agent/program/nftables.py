@@ -55,7 +55,7 @@ class Table:
         self._name = attribute(1, name)
         self._netlink = Netlink(_NETFILTER)
 
-    def make(self, rules: Sequence[Rule]) -> None:
+    def create(self, rules: Sequence[Rule]) -> None:
         """Create the table with its chains and these rules, in one transaction."""
         content = [self._chain_message(direction, hook) for direction, hook in _HOOKS.items()]
         content += [self._chain_message(DROPPED), self._chain_message(SEEN)]
@@ -79,17 +79,17 @@ class Table:
 
     def exists(self) -> bool:
         try:
-            return bool(self._netlink.ask(_message(_GETTABLE, 0, self._name)))
+            return bool(self._netlink.request(_message(_GETTABLE, 0, self._name)))
         except OSError as error:
             if error.errno != errno.ENOENT:
                 raise
             return False
 
-    def counted(self, chain: str) -> int:
+    def packet_count(self, chain: str) -> int:
         """Return a chain's packet count: `DROPPED` for dropped packets, `SEEN` for all that were subject to random
         loss.
         """
-        rules = self._netlink.ask(_message(_GETRULE, DUMP, self._name, attribute(2, chain)))
+        rules = self._netlink.request(_message(_GETRULE, DUMP, self._name, attribute(2, chain)))
         packets = 0
         for rule in rules:
             expressions = dict(attributes(rule[4:]))[4]  # NFTA_RULE_EXPRESSIONS, after the 4-byte header
@@ -129,7 +129,7 @@ class Table:
     def _commit(self, *messages: bytes) -> None:
         """Send the messages as one nftables transaction."""
         batch_header = struct.pack("!BBH", 0, 0, _NFTABLES)
-        self._netlink.ask(message(_BEGIN, 0, batch_header), *messages, message(_END, 0, batch_header))
+        self._netlink.request(message(_BEGIN, 0, batch_header), *messages, message(_END, 0, batch_header))
 
 
 def _message(command: int, flags: int, *content: bytes) -> bytes:

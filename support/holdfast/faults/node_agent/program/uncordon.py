@@ -31,7 +31,7 @@ _REQUEST_TIMEOUT_S, _POLL_INTERVAL_S = 5.0, 1.0
 _REQUEST_ERRORS = (OSError, HTTPException, ValueError)
 
 
-def cordoning(node: Mapping[str, Any], job_name: str) -> dict[str, Any]:
+def cordon_patch(node: Mapping[str, Any], job_name: str) -> dict[str, Any]:
     """Return the merge patch that cordons a node for this Job, and keeps autoscalers from removing the node.
 
     It applies only to this resourceVersion of the node, and keeps the annotations that others have set.
@@ -48,7 +48,7 @@ def _added_annotations(annotations: Mapping[str, str]) -> list[str]:
     return [key for key in KEEP_NODE if key in annotations.get(ADDED, "").split(",")]
 
 
-def lifting(node: Mapping[str, Any], job_name: str) -> dict[str, Any] | None:
+def uncordon_patch(node: Mapping[str, Any], job_name: str) -> dict[str, Any] | None:
     """Return the merge patch that removes this Job's cordon, or None if the node does not have it.
 
     It applies only to this resourceVersion of the node.
@@ -69,7 +69,7 @@ def _is_taken_over(node: Mapping[str, Any]) -> bool:
     return any("f:unschedulable" in entry.get("fieldsV1", {}).get("f:spec", {}) for entry in other_managers)
 
 
-class Node:
+class NodeClient:
     """A minimal API client that reads and patches one node."""
 
     def __init__(self, name: str) -> None:
@@ -92,13 +92,13 @@ class Node:
             return json.load(response)
 
 
-def wait(node: Node, job_name: str, seconds: float) -> None:
+def wait(node: NodeClient, job_name: str, seconds: float) -> None:
     """Block until this Job's cordon has lasted `seconds`, has been removed, or has failed to appear in time."""
     deadline = time.monotonic() + PATIENCE_S
     was_cordoned = False
     while time.monotonic() < deadline:
         with contextlib.suppress(*_REQUEST_ERRORS):
-            is_cordoned = bool(lifting(node.send(), job_name))
+            is_cordoned = bool(uncordon_patch(node.send(), job_name))
             if was_cordoned and not is_cordoned:
                 deadline = 0.0
             elif is_cordoned and not was_cordoned:
@@ -107,11 +107,11 @@ def wait(node: Node, job_name: str, seconds: float) -> None:
         time.sleep(_POLL_INTERVAL_S)
 
 
-def lift(node: Node, job_name: str) -> None:
+def uncordon_node(node: NodeClient, job_name: str) -> None:
     """Remove this Job's cordon, retrying until that succeeds or the node is gone."""
     while True:
         try:
-            if patch := lifting(node.send(), job_name):
+            if patch := uncordon_patch(node.send(), job_name):
                 node.send(patch)
             return
         except _REQUEST_ERRORS as error:
@@ -120,7 +120,7 @@ def lift(node: Node, job_name: str) -> None:
             time.sleep(_POLL_INTERVAL_S / 4)
 
 
-def run(node: Node, plan: Mapping[str, Any]) -> None:
+def run(node: NodeClient, plan: Mapping[str, Any]) -> None:
     """Check that the node can be patched, log "armed", and uncordon the node on expiry or SIGTERM."""
     try:
         node.send()
@@ -134,10 +134,10 @@ def run(node: Node, plan: Mapping[str, Any]) -> None:
         wait(node, plan["name"], plan["seconds"])
     finally:
         signal.signal(signal.SIGTERM, signal.SIG_IGN)
-        lift(node, plan["name"])
+        uncordon_node(node, plan["name"])
 
 
 if __name__ == "__main__":
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(0))
     job_plan = json.loads(sys.argv[1])
-    run(Node(job_plan["node"]), job_plan)
+    run(NodeClient(job_plan["node"]), job_plan)

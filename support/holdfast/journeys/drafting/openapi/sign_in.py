@@ -9,33 +9,52 @@ from contextlib import suppress
 from dataclasses import dataclass, field
 
 from holdfast.journeys.drafting import wording
-from holdfast.journeys.drafting.draft import LOGIN, NO_LOGIN, TOKENS, Object, Unusable, literal, mapping, text
+from holdfast.journeys.drafting.draft import (
+    LOGIN,
+    NO_LOGIN,
+    TOKEN_FIELDS,
+    Object,
+    UnsupportedRequest,
+    dict_or_empty,
+    escape_placeholders,
+    str_or_empty,
+)
 from holdfast.journeys.drafting.openapi.examples import Examples, properties
-from holdfast.journeys.drafting.openapi.files import Document
-from holdfast.journeys.drafting.openapi.operations import FORM, PARAMETER, ApiOperation, answers, escaped, server, split
+from holdfast.journeys.drafting.openapi.files import OpenApiDocument
+from holdfast.journeys.drafting.openapi.operations import (
+    FORM,
+    PARAMETER,
+    ApiOperation,
+    quote_path,
+    server_address,
+    split_origin_and_path,
+    success_responses,
+)
 
 _USER, _PASSWORD = "{env:API_USER}", "{env:API_PASSWORD}"
 _PREFERRED_MECHANISMS = ("password", "bearer", "basic", "client", "header", "cookie", "query")
 
 
 @dataclass(slots=True)
-class SignIn:
+class SignInDrafter:
     """Works out how to authenticate for the operations of an OpenAPI document."""
 
-    document: Document
+    document: OpenApiDocument
     operations: Sequence[ApiOperation]
     _schemes: dict[str, Object] = field(init=False, default_factory=dict)
 
     def __post_init__(self) -> None:
         """Collect the document's security schemes that holdfast supports."""
-        root = self.document.top
-        definitions = mapping(mapping(root.get("components")).get("securitySchemes") or root.get("securityDefinitions"))
+        root = self.document.root
+        definitions = dict_or_empty(
+            dict_or_empty(root.get("components")).get("securitySchemes") or root.get("securityDefinitions")
+        )
         for name, definition in definitions.items():
-            with suppress(Unusable):
-                if (scheme := _parse_scheme(self.document.at(definition)))["mechanism"]:
+            with suppress(UnsupportedRequest):
+                if (scheme := _parse_scheme(self.document.resolve(definition)))["mechanism"]:
                     self._schemes[name] = scheme
 
-    def needed(self, operation: ApiOperation) -> tuple[str, ...]:
+    def required_schemes(self, operation: ApiOperation) -> tuple[str, ...]:
         """Return the scheme names of the operation's simplest supported security requirement, or () if
         there is none.
         """
@@ -50,11 +69,11 @@ class SignIn:
         """Return a sort key for a combination of security schemes: fewer schemes first, then preferred mechanisms."""
         return len(names), max(_PREFERRED_MECHANISMS.index(self._schemes[name]["mechanism"]) for name in names)
 
-    def query(self, operation: ApiOperation) -> dict[str, str]:
+    def api_key_parameters(self, operation: ApiOperation) -> dict[str, str]:
         """Return the API key query parameters that must be sent with every request of this operation."""
-        used = {name: self._schemes[name] for name in self.needed(operation)}
+        used = {name: self._schemes[name] for name in self.required_schemes(operation)}
         return {
-            literal(scheme["name"]): _env_placeholder(name)
+            escape_placeholders(scheme["name"]): _env_placeholder(name)
             for name, scheme in used.items()
             if scheme["mechanism"] == "query"
         }
@@ -64,7 +83,7 @@ class SignIn:
 
         `public_page` is the path to request if the API has no better operation for checking credentials.
         """
-        usage = Counter(self.needed(operation) for operation in self.operations)
+        usage = Counter(self.required_schemes(operation) for operation in self.operations)
         combinations = [names for names, _ in usage.most_common() if names]
         if not combinations:
             single_schemes: list[tuple[str, ...]] = [(name,) for name in self._schemes]
@@ -74,7 +93,9 @@ class SignIn:
         ]
         for index, names in enumerate(combinations or [()]):
             action, login = self._build_action(names, public_page)
-            action_name = " ".join(["signs in with", *wording.words(" ".join(names))[:8]]) if index else "signs in"
+            action_name = (
+                " ".join(["signs in with", *wording.split_words(" ".join(names))[:8]]) if index else "signs in"
+            )
             if action:
                 yield action_name, action, login
 
@@ -111,7 +132,7 @@ class SignIn:
             elif mechanism == "cookie" and login:
                 action |= request
             elif mechanism == "cookie":
-                static_headers["Cookie"] = f"{literal(header)}={_env_placeholder(name)}"
+                static_headers["Cookie"] = f"{escape_placeholders(header)}={_env_placeholder(name)}"
         if not scheme_names:  # the document names no scheme, but may have a form for signing in
             action = request | ({"keep": {"token": token_path}} if token_path else {})
             token_headers = {"Authorization": "Bearer {token}"} if token_path else {}
@@ -124,21 +145,23 @@ class SignIn:
     def _credentials_check_request(self, scheme_names: tuple[str, ...], public_page: str) -> Object:
         """Return a harmless GET that requires these credentials, so that wrong ones already fail the sign-in."""
         candidates = [
-            operation for operation in self.operations if is_plain(operation) and self.needed(operation) == scheme_names
+            operation
+            for operation in self.operations
+            if is_simple_get(operation) and self.required_schemes(operation) == scheme_names
         ]
         if not candidates:
             return {"get": public_page}
         best = min(candidates, key=lambda operation: not re.search(r"/(me|user|whoami|profile)/?$", operation.path))
-        request: Object = {"get": best.base + escaped(best.path)}
-        if query := self.query(best):
+        request: Object = {"get": best.base + quote_path(best.path)}
+        if query := self.api_key_parameters(best):
             request["query"] = query
         return request
 
     def _token_request(self, scheme: Object) -> Object:
         """Return the action that gets an OAuth 2 token with the password or client credentials flow."""
-        api_origin, base_path = server(self.document)
+        api_origin, base_path = server_address(self.document)
         url = scheme["url"]
-        origin, target = split(url)
+        origin, target = split_origin_and_path(url)
         if origin and origin != api_origin:
             target = origin + target
         elif not origin and not url.startswith("/"):
@@ -150,7 +173,7 @@ class SignIn:
             form = {"grant_type": "client_credentials"}
             form |= {"client_id": "{env:API_CLIENT_ID}", "client_secret": "{env:API_CLIENT_SECRET}"}
         if scheme["scopes"]:
-            form["scope"] = literal(" ".join(scheme["scopes"]))
+            form["scope"] = escape_placeholders(" ".join(scheme["scopes"]))
         return {"post": target, "form": form, "keep": {"token": "$.access_token"}}
 
     def _find_login(self) -> tuple[ApiOperation | None, Object, str]:
@@ -166,24 +189,27 @@ class SignIn:
             user = next((name for name in fields if re.search("user|mail|login|identi", name.lower())), "")
             password = next((name for name in fields if name.lower() in ("password", "passwd", "pass")), "")
             if user and password:
-                with suppress(Unusable):
-                    body = mapping(Examples(self.document).made(operation.body)) | {user: _USER, password: _PASSWORD}
-                    body_key = "form" if operation.media == FORM else "json"
-                    request = {"post": operation.base + escaped(path), body_key: body}
+                with suppress(UnsupportedRequest):
+                    body = dict_or_empty(Examples(self.document).generate(operation.body)) | {
+                        user: _USER,
+                        password: _PASSWORD,
+                    }
+                    body_key = "form" if operation.media_type == FORM else "json"
+                    request = {"post": operation.base + quote_path(path), body_key: body}
                     return operation, request, self._find_token_path(operation)
         return None, {}, ""
 
     def _find_token_path(self, login: ApiOperation) -> str:
         """Return the JSONPath of the token in the login's response, or "" if none is documented."""
-        for response in answers(self.document, login):
+        for response in success_responses(self.document, login):
             fields = properties(self.document, response["schema"])
             paths = list(fields)
             for name, schema in fields.items():
                 paths.extend(f"{name}.{key}" for key in schema["properties"])
             paths = [path for path in paths if re.fullmatch(r"[A-Za-z_]\w*(\.[A-Za-z_]\w*)?", path, re.ASCII)]
-            for token_name in TOKENS:
+            for token_name in TOKEN_FIELDS:
                 for path in paths:
-                    if "".join(wording.words(path.rpartition(".")[2])) == token_name:
+                    if "".join(wording.split_words(path.rpartition(".")[2])) == token_name:
                         return f"$.{path}"
         return ""
 
@@ -198,7 +224,7 @@ def _header_entries(static_headers: dict[str, str], token_headers: dict[str, str
     return entries
 
 
-def is_plain(operation: ApiOperation) -> bool:
+def is_simple_get(operation: ApiOperation) -> bool:
     """Return whether the operation is a GET without required parameters, other than a login or logout."""
     needs_value = PARAMETER.search(operation.path) or any(
         parameter.get("required") is True for parameter in operation.parameters
@@ -218,19 +244,19 @@ def _env_placeholder(scheme: str) -> str:
 
 def _parse_scheme(scheme: Object) -> Object:
     """Convert a security scheme to a common form. Its `mechanism` is "" if it is unsupported, as mutual TLS is."""
-    scheme_type, name = text(scheme.get("type")).lower(), text(scheme.get("name"))
-    parsed = {"name": name, "description": text(scheme.get("description")), "mechanism": ""}
+    scheme_type, name = str_or_empty(scheme.get("type")).lower(), str_or_empty(scheme.get("name"))
+    parsed = {"name": name, "description": str_or_empty(scheme.get("description")), "mechanism": ""}
     if scheme_type in ("oauth2", "openidconnect"):
-        flows = mapping(scheme.get("flows")) or {text(scheme.get("flow")): scheme}
+        flows = dict_or_empty(scheme.get("flows")) or {str_or_empty(scheme.get("flow")): scheme}
         for key, mechanism in (("password", "password"), ("clientCredentials", "client"), ("application", "client")):
-            flow = mapping(flows.get(key))
-            if url := text(flow.get("tokenUrl")):
-                return parsed | {"mechanism": mechanism, "url": url, "scopes": list(mapping(flow.get("scopes")))}
+            flow = dict_or_empty(flows.get(key))
+            if url := str_or_empty(flow.get("tokenUrl")):
+                return parsed | {"mechanism": mechanism, "url": url, "scopes": list(dict_or_empty(flow.get("scopes")))}
         return parsed | {"mechanism": "bearer"}  # the other flows need a browser
     if scheme_type == "http":
-        mechanism = text(scheme.get("scheme")).lower()
+        mechanism = str_or_empty(scheme.get("scheme")).lower()
     elif scheme_type == "apikey":
-        mechanism = text(scheme.get("in")).lower()
+        mechanism = str_or_empty(scheme.get("in")).lower()
     else:
         mechanism = scheme_type
     is_api_key = mechanism in ("header", "cookie", "query") and re.fullmatch(r"[\w.-]+", name, re.ASCII)

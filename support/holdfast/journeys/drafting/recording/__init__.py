@@ -15,56 +15,66 @@ from dataclasses import replace
 from pathlib import Path
 from urllib.parse import urlsplit
 
-from holdfast.base.yaml_files import Unreadable
-from holdfast.journeys.drafting.draft import Unusable, refusal
+from holdfast.base.yaml_files import UnreadableYaml
+from holdfast.journeys.drafting.draft import UnsupportedRequest, drafting_error
 from holdfast.journeys.drafting.recording import curl, har
-from holdfast.journeys.drafting.recording.drafts import Drafts
+from holdfast.journeys.drafting.recording.drafts import RecordingDrafts
 from holdfast.journeys.drafting.recording.exchange import Recording
 from holdfast.journeys.drafting.recording.files import TooLarge
-from holdfast.journeys.drafting.recording.selection import Selection, selected
-from holdfast.journeys.drafting.writer import Drafted, Source, Website, is_reachable, one_line, written
+from holdfast.journeys.drafting.recording.selection import Selection, select_requests
+from holdfast.journeys.drafting.writer import (
+    DraftedProfile,
+    DraftedWebsite,
+    DraftSource,
+    is_reachable,
+    one_line,
+    render_draft,
+)
 
 _MAX_REQUESTS = 500  # not counting images or scripts
 _MAX_LISTED_HOSTS = 5
 _RECORDING_HINT = "Record one short journey: sign in, create something, look at it, and delete it."
 
 
-def from_har(file: str) -> Drafted:
+def from_har(file: str) -> DraftedProfile:
     """Draft a profile from a HAR file, reading no other file. Raises Refusal if no action can be drafted."""
-    return _draft_profile(Source(file, "a browser's recording", _RECORDING_HINT), har.read, har.WANTED)
+    return _draft_profile(DraftSource(file, "a browser's recording", _RECORDING_HINT), har.read, har.FORMAT_HINT)
 
 
-def from_curl(file: str) -> Drafted:
+def from_curl(file: str) -> DraftedProfile:
     """Draft a profile from a file of curl commands. Raises Refusal if no action can be drafted.
 
     Files that a command sends are read too, but only from the same folder.
     """
-    return _draft_profile(Source(file, "curl commands", _RECORDING_HINT), curl.read, curl.WANTED)
+    return _draft_profile(DraftSource(file, "curl commands", _RECORDING_HINT), curl.read, curl.FORMAT_HINT)
 
 
-def _draft_profile(source: Source, read: Callable[[Path], Recording], format_hint: str) -> Drafted:
+def _draft_profile(source: DraftSource, read: Callable[[Path], Recording], format_hint: str) -> DraftedProfile:
     """Parse the source file with `read`, and draft a profile. Raises Refusal, with `format_hint` for a wrong format."""
     if re.match(r"\s*(curl\s|\w+://)", source.file):  # do not print it: it may contain a credential
-        raise refusal("that argument", "it is a command or URL, not a file name", f"Save it as a file. {format_hint}")
+        raise drafting_error(
+            "that argument", "it is a command or URL, not a file name", f"Save it as a file. {format_hint}"
+        )
     try:
         recording = read(Path(source.file).expanduser())
-        selection = selected(recording, _MAX_REQUESTS)
+        selection = select_requests(recording, _MAX_REQUESTS)
         if not selection.exchanges:
             example = f"; {one_line(selection.left_out[0])}" if selection.left_out else ""
-            raise Unreadable(f"it has no request that can be converted to an action{example}")
+            raise UnreadableYaml(f"it has no request that can be converted to an action{example}")
         site = _site_name(selection.origin)
-        drafts = Drafts(recording, selection, site)
+        drafts = RecordingDrafts(recording, selection, site)
     except TooLarge as error:
-        raise refusal(source.file, str(error), _RECORDING_HINT) from error
-    except (Unreadable, Unusable) as error:
-        raise refusal(source.file, str(error), format_hint) from error
+        raise drafting_error(source.file, str(error), _RECORDING_HINT) from error
+    except (UnreadableYaml, UnsupportedRequest) as error:
+        raise drafting_error(source.file, str(error), format_hint) from error
     url = selection.origin
     url_comment = "as recorded" if is_reachable(url) else "replace with a URL that the cluster can reach"
-    website = Website(
+    website = DraftedWebsite(
         site, url, url_comment, drafts.page, drafts.actions, drafts.journey, selection.left_out, _sample_feature(drafts)
     )
     return replace(
-        written(website, source, list(_summary_messages(drafts, selection))), unjoined=list(_standalone_advice(website))
+        render_draft(website, source, list(_summary_messages(drafts, selection))),
+        standalone_messages=list(_standalone_advice(website)),
     )
 
 
@@ -77,9 +87,9 @@ def _site_name(origin: str) -> str:
     return candidates[0][:40].rstrip("-") if candidates else "site"
 
 
-def _sample_feature(drafts: Drafts) -> list[str]:
+def _sample_feature(drafts: RecordingDrafts) -> list[str]:
     """Return the lines of a feature that crashes the database under the journey, or [] if there is no safe journey."""
-    if not drafts.journey or drafts.grave:
+    if not drafts.journey or drafts.dangerous_action:
         return []
     again = drafts.journey["again"]
     repeated = again if isinstance(again, str) else ", ".join(again)
@@ -95,12 +105,12 @@ def _sample_feature(drafts: Drafts) -> list[str]:
         "    When the leading database crashes",
         "    Then customers are served again within 60 seconds",
     ]
-    if drafts.write:
+    if drafts.journey_writes:
         lines.append("    And everything that was confirmed to them is there exactly once")
     return lines
 
 
-def _summary_messages(drafts: Drafts, selection: Selection) -> Iterator[str]:
+def _summary_messages(drafts: RecordingDrafts, selection: Selection) -> Iterator[str]:
     """Yield the messages that tell the user what the draft lacks, and what to check."""
     if hosts := selection.other_hosts:
         listed_hosts = ", ".join(hosts[:_MAX_LISTED_HOSTS])
@@ -109,18 +119,18 @@ def _summary_messages(drafts: Drafts, selection: Selection) -> Iterator[str]:
         yield f"Other hosts left out: {listed_hosts}."
     if not drafts.sign_in:
         yield "The recording has no sign-in. If the website needs one, begin the recording at its sign-in page."
-    if not drafts.write:
+    if not drafts.journey_writes:
         yield f"No write is read back, so holdfast could not detect lost data. {_RECORDING_HINT}"
-    if drafts.grave:
+    if drafts.dangerous_action:
         yield (
-            f'The `journey` is commented out: "{drafts.grave}" may pay, send or remove something, '
+            f'The `journey` is commented out: "{drafts.dangerous_action}" may pay, send or remove something, '
             "and would be done 10 to 100 times a second."
         )
     elif drafts.journey:
         yield "Check the `journey`. It is sent 10 to 100 times a second; `most_per_second` at the top level caps that."
 
 
-def _standalone_advice(site: Website) -> Iterator[str]:
+def _standalone_advice(site: DraftedWebsite) -> Iterator[str]:
     """Yield the user's next steps for a draft that is not merged into a discovered profile."""
     if is_reachable(site.url):
         yield f"The `url` {site.url} comes from the recording: make sure that this is the installation to test."

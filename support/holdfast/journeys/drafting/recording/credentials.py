@@ -40,12 +40,12 @@ _PEM = re.compile(r"(?s)-----BEGIN [A-Z ]*PRIVATE KEY-----.*?(?:-----END [A-Z ]*
 
 def is_password(name: str, value: str) -> bool:
     """Return whether a field holds a password, judging by its name."""
-    return is_credential(name, value) and bool(_PASSWORD.search(" ".join(wording.words(name))))
+    return is_credential(name, value) and bool(_PASSWORD.search(" ".join(wording.split_words(name))))
 
 
 def is_credential(name: str, value: str) -> bool:
     """Return whether a field holds a credential, judging by its name. A flag such as remember_password=on does not."""
-    words = wording.words(name)
+    words = wording.split_words(name)
     if value.lower() in ("", "true", "false", "on", "off", "0", "1") or not words or words[-1] in _METADATA_SUFFIXES:
         return False
     phrase = " ".join(words)
@@ -59,7 +59,7 @@ def may_be_credential(name: str, value: str, path: str, *, in_body: bool = False
     """
     is_auth_path = bool(_AUTH_PATH.search(path))
     if (
-        not _AMBIGUOUS_NAME.fullmatch(" ".join(wording.words(name)))
+        not _AMBIGUOUS_NAME.fullmatch(" ".join(wording.split_words(name)))
         or _HARMLESS_VALUE.fullmatch(value)
         or (in_body and not is_auth_path)
     ):
@@ -82,7 +82,7 @@ def is_random(value: str) -> bool:
     return any(len(re.findall(r"[A-Za-z]\d|\d[A-Za-z]|[a-z][A-Z]{2}", run)) > 1 for run in runs)
 
 
-def inside(text: str) -> Iterator[tuple[str, str]]:
+def find_embedded_credentials(text: str) -> Iterator[tuple[str, str]]:
     """Yield (name, value) for each credential embedded in a longer text, such as a URL, XML or a GraphQL query."""
     position = 0
     while match := _EMBEDDED_PAIR.search(text, position):
@@ -100,18 +100,18 @@ def inside(text: str) -> Iterator[tuple[str, str]]:
 
 
 @dataclass(slots=True)
-class Variables:
+class CredentialVariables:
     """Assigns an environment variable to each credential of a recording."""
 
     site: str
-    known: dict[str, str] = field(default_factory=dict)  # a credential's value -> its placeholder
+    placeholder_by_value: dict[str, str] = field(default_factory=dict)  # a credential's value -> its placeholder
 
-    def of(self, name: str, value: str) -> str:
+    def placeholder_for(self, name: str, value: str) -> str:
         """Return the placeholder for a credential, such as {env:BLOG_PASSWORD}. Equal values share a placeholder."""
-        if value not in self.known:
-            words = [word for word in wording.words(name) if word != "x"] or ["secret"]
+        if value not in self.placeholder_by_value:
+            words = [word for word in wording.split_words(name) if word != "x"] or ["secret"]
             # The closing brace is added last, because a number may be appended to make the name unique.
             candidate = "{env:" + wording.identifier(" ".join([self.site, *words])).upper()
-            taken = [placeholder[:-1] for placeholder in self.known.values()]
-            self.known[value] = wording.unused([candidate], taken) + "}"
-        return self.known[value]
+            taken = [placeholder[:-1] for placeholder in self.placeholder_by_value.values()]
+            self.placeholder_by_value[value] = wording.first_unused_name([candidate], taken) + "}"
+        return self.placeholder_by_value[value]

@@ -10,14 +10,14 @@ from itertools import groupby
 from pathlib import Path
 from urllib.parse import quote, unquote, urlsplit
 
-from holdfast.base.yaml_files import Unreadable
-from holdfast.journeys.drafting.draft import Unusable
+from holdfast.base.yaml_files import UnreadableYaml
+from holdfast.journeys.drafting.draft import UnsupportedRequest
 from holdfast.journeys.drafting.recording.credentials import is_credential
 from holdfast.journeys.drafting.recording.exchange import FORM, Exchange, Recording
-from holdfast.journeys.drafting.recording.files import text_of
-from holdfast.journeys.drafting.recording.shell import Command, Pipeline, Shell, as_posix
+from holdfast.journeys.drafting.recording.files import read_text_file
+from holdfast.journeys.drafting.recording.shell import Pipeline, ShellCommand, ShellParser, as_posix
 
-WANTED = 'Give a file of curl commands, for example from "Copy as cURL" in the browser\'s developer tools.'
+FORMAT_HINT = 'Give a file of curl commands, for example from "Copy as cURL" in the browser\'s developer tools.'
 UNKNOWN_HOST = "localhost"
 
 Options = list[tuple[str, str]]
@@ -49,16 +49,16 @@ _COMMAND_PREFIXES = ("export", "local", "readonly", "sudo", "time", "env", "then
 
 def read(file: Path) -> Recording:
     """Parse a file of curl commands into requests, without running it. Raises Unreadable if it has none."""
-    content = text_of(file, _MAX_MEGABYTES)
+    content = read_text_file(file, _MAX_MEGABYTES)
     if re.match(r'\s*\{\s*"log"', content):
-        raise Unreadable("it is a HAR recording, which --har reads")
+        raise UnreadableYaml("it is a HAR recording, which --har reads")
     if not re.search(r"\bcurl", content) or "\0" in content:
-        raise Unreadable("it has no curl command")
+        raise UnreadableYaml("it has no curl command")
     script = _ScriptSimulator(file.resolve().parent)
-    for pipeline in Shell(as_posix(content), script.variable, script.output).pipelines():
+    for pipeline in ShellParser(as_posix(content), script.variable, script.output).pipelines():
         script.run(pipeline)
     if not (script.recording.exchanges or script.recording.left_out):
-        raise Unreadable("it has no curl command")
+        raise UnreadableYaml("it has no curl command")
     return script.recording
 
 
@@ -83,7 +83,7 @@ class _ScriptSimulator:
             if exchange:
                 dummy = self._new_dummy_value("{env:VALUE}")
                 self.responses[dummy] = exchange
-                exchange.gives[dummy] = ("value", path)
+                exchange.script_variables[dummy] = ("value", path)
                 return dummy
         is_uuid = any(pipeline[0].words[:1] == ["uuidgen"] for pipeline in pipelines)
         return self._new_dummy_value("{uuid}" if is_uuid else f"{{env:VALUE_{pipelines[0][0].line}}}")
@@ -114,24 +114,24 @@ class _ScriptSimulator:
 
     def _new_dummy_value(self, placeholder: str) -> str:
         """Return a unique dummy value, which the drafted actions will have `placeholder` in place of."""
-        dummy = f"{_DUMMY_PREFIX}{len(self.recording.stand_ins):05d}"
-        self.recording.stand_ins[dummy] = placeholder
+        dummy = f"{_DUMMY_PREFIX}{len(self.recording.placeholder_by_dummy):05d}"
+        self.recording.placeholder_by_dummy[dummy] = placeholder
         return dummy
 
     def _set_variable(self, name: str, value: str) -> None:
         """Simulate a variable assignment. A literal credential is replaced by a dummy, to keep it out of
         the profile.
         """
-        placeholders = self.recording.stand_ins
+        placeholders = self.recording.placeholder_by_dummy
         if exchange := self.responses.get(value):
-            exchange.gives[value] = (name, exchange.gives[value][1])
+            exchange.script_variables[value] = (name, exchange.script_variables[value][1])
         if placeholders.get(value, "").startswith("{env:VALUE"):
             placeholders[value] = f"{{env:{name}}}"
         elif value not in placeholders and is_credential(name, value):
             value = self._new_dummy_value(f"{{env:{name}}}")
         self.variables[name] = value
 
-    def _record_curl_command(self, command: Command, stdin: str | None) -> Exchange | None:
+    def _record_curl_command(self, command: ShellCommand, stdin: str | None) -> Exchange | None:
         """Add a curl command's requests to the recording. Return the last, or None if the command is unsupported."""
         exchanges: list[Exchange] = []
         try:
@@ -139,7 +139,7 @@ class _ScriptSimulator:
             groups = [list(options) for is_next, options in parts if not is_next] or [[]]
             for options in groups:
                 exchanges.extend(self._build_exchange(url, options, stdin) for url in _extract_urls(options))
-        except Unusable as error:
+        except UnsupportedRequest as error:
             self.recording.left_out.append(f"the command in line {command.line}: {error}")
             return None
         self.recording.exchanges += exchanges
@@ -151,7 +151,7 @@ class _ScriptSimulator:
         """
         last_values = dict(options)
         if {"config", "upload-file", "aws-sigv4", "digest", "ntlm", "negotiate"} & last_values.keys():
-            raise Unusable("--config, --upload-file, and authentication other than basic are not supported")
+            raise UnsupportedRequest("--config, --upload-file, and authentication other than basic are not supported")
         data = [
             self._resolve_data_option(name, value, stdin)
             for name, value in options
@@ -178,7 +178,7 @@ class _ScriptSimulator:
         if "json" in last_values:
             exchange.headers.setdefault("content-type", "application/json")
         if data:
-            exchange.sends("&".join(data), exchange.headers.get("content-type", FORM))
+            exchange.set_body("&".join(data), exchange.headers.get("content-type", FORM))
         for option, part in parts:
             name, _, value = part.partition("=")
             exchange.headers["content-type"] = "multipart/form-data"
@@ -208,10 +208,10 @@ class _ScriptSimulator:
             return stdin
         try:
             if not (file := (self.folder / name).resolve()).is_relative_to(self.folder):
-                raise Unusable("it sends a file from outside the folder of the curl script")
-            return text_of(file, _MAX_MEGABYTES)
-        except (Unreadable, OSError, ValueError) as error:
-            raise Unusable(f"it sends the file {name}, and {error}") from error
+                raise UnsupportedRequest("it sends a file from outside the folder of the curl script")
+            return read_text_file(file, _MAX_MEGABYTES)
+        except (UnreadableYaml, OSError, ValueError) as error:
+            raise UnsupportedRequest(f"it sends the file {name}, and {error}") from error
 
 
 def _parse_options(arguments: Sequence[str]) -> Iterator[tuple[str, str]]:
@@ -239,7 +239,7 @@ def _extract_urls(options: Options) -> list[str]:
     """
     urls = [re.sub(r"\\([\[\]{}])", r"\1", url) for name, url in options if name == "url"]
     if not urls:
-        raise Unusable("it has no URL")
+        raise UnsupportedRequest("it has no URL")
     absolute = (url if re.match(r"\w+://", url) else f"http://{url}" for url in urls)
     return [re.sub(rf"(?<=://)[^/@]*{_DUMMY_PREFIX}[^/@]*(?=/|$)", UNKNOWN_HOST, url, count=1) for url in absolute]
 

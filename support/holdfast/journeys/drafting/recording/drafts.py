@@ -10,15 +10,15 @@ from dataclasses import dataclass
 from typing import Any
 
 from holdfast.journeys.drafting import wording
-from holdfast.journeys.drafting.draft import CART, RISKY, Draft, Object, demand_valid
+from holdfast.journeys.drafting.draft import CART, RISKY_RESOURCE, Draft, Object, require_valid_action
 from holdfast.journeys.drafting.recording import credentials
-from holdfast.journeys.drafting.recording.exchange import EDITING, VERBS, Exchange, Recording, looks_like_id
-from holdfast.journeys.drafting.recording.narrowing import narrow
-from holdfast.journeys.drafting.recording.records import Record, records_in
-from holdfast.journeys.drafting.recording.requests import Requests
+from holdfast.journeys.drafting.recording.exchange import EDIT_VERBS, VERBS, Exchange, Recording, looks_like_id
+from holdfast.journeys.drafting.recording.narrowing import restrict_to_one_record
+from holdfast.journeys.drafting.recording.records import CreatedRecord, find_created_records
+from holdfast.journeys.drafting.recording.requests import RequestDrafter
 from holdfast.journeys.drafting.recording.selection import Selection
-from holdfast.journeys.drafting.recording.sign_in import restore_session, sign_in_of
-from holdfast.journeys.drafting.recording.values import Values
+from holdfast.journeys.drafting.recording.sign_in import find_sign_in, restore_session
+from holdfast.journeys.drafting.recording.values import ValueTemplater
 from holdfast.profiles.actions import placeholders
 
 SIGNS_IN = "signs in"
@@ -39,17 +39,17 @@ class _NamingHints:
     id: str
 
 
-class Drafts:
+class RecordingDrafts:
     """The actions and the journey drafted from a recording."""
 
     def __init__(self, recording: Recording, selection: Selection, site: str) -> None:
         self._exchanges = list(selection.exchanges)
-        self.sign_in = sign_in_of(self._exchanges)
+        self.sign_in = find_sign_in(self._exchanges)
         note = restore_session(self._exchanges, self.sign_in, recording)
-        self._records = records_in(self._exchanges, self.sign_in)
-        variables = credentials.Variables(site, dict(recording.stand_ins))
-        self._values = Values(self._exchanges, self.sign_in, self._records, variables)
-        requests = Requests(selection.origin, self._exchanges, self.sign_in, self._values)
+        self._records = find_created_records(self._exchanges, self.sign_in)
+        variables = credentials.CredentialVariables(site, dict(recording.placeholder_by_dummy))
+        self._values = ValueTemplater(self._exchanges, self.sign_in, self._records, variables)
+        requests = RequestDrafter(selection.origin, self._exchanges, self.sign_in, self._values)
         self._drafts = {exchange: requests.draft(exchange) for exchange in self._exchanges}
         self.actions: dict[str, Draft] = {}
         self.page = self._find_public_page()
@@ -58,10 +58,10 @@ class Drafts:
         self._sign_in_exchanges = self._add_sign_in(note)
         for record in self._records:
             self._link_read_and_delete(record)
-        self.grave = ""  # the name of an action in the journey that is dangerous to repeat, if any
-        self.journey, self.write = self._choose_journey()
+        self.dangerous_action = ""  # the name of an action in the journey that is dangerous to repeat, if any
+        self.journey, self.journey_writes = self._choose_journey()
         for draft in self.actions.values():
-            demand_valid(draft.action)
+            require_valid_action(draft.action)
 
     def _find_public_page(self) -> str:
         """Return a recorded path that can be fetched without credentials or placeholders, or "" if there is none."""
@@ -80,7 +80,11 @@ class Drafts:
         for exchange, draft in list(self._drafts.items()):
             headers = draft.action.get("headers", {})
             session_headers = {name: value for name, value in headers.items() if _is_session_header(name, value)}
-            if not self.sign_in and (session_headers or "basic" in draft.action) and not self._values.needs[exchange]:
+            if (
+                not self.sign_in
+                and (session_headers or "basic" in draft.action)
+                and not self._values.dependencies[exchange]
+            ):
                 self._use_as_sign_in(exchange, draft)
             active_sign_in = None
             if self.sign_in and self._exchanges.index(self.sign_in) <= self._exchanges.index(exchange):
@@ -99,7 +103,7 @@ class Drafts:
 
     def _find_provider(self, exchange: Exchange, header_value: str) -> Exchange | None:
         """Return the earlier exchange whose response fills a placeholder in this header value, or None."""
-        for dependency in self._values.needs[exchange]:
+        for dependency in self._values.dependencies[exchange]:
             if self._values.keeps[dependency].keys() & set(placeholders(header_value)):
                 return dependency
         return None
@@ -134,11 +138,11 @@ class Drafts:
                     self._drafts[exchange] = by_content.get(content, draft)
                     continue
             if exchange is self.sign_in:
-                draft.name = "sends the password" if self._values.needs[exchange] else SIGNS_IN
+                draft.name = "sends the password" if self._values.dependencies[exchange] else SIGNS_IN
             elif exchange in record_by_read:
                 draft.name = self._unique_name(f"finds the {record_by_read[exchange].noun}")
             else:
-                names = wording.names(_naming_hints(exchange, draft))
+                names = wording.candidate_names(_naming_hints(exchange, draft))
                 draft.name = next(name for name in names if name not in (*self.actions, SIGNS_IN))
             self.actions[draft.name] = draft
             self._complete_draft(exchange, draft)
@@ -166,7 +170,9 @@ class Drafts:
         """Return the exchanges and all whose responses they depend on, except `already_sent`, in recorded order."""
         required = list(exchanges)
         for exchange in required:  # the list grows, so indirect dependencies are visited too
-            required += [other for other in self._values.needs[exchange] if other not in (*required, *already_sent)]
+            required += [
+                other for other in self._values.dependencies[exchange] if other not in (*required, *already_sent)
+            ]
         return sorted(required, key=self._exchanges.index)
 
     def _combine_actions(self, name: str, steps: Sequence[Exchange]) -> Draft:
@@ -190,7 +196,7 @@ class Drafts:
         self._combine_actions(SIGNS_IN, steps).action["sign_in"] = True
         return steps
 
-    def _link_read_and_delete(self, record: Record) -> None:
+    def _link_read_and_delete(self, record: CreatedRecord) -> None:
         """Set `confirmed_by` and `undone_by` on the action that creates a record, or add a note if either
         is missing.
         """
@@ -213,7 +219,7 @@ class Drafts:
         else:
             write.notes.append("no confirmed_by: nothing in the recording shows what this writes")
         if record.undo:
-            narrow(self._drafts[record.undo], record.noun)
+            restrict_to_one_record(self._drafts[record.undo], record.noun)
             steps = self._with_dependencies([record.undo], already_sent)
             write.action["undone_by"] = self._combine_actions(f"removes the {record.noun}", steps).name
         elif record.read:
@@ -223,15 +229,15 @@ class Drafts:
         """Return the profile's `journey` and whether it writes. The safest write that can be read back is preferred."""
         verifiable = [record for record in self._records if "confirmed_by" in self._drafts[record.write].action]
 
-        def risk(record: Record) -> tuple[bool, ...]:
+        def risk(record: CreatedRecord) -> tuple[bool, ...]:
             """Return a sort key that is lowest for the record that is safest to create repeatedly."""
             dangerous = any(map(_is_dangerous, self._with_dependencies([record.write], self._sign_in_exchanges)))
             return (
                 dangerous,
-                bool(RISKY.search(record.noun)),
+                bool(RISKY_RESOURCE.search(record.noun)),
                 bool(CART.search(record.noun)),
                 not record.undo,
-                not record.marks,
+                not record.id_substitutions,
             )
 
         setup = {"first": SIGNS_IN} if self.sign_in else {}
@@ -250,7 +256,7 @@ class Drafts:
                     cart_writes.append(exchange)
         steps = self._with_dependencies([*cart_writes, write], self._sign_in_exchanges)
         names = [self._drafts[step].name for step in steps]
-        self.grave = next((self._drafts[step].name for step in steps if _is_dangerous(step)), "")
+        self.dangerous_action = next((self._drafts[step].name for step in steps if _is_dangerous(step)), "")
         if cart_writes:  # a cart belongs to a session, so each attempt must sign in
             return {"again": [*setup.values(), *names]}, True
         return setup | {"again": _unwrap_single(names)}, True
@@ -269,7 +275,7 @@ class Drafts:
 
 def _is_dangerous(exchange: Exchange) -> bool:
     """Return whether a request seems to move money, send a message or delete something."""
-    resource = " ".join(exchange.nouns if exchange.operation[1] else exchange.nouns[-1:])
+    resource = " ".join(exchange.nouns if exchange.graphql_operation[1] else exchange.nouns[-1:])
     return exchange.may_remove or (exchange.writes and bool(_DANGEROUS.search(resource)))
 
 
@@ -291,7 +297,7 @@ def _unwrap_single(names: list[str]) -> str | list[str]:
 
 def _naming_hints(exchange: Exchange, draft: Draft) -> _NamingHints:
     """Return the method, path and summary from which to derive an action's name, with ids and credentials removed."""
-    if graphql_field := exchange.operation[1]:
+    if graphql_field := exchange.graphql_operation[1]:
         return _NamingHints("post" if exchange.writes else "get", [graphql_field], "", graphql_field)
     # A segment that the draft has replaced with a placeholder may be a credential.
     drafted_segments = str(next(iter(draft.action.values()))).split("/")
@@ -308,13 +314,13 @@ def _naming_hints(exchange: Exchange, draft: Draft) -> _NamingHints:
         verb = "delete"
     elif exchange.writes and (segments[-1:] == ["{x}"] or "_method" in exchange.form):
         verb = "update"
-    noun = next(reversed(wording.nouns(_NamingHints("", segments, "", ""))), "record")
+    noun = next(reversed(wording.resource_names(_NamingHints("", segments, "", ""))), "record")
 
     summary = ""
     if exchange.writes:
         if verb and exchange.method == "POST":
             summary = f"{verb} {wording.singular(noun)}"
-    elif verb in EDITING:
+    elif verb in EDIT_VERBS:
         summary = f"view {wording.singular(noun)}"
     elif verb:
         summary = f"open the page to {verb} {noun}"

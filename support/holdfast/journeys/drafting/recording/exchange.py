@@ -15,18 +15,18 @@ from typing import Any
 from urllib.parse import parse_qs, unquote, urljoin, urlsplit
 
 from holdfast.journeys.drafting import wording
-from holdfast.journeys.drafting.draft import Object, Unusable, mapping, text
+from holdfast.journeys.drafting.draft import Object, UnsupportedRequest, dict_or_empty, str_or_empty
 from holdfast.journeys.drafting.recording import graphql
 from holdfast.observer.agent.journeys import exact
-from holdfast.observer.agent.journeys.pages import Page
+from holdfast.observer.agent.journeys.pages import HtmlPage
 
 Fields = dict[str, list[str]]
-Steps = tuple[str | int, ...]  # the keys and indexes that lead to a value in JSON
+JsonSteps = tuple[str | int, ...]  # the keys and indexes that lead to a value in JSON
 
 FORM = "application/x-www-form-urlencoded"
-REMOVING = ("delete", "remove", "destroy", "cancel")
-EDITING = ("edit", "change", "update")
-VERBS = (*REMOVING, *EDITING, "add", "new", "create", "save", "submit")
+DELETE_VERBS = ("delete", "remove", "destroy", "cancel")
+EDIT_VERBS = ("edit", "change", "update")
+VERBS = (*DELETE_VERBS, *EDIT_VERBS, "add", "new", "create", "save", "submit")
 
 _MAX_DEPTH = 30
 _MAX_BODY_CHARS = 100_000
@@ -41,7 +41,7 @@ class Leaf:
     place: str  # path, query, body or header
     key: str  # the field's name; for a path segment, the previous segment
     value: str
-    steps: Steps = ()
+    steps: JsonSteps = ()
 
 
 @dataclass(eq=False)
@@ -61,12 +61,12 @@ class Exchange:
     follow: bool = False
     kind: str = ""  # the browser's type of the resource, such as document, fetch or image
     status: int = 0
-    answer_headers: dict[str, str] = field(default_factory=dict)
+    response_headers: dict[str, str] = field(default_factory=dict)
     set_cookies: dict[str, str] = field(default_factory=dict)
-    answer: str = ""
+    response_body: str = ""
     # The values that a shell script extracts from the response: dummy value -> (variable name, JSONPath).
-    gives: dict[str, tuple[str, str]] = field(default_factory=dict)
-    unusable: str = ""  # why it cannot be converted to an action; empty if it can
+    script_variables: dict[str, tuple[str, str]] = field(default_factory=dict)
+    skip_reason: str = ""  # why it cannot be converted to an action; empty if it can
 
     def __post_init__(self) -> None:
         """Split the URL into origin, host, path and query. Raises Unusable unless it is a valid HTTP or HTTPS URL."""
@@ -77,25 +77,27 @@ class Exchange:
         except ValueError:
             usable = False
         if not usable or not re.fullmatch(r"[\w.:\[\]-]+", host):
-            raise Unusable("its URL is not a valid HTTP URL")
+            raise UnsupportedRequest("its URL is not a valid HTTP URL")
         default_port = ":443" if parts.scheme == "https" else ":80"
         self.origin = f"{parts.scheme}://{host.removesuffix(default_port)}"
         self.host, self.path = parts.hostname or "", parts.path or "/"
         self.query = parse_qs(parts.query, keep_blank_values=True)
         self.segments = [unquote(segment) for segment in self.path.split("/") if segment]
 
-    def sends(self, body: str, content_type: str) -> None:
+    def set_body(self, body: str, content_type: str) -> None:
         """Parse and store the request body. JSON is detected by content, because it often has the wrong
         Content-Type.
         """
         if content_type.lower().startswith("multipart/form-data"):
             self._parse_multipart(body, content_type)
         elif len(body) > _MAX_BODY_CHARS or "\0" in body or "\ufffd" in body:
-            self.unusable = "its body is binary, or too large for a profile"
-        elif isinstance(document := parsed(body), dict | list):
+            self.skip_reason = "its body is binary, or too large for a profile"
+        elif isinstance(document := parse_json_or_none(body), dict | list):
             self.json = document
-            if self.operation[1] and isinstance(variables := mapping(document).get("variables"), str):
-                self.json["variables"] = parsed(variables)  # some clients send them as a JSON-encoded string
+            if self.graphql_operation[1] and isinstance(variables := dict_or_empty(document).get("variables"), str):
+                self.json["variables"] = parse_json_or_none(
+                    variables
+                )  # some clients send them as a JSON-encoded string
         elif content_type.lower().startswith(FORM) and re.match(r"[^=\s{<]+=", body):
             self.form = parse_qs(body, keep_blank_values=True)
         else:
@@ -111,24 +113,26 @@ class Exchange:
             elif file is None and isinstance(content := part.get_payload(decode=True), bytes):
                 self.form.setdefault(name, []).append(content.decode(errors="replace"))
         if not (self.form or self.files):
-            self.unusable = "the recording lacks its multipart body"
+            self.skip_reason = "the recording lacks its multipart body"
 
     @cached_property
-    def operation(self) -> tuple[str, str]:
+    def graphql_operation(self) -> tuple[str, str]:
         """The GraphQL operation's type ("query" or "mutation") and first field, or ("", "") if this is not GraphQL."""
         return graphql.operation_of(self.json)
 
     @property
     def writes(self) -> bool:
         """Whether the request may modify data: it is not a GET, a HEAD or a GraphQL query."""
-        return self.method not in ("GET", "HEAD") and self.operation[0] != "query"
+        return self.method not in ("GET", "HEAD") and self.graphql_operation[0] != "query"
 
     @property
     def removes(self) -> bool:
         """Whether the request is a write that deletes or cancels something, judging by its method, path or form."""
         form_verbs = [*self.form.get("_method", ()), *self.form.get("action", ())]
-        words = wording.words(" ".join([self.method, self.operation[1], *self.segments[-2:], *form_verbs]))
-        return self.writes and not set(words).isdisjoint(REMOVING)
+        words = wording.split_words(
+            " ".join([self.method, self.graphql_operation[1], *self.segments[-2:], *form_verbs])
+        )
+        return self.writes and not set(words).isdisjoint(DELETE_VERBS)
 
     @property
     def may_remove(self) -> bool:
@@ -136,7 +140,7 @@ class Exchange:
         url_parts = [*self.segments, *self.query]
         for values in self.query.values():
             url_parts.extend(value for value in values if value.isalpha())
-        return self.removes or not set(wording.words(" ".join(url_parts))).isdisjoint(REMOVING)
+        return self.removes or not set(wording.split_words(" ".join(url_parts))).isdisjoint(DELETE_VERBS)
 
     @property
     def is_page(self) -> bool:
@@ -146,11 +150,11 @@ class Exchange:
     @cached_property
     def nouns(self) -> list[str]:
         """The resource names in the path or GraphQL field, in the singular: ["blog", "post"] for /blogs/1/posts."""
-        if self.operation[1]:
-            names = wording.words(self.operation[1])
+        if self.graphql_operation[1]:
+            names = wording.split_words(self.graphql_operation[1])
         else:
             segments = [segment for segment in self.segments if not looks_like_id(segment)]
-            names = [" ".join(wording.words(segment.partition(".")[0])) for segment in segments]
+            names = [" ".join(wording.split_words(segment.partition(".")[0])) for segment in segments]
         return [wording.singular(name) for name in names if name not in ("", *VERBS)] or ["item"]
 
     @cached_property
@@ -162,7 +166,7 @@ class Exchange:
     @cached_property
     def location(self) -> str:
         """The path in the response's Location header, or "" if it has none."""
-        return self.path_of(header) if (header := self.answer_headers.get("location")) else ""
+        return self.path_of(header) if (header := self.response_headers.get("location")) else ""
 
     def path_of(self, link: str) -> str:
         """Resolve a link against the request's URL and return its path, or "" if the link is invalid."""
@@ -172,14 +176,14 @@ class Exchange:
             return ""
 
     @cached_property
-    def page(self) -> Page:
+    def page(self) -> HtmlPage:
         """The response parsed as HTML, or an empty page if it is not HTML."""
-        return Page(self.answer if self.answer.lstrip("\ufeff \r\n\t").startswith("<") else "")
+        return HtmlPage(self.response_body if self.response_body.lstrip("\ufeff \r\n\t").startswith("<") else "")
 
     @cached_property
-    def answered(self) -> list[Leaf]:
+    def response_leaves(self) -> list[Leaf]:
         """The strings and integers in the JSON response."""
-        return list(_json_leaves(parsed(self.answer)))
+        return list(_json_leaves(parse_json_or_none(self.response_body)))
 
     @cached_property
     def leaves(self) -> list[Leaf]:
@@ -197,13 +201,15 @@ class Recording:
 
     exchanges: list[Exchange]
     left_out: list[str] = field(default_factory=list)
-    stand_ins: dict[str, str] = field(default_factory=dict)  # the dummy value of a shell variable -> its placeholder
+    placeholder_by_dummy: dict[str, str] = field(
+        default_factory=dict
+    )  # the dummy value of a shell variable -> its placeholder
 
 
-def parsed(body: str) -> Any:
+def parse_json_or_none(body: str) -> Any:
     """Parse a body as JSON, or return None if it is not valid JSON."""
     try:
-        return exact.parsed(body)
+        return exact.parse_json(body)
     except ValueError:
         return None
 
@@ -213,34 +219,34 @@ def looks_like_id(segment: str) -> bool:
     return bool(re.search(r"\d", segment)) and not re.fullmatch(r"v\d[\w.]{0,8}|[a-z]{2,}\d|2fa|i18n", segment)
 
 
-def changed(node: Any, transform: Callable[[Leaf, Any], Any], steps: Steps = (), key: str = "") -> Any:
+def map_json_leaves(node: Any, transform: Callable[[Leaf, Any], Any], steps: JsonSteps = (), key: str = "") -> Any:
     """Return a copy of JSON data in which each string and integer is replaced by `transform(leaf, value)`.
 
     Raises Unusable if the data is nested too deeply.
     """
     if len(steps) > _MAX_DEPTH:
-        raise Unusable("its JSON is nested too deeply")
+        raise UnsupportedRequest("its JSON is nested too deeply")
     if isinstance(node, list):
-        return [changed(child, transform, (*steps, index), key) for index, child in enumerate(node)]
+        return [map_json_leaves(child, transform, (*steps, index), key) for index, child in enumerate(node)]
     if isinstance(node, dict):
-        parent_name = text(node.get("name") or node.get("key")) if "value" in node else key
+        parent_name = str_or_empty(node.get("name") or node.get("key")) if "value" in node else key
         holds_secrets = bool(_SECRET_PARENT_KEY.search(key))
         keys = {
             name: f"{parent_name} {name}".strip() if name in _GENERIC_KEYS or holds_secrets else name for name in node
         }
-        return {name: changed(child, transform, (*steps, name), keys[name]) for name, child in node.items()}
+        return {name: map_json_leaves(child, transform, (*steps, name), keys[name]) for name, child in node.items()}
     return transform(Leaf("body", key, str(node), steps), node) if type(node) in (str, int) else node
 
 
 def _json_leaves(node: Any) -> Iterator[Leaf]:
     """Return the strings and integers in JSON data, stopping early if it is nested too deeply."""
     leaves: list[Leaf] = []
-    with suppress(Unusable):
-        changed(node, lambda leaf, _: leaves.append(leaf))
+    with suppress(UnsupportedRequest):
+        map_json_leaves(node, lambda leaf, _: leaves.append(leaf))
     return iter(leaves)
 
 
-def json_path(steps: Steps, start: str = "$") -> str:
+def json_path(steps: JsonSteps, start: str = "$") -> str:
     """Format keys and indexes as a JSONPath, such as $.orders[0].id."""
     path = start
     for step in steps:
@@ -251,6 +257,6 @@ def json_path(steps: Steps, start: str = "$") -> str:
     return path
 
 
-def fields(values_by_name: Fields) -> Object:
+def unwrap_single_values(values_by_name: Fields) -> Object:
     """Return form or query fields in a profile's notation, in which a single value is not wrapped in a list."""
     return {name: values[0] if len(values) == 1 else values for name, values in values_by_name.items()}

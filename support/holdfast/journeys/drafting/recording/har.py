@@ -10,14 +10,14 @@ from pathlib import Path
 from typing import Any
 from urllib.parse import unquote_plus
 
-from holdfast.base.yaml_files import Unreadable
-from holdfast.journeys.drafting.draft import Object, Unusable, listed, mapping, text
+from holdfast.base.yaml_files import UnreadableYaml
+from holdfast.journeys.drafting.draft import Object, UnsupportedRequest, dict_or_empty, list_or_empty, str_or_empty
 from holdfast.journeys.drafting.recording import redactions
 from holdfast.journeys.drafting.recording.exchange import FORM, Exchange, Recording
-from holdfast.journeys.drafting.recording.files import text_of
+from holdfast.journeys.drafting.recording.files import read_text_file
 
-WANTED = "Save the network tab of the browser's developer tools as HAR."
-NO_ANSWER = -1
+FORMAT_HINT = "Save the network tab of the browser's developer tools as HAR."
+NO_RESPONSE = -1
 
 _MOST_MEGABYTES = 100
 _SURROGATE = re.compile("[\ud800-\udfff]")
@@ -31,28 +31,30 @@ def read(file: Path) -> Recording:
     """Parse a HAR file into exchanges, in the order in which they started. Raises Unreadable if it is not
     valid HAR.
     """
-    content = text_of(file, _MOST_MEGABYTES)
+    content = read_text_file(file, _MOST_MEGABYTES)
     try:
-        root = mapping(json.loads(content, strict=False))
+        root = dict_or_empty(json.loads(content, strict=False))
     except (ValueError, RecursionError) as error:
         if re.match(r"\W*curl\b", content):
-            raise Unreadable("it has curl commands, which --curl reads") from error
+            raise UnreadableYaml("it has curl commands, which --curl reads") from error
         if isinstance(error, json.JSONDecodeError) and re.match(r'\s*\{\s*"log"', content):
-            raise Unreadable(f"its JSON is damaged or cut off in line {error.lineno}") from error
-        raise Unreadable("it is not a HAR recording, as it is not JSON") from error
-    entries = mapping(root.get("log")).get("entries")
+            raise UnreadableYaml(f"its JSON is damaged or cut off in line {error.lineno}") from error
+        raise UnreadableYaml("it is not a HAR recording, as it is not JSON") from error
+    entries = dict_or_empty(root.get("log")).get("entries")
     if not isinstance(entries, list):
         if "openapi" in root or "swagger" in root:
-            raise Unreadable("it is an OpenAPI document, which --openapi reads")
-        raise Unreadable("it is not a HAR recording: it lacks log.entries")
-    entries = [mapping(entry) for entry in entries]
+            raise UnreadableYaml("it is an OpenAPI document, which --openapi reads")
+        raise UnreadableYaml("it is not a HAR recording: it lacks log.entries")
+    entries = [dict_or_empty(entry) for entry in entries]
     exchanges = []
-    is_safari = "WebKit" in text(mapping(root["log"].get("creator")).get("name"))
+    is_safari = "WebKit" in str_or_empty(dict_or_empty(root["log"].get("creator")).get("name"))
     left_out = _fix_safari_redirects(entries) if is_safari else []
-    for entry in sorted(entries, key=lambda entry: text(entry.get("startedDateTime"))):
-        with suppress(Unusable):  # data:, blob:, WebSockets and the browser's extensions
-            exchanges.append(_parse_entry(entry, mapping(entry.get("request")), mapping(entry.get("response"))))
-    redactions.restore(exchanges)
+    for entry in sorted(entries, key=lambda entry: str_or_empty(entry.get("startedDateTime"))):
+        with suppress(UnsupportedRequest):  # data:, blob:, WebSockets and the browser's extensions
+            exchanges.append(
+                _parse_entry(entry, dict_or_empty(entry.get("request")), dict_or_empty(entry.get("response")))
+            )
+    redactions.replace_redacted_values(exchanges)
     return Recording(exchanges, left_out)
 
 
@@ -65,7 +67,7 @@ def _fix_safari_redirects(entries: list[Object]) -> list[str]:
     left_out = []
     redirects: list[Object] = []
     for entry in entries:
-        request, response = mapping(entry.get("request")), mapping(entry.get("response"))
+        request, response = dict_or_empty(entry.get("request")), dict_or_empty(entry.get("response"))
         if response.get("redirectURL") and str(response.get("status")).startswith("3"):
             redirects.append(entry)
             continue
@@ -76,7 +78,7 @@ def _fix_safari_redirects(entries: list[Object]) -> list[str]:
         ):
             request["method"] = "GET"
             post_data = request.pop("postData")
-            redirected = [mapping(redirect.get("request")) for redirect in redirects]
+            redirected = [dict_or_empty(redirect.get("request")) for redirect in redirects]
             writes = [candidate for candidate in redirected if candidate.get("method") != "GET"]
             for write in writes:
                 write["postData"] = post_data
@@ -89,27 +91,27 @@ def _fix_safari_redirects(entries: list[Object]) -> list[str]:
 def _parse_entry(entry: Object, request: Object, response: Object) -> Exchange:
     """Convert one HAR entry to an exchange. Raises Unusable if its URL is not HTTP."""
     exchange = Exchange(_clean_text(request.get("method")).upper() or "GET", _clean_text(request.get("url")))
-    exchange.headers, exchange.answer_headers = _parse_headers(request), _parse_headers(response)
+    exchange.headers, exchange.response_headers = _parse_headers(request), _parse_headers(response)
     if cookies := _name_value_pairs(request.get("cookies")):
         exchange.headers.setdefault("cookie", "; ".join(map("=".join, cookies)))
-    exchange.kind = text(entry.get("_resourceType")) or exchange.headers.get("sec-fetch-dest", "")
+    exchange.kind = str_or_empty(entry.get("_resourceType")) or exchange.headers.get("sec-fetch-dest", "")
     status = str(response.get("status")).removesuffix(".0")
-    exchange.status = int(status) if re.fullmatch("[1-5][0-9][0-9]", status) else NO_ANSWER
+    exchange.status = int(status) if re.fullmatch("[1-5][0-9][0-9]", status) else NO_RESPONSE
     if redirect_url := _clean_text(response.get("redirectURL")):
-        exchange.answer_headers.setdefault("location", redirect_url)
+        exchange.response_headers.setdefault("location", redirect_url)
     exchange.set_cookies = dict(_name_value_pairs(response.get("cookies")))
-    for line in exchange.answer_headers.pop("set-cookie", "").split("\n"):
+    for line in exchange.response_headers.pop("set-cookie", "").split("\n"):
         name, _, value = line.partition(";")[0].partition("=")
         if value:
             exchange.set_cookies[name.strip()] = value
-    content, post_data = mapping(response.get("content")), mapping(request.get("postData"))
-    content_type = exchange.answer_headers.setdefault("content-type", _clean_text(content.get("mimeType")))
+    content, post_data = dict_or_empty(response.get("content")), dict_or_empty(request.get("postData"))
+    content_type = exchange.response_headers.setdefault("content-type", _clean_text(content.get("mimeType")))
     if not re.search("image|font|video|audio|css", content_type):
-        exchange.answer = _decode_content(content)
+        exchange.response_body = _decode_content(content)
     _set_request_body(exchange, post_data)
-    is_empty = not (exchange.form or exchange.files or exchange.text or exchange.unusable) and exchange.json is None
+    is_empty = not (exchange.form or exchange.files or exchange.text or exchange.skip_reason) and exchange.json is None
     if is_empty and exchange.writes and exchange.headers.get("content-length", "0") != "0":
-        exchange.unusable = "the recording lacks its body"
+        exchange.skip_reason = "the recording lacks its body"
     return exchange
 
 
@@ -117,14 +119,14 @@ def _set_request_body(exchange: Exchange, post_data: Object) -> None:
     """Set the exchange's request body from a HAR `postData` object, using its text or else its list of parameters."""
     content_type = exchange.headers.get("content-type") or _clean_text(post_data.get("mimeType"))
     if body := _decode_content(post_data):
-        exchange.sends(body, content_type)
+        exchange.set_body(body, content_type)
         return
     pairs = _name_value_pairs(post_data.get("params"))
     all_text = "".join(map("".join, pairs))
     is_encoded = (
         content_type.startswith(FORM) and "%" in all_text and _URL_ENCODED.fullmatch(all_text)
     )  # some tools decode them
-    for parameter, (name, value) in zip(map(mapping, listed(post_data.get("params"))), pairs, strict=True):
+    for parameter, (name, value) in zip(map(dict_or_empty, list_or_empty(post_data.get("params"))), pairs, strict=True):
         if (file := _clean_text(parameter.get("fileName"))) or value == "(binary)":  # Chromium's word for a file
             exchange.files.setdefault(name, []).append(file)
         elif is_encoded:
@@ -138,7 +140,7 @@ def _decode_content(body: Object) -> str:
     if body.get("encoding") != "base64":
         return _clean_text(body.get("text"))
     try:
-        return base64.b64decode(text(body.get("text"))).decode(errors="replace")
+        return base64.b64decode(str_or_empty(body.get("text"))).decode(errors="replace")
     except ValueError:
         return ""
 
@@ -155,11 +157,14 @@ def _parse_headers(message: Object) -> dict[str, str]:
 
 def _name_value_pairs(items: Any) -> list[tuple[str, str]]:
     """Convert a HAR list of headers, cookies or parameters to (name, value) tuples."""
-    return [(_clean_text(item.get("name")), _clean_text(item.get("value"))) for item in map(mapping, listed(items))]
+    return [
+        (_clean_text(item.get("name")), _clean_text(item.get("value")))
+        for item in map(dict_or_empty, list_or_empty(items))
+    ]
 
 
 def _clean_text(value: Any) -> str:
     """Return a string with lone surrogates replaced, or "" for any other type. Browsers write them in
     binary bodies.
     """
-    return _SURROGATE.sub("\ufffd", text(value))
+    return _SURROGATE.sub("\ufffd", str_or_empty(value))

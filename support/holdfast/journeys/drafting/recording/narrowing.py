@@ -8,7 +8,7 @@ from typing import Any
 
 from holdfast.journeys.drafting import wording
 from holdfast.journeys.drafting.draft import Draft, Object
-from holdfast.journeys.drafting.recording import answers
+from holdfast.journeys.drafting.recording import value_sources
 from holdfast.journeys.drafting.recording.exchange import VERBS
 from holdfast.profiles.actions import placeholders
 
@@ -23,7 +23,7 @@ _HARMLESS_FIELD = re.compile(
 _ON, _OFF = ("true", "yes", "on"), ("false", "no", "off", "0", "", "none")
 
 
-def narrow(undo: Draft, noun: str) -> None:
+def restrict_to_one_record(undo: Draft, noun: str) -> None:
     """Disable the fields of a delete action that could make it delete other records too, such as `cascade`.
 
     Add notes that list those fields, and any unrecognised fields that are still sent. `noun` is the kind of record.
@@ -66,12 +66,16 @@ def _classify_field(name: str, value: Any, noun: str) -> str:
 
     Harmless fields identify the record, authenticate the user, or confirm the deletion.
     """
-    words, text = wording.words(name), str(value).lower()
+    words, text = wording.split_words(name), str(value).lower()
     if name == "query" or text in _OFF or value == [] or any(placeholders(value)):
         return ""
     if _BULK_FIELD.search(" ".join(words)) or text in ("all", "*", "everything", "following", "series", "future"):
         return "bulk"
     if _HARMLESS_FIELD.search(" ".join(words)) or (words and words[0] in VERBS and not words[1:]) or name == "action":
         return ""
-    names_another = answers.is_id(name) and {wording.singular(word) for word in words[:-1]} <= {noun, "other", "also"}
+    names_another = value_sources.is_id_field(name) and {wording.singular(word) for word in words[:-1]} <= {
+        noun,
+        "other",
+        "also",
+    }
     return "bulk" if text in _ON or names_another else "unknown"

@@ -10,14 +10,14 @@ from typing import Any, NamedTuple
 from urllib.parse import urlencode
 
 from holdfast.journeys.drafting import wording
-from holdfast.journeys.drafting.draft import ID, NAMES, TEXTS, Object, literal
-from holdfast.journeys.drafting.recording import answers, credentials
+from holdfast.journeys.drafting.draft import ID, NAME_FIELDS, TEXT_FIELDS, Object, escape_placeholders
+from holdfast.journeys.drafting.recording import credentials, value_sources
 from holdfast.journeys.drafting.recording.exchange import (
-    EDITING,
+    EDIT_VERBS,
     VERBS,
     Exchange,
+    JsonSteps,
     Leaf,
-    Steps,
     json_path,
     looks_like_id,
 )
@@ -31,13 +31,13 @@ _HTML_ROW_WITH_ID = r"(?s)<{0}\b(?=(?:(?!</?{0}\b).)*>[^<>]*{{id}})(?:(?!</?{0}\
 
 
 @dataclass(eq=False)
-class Record:
+class CreatedRecord:
     """A record that was created during the recording, with the requests that create, read and delete it."""
 
     write: Exchange
-    marks: dict[str, str]  # a value that the user typed -> the template with {id} that replaces it
+    id_substitutions: dict[str, str]  # a value that the user typed -> the template with {id} that replaces it
     key: str = ""  # its server-assigned id in the recording
-    kept: tuple[Exchange, Any] | None = None  # the exchange whose response has the key, and the selector for it
+    key_source: tuple[Exchange, Any] | None = None  # the exchange whose response has the key, and the selector for it
     read: Exchange | None = None
     expect: Object = field(default_factory=dict)
     undo: Exchange | None = None
@@ -48,25 +48,25 @@ class Record:
         """The kind of record, such as "order"."""
         return self.write.nouns[-1]
 
-    def is_named_by(self, exchange: Exchange, leaf: Leaf) -> bool:
+    def is_identified_by(self, exchange: Exchange, leaf: Leaf) -> bool:
         """Return whether a value in a request is this record's key, and not just equal to it by coincidence."""
-        return leaf.value == self.key and (answers.is_unique(self.key) or self.fits(exchange, leaf))
+        return leaf.value == self.key and (value_sources.is_unique(self.key) or self.is_id_of_same_kind(exchange, leaf))
 
-    def fits(self, exchange: Exchange, leaf: Leaf) -> bool:
+    def is_id_of_same_kind(self, exchange: Exchange, leaf: Leaf) -> bool:
         """Return whether a value in a request is an id for this kind of record, judging by its field name or path."""
-        nouns = self.write.nouns if self.write.operation[1] else self.noun.split()
-        return not answers.nouns_of(exchange, leaf).isdisjoint(nouns)
+        nouns = self.write.nouns if self.write.graphql_operation[1] else self.noun.split()
+        return not value_sources.identified_resources(exchange, leaf).isdisjoint(nouns)
 
 
 class _JsonLocation(NamedTuple):
     """Where a JSON response shows a record: in a row of a list, or else as a single value."""
 
     row_filter: str = ""  # the JSONPath that selects the row by its {id}
-    row_steps: Steps = ()  # the keys and indexes of the row in the recorded response
+    row_steps: JsonSteps = ()  # the keys and indexes of the row in the recorded response
     value_path: str = ""  # the JSONPath of the value, if it is not in a list
 
 
-def records_in(exchanges: list[Exchange], sign_in: Exchange | None) -> list[Record]:
+def find_created_records(exchanges: list[Exchange], sign_in: Exchange | None) -> list[CreatedRecord]:
     """Return the records that the exchanges create, each with the requests that read and delete it.
 
     If a list page has a search form that the user did not use, a search request is inserted into `exchanges`.
@@ -76,12 +76,12 @@ def records_in(exchanges: list[Exchange], sign_in: Exchange | None) -> list[Reco
     for write in creations:
         index = exchanges.index(write)
         later = exchanges[index + 1 :]
-        record = Record(write, _choose_id_substitutions(write, exchanges[:index]))
+        record = CreatedRecord(write, _choose_id_substitutions(write, exchanges[:index]))
         _set_key_from_write(record, later)
         _choose_read_back(record, later)
         if record.read and record.read not in exchanges:
             exchanges.insert(index + 1, record.read)
-        if record.read and not record.kept:
+        if record.read and not record.key_source:
             _set_key_from_read(record, record.read, later)
         record.undo = next((exchange for exchange in later if _deletes_exactly(record, exchange)), None)
         records.append(record)
@@ -93,7 +93,7 @@ def _creates_record(exchange: Exchange) -> bool:
     if not exchange.writes or exchange.removes or exchange.method != "POST" or "_method" in exchange.form:
         return exchange.method == "PUT" and exchange.status == 201
     last_segment = _last_path_segment(exchange)
-    edits = not {last_segment, *wording.words(exchange.operation[1])}.isdisjoint(EDITING)
+    edits = not {last_segment, *wording.split_words(exchange.graphql_operation[1])}.isdisjoint(EDIT_VERBS)
     return exchange.status == 201 or not (
         edits or looks_like_id(last_segment) or _NOT_A_RECORD.search(exchange.nouns[-1])
     )
@@ -111,14 +111,14 @@ def _choose_id_substitutions(write: Exchange, earlier: list[Exchange]) -> dict[s
     offered: set[str] = set()
     for exchange in earlier:
         if exchange.path != write.path:
-            offered.update(leaf.value for leaf in exchange.answered)
+            offered.update(leaf.value for leaf in exchange.response_leaves)
     typed = [
         leaf
         for leaf in write.leaves
         if leaf.place == "body" and leaf.value not in offered and _is_user_text(write, leaf)
     ]
-    name_fields = [leaf for leaf in typed if _last_word_of_key(leaf) in (*NAMES, "slug", "url", "email")]
-    text_fields = [leaf for leaf in typed if _last_word_of_key(leaf) in (*TEXTS, "message", "content", "body")]
+    name_fields = [leaf for leaf in typed if _last_word_of_key(leaf) in (*NAME_FIELDS, "slug", "url", "email")]
+    text_fields = [leaf for leaf in typed if _last_word_of_key(leaf) in (*TEXT_FIELDS, "message", "content", "body")]
     if name_fields:
         min_depth = min(len(leaf.steps) for leaf in name_fields)
         chosen = [leaf for leaf in name_fields if len(leaf.steps) == min_depth]
@@ -132,7 +132,7 @@ def _choose_id_substitutions(write: Exchange, earlier: list[Exchange]) -> dict[s
 
 def _last_word_of_key(leaf: Leaf) -> str:
     """Return the last word of a field's name, such as "name" for firstName. "ref" is expanded to "reference"."""
-    words = wording.words(leaf.key)
+    words = wording.split_words(leaf.key)
     return "reference" if words[-1:] == ["ref"] else "".join(words[-1:])
 
 
@@ -143,7 +143,7 @@ def _is_submit_button(leaf: Leaf) -> bool:
 
 def _is_user_text(write: Exchange, leaf: Leaf) -> bool:
     """Return whether a value could be text that the user typed: it has letters, and is not a credential or GraphQL."""
-    if write.operation[1] and leaf.steps[:1] != ("variables",):
+    if write.graphql_operation[1] and leaf.steps[:1] != ("variables",):
         return False
     return bool(re.search(r"[^\W\d_]", leaf.value)) and not credentials.is_credential(leaf.key, leaf.value)
 
@@ -159,20 +159,24 @@ def _id_template_like(value: str) -> str:
     return ID
 
 
-def _key_candidates(record: Record, later: list[Exchange]) -> Iterator[tuple[Exchange, Leaf]]:
+def _key_candidates(record: CreatedRecord, later: list[Exchange]) -> Iterator[tuple[Exchange, Leaf]]:
     """Yield each value in a later request that could be the record's server-assigned key, with its exchange."""
-    excluded = {"", *VERBS, *record.marks}
+    excluded = {"", *VERBS, *record.id_substitutions}
     for leaf in record.write.leaves:
         # An id that the write itself sends existed before, unless it is a UUID, which the client may have generated.
-        if leaf.place == "path" or (record.fits(record.write, leaf) and not credentials.UUID.fullmatch(leaf.value)):
+        if leaf.place == "path" or (
+            record.is_id_of_same_kind(record.write, leaf) and not credentials.UUID.fullmatch(leaf.value)
+        ):
             excluded.add(leaf.value)
     for exchange in later:
         for leaf in exchange.leaves:
-            if leaf.value not in excluded and (record.fits(exchange, leaf) or answers.is_unique(leaf.value)):
+            if leaf.value not in excluded and (
+                record.is_id_of_same_kind(exchange, leaf) or value_sources.is_unique(leaf.value)
+            ):
                 yield exchange, leaf
 
 
-def _set_key_from_write(record: Record, later: list[Exchange]) -> None:
+def _set_key_from_write(record: CreatedRecord, later: list[Exchange]) -> None:
     """Set the record's key to the value in the write's response that a later request uses, if there is one.
 
     If the response was not recorded, guess the key's JSONPath and add a note for the user.
@@ -181,20 +185,20 @@ def _set_key_from_write(record: Record, later: list[Exchange]) -> None:
     nouns = set(" ".join(write.nouns).split())
     guess = ""
     for exchange, leaf in _key_candidates(record, later):
-        script_selector = write.gives[leaf.value][1] if leaf.value in write.gives else None
-        selector = script_selector or answers.place_in(write, leaf.value, nouns)
+        script_selector = write.script_variables[leaf.value][1] if leaf.value in write.script_variables else None
+        selector = script_selector or value_sources.find_selector(write, leaf.value, nouns)
         if selector:
-            record.key, record.kept = leaf.value, (write, selector)
+            record.key, record.key_source = leaf.value, (write, selector)
             return
-        if not guess and record.fits(exchange, leaf) and looks_like_id(leaf.value):
+        if not guess and record.is_id_of_same_kind(exchange, leaf) and looks_like_id(leaf.value):
             guess = leaf.value
-    if guess and not (write.answer or write.location or write.is_page):
-        selector = f"$.data.{write.operation[1]}..id" if write.operation[1] else "$.id"
-        record.key, record.kept = guess, (write, selector)
+    if guess and not (write.response_body or write.location or write.is_page):
+        selector = f"$.data.{write.graphql_operation[1]}..id" if write.graphql_operation[1] else "$.id"
+        record.key, record.key_source = guess, (write, selector)
         record.notes.append("check `keep`: the recording does not show where the id is in the response")
 
 
-def _choose_read_back(record: Record, later: list[Exchange]) -> None:
+def _choose_read_back(record: CreatedRecord, later: list[Exchange]) -> None:
     """Set `record.read` and `record.expect` to the later request that best verifies that the record exists.
 
     A search is best, because it also finds duplicates. Next is the record's detail page. A plain list comes last,
@@ -207,7 +211,7 @@ def _choose_read_back(record: Record, later: list[Exchange]) -> None:
         if read.writes or read.method == "HEAD" or 300 <= read.status < 400:
             continue
         same_resource = _is_same_resource(record, read)
-        if (same_resource and not read.answer) or _typed_values_in_response(record, read):
+        if (same_resource and not read.response_body) or _typed_values_in_response(record, read):
             showing.append(read)
         last_segment = _last_path_segment(read)
         if (
@@ -223,7 +227,7 @@ def _choose_read_back(record: Record, later: list[Exchange]) -> None:
         return
     if details:
         best = min(details, key=lambda read: read not in showing)
-    elif lists and record.marks:
+    elif lists and record.id_substitutions:
         best = lists[0]
         record.notes.append(
             "it is read back from a whole list, which may be paginated: make that action search for {id}"
@@ -234,68 +238,70 @@ def _choose_read_back(record: Record, later: list[Exchange]) -> None:
     record.expect = _build_expectation(record, best, is_search=False) if best in showing else {}
 
 
-def _use_search_as_read_back(record: Record, lists: list[Exchange]) -> bool:
+def _use_search_as_read_back(record: CreatedRecord, lists: list[Exchange]) -> bool:
     """Set `record.read` to a recorded search, or to one built from a list's search form. Return whether it was set."""
     for read in lists:
         if term := _find_search_term(record, read):
             record.read = read
             record.expect = _build_expectation(record, read, is_search=True)
-            record.marks.setdefault(term, ID)
+            record.id_substitutions.setdefault(term, ID)
             return True
     for read in lists:
         if name := _find_search_field(record, read):
             record.expect = _build_expectation(record, read, is_search=True)
-            term = next(iter(record.marks)) + " "  # the space keeps it apart from the typed value and its template
-            record.marks[term] = ID
+            term = (
+                next(iter(record.id_substitutions)) + " "
+            )  # the space keeps it apart from the typed value and its template
+            record.id_substitutions[term] = ID
             record.read = Exchange("GET", f"{read.origin}{read.path}?{urlencode({name: term})}", read.headers)
-            record.read.answer, record.read.kind = read.answer, read.kind
+            record.read.response_body, record.read.kind = read.response_body, read.kind
             return True
     return False
 
 
-def _identifies_record(record: Record, exchange: Exchange, leaf: Leaf) -> bool:
+def _identifies_record(record: CreatedRecord, exchange: Exchange, leaf: Leaf) -> bool:
     """Return whether a value in a request is the record's key, or its user-chosen name as a path segment."""
-    return record.is_named_by(exchange, leaf) or (leaf.place == "path" and leaf.value in record.marks)
+    return record.is_identified_by(exchange, leaf) or (leaf.place == "path" and leaf.value in record.id_substitutions)
 
 
-def _is_same_resource(record: Record, exchange: Exchange) -> bool:
+def _is_same_resource(record: CreatedRecord, exchange: Exchange) -> bool:
     """Return whether a request is for this kind of record, follows the write's Location, or is a general search."""
-    if exchange.operation[1]:
+    if exchange.graphql_operation[1]:
         return not set(exchange.nouns).isdisjoint(record.write.nouns)
     nouns = [exchange.nouns[-1]]
-    if len(exchange.nouns) > 1 and exchange.segments[-1] in (*record.marks, record.key):
+    if len(exchange.nouns) > 1 and exchange.segments[-1] in (*record.id_substitutions, record.key):
         nouns.append(exchange.nouns[-2])
     at_location = exchange.path == record.write.location and bool(exchange.segments)
     return record.noun in nouns or at_location or (exchange.nouns[-1] == "search" and bool(exchange.query))
 
 
-def _typed_values_in_response(record: Record, exchange: Exchange) -> list[str]:
+def _typed_values_in_response(record: CreatedRecord, exchange: Exchange) -> list[str]:
     """Return the values typed into the record that this response contains. Those replaced by a bare {id} come first."""
-    if json_values := {leaf.value for leaf in exchange.answered}:
-        values = [value for value in record.marks if value in json_values]
+    if json_values := {leaf.value for leaf in exchange.response_leaves}:
+        values = [value for value in record.id_substitutions if value in json_values]
     else:
-        values = [value for value in record.marks if value in html.unescape(exchange.answer)]
-    return sorted(values, key=lambda value: record.marks[value] != ID)
+        values = [value for value in record.id_substitutions if value in html.unescape(exchange.response_body)]
+    return sorted(values, key=lambda value: record.id_substitutions[value] != ID)
 
 
-def _find_search_term(record: Record, exchange: Exchange) -> str:
+def _find_search_term(record: CreatedRecord, exchange: Exchange) -> str:
     """Return the query or body value with which a request searches for text typed into the record, or ""."""
     terms = [leaf.value for leaf in exchange.leaves if leaf.place != "path" and len(leaf.value) > 1]
     for term in terms:
-        if any(term.casefold() in typed.casefold() for typed in record.marks):
+        if any(term.casefold() in typed.casefold() for typed in record.id_substitutions):
             return term
     return ""
 
 
-def _find_search_field(record: Record, list_page: Exchange) -> str:
+def _find_search_field(record: CreatedRecord, list_page: Exchange) -> str:
     """Return the name of the search box, such as "q", on a page that lists this kind of record, or ""."""
-    if not record.marks or not _is_same_resource(record, list_page):
+    if not record.id_substitutions or not _is_same_resource(record, list_page):
         return ""
-    if not list_page.answer:
+    if not list_page.response_body:
         is_django_admin = "csrfmiddlewaretoken" in record.write.form and record.write.path == f"{list_page.path}add/"
         return "q" if is_django_admin else ""  # Django's admin accepts `q` on every list
     for form in list_page.page.forms:
-        submission = form.filled({})
+        submission = form.submission_with({})
         if submission.method == "GET" and submission.action in ("", list_page.path):
             for name in _SEARCH_FIELDS:
                 if name in form.names:
@@ -303,85 +309,85 @@ def _find_search_field(record: Record, list_page: Exchange) -> str:
     return ""
 
 
-def _build_expectation(record: Record, read: Exchange, *, is_search: bool) -> Object:
+def _build_expectation(record: CreatedRecord, read: Exchange, *, is_search: bool) -> Object:
     """Return the `expect` entry that checks that the response to `read` shows the record's {id}.
 
     A search page may echo the search term, so in HTML the {id} should be the text of an element.
     """
-    if not record.marks:
+    if not record.id_substitutions:
         return {}
     shown = _typed_values_in_response(record, read)
-    value = min(shown or list(record.marks), key=lambda typed: record.marks[typed] != ID)
-    template = record.marks[value]
+    value = min(shown or list(record.id_substitutions), key=lambda typed: record.id_substitutions[typed] != ID)
+    template = record.id_substitutions[value]
     if location := _locate_in_json(record, read):
         if location.row_filter:
             return {"json": {location.row_filter: {"count": 1}}}
         return {"json": {location.value_path: template}}
-    if f">{value}<" in html.unescape(read.answer):
+    if f">{value}<" in html.unescape(read.response_body):
         return {"contains": f">{template}<"}
-    return {"contains": f"{template}<" if is_search and not read.answer and read.is_page else template}
+    return {"contains": f"{template}<" if is_search and not read.response_body and read.is_page else template}
 
 
-def _locate_in_json(record: Record, read: Exchange) -> _JsonLocation | None:
+def _locate_in_json(record: CreatedRecord, read: Exchange) -> _JsonLocation | None:
     """Return where a JSON response shows the record, preferring a row of a list, or None if it does not show it."""
     value = next(iter(_typed_values_in_response(record, read)), None)
-    leaves = [leaf for leaf in read.answered if leaf.value == value]
+    leaves = [leaf for leaf in read.response_leaves if leaf.value == value]
     if not leaves:
         return None
     steps = max(leaves, key=lambda leaf: any(isinstance(step, int) for step in leaf.steps)).steps
     row_depth = max((depth for depth, step in enumerate(steps) if isinstance(step, int)), default=-1)
     if row_depth < 0:
-        return _JsonLocation(value_path=literal(json_path(steps)))
-    list_path = re.sub(r"\[\d+\]", "[*]", literal(json_path(steps[:row_depth])))
-    field_path = literal(json_path(steps[row_depth + 1 :], "@"))
-    template = record.marks[leaves[0].value]
+        return _JsonLocation(value_path=escape_placeholders(json_path(steps)))
+    list_path = re.sub(r"\[\d+\]", "[*]", escape_placeholders(json_path(steps[:row_depth])))
+    field_path = escape_placeholders(json_path(steps[row_depth + 1 :], "@"))
+    template = record.id_substitutions[leaves[0].value]
     return _JsonLocation(row_filter=f"{list_path}[?{field_path} == '{template}']", row_steps=steps[: row_depth + 1])
 
 
-def _set_key_from_read(record: Record, read: Exchange, later: list[Exchange]) -> None:
+def _set_key_from_read(record: CreatedRecord, read: Exchange, later: list[Exchange]) -> None:
     """Set the record's key, and the selector for it, from the row of a list that contains the record's {id}.
 
     The row is never chosen by position: the first row may be a real user's record, which clean-up would then delete.
     """
     location = _locate_in_json(record, read)
     for exchange, leaf in _key_candidates(record, later):
-        if not (record.marks and record.fits(exchange, leaf) and looks_like_id(leaf.value)):
+        if not (record.id_substitutions and record.is_id_of_same_kind(exchange, leaf) and looks_like_id(leaf.value)):
             continue
         selector: str | Object | None = None
         if location and location.row_filter:
             selector = _json_key_selector(read, location, leaf.value)
-        elif read.is_page or read.answer.lstrip().startswith("<"):
+        elif read.is_page or read.response_body.lstrip().startswith("<"):
             selector = _html_key_selector(record, read, leaf)
         if selector:
-            record.key, record.kept = leaf.value, (read, selector)
+            record.key, record.key_source = leaf.value, (read, selector)
             return
 
 
 def _json_key_selector(read: Exchange, location: _JsonLocation, key: str) -> str | None:
     """Return the JSONPath of the key within the record's row of a JSON list, or None if the row lacks it."""
     depth = len(location.row_steps)
-    for leaf in read.answered:
-        if leaf.value == key and answers.is_id(leaf.key) and leaf.steps[:depth] == location.row_steps:
-            return location.row_filter + str(literal(json_path(leaf.steps[depth:], "")))
+    for leaf in read.response_leaves:
+        if leaf.value == key and value_sources.is_id_field(leaf.key) and leaf.steps[:depth] == location.row_steps:
+            return location.row_filter + str(escape_placeholders(json_path(leaf.steps[depth:], "")))
     return None
 
 
-def _html_key_selector(record: Record, read: Exchange, key: Leaf) -> Object | None:
+def _html_key_selector(record: CreatedRecord, read: Exchange, key: Leaf) -> Object | None:
     """Return a regex selector that extracts the key from a link next to the record's {id} in HTML, or None."""
     collection = key.key if key.place == "path" else _last_path_segment(read)
-    link = rf"/{answers.escaped(collection)}/([\w-]+)"
+    link = rf"/{value_sources.escape_regex(collection)}/([\w-]+)"
     candidates = [rf"{link}[^<>]*>[^<>]*{ID}", *(_HTML_ROW_WITH_ID.format(tag) + link for tag in ("tr", "li"))]
     # Try each candidate on the recorded page, with NUL in place of both {id} and the typed values.
     typed_pattern = "|".join(re.escape(html.escape(value)) for value in _typed_values_in_response(record, read))
-    page = re.sub(typed_pattern or "$^", "\0", read.answer)
+    page = re.sub(typed_pattern or "$^", "\0", read.response_body)
     for regex in candidates:
         match = re.search(regex.replace(ID, "\0"), page)
-        if not read.answer or (match and match[1] == key.value):
+        if not read.response_body or (match and match[1] == key.value):
             return {"regex": regex}
     return None
 
 
-def _deletes_exactly(record: Record, exchange: Exchange) -> bool:
+def _deletes_exactly(record: CreatedRecord, exchange: Exchange) -> bool:
     """Return whether a request deletes this record: not just a part of it, and no other records with it."""
     if not exchange.removes:
         return False

@@ -7,19 +7,19 @@ import re
 from collections.abc import Sequence
 
 from holdfast.journeys.drafting import wording
-from holdfast.journeys.drafting.draft import TOKENS, Unusable
-from holdfast.journeys.drafting.recording.exchange import Exchange, changed
+from holdfast.journeys.drafting.draft import TOKEN_FIELDS, UnsupportedRequest
+from holdfast.journeys.drafting.recording.exchange import Exchange, map_json_leaves
 
 _REDACTION_MARKER = r"(?:\[[\w/ -]{1,40} redacted\]|[\[<_*]*(?:redacted|obfuscated)[\]>_*]*)"
 _REDACTED_VALUE = re.compile(rf"(?i)(\w+ )?{_REDACTION_MARKER}")  # also after the scheme of a header
 _REDACTED_JSON_FIELD = re.compile(rf'(?i)("([^"]{{1,40}})"\s*:\s*"){_REDACTION_MARKER}(?=")')
 
 
-def restore(exchanges: Sequence[Exchange]) -> None:
+def replace_redacted_values(exchanges: Sequence[Exchange]) -> None:
     """Replace each redacted value, in place, with a dummy credential that is the same for fields of the same name."""
     for exchange in exchanges:
-        exchange.answer = _REDACTED_JSON_FIELD.sub(
-            lambda match: match[1] + _dummy_credential(match[2]), exchange.answer
+        exchange.response_body = _REDACTED_JSON_FIELD.sub(
+            lambda match: match[1] + _dummy_credential(match[2]), exchange.response_body
         )
     auth_is_redacted = any(
         _REDACTED_VALUE.fullmatch(exchange.headers.get("authorization", "")) for exchange in exchanges
@@ -36,19 +36,19 @@ def restore(exchanges: Sequence[Exchange]) -> None:
         for fields in (exchange.query, exchange.form):
             fields |= {name: [_replace_if_redacted(name, value) for value in values] for name, values in fields.items()}
         try:
-            exchange.json = changed(
+            exchange.json = map_json_leaves(
                 exchange.json,
                 lambda leaf, original: (
                     _replace_if_redacted(leaf.key, original) if isinstance(original, str) else original
                 ),
             )
-        except Unusable as error:
-            exchange.unusable = str(error)
+        except UnsupportedRequest as error:
+            exchange.skip_reason = str(error)
 
 
 def _returns_token(exchange: Exchange) -> bool:
     """Return whether the JSON response has a field such as access_token."""
-    return any("".join(wording.words(leaf.key)) in TOKENS for leaf in exchange.answered)
+    return any("".join(wording.split_words(leaf.key)) in TOKEN_FIELDS for leaf in exchange.response_leaves)
 
 
 def _replace_if_redacted(name: str, value: str) -> str:

@@ -9,11 +9,19 @@ from dataclasses import dataclass
 from pathlib import PurePosixPath
 from typing import Any
 
-from holdfast.journeys.drafting.draft import Draft, Object, Unusable, literal, mapping
-from holdfast.journeys.drafting.recording import answers, credentials, graphql
-from holdfast.journeys.drafting.recording.exchange import FORM, Exchange, Fields, Leaf, changed, fields, looks_like_id
-from holdfast.journeys.drafting.recording.selection import page_of
-from holdfast.journeys.drafting.recording.values import Values
+from holdfast.journeys.drafting.draft import Draft, Object, UnsupportedRequest, dict_or_empty, escape_placeholders
+from holdfast.journeys.drafting.recording import credentials, graphql, value_sources
+from holdfast.journeys.drafting.recording.exchange import (
+    FORM,
+    Exchange,
+    Fields,
+    Leaf,
+    looks_like_id,
+    map_json_leaves,
+    unwrap_single_values,
+)
+from holdfast.journeys.drafting.recording.selection import find_source_page
+from holdfast.journeys.drafting.recording.values import ValueTemplater
 from holdfast.observer.agent.journeys.forms import MULTIPART
 from holdfast.profiles.actions import VERBS
 
@@ -27,13 +35,13 @@ _BROWSER_HEADERS = re.compile(
 
 
 @dataclass(frozen=True, slots=True)
-class Requests:
+class RequestDrafter:
     """Converts the requests of a recording to draft actions."""
 
     origin: str
     exchanges: Sequence[Exchange]
     sign_in: Exchange | None
-    values: Values
+    values: ValueTemplater
 
     def draft(self, exchange: Exchange) -> Draft:
         """Convert a recorded request to an action with placeholders. Raises Unusable if that is not possible."""
@@ -50,18 +58,20 @@ class Requests:
                 exchange, "body", _user_entered_fields(exchange, page) if page else exchange.form, exchange
             ),
             "files": self._draft_uploads(exchange, draft),
-            "text": self.values.swept(exchange, exchange.text),
+            "text": self.values.replace_embedded_values(exchange, exchange.text),
             "follow": exchange.follow,
         }
         action |= {key: part for key, part in parts.items() if part}
         if exchange.json is not None:
             action["json"] = self._mask_json_keys(
                 exchange,
-                changed(exchange.json, lambda leaf, original: self._json_value_template(exchange, leaf, original)),
+                map_json_leaves(
+                    exchange.json, lambda leaf, original: self._json_value_template(exchange, leaf, original)
+                ),
             )
         if graphql.is_persisted(exchange.json):
             draft.notes.append("if the server forgets persisted queries on restart, put the full query under `graphql`")
-        if graphql.is_plain(exchange.json) and exchange.method == "POST":
+        if graphql.is_single_operation(exchange.json) and exchange.method == "POST":
             body = action.pop("json")
             action["graphql"] = body["query"]
             if body.get("variables"):
@@ -77,11 +87,11 @@ class Requests:
         """
         if exchange.method != "POST" or not exchange.form:
             return None
-        page = page_of(exchange, self.exchanges[: self.exchanges.index(exchange)])
+        page = find_source_page(exchange, self.exchanges[: self.exchanges.index(exchange)])
         ids_in_path = {segment for segment in exchange.segments if looks_like_id(segment)}
         if not page or not ids_in_path <= set(page.segments):
             return None
-        if not page.answer:
+        if not page.response_body:
             has_token = any(map(credentials.is_csrf, exchange.form))
             return (
                 page
@@ -90,7 +100,7 @@ class Requests:
             )
         typed = _user_entered_fields(exchange, page)
         form = page.page.form_with(typed)
-        if not form or page.path_of(form.filled(typed).action) != exchange.path:
+        if not form or page.path_of(form.submission_with(typed).action) != exchange.path:
             return None
         return (
             page
@@ -103,7 +113,7 @@ class Requests:
         a full URL.
         """
         segments = iter(
-            self.values.filled(exchange, leaf, consumer) for leaf in exchange.leaves if leaf.place == "path"
+            self.values.template_for(exchange, leaf, consumer) for leaf in exchange.leaves if leaf.place == "path"
         )
         path = re.sub("[^/]+", lambda _: next(segments), exchange.path)
         return path if exchange.origin == self.origin else exchange.origin + path
@@ -113,15 +123,21 @@ class Requests:
         templates: Fields = {}
         for name, values in recorded.items():
             key = self._mask_field_name(consumer, name)
-            templates[key] = [self.values.filled(exchange, Leaf(place, name, value), consumer) for value in values]
-        return fields(templates)
+            templates[key] = [
+                self.values.template_for(exchange, Leaf(place, name, value), consumer) for value in values
+            ]
+        return unwrap_single_values(templates)
 
     def _mask_field_name(self, exchange: Exchange, name: str) -> str:
         """Return a field's name with any credential in the name itself replaced by a placeholder."""
         if re.fullmatch(r"[A-Za-z_\[\]]{1,19}\d?", name):
             return name
         is_secret = credentials.is_random(name) and not credentials.is_csrf(name)
-        return self.values.variables.of("token", name) if is_secret else self.values.swept(exchange, name)
+        return (
+            self.values.variables.placeholder_for("token", name)
+            if is_secret
+            else self.values.replace_embedded_values(exchange, name)
+        )
 
     def _mask_json_keys(self, exchange: Exchange, node: Any) -> Any:
         """Return a copy of JSON data with credentials in object keys replaced by placeholders, and NaN and infinity by
@@ -134,11 +150,15 @@ class Requests:
             }
         if isinstance(node, list):
             return [self._mask_json_keys(exchange, child) for child in node]
-        return literal(node) if isinstance(node, float) else node
+        return escape_placeholders(node) if isinstance(node, float) else node
 
     def _json_value_template(self, exchange: Exchange, leaf: Leaf, original: Any) -> Any:
         """Return the template for one JSON value, or the original value with its type if it needs no placeholder."""
-        template = literal(leaf.value) if "persistedQuery" in leaf.steps else self.values.filled(exchange, leaf)
+        template = (
+            escape_placeholders(leaf.value)
+            if "persistedQuery" in leaf.steps
+            else self.values.template_for(exchange, leaf)
+        )
         return original if template == leaf.value else template
 
     def _draft_headers(self, exchange: Exchange, action: Object, *, submits: bool) -> Object:
@@ -156,10 +176,10 @@ class Requests:
             if scheme.lower() == "basic" and (account := self._basic_auth_template(credential)):
                 action["basic"] = account
             elif name == "cookie" or not re.fullmatch(r"[A-Za-z]*", scheme):
-                headers[name.title()] = self.values.variables.of(name, value)
+                headers[name.title()] = self.values.variables.placeholder_for(name, value)
             else:
                 headers[name.title()] = (
-                    f"{scheme} {self.values.filled(exchange, Leaf('header', name, credential))}".lstrip()
+                    f"{scheme} {self.values.template_for(exchange, Leaf('header', name, credential))}".lstrip()
                 )
         if (
             exchange.form
@@ -184,7 +204,7 @@ class Requests:
         except ValueError:
             return ""
         variables = self.values.variables
-        return f"{variables.of('user', user)}:{variables.of('password', password or ':')}"
+        return f"{variables.placeholder_for('user', user)}:{variables.placeholder_for('password', password or ':')}"
 
     def _draft_uploads(self, exchange: Exchange, draft: Draft) -> Object:
         """Return the action's `files` entry, with a dummy file of the same extension for each recorded upload."""
@@ -197,7 +217,7 @@ class Requests:
                 number = str(index) if index else ""
                 extension = re.sub(r"[^\w.]", "", PurePosixPath(file).suffix)
                 dummies.append({"name": f"{{id}}{number}{extension}", "text": "{id}"})
-            uploads[literal(name)] = dummies if len(dummies) > 1 else dummies[0]
+            uploads[escape_placeholders(name)] = dummies if len(dummies) > 1 else dummies[0]
         return uploads
 
     def _expected_statuses(self, exchange: Exchange, draft: Draft, *, submits: bool) -> list[int]:
@@ -208,7 +228,9 @@ class Requests:
         if not status:
             if exchange.is_page:
                 return [302, 303]
-            is_api = "grant_type" in exchange.form or exchange.gives or mapping(draft.action.get("headers"))
+            is_api = (
+                "grant_type" in exchange.form or exchange.script_variables or dict_or_empty(draft.action.get("headers"))
+            )
             return [] if is_api else [200, 201, 204, 302, 303]
         if status == 200 and exchange.form and exchange.is_page:
             draft.notes.append("a rejected form often gets status 200 too: add `contains` to `expect`")
@@ -225,7 +247,7 @@ def _is_automatic_header(exchange: Exchange, name: str, value: str) -> bool:
     if name == "content-type":
         return not exchange.text and (exchange.json is None or value.startswith(("application/json", FORM)))
     if not re.fullmatch(r":?[\w-]+", name, re.ASCII):
-        raise Unusable("one of its headers has no valid name")
+        raise UnsupportedRequest("one of its headers has no valid name")
     return not value or bool(_BROWSER_HEADERS.fullmatch(name))
 
 
@@ -236,7 +258,7 @@ def _is_hidden_token(name: str, values: Sequence[str]) -> bool:
 
 def _is_password_or_id(name: str) -> bool:
     """Return whether a field's name marks it as a password or id, which the user supplies even if it looks random."""
-    return credentials.is_password(name, "any") or answers.is_id(name)
+    return credentials.is_password(name, "any") or value_sources.is_id_field(name)
 
 
 def _user_entered_fields(exchange: Exchange, page: Exchange) -> Fields:
@@ -247,11 +269,13 @@ def _user_entered_fields(exchange: Exchange, page: Exchange) -> Fields:
     candidates = {name: values for name, values in exchange.form.items() if not _is_hidden_token(name, values)}
     defaults: Fields = {}
     if form := page.page.form_with(exchange.form):
-        for name, value in form.filled({}).fields:
+        for name, value in form.submission_with({}).fields:
             defaults.setdefault(name, []).append(value or "")
     # A field that was empty on the page was typed, even if its value looks random.
     candidates |= {name: values for name, values in exchange.form.items() if defaults.get(name) == [""]}
     typed = {
-        name: values for name, values in candidates.items() if values != defaults.get(name, [""]) or answers.is_id(name)
+        name: values
+        for name, values in candidates.items()
+        if values != defaults.get(name, [""]) or value_sources.is_id_field(name)
     }
     return {name: values for name, values in typed.items() if not credentials.is_csrf(name)} or candidates

@@ -11,9 +11,9 @@ from collections.abc import Sequence
 from contextlib import suppress
 from dataclasses import dataclass
 
-from holdfast.journeys.drafting.draft import Unusable
+from holdfast.journeys.drafting.draft import UnsupportedRequest
 from holdfast.journeys.drafting.recording import credentials
-from holdfast.journeys.drafting.recording.exchange import Exchange, Recording, looks_like_id, parsed
+from holdfast.journeys.drafting.recording.exchange import Exchange, Recording, looks_like_id, parse_json_or_none
 from holdfast.journeys.drafting.recording.files import TooLarge
 from holdfast.observer.agent.journeys.graphql import errors_in
 
@@ -39,7 +39,7 @@ class Selection:
     other_hosts: list[str]
 
 
-def selected(recording: Recording, max_requests: int) -> Selection:
+def select_requests(recording: Recording, max_requests: int) -> Selection:
     """Select the requests of a recording to convert to actions. Raises TooLarge if there are too many."""
     user_requests = [exchange for exchange in recording.exchanges if _is_user_request(exchange)]
     if len(user_requests) > 10 * max_requests:
@@ -55,7 +55,7 @@ def selected(recording: Recording, max_requests: int) -> Selection:
     exchanges: list[Exchange] = []
     for index, exchange in enumerate(to_website):
         if reason := _reason_to_skip(exchange, to_website[index + 1 :]):
-            left_out.append(f"{told(exchange)}: {reason}")
+            left_out.append(f"{describe_masked(exchange)}: {reason}")
         elif exchange.status not in _REDIRECTS or (exchange.writes and exchange.status < 307) or exchange.set_cookies:
             exchanges += [
                 *_missing_csrf_page(exchange, exchanges),
@@ -68,7 +68,7 @@ def selected(recording: Recording, max_requests: int) -> Selection:
     return Selection(origin, exchanges, list(dict.fromkeys(left_out)), hosts)
 
 
-def told(exchange: Exchange) -> str:
+def describe_masked(exchange: Exchange) -> str:
     """Return a request's method and path for messages, with * for each segment that could be a credential."""
     masked = (
         segment if re.fullmatch(r"[a-z_.-]{0,19}|v\d|\d{1,9}", segment) else "*" for segment in exchange.path.split("/")
@@ -76,7 +76,7 @@ def told(exchange: Exchange) -> str:
     return f"{exchange.method[:10]} {'/'.join(masked)}"
 
 
-def page_of(write: Exchange, earlier: Sequence[Exchange]) -> Exchange | None:
+def find_source_page(write: Exchange, earlier: Sequence[Exchange]) -> Exchange | None:
     """Return the earlier page from which a request was sent, or None if it was not recorded.
 
     A Referrer-Policy may hide the Referer's path or the whole header. A form's page is then found by its content.
@@ -97,13 +97,13 @@ def page_of(write: Exchange, earlier: Sequence[Exchange]) -> Exchange | None:
 def _has_form_of(write: Exchange, page: Exchange) -> bool:
     """Return whether the page has an HTML form with the fields and target of the `write` request."""
     form = page.page.form_with(write.form)
-    return bool(form and page.path_of(form.filled(write.form).action) == write.path)
+    return bool(form and page.path_of(form.submission_with(write.form).action) == write.path)
 
 
 def _is_user_request(exchange: Exchange) -> bool:
     """Return whether a request reflects a user action, unlike a static file, telemetry, a preflight or a prefetch."""
     is_file = _STATIC_FILE.search(exchange.path) or _STATIC_MEDIA_TYPE.search(
-        exchange.answer_headers.get("content-type", "")
+        exchange.response_headers.get("content-type", "")
     )
     is_automatic = exchange.method in ("OPTIONS", "CONNECT") or "prefetch" in exchange.headers.get("sec-purpose", "")
     return exchange.kind in _USER_RESOURCE_TYPES and not (
@@ -123,7 +123,7 @@ def _find_main_origin(exchanges: Sequence[Exchange]) -> str:
         domains.update(map(_registered_domain, exchanges))
     main_domain = domains.most_common(1)[0][0]
     candidates = [exchange for exchange in exchanges if _registered_domain(exchange) == main_domain]
-    if not any(exchange.writes or exchange.answered for exchange in candidates):
+    if not any(exchange.writes or exchange.response_leaves for exchange in candidates):
         api_calls = [
             exchange for exchange in exchanges if "authorization" in exchange.headers or exchange.status == 201
         ]
@@ -156,33 +156,33 @@ def _is_identity_provider_login(exchange: Exchange, exchanges: Sequence[Exchange
     sent_tokens = {
         other.headers.get("authorization", "").rpartition(" ")[2] for other in exchanges if other.origin == origin
     }
-    returned_values = {*exchange.gives, *(leaf.value for leaf in exchange.answered if leaf.value)}
+    returned_values = {*exchange.script_variables, *(leaf.value for leaf in exchange.response_leaves if leaf.value)}
     return "grant_type" in exchange.form or not returned_values.isdisjoint(sent_tokens)
 
 
 def _reason_to_skip(exchange: Exchange, later: Sequence[Exchange]) -> str:
     """Return why a request should not become an action, or "" if it should."""
-    if _SIGN_OUT.search(exchange.path + exchange.operation[1]) or (
+    if _SIGN_OUT.search(exchange.path + exchange.graphql_operation[1]) or (
         exchange.method == "DELETE" and exchange.nouns[-1] == "session"
     ):
         return "it signs out, which would end the session of the traffic"
     if exchange.status < 0 or exchange.status >= 400:
         return f"it failed with status {exchange.status}" if exchange.status > 0 else "it got no response"
-    if exchange.operation[1] and errors_in(parsed(exchange.answer)):
+    if exchange.graphql_operation[1] and errors_in(parse_json_or_none(exchange.response_body)):
         return "its response had GraphQL errors"
     next_write = (
         next((other for other in later if other.writes), None) if exchange.form and exchange.status == 200 else None
     )
     if next_write and next_write.path == exchange.path and next_write.status in _REDIRECTS:
         return "the form was rejected, and then submitted again"
-    return exchange.unusable
+    return exchange.skip_reason
 
 
 def _referring_page(exchange: Exchange, any_origin: bool = False) -> Exchange | None:
     """Return a GET for the URL in the Referer header, or None. It must have the same origin, unless `any_origin` is
     set.
     """
-    with suppress(Unusable):
+    with suppress(UnsupportedRequest):
         page = Exchange("GET", exchange.headers.get("referer", ""), kind="document")
         return page if any_origin or page.origin == exchange.origin else None
     return None
@@ -193,7 +193,7 @@ def _missing_csrf_page(exchange: Exchange, earlier: Sequence[Exchange]) -> list[
 
     The list is empty if no such request is needed.
     """
-    if not any(map(credentials.is_csrf, (*exchange.form, *exchange.headers))) or page_of(exchange, earlier):
+    if not any(map(credentials.is_csrf, (*exchange.form, *exchange.headers))) or find_source_page(exchange, earlier):
         return []
     page = _referring_page(exchange)
     if not page and exchange.form:

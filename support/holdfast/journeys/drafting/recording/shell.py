@@ -9,7 +9,7 @@ import re
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass, field
 
-from holdfast.base.yaml_files import Unreadable
+from holdfast.base.yaml_files import UnreadableYaml
 
 _SPACE_OR_COMMENT = re.compile(r"(?:[^\S\n]|\\[^\S\n]*\n|(?<!\S)#.*)*")
 _OPERATOR = re.compile(r"&&|\|\||[;&|()\n]")
@@ -27,7 +27,7 @@ _MAX_NESTING = 10  # of $(...)
 
 
 @dataclass(slots=True)
-class Command:
+class ShellCommand:
     """One shell command, with its line number and its arguments after expansion."""
 
     line: int
@@ -35,11 +35,11 @@ class Command:
     input: str | None = None  # a here-document
 
 
-Pipeline = list[Command]
+Pipeline = list[ShellCommand]
 
 
 @dataclass(slots=True)
-class Shell:
+class ShellParser:
     """A parser for a subset of POSIX shell syntax.
 
     It calls `variable(name, default)` to expand a variable, and `output(pipelines)` to expand a $(...).
@@ -48,7 +48,7 @@ class Shell:
     text: str
     variable: Callable[[str, str], str]
     output: Callable[[list[Pipeline]], str]
-    at: int = 0
+    position: int = 0
     level: int = 0
 
     def pipelines(self, in_substitution: bool = False) -> Iterator[Pipeline]:
@@ -56,15 +56,15 @@ class Shell:
 
         With `in_substitution`, stop at the parenthesis that closes a $(...). Raises Unreadable for a syntax error.
         """
-        start = self.at
-        pipeline = [Command(self._line_number())]
-        here_documents: list[tuple[Command, str, bool]] = []
-        while self._consume(_SPACE_OR_COMMENT) and self.at < len(self.text):
+        start = self.position
+        pipeline = [ShellCommand(self._line_number())]
+        here_documents: list[tuple[ShellCommand, str, bool]] = []
+        while self._consume(_SPACE_OR_COMMENT) and self.position < len(self.text):
             if not pipeline[-1].words:
                 pipeline[-1].line = self._line_number()
             if redirection := self._consume(_REDIRECTION):
                 self._consume(_SPACE_OR_COMMENT)
-                quoted = self.text[self.at : self.at + 1] in "'\""
+                quoted = self.text[self.position : self.position + 1] in "'\""
                 word = self._read_word()
                 if redirection[0] == "<<<":
                     pipeline[-1].input = word
@@ -73,7 +73,7 @@ class Shell:
             elif not (operator := self._consume(_OPERATOR)):
                 pipeline[-1].words.append(self._read_word())
             elif operator[0] == "|":
-                pipeline.append(Command(self._line_number()))
+                pipeline.append(ShellCommand(self._line_number()))
             else:
                 while operator[0] == "\n" and here_documents:
                     self._read_here_document(*here_documents.pop(0))
@@ -82,33 +82,33 @@ class Shell:
                 yield pipeline
                 if in_substitution and operator[0] == ")":
                     return
-                pipeline = [Command(self._line_number())]
+                pipeline = [ShellCommand(self._line_number())]
         if in_substitution:
             raise self._unclosed_error("$(", start)
         yield pipeline
 
     def _peek(self) -> str:
         """Return the next 80 characters without consuming them."""
-        return self.text[self.at : self.at + 80]
+        return self.text[self.position : self.position + 80]
 
     def _line_number(self) -> int:
         """Return the line number of the parser's position, starting at 1."""
-        return self.text.count("\n", 0, self.at) + 1
+        return self.text.count("\n", 0, self.position) + 1
 
-    def _unclosed_error(self, construct: str, start: int) -> Unreadable:
+    def _unclosed_error(self, construct: str, start: int) -> UnreadableYaml:
         """Return the error for a quote, $( or here-document that opens at offset `start` and is never closed."""
-        self.at = start
-        return Unreadable(f"the {construct} in line {self._line_number()} is never closed")
+        self.position = start
+        return UnreadableYaml(f"the {construct} in line {self._line_number()} is never closed")
 
     def _consume(self, pattern: re.Pattern[str] | str) -> re.Match[str] | None:
         """Match the pattern at the current position and advance past it. Return None if it does not match."""
-        if match := re.compile(pattern).match(self.text, self.at):
-            self.at = match.end()
+        if match := re.compile(pattern).match(self.text, self.position):
+            self.position = match.end()
         return match
 
     def _read_word(self) -> str:
         """Consume one shell word, and return it with quotes removed and escapes and variables expanded."""
-        word, start = "", self.at
+        word, start = "", self.position
         while True:
             if match := self._consume(r"'([^']*)'|\\[^\S\n]*\n|\\(.)"):
                 word += match[1] or match[2] or ""
@@ -132,7 +132,7 @@ class Shell:
     def _read_quoted_text(self, end: str) -> str:
         """Consume and expand text as inside double quotes, up to the character `end` or the end of the input."""
         word = ""
-        while self.at < len(self.text) and self.text[self.at] != end:
+        while self.position < len(self.text) and self.text[self.position] != end:
             if match := self._consume(r'\\\n|\\([\\"$`])|([^\\"$]+|[\\"])'):
                 word += match[1] or match[2] or ""
             else:
@@ -144,22 +144,22 @@ class Shell:
         if match := self._consume(_VARIABLE):
             return self.variable(match[1] or match[2], match[3] or "")
         if not self._consume(r"\$\("):
-            self.at += 1
+            self.position += 1
             return "$"
         if self.level == _MAX_NESTING:
-            raise Unreadable(f"line {self._line_number()} nests $(...) more than {_MAX_NESTING} levels deep")
+            raise UnreadableYaml(f"line {self._line_number()} nests $(...) more than {_MAX_NESTING} levels deep")
         self.level += 1
         commands = list(self.pipelines(in_substitution=True))
         self.level -= 1
         return self.output(commands)
 
-    def _read_here_document(self, command: Command, delimiter: str, quoted: bool) -> None:
+    def _read_here_document(self, command: ShellCommand, delimiter: str, quoted: bool) -> None:
         """Consume a here-document, and store it as the command's input. It is expanded unless its delimiter
         was quoted.
         """
         if not (match := self._consume(rf"(?sm)(.*?)^[ \t]*{re.escape(delimiter)}[ \t]*$")):
-            raise self._unclosed_error("here-document", self.at - 1)
-        inner = Shell(match[1], self.variable, self.output, level=self.level)
+            raise self._unclosed_error("here-document", self.position - 1)
+        inner = ShellParser(match[1], self.variable, self.output, level=self.level)
         command.input = match[1] if quoted else inner._read_quoted_text("")
 
 

@@ -6,14 +6,14 @@ import re
 from collections.abc import Sequence
 
 from holdfast.journeys.drafting import wording
-from holdfast.journeys.drafting.draft import LOGIN, NO_LOGIN, TOKENS
+from holdfast.journeys.drafting.draft import LOGIN, NO_LOGIN, TOKEN_FIELDS
 from holdfast.journeys.drafting.recording import credentials
 from holdfast.journeys.drafting.recording.exchange import Exchange, Recording
 
 _TRACKING_COOKIE = re.compile(r"_g|_fb|_hj|_pk|__utm|ajs_|amp_|mp_|_?_?cf")
 
 
-def sign_in_of(exchanges: Sequence[Exchange]) -> Exchange | None:
+def find_sign_in(exchanges: Sequence[Exchange]) -> Exchange | None:
     """Return the first request that signs in, or None. Registering or creating a user with a password does
     not count.
     """
@@ -21,7 +21,7 @@ def sign_in_of(exchanges: Sequence[Exchange]) -> Exchange | None:
         sent = [leaf for leaf in exchange.leaves if leaf.place != "path"]
         passwords = [leaf for leaf in sent if credentials.is_password(leaf.key, leaf.value)]
         authenticates = passwords or "grant_type" in exchange.form or "authorization" in exchange.headers
-        endpoint = " ".join([exchange.path, exchange.operation[1]]).strip()
+        endpoint = " ".join([exchange.path, exchange.graphql_operation[1]]).strip()
         if not exchange.writes or exchange.removes or NO_LOGIN.search(endpoint):
             continue
         if LOGIN.search(endpoint) and (
@@ -50,15 +50,19 @@ def restore_session(exchanges: Sequence[Exchange], sign_in: Exchange | None, rec
     _drop_unneeded_cookies(exchanges, sign_in)
     if has_session_headers or not sign_in or not sign_in.status or sign_in.is_page:
         return ""
-    tokens = {"".join(wording.words(leaf.key)): leaf.value for leaf in reversed(sign_in.answered)}
-    token = next((tokens[name] for name in TOKENS if len(tokens.get(name, "")) > 8), "")
+    tokens = {"".join(wording.split_words(leaf.key)): leaf.value for leaf in reversed(sign_in.response_leaves)}
+    token = next((tokens[name] for name in TOKEN_FIELDS if len(tokens.get(name, "")) > 8), "")
     later = exchanges[exchanges.index(sign_in) + 1 :]
     if not token:
-        return "" if sign_in.answer else "the recording lacks this response: if it has a token, add keep and then_send"
+        return (
+            ""
+            if sign_in.response_body
+            else "the recording lacks this response: if it has a token, add keep and then_send"
+        )
     if any(token in f"{exchange.url}{exchange.headers}" for exchange in later):
         return ""
     challenges = (
-        exchange.answer_headers.get("www-authenticate", "").partition(" ")[0] for exchange in recording.exchanges
+        exchange.response_headers.get("www-authenticate", "").partition(" ")[0] for exchange in recording.exchanges
     )
     default_scheme = "Token" if re.fullmatch("[0-9a-f]{40}", token) else "Bearer"  # Django REST framework's format
     scheme = next(

@@ -10,11 +10,11 @@ from typing import Any
 from urllib.parse import quote, quote_plus
 
 from holdfast.journeys.drafting import wording
-from holdfast.journeys.drafting.draft import CART, TOKENS, Object, literal
-from holdfast.journeys.drafting.recording import answers, credentials
+from holdfast.journeys.drafting.draft import CART, TOKEN_FIELDS, Object, escape_placeholders
+from holdfast.journeys.drafting.recording import credentials, value_sources
 from holdfast.journeys.drafting.recording.exchange import Exchange, Leaf, looks_like_id
-from holdfast.journeys.drafting.recording.records import Record
-from holdfast.journeys.drafting.recording.selection import page_of
+from holdfast.journeys.drafting.recording.records import CreatedRecord
+from holdfast.journeys.drafting.recording.selection import find_source_page
 from holdfast.profiles.sentences import BUILT_IN
 
 _USER_FIELD = re.compile("user|mail|login|identi|account|client.?id|^(name|log)$", re.IGNORECASE)
@@ -24,26 +24,26 @@ _CSRF_COOKIES = {"x-csrftoken": "csrftoken", "x-xsrf-token": "XSRF-TOKEN"}  # Dj
 _DEFAULT_BEARER_SELECTOR = "$..['access_token','accessToken','access','token','jwt']"
 
 
-class Values:
+class ValueTemplater:
     """Chooses placeholders for recorded values, and tracks which requests depend on which responses."""
 
     def __init__(
         self,
         exchanges: Sequence[Exchange],
         sign_in: Exchange | None,
-        records: Sequence[Record],
-        variables: credentials.Variables,
+        records: Sequence[CreatedRecord],
+        variables: credentials.CredentialVariables,
     ) -> None:
         self._exchanges, self._sign_in, self._records, self.variables = exchanges, sign_in, records, variables
         self.keeps = defaultdict[Exchange, Object](dict)
-        self.needs = defaultdict[Exchange, list[Exchange]](list)
+        self.dependencies = defaultdict[Exchange, list[Exchange]](list)
         self.notes = defaultdict[Exchange, list[str]](list)
         self._source_by_dummy: dict[str, Exchange] = {}
         for exchange in exchanges:
-            self._source_by_dummy.update(dict.fromkeys(exchange.gives, exchange))
+            self._source_by_dummy.update(dict.fromkeys(exchange.script_variables, exchange))
             # Register credentials up front, because an earlier request may send one under a harmless name.
             for name, value in self._login_credentials(exchange):
-                variables.of(name, value)
+                variables.placeholder_for(name, value)
 
     def _login_credentials(self, exchange: Exchange) -> Iterator[tuple[str, str]]:
         """Yield ("password", value) for each password in a request, and ("user", value) for the sign-in's email
@@ -60,14 +60,14 @@ class Values:
             ):
                 yield "user", leaf.value
 
-    def filled(self, exchange: Exchange, leaf: Leaf, consumer: Exchange | None = None) -> str:
+    def template_for(self, exchange: Exchange, leaf: Leaf, consumer: Exchange | None = None) -> str:
         """Return what an action should send for one recorded value: a placeholder, or else the escaped value.
 
         `consumer` is the request whose action gets the result, if that is not `exchange`, as for a form and its page.
         """
         consumer = consumer or exchange
         if leaf.key == "grant_type":  # its value may be the word "password"
-            return str(literal(leaf.value))
+            return str(escape_placeholders(leaf.value))
         earlier = self._exchanges[: self._exchanges.index(exchange)]
         if placeholder := self._record_placeholder(exchange, leaf, earlier, consumer):
             return placeholder
@@ -85,15 +85,15 @@ class Values:
         if self._is_secret(exchange, leaf):
             is_user = exchange is self._sign_in and _USER_FIELD.search(leaf.key) and "client" not in leaf.key.lower()
             name = "token" if leaf.place == "path" or leaf.key == "authorization" else leaf.key
-            return self.variables.of("user" if is_user else name, leaf.value)
+            return self.variables.placeholder_for("user" if is_user else name, leaf.value)
         if (
             exchange.writes
             and leaf.place == "path"
             and looks_like_id(leaf.value)
-            and leaf.value not in self.variables.known
+            and leaf.value not in self.variables.placeholder_by_value
         ):
             self.notes[consumer].append("its path names a record that the recording did not create")
-        return self.swept(consumer, leaf.value, in_path=leaf.place == "path")
+        return self.replace_embedded_values(consumer, leaf.value, in_path=leaf.place == "path")
 
     def _record_placeholder(
         self, exchange: Exchange, leaf: Leaf, earlier: Sequence[Exchange], consumer: Exchange
@@ -102,20 +102,20 @@ class Values:
         for record in reversed(self._records):
             if record.write is not exchange and record.write not in earlier:
                 continue
-            if record.kept and record.write is not exchange and record.is_named_by(exchange, leaf):
-                return self._keep_from_response(consumer, *record.kept, record.noun)
+            if record.key_source and record.write is not exchange and record.is_identified_by(exchange, leaf):
+                return self._keep_from_response(consumer, *record.key_source, record.noun)
             may_name_record = leaf.place != "path" or (
                 record.noun in exchange.nouns and leaf.value == exchange.segments[-1]
             )
-            if leaf.value in record.marks and may_name_record and leaf.place != "header":
-                return record.marks[leaf.value]
+            if leaf.value in record.id_substitutions and may_name_record and leaf.place != "header":
+                return record.id_substitutions[leaf.value]
         return ""
 
     def _response_placeholder(
         self, exchange: Exchange, leaf: Leaf, earlier: Sequence[Exchange], consumer: Exchange
     ) -> str:
         """Return the placeholder for a value that can safely be extracted from an earlier response, or ""."""
-        origin = answers.source_of(exchange, leaf, earlier) or self._guess_token_source(exchange, leaf, earlier)
+        origin = value_sources.find_source(exchange, leaf, earlier) or self._guess_token_source(exchange, leaf, earlier)
         if not origin:
             return ""
         source, selector = origin
@@ -126,7 +126,7 @@ class Values:
                 self.notes[consumer].append(
                     "it writes to a record that the recording did not create: use a test record"
                 )
-            selector = answers.row_by_name(source, leaf.value, selector)
+            selector = value_sources.select_row_by_name(source, leaf.value, selector)
             if not selector:
                 return ""
         return self._keep_from_response(consumer, source, selector, _placeholder_name(exchange, leaf))
@@ -146,7 +146,7 @@ class Values:
         for record in self._records:
             if record.write not in earlier:
                 continue
-            if record.write is source or any(record.is_named_by(source, sent) for sent in source.leaves):
+            if record.write is source or any(record.is_identified_by(source, sent) for sent in source.leaves):
                 return False  # it is part of a record that the recording created, so its id differs each time
         if CART.search(" ".join(source.nouns)):  # a cart's items belong to this session
             return False
@@ -157,7 +157,7 @@ class Values:
         """Return whether a value in a request may be a credential, and so must not be written to the profile."""
         if not leaf.value:
             return False
-        is_known_secret = leaf.value in self.variables.known
+        is_known_secret = leaf.value in self.variables.placeholder_by_value
         if leaf.place == "path":
             return not leaf.value.isalpha() and (credentials.is_random(leaf.value) or is_known_secret)
         if self._is_secret_field(exchange, leaf) or credentials.is_random(leaf.value):
@@ -172,17 +172,20 @@ class Values:
         if credentials.may_be_credential(leaf.key, leaf.value, exchange.path, in_body=leaf.place == "body"):
             # A value that an earlier response offered in a list is not a secret.
             earlier = self._exchanges[: self._exchanges.index(exchange)]
-            response_values = chain.from_iterable(previous.answered for previous in earlier)
+            response_values = chain.from_iterable(previous.response_leaves for previous in earlier)
             if not any(offered.value == leaf.value and len(offered.steps) > 1 for offered in response_values):
                 return True
         if leaf.place == "body" and _LOGIN_PATH.search(exchange.path):  # a login's password field may have any name
             return not any(credentials.is_password(sent.key, sent.value) for sent in exchange.leaves)
         return False
 
-    def swept(self, consumer: Exchange, text: str, *, in_path: bool = False) -> str:
+    def replace_embedded_values(self, consumer: Exchange, text: str, *, in_path: bool = False) -> str:
         """Replace the credentials and shell variables in a request's text with placeholders, and escape the rest."""
-        replacements = {value: self.variables.of(name, value) for name, value in credentials.inside(text)}
-        for value, placeholder in self.variables.known.items():
+        replacements = {
+            value: self.variables.placeholder_for(name, value)
+            for name, value in credentials.find_embedded_credentials(text)
+        }
+        for value, placeholder in self.variables.placeholder_by_value.items():
             min_length = 12 if in_path and value.isalpha() else 8
             if len(value) >= min_length:
                 replacements |= dict.fromkeys((value, quote(value, safe=""), quote_plus(value)), placeholder)
@@ -199,13 +202,13 @@ class Values:
             elif in_path:
                 template += quote(piece, safe=":@!$&'()*+,;=")
             else:
-                template += literal(piece)
+                template += escape_placeholders(piece)
         return template
 
     def _keep_script_variable(self, consumer: Exchange, dummy: str) -> str:
         """Return the placeholder for a shell variable that the curl script sets from an earlier response."""
         source = self._source_by_dummy[dummy]
-        name, selector = source.gives[dummy]
+        name, selector = source.script_variables[dummy]
         return self._keep_from_response(consumer, source, selector, name)
 
     def _guess_token_source(
@@ -216,22 +219,30 @@ class Values:
         Return the exchange and a selector for the token, or None.
         """
         sign_in = self._sign_in if self._sign_in in earlier else None
-        if leaf.key == "authorization" and sign_in and not (sign_in.answer or sign_in.is_page or sign_in.gives):
+        if (
+            leaf.key == "authorization"
+            and sign_in
+            and not (sign_in.response_body or sign_in.is_page or sign_in.script_variables)
+        ):
             self.notes[sign_in].append("check `keep`: the recording does not show where the token is in the response")
             return sign_in, _DEFAULT_BEARER_SELECTOR
         if not credentials.is_csrf(leaf.key) or not leaf.value:
             return None
-        page = page_of(exchange, earlier) or next(
+        page = find_source_page(exchange, earlier) or next(
             (previous for previous in reversed(earlier) if previous.is_page), None
         )
         cookie = next((name for name, value in exchange.cookies.items() if value == leaf.value), "")
         if leaf.place == "header" and (cookie := cookie or _CSRF_COOKIES.get(leaf.key, "")):
             source = sign_in or page or next(reversed(earlier), None)
-            return (source, {"cookie": literal(cookie)}) if source and "cookie" not in exchange.headers else None
+            return (
+                (source, {"cookie": escape_placeholders(cookie)})
+                if source and "cookie" not in exchange.headers
+                else None
+            )
         name = "csrf-token" if leaf.place == "header" else leaf.key
-        if not page or (page.answer and name not in page.page.named):
+        if not page or (page.response_body and name not in page.page.values_by_name):
             return None
-        return page, {"field": literal(name)}
+        return page, {"field": escape_placeholders(name)}
 
     def _keep_from_response(self, consumer: Exchange, source: Exchange, selector: Any, name: str) -> str:
         """Have the `source` action extract a value with `selector`, and return the placeholder for that value.
@@ -247,7 +258,7 @@ class Values:
                 source = self._sign_in  # signing in renews the cookie
         if isinstance(selector, dict) and "field" in selector and not source.writes:  # fetch the page only once
             source = next(
-                (page for page in self.needs[consumer] if (page.method, page.url) == ("GET", source.url)), source
+                (page for page in self.dependencies[consumer] if (page.method, page.url) == ("GET", source.url)), source
             )
         keeps = self.keeps[source]
         placeholder = next((kept_name for kept_name in keeps if keeps[kept_name] == selector), "")
@@ -256,10 +267,10 @@ class Values:
             if preferred in BUILT_IN:
                 preferred = f"record_{preferred}"
             taken = [*BUILT_IN, *chain.from_iterable(self.keeps.values())]
-            placeholder = wording.unused([preferred], taken)
+            placeholder = wording.first_unused_name([preferred], taken)
             keeps[placeholder] = selector
-        if source not in self.needs[consumer]:
-            self.needs[consumer].append(source)
+        if source not in self.dependencies[consumer]:
+            self.dependencies[consumer].append(source)
         return f"{{{placeholder}}}"
 
 
@@ -272,6 +283,8 @@ def _placeholder_name(exchange: Exchange, leaf: Leaf) -> str:
     """Suggest a placeholder name for a value in a request, such as "csrf", "token" or "order"."""
     if credentials.is_csrf(leaf.key):
         return "csrf"
-    if leaf.key == "authorization" or "".join(wording.words(leaf.key)) in TOKENS:
+    if leaf.key == "authorization" or "".join(wording.split_words(leaf.key)) in TOKEN_FIELDS:
         return "token"
-    return " ".join(sorted(answers.nouns_of(exchange, leaf))) or leaf.key.removeprefix("x-") or "value"
+    return (
+        " ".join(sorted(value_sources.identified_resources(exchange, leaf))) or leaf.key.removeprefix("x-") or "value"
+    )

@@ -17,12 +17,12 @@ import httpx
 
 from .. import reading
 from ..failure import NetworkFailure
-from ..web import CONNECT_S, TOO_MANY, Reply, exchange, unread
+from ..web import CONNECT_S, TOO_MANY_REQUESTS, Reply, exchange, unreadable_reply
 from . import exact, forms, graphql, links, sign_in_pages, templates
 from .cookies import Cookies, cookie_header, store_cookie
-from .documents import Cache
-from .expectations import MOVED, Answer, Values
-from .links import IN_A_URL
+from .documents import ReplyCache
+from .expectations import MOVED, StepResponse, Values
+from .links import URL_SAFE_CHARACTERS
 from .pages import Form
 
 _MAX_REDIRECTS = 10
@@ -34,12 +34,12 @@ _BODY_HEADERS = ("content-type", "content-encoding", "content-language")  # a re
 _ACCEPT_HTML, _ACCEPT_JSON = "text/html, */*;q=0.8", "application/json, */*;q=0.8"
 
 
-class Wrong(Exception):
+class UnexpectedResponse(Exception):
     """A response is not what the action expects. It carries descriptions of the expected and the actual response."""
 
-    def __init__(self, expected: str, came: str, answer: Answer | None = None) -> None:
+    def __init__(self, expected: str, came: str, answer: StepResponse | None = None) -> None:
         super().__init__(expected, came)
-        self.expected, self.came, self.answer = expected, came, answer
+        self.expected, self.actual, self.response = expected, came, answer
 
 
 @dataclass(frozen=True, slots=True)
@@ -63,14 +63,14 @@ class Browser:
     site: Mapping[str, Any]
     cookies: Cookies
     headers: dict[str, str]  # never sent to other hosts
-    until: float  # the deadline, on the monotonic clock
-    patient: bool = True  # whether to retry after HTTP 429
+    deadline: float  # the deadline, on the monotonic clock
+    retries_after_429: bool = True  # whether to retry after HTTP 429
     wrote: bool = False  # whether a request that may change data was sent and not rejected
     remark: str = ""  # a hint about the last request, shown if its response is wrong
-    cache: Cache | None = None
+    cache: ReplyCache | None = None
 
-    async def ask(self, step: Mapping[str, Any], values: Values) -> Answer:
-        """Send the request of one journey step, and return the response. Raises `Wrong` and `NoValue`."""
+    async def send_step(self, step: Mapping[str, Any], values: Values) -> StepResponse:
+        """Send the request of one journey step, and return the response. Raises `UnexpectedResponse` and `NoValue`."""
         self.remark = ""
         try:
             request = await self._build_request(step, values)
@@ -78,19 +78,19 @@ class Browser:
             response.asked = str(request.url)
             if self.cache is not None:
                 response.document = self.cache.document_of(response.reply)
-            if url := sign_in_pages.to_look_at(response, step):
-                with contextlib.suppress(Wrong):  # a host that no action names
+            if url := sign_in_pages.redirect_to_inspect(response, step):
+                with contextlib.suppress(UnexpectedResponse):  # a host that no action names
                     page = await self._fetch(
                         _Request("GET", _parse_url(url), {"accept": _ACCEPT_HTML}), step, follow=True
                     )
                     response.behind = page.reply if 200 <= page.status < 500 else None
         except (httpx.InvalidURL, ValueError) as error:  # their texts may quote a token
-            raise Wrong("a valid URL in the request and its redirects", "an invalid URL") from error
+            raise UnexpectedResponse("a valid URL in the request and its redirects", "an invalid URL") from error
         if reason := _unreadable_reason(response, step, values):
-            return Answer(response.url, unread(reason))
+            return StepResponse(response.url, unreadable_reply(reason))
         return response
 
-    def linked(self, name: str, value: Any, response: Answer, source: Mapping[str, Any]) -> Any:
+    def resolve_if_link(self, name: str, value: Any, response: StepResponse, source: Mapping[str, Any]) -> Any:
         """Resolve an extracted value against the response's URL if a later action uses it as a link.
 
         Other values are returned unchanged. `source` says from which part of the response the value was extracted.
@@ -101,7 +101,7 @@ class Browser:
         is_page = in_body and "html" in response.reply.headers.get("content-type", "")
         try:
             base = urljoin(response.url, response.page.base) if is_page else response.url
-            return links.resolved(value, base, self.site["url"], in_html=is_page and not source["field"])
+            return links.resolve_link(value, base, self.site["url"], in_html=is_page and not source["field"])
         except ValueError:  # the action that uses the link will report it as invalid
             return value
 
@@ -109,22 +109,24 @@ class Browser:
         """Build a step's request, with its placeholders filled in. For `submit`, this first fetches the
         form's page.
         """
-        target = links.filled(
-            step["target"], values, forms.query(_flatten_fields(_render_fields(step["query"], values)))
+        target = links.render_url(
+            step["target"], values, forms.encode_query(_flatten_fields(_render_fields(step["query"], values)))
         )
         url = _parse_url(urljoin(self.site["url"], target) if target[:1] != "/" else self.site["url"] + target)
-        action_headers = {name.lower(): templates.text(template, values) for name, template in step["headers"].items()}
+        action_headers = {
+            name.lower(): templates.render_text(template, values) for name, template in step["headers"].items()
+        }
         if step["basic"]:
-            basic = base64.b64encode(templates.text(step["basic"], values).encode()).decode()
+            basic = base64.b64encode(templates.render_text(step["basic"], values).encode()).decode()
             destination = self.headers if self._is_own_site(url) else action_headers
             destination["authorization"] = f"Basic {basic}"
-        files = forms.files_of(step, values, self.site.get("files", {}))
+        files = forms.uploads_of(step, values, self.site.get("files", {}))
         if step["verb"] == "submit":
             return await self._build_form_request(
                 _Request("GET", url, {"accept": _ACCEPT_HTML, **action_headers}), step, values, files
             )
         if files or (step["form"] and _is_multipart(action_headers)):
-            content_type, parts = forms.body(
+            content_type, parts = forms.encode_body(
                 [*_flatten_fields(_render_fields(step["form"], values)), *files], forms.MULTIPART
             )
             return _Request(
@@ -140,32 +142,40 @@ class Browser:
         page, given = await self._fetch(request, step, follow=True), _render_fields(step["form"], values)
         inputs: dict[str, list[str]] = {name: [] for name, _ in files} | given
         form = self._find_form(page, inputs, signs_in=step["signs_in"])
-        submission, origin = form.filled(inputs), "://".join(urlsplit(page.url)[:2])
+        submission, origin = form.submission_with(inputs), "://".join(urlsplit(page.url)[:2])
         enctype = forms.MULTIPART if _is_multipart(request.headers) else submission.enctype
         if files and (submission.method, enctype) != ("POST", forms.MULTIPART):
-            raise Wrong(f"a form that posts {forms.MULTIPART}", "a form that sends only the name of a file", page)
+            raise UnexpectedResponse(
+                f"a form that posts {forms.MULTIPART}", "a form that sends only the name of a file", page
+            )
         url = page.url
         if submission.action:
             url = urljoin(urljoin(page.url, page.page.base), submission.action)
         url = url.partition("#")[0]
-        fields = [(name, forms.File() if text is None else forms.as_typed(text)) for name, text in submission.fields]
-        charset = reading.codec(form.charset.split()[0]) if form.charset.strip() else reading.charset_of(page.reply)
+        fields = [(name, forms.File() if text is None else forms.with_crlf(text)) for name, text in submission.fields]
+        charset = (
+            reading.codec_for_charset(form.charset.split()[0])
+            if form.charset.strip()
+            else reading.charset_of(page.reply)
+        )
         charset = "utf-8" if charset.startswith("utf") else charset
         action_headers = request.headers if _parse_url(url).netloc == request.url.netloc else {"accept": _ACCEPT_HTML}
         headers = {
-            "referer": quote(page.url, IN_A_URL) if url.startswith(f"{origin}/") else f"{origin}/",
+            "referer": quote(page.url, URL_SAFE_CHARACTERS) if url.startswith(f"{origin}/") else f"{origin}/",
             **action_headers,
         }
         if submission.method != "POST":
-            return _Request("GET", _parse_url(f"{url.partition('?')[0]}?{forms.query(fields, charset)}"), headers)
-        content_type, body = forms.body([*fields, *files], enctype, charset)
+            return _Request(
+                "GET", _parse_url(f"{url.partition('?')[0]}?{forms.encode_query(fields, charset)}"), headers
+            )
+        content_type, body = forms.encode_body([*fields, *files], enctype, charset)
         return _Request("POST", _parse_url(url), {"origin": origin, **headers, "content-type": content_type}, body)
 
-    def _find_form(self, page: Answer, given: Mapping[str, list[str]], *, signs_in: bool) -> Form:
-        """Return the form on the page that best matches the given fields. Raises `Wrong` if there is none."""
+    def _find_form(self, page: StepResponse, given: Mapping[str, list[str]], *, signs_in: bool) -> Form:
+        """Return the form on the page that best matches the given fields. Raises `UnexpectedResponse` if there is none."""
         is_usable = page.status == 200 and (signs_in or not page.led_to_sign_in)
-        if is_usable and (reason := reading.obstacle(page.reply, as_page=True)):
-            page, is_usable = Answer(page.url, unread(reason)), False
+        if is_usable and (reason := reading.unreadable_reason(page.reply, as_page=True)):
+            page, is_usable = StepResponse(page.url, unreadable_reply(reason)), False
         form = page.page.form_with(given) if is_usable and (given or not page.led_away) else None
         if not form:
             present = "; ".join(", ".join(sorted(other.names)) for other in page.page.forms if other.names)
@@ -176,7 +186,7 @@ class Browser:
             expected = "a page with a form"
             if given:
                 expected += f" that has the fields {', '.join(given)}"
-            raise Wrong(expected, actual, page)
+            raise UnexpectedResponse(expected, actual, page)
         if missing := [name for name in given if name not in form.names]:  # a script on the page may add them
             present = ", ".join(sorted(form.names))[:_FIELD_LIST_CHARS]
             self.remark = f"the form has no field {', '.join(missing)}, only {present}; "
@@ -184,11 +194,13 @@ class Browser:
 
     async def _fetch(
         self, request: _Request, step: Mapping[str, Any], *, follow: bool, until: Collection[int] = ()
-    ) -> Answer:
+    ) -> StepResponse:
         """Send a request, and return the last response. With `follow`, follow redirects up to a status in `until`."""
         first_path, led_to_sign_in = request.url.path.rstrip("/"), False
         for _ in range(1 + _MAX_REDIRECTS):
-            response = Answer(str(request.url), await self._send_with_session(step, request), private=step["signs_in"])
+            response = StepResponse(
+                str(request.url), await self._send_with_session(step, request), private=step["signs_in"]
+            )
             response.led_to_sign_in = led_to_sign_in
             response.led_away = request.url.path.rstrip("/") != first_path
             if not (follow and response.status in MOVED and response.location) or response.status in until:
@@ -211,14 +223,14 @@ class Browser:
         default_port = 443 if url.scheme == "https" else 80
         spellings = {host, host if url.port else f"{host}:{default_port}"}
         if not home and spellings.isdisjoint(map(str.lower, self.site["hosts"])):
-            raise Wrong("a URL on the website, or on a host that an action names", f"a URL on {host}")
+            raise UnexpectedResponse("a URL on the website, or on a host that an action names", f"a URL on {host}")
         headers = {"host": host, "accept": _ACCEPT_JSON, **(self.headers if home else {})}
         headers["cookie"] = _merge_cookies(headers.get("cookie", ""), cookie_header(self.cookies, str(url)))
         headers = {name: _encode_header_value(value) for name, value in {**headers, **request.headers}.items() if value}
         if request.body is None and request.method in ("POST", "PUT", "PATCH"):
             headers["content-length"] = "0"
         base = self.site["base"] if home else f"{url.scheme}://{host}"
-        arguments = (base + quote(url.raw_path, IN_A_URL), request.method, headers, request.body)
+        arguments = (base + quote(url.raw_path, URL_SAFE_CHARACTERS), request.method, headers, request.body)
         wrote_before = self.wrote
         self.wrote = wrote_before or request.method not in ("GET", "HEAD")
         if self.cache is None or request.method != "GET" or step["verb"] == "submit":
@@ -254,7 +266,7 @@ class Browser:
         trust = self.site.get("trust") or {"home": {}, "others": {}, "names": []}
         names = list(trust["names"]) if home and len(trust["names"]) > 1 else [""]  # a Service has several DNS names
         while True:
-            timeout = max(0.001, min(within, self.until - time.monotonic()))
+            timeout = max(0.001, min(within, self.deadline - time.monotonic()))
             tls = {**trust["home" if home else "others"], "name": names[0]}
             reply = await exchange(url, method, headers, body, timeout, connect_s, tls=tls)
             if reply.failure == NetworkFailure.UNTRUSTED and (names := names[1:]):
@@ -263,19 +275,23 @@ class Browser:
                 trust["names"].sort(key=tls["name"].__ne__)  # try the working name first from now on
             retry_after = reply.headers.get("retry-after", "").strip()
             pause = max(_PAUSE_S, float(retry_after) if retry_after.isdecimal() else 0.0)
-            if reply.status != TOO_MANY or not self.patient or time.monotonic() + pause + 1 > self.until:
+            if (
+                reply.status != TOO_MANY_REQUESTS
+                or not self.retries_after_429
+                or time.monotonic() + pause + 1 > self.deadline
+            ):
                 return reply
             await asyncio.sleep(pause)
 
 
 @lru_cache(_URL_CACHE_SIZE)
 def _parse_url(text: str) -> httpx.URL:
-    return httpx.URL(quote(text, IN_A_URL))
+    return httpx.URL(quote(text, URL_SAFE_CHARACTERS))
 
 
-def _build_redirect_request(request: _Request, response: Answer) -> _Request:
+def _build_redirect_request(request: _Request, response: StepResponse) -> _Request:
     """Return the request that follows a redirect. Custom headers may be credentials, so other hosts get none."""
-    method, location = links.redirected(request.method, response.url, response.status, response.location)
+    method, location = links.redirect_request(request.method, response.url, response.status, response.location)
     if (url := _parse_url(location)).scheme not in ("http", "https") or not url.host:
         raise httpx.InvalidURL("the redirect's target is not an HTTP or HTTPS URL")
     same_method, headers = method == request.method, request.headers
@@ -285,18 +301,20 @@ def _build_redirect_request(request: _Request, response: Answer) -> _Request:
     return _Request(method, url, headers, request.body if same_method else None)
 
 
-def _unreadable_reason(response: Answer, step: Mapping[str, Any], values: Values) -> str:
+def _unreadable_reason(response: StepResponse, step: Mapping[str, Any], values: Values) -> str:
     """Return why the step cannot read the body, or an empty string if it can, or does not need the body."""
     expect = step["expect"]
     body_sources = [source for source in step["keep"].values() if not (source["header"] or source["cookie"])]
-    may_have_errors = (response.reply.coding or response.document.mentions_errors) and graphql.is_sent_by(step, values)
+    may_have_errors = (response.reply.coding or response.document.mentions_errors) and graphql.is_graphql_step(
+        step, values
+    )
     as_json = bool(expect["json"] or may_have_errors or any(source["json"] for source in body_sources))
     is_read = as_json or body_sources or expect["contains"] or expect["lacks"]
     if not (is_read and (response.status in expect["status"] or response.status < 400)):
         return ""
     as_page = any(source["field"] for source in body_sources)
     as_text = any(not source["json"] for source in body_sources)
-    return response.document.obstacle(as_text=as_text, as_json=as_json, as_page=as_page)
+    return response.document.unreadable_reason(as_text=as_text, as_json=as_json, as_page=as_page)
 
 
 def _trim_cache(cache: MutableMapping[str, asyncio.Task[Reply]], latest: asyncio.Task[Reply]) -> None:
@@ -325,8 +343,8 @@ def _render_fields(fields: Mapping[str, list[str]], values: Values) -> dict[str,
     """Fill the placeholders in the names and values of form or query fields."""
     rendered: dict[str, list[str]] = {}
     for name_template, value_templates in fields.items():
-        name = templates.text(name_template, values)
-        rendered[name] = [templates.text(template, values) for template in value_templates]
+        name = templates.render_text(name_template, values)
+        rendered[name] = [templates.render_text(template, values) for template in value_templates]
     return rendered
 
 
@@ -345,11 +363,11 @@ def _flatten_fields(fields: Mapping[str, list[str]]) -> forms.Fields:
 def _encode_body(step: Mapping[str, Any], values: Values) -> tuple[str, bytes | None]:
     """Return the content type and body of a step's request, or `("", None)` if it has no body."""
     if step["json"] is not None:
-        return "application/json", exact.dumps(templates.tree(step["json"], values)).encode()
+        return "application/json", exact.dumps(templates.render_json(step["json"], values)).encode()
     if step["text"] is not None:
-        return "text/plain; charset=utf-8", templates.text(step["text"], values).encode()
+        return "text/plain; charset=utf-8", templates.render_text(step["text"], values).encode()
     return (
-        forms.body(_flatten_fields(_render_fields(step["form"], values)), forms.URL_ENCODED)
+        forms.encode_body(_flatten_fields(_render_fields(step["form"], values)), forms.URL_ENCODED)
         if step["form"]
         else ("", None)
     )

@@ -27,7 +27,7 @@ class _VerbatimDecimal(Decimal):
         return self.text
 
 
-def decimal(text: str) -> Decimal:
+def parse_decimal(text: str) -> Decimal:
     """Parse a number into a Decimal whose `str` is exactly `text`.
 
     19.949999999999999 compares equal to 19.95, because that is how some servers print this double.
@@ -42,21 +42,21 @@ def decimal(text: str) -> Decimal:
     return verbatim
 
 
-def parsed(text: str) -> Any:
+def parse_json(text: str) -> Any:
     """Parse JSON, with Decimals instead of floats. Raises ValueError."""
     try:
-        return json.loads(text, parse_float=decimal)
+        return json.loads(text, parse_float=parse_decimal)
     except (ArithmeticError, RecursionError) as error:
         raise ValueError("the JSON is nested too deeply, or has a number that is out of range") from error
 
 
-def written(text: str) -> Any:
+def number_to_wire(text: str) -> Any:
     """Convert a number's text to an int or float, or to `{DIGITS: text}` if that would change its digits."""
     value = json.loads(text)
     return value if json.dumps(value) == text else {DIGITS: text}
 
 
-def digits(value: Any) -> str:
+def number_text(value: Any) -> str:
     """Return the text of an int, float, Decimal or `{DIGITS: text}` wrapper, or an empty string for a non-number."""
     if isinstance(value, dict):
         return value[DIGITS] if len(value) == 1 and isinstance(value.get(DIGITS), str) else ""
@@ -65,18 +65,18 @@ def digits(value: Any) -> str:
     return json.dumps(value) if type(value) in (int, float) else ""
 
 
-def for_travel(value: Any) -> Any:
+def to_wire_format(value: Any) -> Any:
     """Make parsed JSON serialisable again, by replacing each Decimal with a form that keeps its digits."""
     if isinstance(value, dict):
-        return {key: for_travel(item) for key, item in value.items()}
+        return {key: to_wire_format(item) for key, item in value.items()}
     if isinstance(value, list):
-        return [for_travel(item) for item in value]
-    return written(str(value)) if isinstance(value, Decimal) else value
+        return [to_wire_format(item) for item in value]
+    return number_to_wire(str(value)) if isinstance(value, Decimal) else value
 
 
 def dumps(value: Any, *, ensure_ascii: bool = True) -> str:
     """Serialise a value like `json.dumps`, but write each number with its original digits."""
-    if number := digits(value):
+    if number := number_text(value):
         return number
     if isinstance(value, dict):
         pairs = (

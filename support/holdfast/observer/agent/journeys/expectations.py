@@ -13,8 +13,8 @@ from urllib.parse import parse_qsl, unquote, urlsplit
 from .. import reading
 from ..web import Reply
 from . import exact, graphql, json_paths, sign_in_pages, templates
-from .documents import Document
-from .pages import Page
+from .documents import ParsedBody
+from .pages import HtmlPage
 
 MOVED = sign_in_pages.MOVED
 _EXCERPT_SOURCE_BYTES = 256 * 1024
@@ -24,7 +24,7 @@ Values = Mapping[str, Any]
 Difference = tuple[str, str]  # (expected, actual)
 
 
-class Answer:
+class StepResponse:
     """The response to a journey step. If `private`, it may have credentials that are not yet known for redaction."""
 
     def __init__(self, url: str, reply: Reply, *, private: bool = False) -> None:
@@ -36,9 +36,9 @@ class Answer:
         self.behind: Reply | None = None  # the page to which it redirects, if that was fetched
 
     @cached_property
-    def document(self) -> Document:
+    def document(self) -> ParsedBody:
         """The lazily parsed body."""
-        return Document(self.reply)
+        return ParsedBody(self.reply)
 
     @property
     def text(self) -> str:
@@ -54,7 +54,7 @@ class Answer:
         return self.document.errors if 200 <= self.status < 300 else []
 
     @property
-    def page(self) -> Page:
+    def page(self) -> HtmlPage:
         """The body, parsed as HTML."""
         return self.document.page
 
@@ -73,22 +73,22 @@ class Answer:
     def is_sign_in(self) -> bool:
         """Whether the website demands a sign-in instead of serving the request: by page, redirect or GraphQL error."""
         redirected = self.asks_to_sign_in or self.led_to_sign_in or (self.led_away and self.page.asks_for_password)
-        return redirected or self.turned_away or graphql.asks_to_sign_in(self.errors)
+        return redirected or self.turned_away or graphql.has_auth_error(self.errors)
 
-    def has(self, text: str) -> bool:
+    def contains_text(self, text: str) -> bool:
         """Return whether the body contains the text, ignoring HTML tags, escapes and differences in white space."""
-        return self.document.has(text)
+        return self.document.contains_text(text)
 
-    def at(self, path: str, values: Values) -> list[Any] | None:
+    def find_json(self, path: str, values: Values) -> list[Any] | None:
         """Return the matches of a JSONPath, whose placeholders `values` fill, or None if it cannot be evaluated."""
-        return self.document.at(path, values)
+        return self.document.find_json(path, values)
 
     def __str__(self) -> str:
         if not self.status:
             return self.reply.error
         if self.status in MOVED:  # a sign-in puts secrets into the query
             return f"status {self.status}, a redirect to {self.location.partition('?')[0]}"
-        start = reading.beginning(self.reply, _EXCERPT_SOURCE_BYTES)
+        start = reading.decode_prefix(self.reply, _EXCERPT_SOURCE_BYTES)
         is_page = start.lstrip().startswith("<")
         summary = self.page.text if is_page else " ".join(start.split())
         if self.private and self.status < 400 and not is_page:
@@ -96,7 +96,7 @@ class Answer:
         return f"status {self.status}: {summary}" if summary else f"status {self.status}"
 
 
-def differences(response: Answer, step: Mapping[str, Any], values: Values) -> Iterator[Difference]:
+def unmet_expectations(response: StepResponse, step: Mapping[str, Any], values: Values) -> Iterator[Difference]:
     """Yield (expected, actual) for each expectation of the step that the response does not meet.
 
     Raises `NoValue` if a placeholder has no value.
@@ -113,10 +113,10 @@ def differences(response: Answer, step: Mapping[str, Any], values: Values) -> It
         yield expected, str(response)
     if step["writes"] and response.asks_to_sign_in and not step["signs_in"]:
         yield "a redirect that confirms the write, not one to the sign-in page", str(response)
-    if sign_in_pages.turns_away(response, step):
+    if sign_in_pages.is_unexpected_sign_in(response, step):
         response.turned_away = True
         yield _describe_sign_in_demand(response)
-    if response.errors and graphql.is_sent_by(step, values) and not _expects_errors(response, step, values):
+    if response.errors and graphql.is_graphql_step(step, values) and not _expects_errors(response, step, values):
         errors = response.errors[:_MOST_SHOWN]
         messages = (error.get("message", error) if isinstance(error, dict) else error for error in errors)
         summary = "; ".join(dict.fromkeys(map(templates.as_text, messages)))
@@ -124,13 +124,13 @@ def differences(response: Answer, step: Mapping[str, Any], values: Values) -> It
     if (
         response.status == 200
         and not response.reply.coding
-        and graphql.is_unanswered(step, values, response.reply.body)
+        and graphql.lacks_graphql_response(step, values, response.reply.body)
     ):
         yield "a GraphQL response with `data`", str(response)
     yield from _content_differences(response, expect, values)
 
 
-def _describe_sign_in_demand(response: Answer) -> Difference:
+def _describe_sign_in_demand(response: StepResponse) -> Difference:
     """Return (expected, actual) for a response that unexpectedly asks the customer to sign in."""
     if response.status in MOVED:
         actual = str(response)
@@ -143,15 +143,15 @@ def _describe_sign_in_demand(response: Answer) -> Difference:
     return f"not to be asked to sign in; if that is intended, expect {expectation}", actual
 
 
-def _content_differences(response: Answer, expect: Mapping[str, Any], values: Values) -> Iterator[Difference]:
+def _content_differences(response: StepResponse, expect: Mapping[str, Any], values: Values) -> Iterator[Difference]:
     """Yield (expected, actual) for each unmet expectation about the response's text, headers or JSON."""
     for key, must_contain, preposition in (("contains", True, "with"), ("lacks", False, "without")):
         for template in expect[key]:
-            text = templates.text(template, values)
-            if response.has(text) != must_contain:
+            text = templates.render_text(template, values)
+            if response.contains_text(text) != must_contain:
                 yield f'a response {preposition} "{text}"', str(response)
     for name, template in expect["headers"].items():
-        text = templates.text(template, values)
+        text = templates.render_text(template, values)
         header = response.reply.headers.get(name.lower())
         if header is None:
             yield f'the header {name} with "{text}"', "no such header"
@@ -163,7 +163,7 @@ def _content_differences(response: Answer, expect: Mapping[str, Any], values: Va
         yield from _at_path(response, path, template if isinstance(template, dict) else {"equals": template}, values)
 
 
-def _expects_errors(response: Answer, step: Mapping[str, Any], values: Values) -> bool:
+def _expects_errors(response: StepResponse, step: Mapping[str, Any], values: Values) -> bool:
     """Return whether the step expects the response's GraphQL errors, by a JSONPath or a `contains` text.
 
     For a step that confirms a write, only a JSONPath counts.
@@ -173,7 +173,11 @@ def _expects_errors(response: Answer, step: Mapping[str, Any], values: Values) -
     paths = (re.sub(r"^\$\[(\d+|\*)\]", "$", path) for path in step["expect"]["json"])  # drop a batch's index
     if any(json_paths.find(path, errors, values) for path in paths):
         return True
-    texts = (templates.text(text, values) for text in step["expect"]["contains"] if not templates.is_whole(text))
+    texts = (
+        templates.render_text(text, values)
+        for text in step["expect"]["contains"]
+        if not templates.is_single_placeholder(text)
+    )
     details: list[Any] = []
     for error in response.errors:
         details += [error.get("message"), error.get("extensions")] if isinstance(error, dict) else [error]
@@ -182,24 +186,24 @@ def _expects_errors(response: Answer, step: Mapping[str, Any], values: Values) -
     return not step["confirms"] and any(text in error_text and text not in data_text for text in texts)
 
 
-def _at_path(response: Answer, path: str, expected: Values, values: Values) -> Iterator[Difference]:
+def _at_path(response: StepResponse, path: str, expected: Values, values: Values) -> Iterator[Difference]:
     """Yield (expected, actual) for each condition, such as `{"at_least": 3}`, that a JSONPath's matches fail."""
-    evaluated = response.at(path, values)
+    evaluated = response.find_json(path, values)
     matches = evaluated or []
     is_list = len(matches) == 1 and isinstance(matches[0], list | None) and not re.search(r"[*?]|\.\.", path)
     for operator, template in expected.items():
         value: Any
         if operator == "matches":
-            value = templates.text(str(template), values, re.escape)
+            value = templates.render_text(str(template), values, re.escape)
         else:
-            value = templates.tree(template, values)
+            value = templates.render_json(template, values)
         count = len(matches[0] or ()) if is_list else len(matches)
         if evaluated is None:
             is_met = False
         elif operator in ("count", "exists"):
             is_met = _loosely_equal(count, value) if operator == "count" else bool(matches) == value
-        elif operator in ("equals", "contains") and isinstance(matches, json_paths.Found):
-            likely = matches.like(value) if not isinstance(value, list) else []
+        elif operator in ("equals", "contains") and isinstance(matches, json_paths.IndexedMatches):
+            likely = matches.likely_equal(value) if not isinstance(value, list) else []
             is_met = any(_COMPARE[operator](match, value) for match in chain(likely, matches))
         else:
             quantifier = all if operator in _ALL_MUST_MATCH else any
@@ -209,7 +213,7 @@ def _at_path(response: Answer, path: str, expected: Values, values: Values) -> I
             yield f"{path} {operator.replace('_', ' ')} {_format_json(value)}", actual
 
 
-def _describe_matches(response: Answer, matches: list[Any]) -> str:
+def _describe_matches(response: StepResponse, matches: list[Any]) -> str:
     """Format a JSONPath's matches for a failure message, hiding them if they may be credentials."""
     if not matches:
         return f"nothing at that path; {response}"
@@ -218,24 +222,24 @@ def _describe_matches(response: Answer, matches: list[Any]) -> str:
     return ", ".join(map(_format_json, matches[:_MOST_SHOWN]))
 
 
-def kept(response: Answer, source: Mapping[str, Any], values: Values, cookies: Mapping[str, str]) -> Any:
+def extract_value(response: StepResponse, source: Mapping[str, Any], values: Values, cookies: Mapping[str, str]) -> Any:
     """Extract a value for later steps, from the JSONPath, header, cookie, form field or regex that `source` names.
 
     Return None if the response has no such value. Raises `NoValue` if a placeholder has no value.
     """
     value: Any
     if source["json"]:
-        value = exact.for_travel(next(iter(response.at(source["json"], values) or ()), None))
+        value = exact.to_wire_format(next(iter(response.find_json(source["json"], values) or ()), None))
     elif source["header"] or source["cookie"]:
         value = (
             cookies.get(source["cookie"]) if source["cookie"] else response.reply.headers.get(source["header"].lower())
         )
     elif source["field"]:
-        value = response.page.named.get(source["field"])
+        value = response.page.values_by_name.get(source["field"])
     else:
         value = response.text
     if value is not None and source["regex"]:
-        pattern, text = templates.text(source["regex"], values, re.escape), templates.as_text(value)
+        pattern, text = templates.render_text(source["regex"], values, re.escape), templates.as_text(value)
         match = re.search(pattern, text)
         if not match and source["cookie"]:
             match = re.search(pattern, _decode_cookie(text))
@@ -260,7 +264,7 @@ def _format_json(value: Any) -> str:
 def _to_decimal(value: Any) -> Decimal | None:
     """Convert a number or a numeric string, such as the price "19.90". Return None for anything else."""
     try:
-        number = None if isinstance(value, bool) else exact.decimal(templates.as_text(value))
+        number = None if isinstance(value, bool) else exact.parse_decimal(templates.as_text(value))
     except (InvalidOperation, ValueError):
         return None
     return number if number is not None and number.is_finite() else None
@@ -270,10 +274,10 @@ def _loosely_equal(actual: Any, expected: Any) -> bool:
     """Compare two JSON values. A number or boolean equals the string that spells it, but true does not equal 1."""
     if {type(actual), type(expected)} == {bool, str}:
         return templates.as_text(actual) == templates.as_text(expected)
-    if exact.digits(actual) or exact.digits(expected):
+    if exact.number_text(actual) or exact.number_text(expected):
         return _to_decimal(actual) == _to_decimal(expected)
     if isinstance(expected, dict | list):
-        return bool(actual == exact.parsed(exact.dumps(expected)))
+        return bool(actual == exact.parse_json(exact.dumps(expected)))
     return bool(actual == expected)
 
 

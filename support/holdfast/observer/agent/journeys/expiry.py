@@ -12,7 +12,7 @@ from http.cookiejar import http2time  # type: ignore[attr-defined]
 from typing import Any
 
 from .cookies import Cookies
-from .expectations import Answer
+from .expectations import StepResponse
 
 SHORTEST_S = 2.0  # a shorter lifetime is not renewed: its unit is most likely hours or days
 
@@ -23,7 +23,9 @@ _EPOCH_S, _EPOCH_MS = 1e9, 1e12  # larger numbers are Unix timestamps, in second
 _SHORTEST_COOKIE = 8  # characters; shorter ones are settings
 
 
-def lifetime(response: Answer, tokens: Iterable[Any], cookies: Cookies, now: float) -> tuple[float, str]:
+def credential_lifetime(
+    response: StepResponse, tokens: Iterable[Any], cookies: Cookies, now: float
+) -> tuple[float, str]:
     """Return the seconds until a sign-in's first credential expires, and its name if it is a cookie.
 
     Return `(0, "")` if the website states no expiry.

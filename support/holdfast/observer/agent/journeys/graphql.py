@@ -31,13 +31,13 @@ def errors_in(document: Any) -> list[Any]:
     return errors
 
 
-def asks_to_sign_in(errors: list[Any]) -> bool:
+def has_auth_error(errors: list[Any]) -> bool:
     """Return whether any of these GraphQL errors says that the client is not authenticated."""
     extensions = (error.get("extensions") for error in errors if isinstance(error, dict))
     return any(isinstance(extension, dict) and extension.get("code") in _SIGNED_OUT for extension in extensions)
 
 
-def is_sent_by(step: Mapping[str, Any], values: Mapping[str, Any]) -> bool:
+def is_graphql_step(step: Mapping[str, Any], values: Mapping[str, Any]) -> bool:
     """Return whether the step sends a GraphQL request: in JSON, a form, the URL, a raw body or as a
     persisted query.
     """
@@ -48,7 +48,7 @@ def is_sent_by(step: Mapping[str, Any], values: Mapping[str, Any]) -> bool:
     )
 
 
-def is_unanswered(step: Mapping[str, Any], values: Mapping[str, Any], body: bytes) -> bool:
+def lacks_graphql_response(step: Mapping[str, Any], values: Mapping[str, Any], body: bytes) -> bool:
     """Return whether a GraphQL request got a non-GraphQL response, such as an HTML page from a wrong path.
 
     A step with its own `json` or `contains` expectations is not checked.
@@ -63,15 +63,15 @@ def is_unanswered(step: Mapping[str, Any], values: Mapping[str, Any], body: byte
 
 def _candidate_payloads(step: Mapping[str, Any], values: Mapping[str, Any]) -> Iterator[Any]:
     """Yield each part of a step's request that could hold a GraphQL query: body, query string and form fields."""
-    body = templates.tree(step["json"], values)
+    body = templates.render_json(step["json"], values)
     if step["text"]:
-        body = {"query": templates.text(step["text"], values)}
+        body = {"query": templates.render_text(step["text"], values)}
         with contextlib.suppress(ValueError):
             body = json.loads(body["query"])
     yield from body if isinstance(body, list) else [body]
-    yield dict(parse_qsl(templates.text(step["target"], values, quote).partition("?")[2]))
+    yield dict(parse_qsl(templates.render_text(step["target"], values, quote).partition("?")[2]))
     for fields in (step["query"], step["form"]):
-        rendered = {name: templates.text("".join(parts), values) for name, parts in fields.items()}
+        rendered = {name: templates.render_text("".join(parts), values) for name, parts in fields.items()}
         yield rendered
         with contextlib.suppress(ValueError):
             yield json.loads(rendered.get("operations", ""))  # where a multipart upload has its query

@@ -18,7 +18,7 @@ _Rows = list[tuple[int, Any]]  # (position, row)
 
 
 @dataclass(slots=True)
-class Index:
+class JsonRowIndex:
     """The indexes of one JSON document. They only select candidate rows, to which the real filter is then applied."""
 
     _rows: dict[tuple[str, str], dict[Any, _Rows]] = field(default_factory=dict)  # by path to the rows, and field
@@ -77,7 +77,7 @@ def _index_keys(value: Any) -> Iterator[Any]:
     texts = [item for item in value if isinstance(item, str)] if isinstance(value, dict | list) else [str(value)]
     keys: set[tuple[str]] = set()
     for text in texts:
-        for record_id, _ in occurrences.names_in(text):
+        for record_id, _ in occurrences.find_record_ids(text):
             keys.add((record_id,))
     yield from keys
 
@@ -90,7 +90,7 @@ def _indexable_conditions(
         field_path, wanted = expression.args[0], _constant_value(expression.args[1], operands)
         is_plain = isinstance(wanted, str) and not set(wanted.replace(".*", "")) & set("|?*{[(\\")
         if is_plain and isinstance(field_path, filters.RelativeFilterQuery):
-            yield from ((field_path.path, [(name,)]) for name, _ in occurrences.names_in(wanted))
+            yield from ((field_path.path, [(name,)]) for name, _ in occurrences.find_record_ids(wanted))
     elif isinstance(expression, filters.InfixExpression) and expression.operator == "&&":
         yield from (
             *_indexable_conditions(expression.left, operands),
@@ -107,7 +107,7 @@ def _indexable_conditions(
             if expression.operator == "==" and isinstance(wanted, str | Decimal):
                 yield field_path.path, [wanted, getattr(wanted, "text", wanted)]  # digits may be a number or a text
             elif expression.operator == membership and isinstance(wanted, str):
-                yield from ((field_path.path, [(name,)]) for name, _ in occurrences.names_in(wanted))
+                yield from ((field_path.path, [(name,)]) for name, _ in occurrences.find_record_ids(wanted))
 
 
 def _constant_value(expression: filters.BaseExpression, operands: Mapping[str, Any]) -> Any:

@@ -15,7 +15,7 @@ from jsonpath.filter import BaseExpression, FloatLiteral
 from jsonpath.stream import TokenStream
 
 from . import exact, occurrences, templates
-from .json_index import Index
+from .json_index import JsonRowIndex
 
 # A text in quotes, or a placeholder that a filter compares.
 _OPERAND = re.compile(r""""(?:\\.|[^"\\])*"|'(?:\\.|[^'\\])*'|(?<=[=<>])\s*\{(\w+)\}|\{(\w+)\}(?=\s*[=!<>])""")
@@ -26,7 +26,7 @@ class _Parser(jsonpath.Parser):
     """A JSONPath parser that reads numbers as exact Decimals, where the library's parser uses floats."""
 
     def parse_integer_literal(self, stream: TokenStream) -> BaseExpression:
-        return FloatLiteral(value=exact.decimal(stream.next().value))  # type: ignore[arg-type]
+        return FloatLiteral(value=exact.parse_decimal(stream.next().value))  # type: ignore[arg-type]
 
     parse_float_literal = parse_integer_literal
 
@@ -50,13 +50,13 @@ class _NumberOrText(Decimal):
 _ENVIRONMENT = _Environment()
 
 
-class Found(list[Any]):
+class IndexedMatches(list[Any]):
     """The cached matches of a path without placeholders, such as $[*].name, which are searched for many records."""
 
-    def like(self, wanted: Any) -> list[Any]:
+    def likely_equal(self, wanted: Any) -> list[Any]:
         """Return the matches that most likely equal `wanted`, because they have the same text or record id."""
         text = templates.as_text(wanted)
-        name = occurrences.NAME.search(text)
+        name = occurrences.RECORD_ID.search(text)
         return self._by_text.get(name[0] if name else text, [])
 
     @cached_property
@@ -66,20 +66,20 @@ class Found(list[Any]):
         for match in self:
             for part in match if isinstance(match, list) else [match]:
                 text = templates.as_text(part)
-                for key in {name for name, _ in occurrences.names_in(text)} or [text]:
+                for key in {name for name, _ in occurrences.find_record_ids(text)} or [text]:
                     index.setdefault(key, []).append(match if part is match else [part])
         return index
 
 
 @dataclass(slots=True)
-class Memory:
+class JsonPathCache:
     """The indexes and cached JSONPath results of a document that is searched for many records."""
 
-    index: Index = field(default_factory=Index)
-    found: dict[str, Found] = field(default_factory=dict)  # by path
+    index: JsonRowIndex = field(default_factory=JsonRowIndex)
+    matches_by_path: dict[str, IndexedMatches] = field(default_factory=dict)  # by path
 
 
-def find(path: str, document: Any, values: Mapping[str, Any], memory: Memory | None = None) -> list[Any] | None:
+def find(path: str, document: Any, values: Mapping[str, Any], memory: JsonPathCache | None = None) -> list[Any] | None:
     """Fill a JSONPath's placeholders from `values`, and return its matches in the document.
 
     Return None if the filled path is invalid, or if the document is a scalar and the path is not `$`. Raises `NoValue`
@@ -98,14 +98,14 @@ def find(path: str, document: Any, values: Mapping[str, Any], memory: Memory | N
         operands[name] = _to_operand(value)
         return f" _['{name}'] "  # the library's filter context
 
-    query = templates.text(
+    query = templates.render_text(
         _OPERAND.sub(bind_operand, path), values, lambda text: re.sub(r"[\"'\\\x00-\x1f]", _escape_character, text)
     )
     try:
         if memory and query == path:
-            if path not in memory.found:
-                memory.found[path] = Found(_ENVIRONMENT.findall(query, document))
-            return memory.found[path]
+            if path not in memory.matches_by_path:
+                memory.matches_by_path[path] = IndexedMatches(_ENVIRONMENT.findall(query, document))
+            return memory.matches_by_path[path]
         compiled = _ENVIRONMENT.compile(query)
         if memory and (matches := memory.index.find(compiled, document, operands)) is not None:
             return matches
@@ -118,7 +118,7 @@ def _to_operand(text: str) -> object:
     """Return the text for use in a filter. Numeric text is wrapped so that it equals both number and string."""
     if not exact.NUMBER.fullmatch(text):
         return text
-    number = _NumberOrText(exact.decimal(text))
+    number = _NumberOrText(exact.parse_decimal(text))
     number.text = text
     return number
 

@@ -10,7 +10,7 @@ from urllib.parse import SplitResult, parse_qsl, quote, urljoin, urlsplit
 
 from . import templates
 
-IN_A_URL = "%/:?#[]@!$&'()*+,;=~"
+URL_SAFE_CHARACTERS = "%/:?#[]@!$&'()*+,;=~"
 _LEADING_PLACEHOLDER = re.compile(r"\{(\w+)\}")
 _ENTITY = re.compile(r"&#?\w+;")  # only with its semicolon, or &copy=1 would become a sign
 _RECORD_KEY = re.compile(r"\d+|(?=.*\d).{8,}")  # a path segment that identifies a record
@@ -20,23 +20,23 @@ _RESULT_PARAMETER = re.compile(  # a query parameter that reports the outcome of
 )
 
 
-def link_in(target: str) -> str:
+def leading_placeholder(target: str) -> str:
     """Return the name of the placeholder with which a URL template starts, or an empty string if there is none."""
     return leading[1] if (leading := _LEADING_PLACEHOLDER.match(target)) else ""
 
 
-def filled(target: str, values: Mapping[str, Any], query: str) -> str:
+def render_url(target: str, values: Mapping[str, Any], query: str) -> str:
     """Fill the placeholders of a URL template, and append `query`. Raises `NoValue`.
 
     Values are percent-encoded, except for a link at the very start and any paths that directly follow it.
     """
     link = ""
-    while name := link_in(target):
-        part = templates.text(f"{{{name}}}", values).strip().partition("#")[0]
+    while name := leading_placeholder(target):
+        part = templates.render_text(f"{{{name}}}", values).strip().partition("#")[0]
         if link and not part.startswith(("/", "?")):
             break
         link, target = link + part, target[len(name) + 2 :]
-    rest = templates.text(target, values, lambda text: quote(text, safe="")).partition("#")[0]
+    rest = templates.render_text(target, values, lambda text: quote(text, safe="")).partition("#")[0]
     url = link + (f"&{rest[1:]}" if "?" in link and rest.startswith("?") else rest)
     if not query:
         return url
@@ -44,7 +44,7 @@ def filled(target: str, values: Mapping[str, Any], query: str) -> str:
     return f"{url}{separator}{query}"
 
 
-def resolved(link: str, base: str, site: str, *, in_html: bool) -> str:
+def resolve_link(link: str, base: str, site: str, *, in_html: bool) -> str:
     """Resolve a link found on the page at `base`. A relative link within `site` is returned as a path."""
     link = (_ENTITY.sub(lambda entity: html.unescape(entity[0]), link) if in_html else link).strip()
     if urlsplit(link).scheme:
@@ -53,14 +53,14 @@ def resolved(link: str, base: str, site: str, *, in_html: bool) -> str:
     return url.removeprefix(site) if url.lower().startswith(f"{site.lower()}/") else url
 
 
-def redirected(method: str, url: str, status: int, location: str) -> tuple[str, str]:
+def redirect_request(method: str, url: str, status: int, location: str) -> tuple[str, str]:
     """Return the method and URL with which to follow a redirect.
 
     As in a browser, 301 and 302 turn a POST into a GET. Other methods also become GET if the redirect shows that the
     write is done: it leads to the record itself or to its list, where a repeated DELETE would remove every record. Nor
     is a DELETE repeated on another record, such as the post of a deleted comment.
     """
-    target = urljoin(url, quote(location.encode("latin-1"), IN_A_URL)).partition("#")[0]
+    target = urljoin(url, quote(location.encode("latin-1"), URL_SAFE_CHARACTERS)).partition("#")[0]
     old, new = urlsplit(url), urlsplit(target)
     is_parent = old.path.rstrip("/").startswith(f"{new.path.rstrip('/')}/")
     is_itself = old[:3] == new[:3] and not _is_query_rewrite(method, status, old.query, new.query)

@@ -9,22 +9,22 @@ import re
 from collections.abc import Iterable, Iterator
 from typing import Any
 
-Text = tuple[str, str | None, int]  # a JSON string, its key (None if it is a key itself), and its depth
+JsonString = tuple[str, str | None, int]  # a JSON string, its key (None if it is a key itself), and its depth
 
 # An {id}: the prefix, the attempt, perhaps an ingress address, and the action; or a {uuid}.
-NAME = re.compile(r"hf[\da-f]{8}[\da-z]{6}(?:e\d)?\d{3}|[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}", re.ASCII)
-_ANYWHERE = re.compile(f"(?=({NAME.pattern}))", re.ASCII)
+RECORD_ID = re.compile(r"hf[\da-f]{8}[\da-z]{6}(?:e\d)?\d{3}|[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}", re.ASCII)
+_ANYWHERE = re.compile(f"(?=({RECORD_ID.pattern}))", re.ASCII)
 _CONTEXT_CHARS = 200  # characters before and after a name that are looked at
 _WORD_BOUNDARY = re.compile(r"""[\s<>"',;]""")
 _TAG = re.compile(r"<(\w+)")
 
 
-def names_in(text: str) -> Iterator[tuple[str, int]]:
+def find_record_ids(text: str) -> Iterator[tuple[str, int]]:
     """Yield (id, offset) for everything in the text that looks like a test record's {id} or {uuid}."""
     return ((match[1], match.start()) for match in _ANYWHERE.finditer(text))
 
 
-def texts_of(document: Any) -> Iterator[Text]:
+def json_strings(document: Any) -> Iterator[JsonString]:
     """Yield (string, its key, depth) for every string in parsed JSON. Keys are yielded too, with None as their key."""
     stack = [(document, "", 0)]
     while stack:
@@ -38,7 +38,7 @@ def texts_of(document: Any) -> Iterator[Text]:
             yield part, key, depth
 
 
-def in_json(texts: Iterable[Text], record_id: str) -> Iterator[str]:
+def json_locations(texts: Iterable[JsonString], record_id: str) -> Iterator[str]:
     """Yield a label of depth and key, such as "2 title", for each occurrence of the id in these JSON strings."""
     for text, key, depth in texts:
         if record_id not in text:
@@ -49,7 +49,7 @@ def in_json(texts: Iterable[Text], record_id: str) -> Iterator[str]:
             yield from [f"{depth} {_generalize(key, record_id)}"] * text.count(record_id)
 
 
-def in_page(text: str, record_id: str, start: int) -> str:
+def html_location(text: str, record_id: str, start: int) -> str:
     """Return a label for the id at offset `start` of an HTML page: the preceding tag, and the word around the id."""
     end = start + len(record_id)
     before, after = text[max(0, start - _CONTEXT_CHARS) : start], text[end : end + _CONTEXT_CHARS]

@@ -21,7 +21,7 @@ class Control:
     name: str
     kind: str  # the type of an input or a button, or select or textarea
     values: list[str]  # its default values; a button sends them only when it is pressed
-    how: Mapping[str, str] | None = None  # a button's overrides of the form's action, method and enctype
+    submit_overrides: Mapping[str, str] | None = None  # a button's overrides of the form's action, method and enctype
 
 
 @dataclass(frozen=True, slots=True)
@@ -38,7 +38,7 @@ class Submission:
 class Form:
     """One form, with its controls in the order of the page."""
 
-    how: Mapping[str, str]
+    submit_attributes: Mapping[str, str]
     charset: str = ""  # its accept-charset
     controls: list[Control] = field(default_factory=list)
 
@@ -47,7 +47,7 @@ class Form:
         """The names of all fields, including those that are not sent, such as an unchecked box."""
         return {control.name for control in self.controls if control.name}
 
-    def filled(self, given: Mapping[str, list[str]]) -> Submission:
+    def submission_with(self, given: Mapping[str, list[str]]) -> Submission:
         """Return what a browser submits after the given values are entered. Other fields keep their defaults.
 
         Unless a button is among the given fields, the first one is pressed, as by the Enter key.
@@ -67,9 +67,9 @@ class Form:
                 fields += [(control.name, value) for value in control.values]
         for name, values in remaining.items():
             fields += [(name, value) for value in values]
-        attributes = dict(self.how)
-        if pressed and pressed.how:
-            attributes.update(pressed.how)
+        attributes = dict(self.submit_attributes)
+        if pressed and pressed.submit_overrides:
+            attributes.update(pressed.submit_overrides)
         action, method, enctype = (attributes.get(key, "") for key in _SUBMIT_ATTRIBUTES)
         return Submission(action.strip(), "POST" if method.upper() == "POST" else "GET", enctype.lower(), fields)
 
@@ -82,23 +82,23 @@ class Form:
         with_value = [control for control in named if control.values == given[control.name]]
         return next(iter(with_value or named or buttons), None)
 
-    def fits(self, given: Mapping[str, Collection[str]]) -> tuple[int, int, bool]:
+    def match_score(self, given: Mapping[str, Collection[str]]) -> tuple[int, int, bool]:
         """Return a sort key for how well the form matches the fields: (matching names, matching buttons, is POST)."""
         buttons = {
             control.name
             for control in self.controls
             if control.kind in _BUTTONS and control.values == given.get(control.name)
         }
-        return len(self.names.intersection(given)), len(buttons), self.filled({}).method == "POST"
+        return len(self.names.intersection(given)), len(buttons), self.submission_with({}).method == "POST"
 
 
-class Page(HTMLParser):
+class HtmlPage(HTMLParser):
     """A parsed page."""
 
     def __init__(self, text: str) -> None:
         super().__init__()
         self.forms: list[Form] = []
-        self.named: dict[str, str] = {}  # the first value of each field and meta tag, also outside of forms
+        self.values_by_name: dict[str, str] = {}  # the first value of each field and meta tag, also outside of forms
         self.base = ""  # against which its links are resolved; itself relative to the page
         self.asks_for_password = False
         self._form: Form | None = None
@@ -113,7 +113,7 @@ class Page(HTMLParser):
         self._is_multiple = self._has_selection = False  # of that select
         self._unsent: dict[str, str] = {}  # the fields of inert elements, which only a script would send
         self.feed(text)
-        self.named = self._unsent | self.named
+        self.values_by_name = self._unsent | self.values_by_name
         for owner, control in self._controls:
             if form := self._by_id.get(owner) if isinstance(owner, str) else owner:
                 form.controls.append(control)
@@ -125,7 +125,7 @@ class Page(HTMLParser):
 
     def form_with(self, given: Mapping[str, Collection[str]]) -> Form | None:
         """Return the form that best matches these fields, or None. The last wins a tie: sign-out forms come first."""
-        best = max(reversed(self.forms), key=lambda form: form.fits(given), default=None)
+        best = max(reversed(self.forms), key=lambda form: form.match_score(given), default=None)
         return best if best and (not given or best.names.intersection(given)) else None
 
     def handle_starttag(self, tag: str, attrs: list[tuple[str, str | None]]) -> None:
@@ -160,7 +160,7 @@ class Page(HTMLParser):
         elif tag == "option" and self._open_control:
             self._add_option(self._open_control.values, attributes)
         elif tag == "meta" and "name" in attributes:
-            self.named.setdefault(attributes["name"], attributes.get("content", ""))
+            self.values_by_name.setdefault(attributes["name"], attributes.get("content", ""))
         elif tag in ("input", "button", "select", "textarea"):
             self._add_control(tag, attributes)
 
@@ -172,10 +172,10 @@ class Page(HTMLParser):
         has_value = kind not in ("button", "reset", "select") and (not is_checkable or "checked" in attributes)
         value = attributes.get("value", "on" if is_checkable else "")
         control = Control(attributes.get("name", ""), kind, [value] if has_value else [])
-        self.named.setdefault(control.name, attributes.get("value", ""))
+        self.values_by_name.setdefault(control.name, attributes.get("value", ""))
         self.asks_for_password |= kind == "password"
         if kind in _BUTTONS:
-            control.how = {
+            control.submit_overrides = {
                 key: attributes[f"form{key}"] for key in _SUBMIT_ATTRIBUTES if f"form{key}" in attributes
             } or None
         if kind in ("select", "textarea"):

@@ -14,14 +14,14 @@ from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import asdict, dataclass, field
 from typing import Any
 
-from ..masking import excerpt
-from ..web import TOO_MANY
+from ..masking import redacted_excerpt
+from ..web import TOO_MANY_REQUESTS
 from . import templates
-from .browser import Browser, Wrong
+from .browser import Browser, UnexpectedResponse
 from .cookies import Cookies, cookies_of_host
-from .documents import Cache
-from .expectations import MOVED, Answer, differences, kept
-from .sign_in import Grant, SignIn, Visit
+from .documents import ReplyCache
+from .expectations import MOVED, StepResponse, extract_value, unmet_expectations
+from .sign_in import Grant, SessionRenewer, Visit
 
 Step = Mapping[str, Any]
 Session = Mapping[str, Any]
@@ -61,7 +61,7 @@ class Performer:
 
     def __init__(self, spec: Mapping[str, Any]) -> None:
         self._site, self._secrets, self._private = spec["site"], spec["secrets"], spec.get("private", ())
-        self.sign_in: SignIn[ActionResult] = SignIn(spec, self.perform)
+        self.sign_in: SessionRenewer[ActionResult] = SessionRenewer(spec, self.perform)
 
     async def perform(
         self,
@@ -71,7 +71,7 @@ class Performer:
         *,
         seq: str = "",
         patient: bool = True,
-        cache: Cache | None = None,
+        cache: ReplyCache | None = None,
     ) -> ActionResult:
         """Perform the steps in order until one fails, and return the outcome with that of each write.
 
@@ -88,7 +88,9 @@ class Performer:
         hidden, initial_cookies = set[str](), _cookie_values(result)
         for number, step in enumerate(steps):
             browser.wrote = False
-            browser.patient = (patient or bool(sent_writes)) and TOO_MANY not in step["expect"]["status"]
+            browser.retries_after_429 = (patient or bool(sent_writes)) and TOO_MANY_REQUESTS not in step["expect"][
+                "status"
+            ]
             hidden |= self._secrets_to_redact(
                 result, values, steps
             )  # the response may delete a cookie, and echo its value
@@ -99,15 +101,20 @@ class Performer:
                 response = await _retry_step(visit, step, values)
                 _record_response(result, response, values, step)
                 if step["confirms"]:  # shown if the write turns out lost
-                    confirmation = excerpt(str(response), hidden | self._secrets_to_redact(result, values, steps))
+                    confirmation = redacted_excerpt(
+                        str(response), hidden | self._secrets_to_redact(result, values, steps)
+                    )
                 del response  # it may be large, and the next step may wait
             except templates.NoValue as missing:
                 result.step, result.no_value = number, str(missing)
-            except Wrong as mismatch:
+            except UnexpectedResponse as mismatch:
                 result.step, hidden = number, hidden | self._secrets_to_redact(result, values, steps)
-                result.expected, result.came = excerpt(mismatch.expected, hidden), excerpt(mismatch.came, hidden)
-                result.filled = excerpt(self._describe_path_values(step, values, steps), hidden)
-                _record_response(result, mismatch.answer, values, step)
+                result.expected, result.came = (
+                    redacted_excerpt(mismatch.expected, hidden),
+                    redacted_excerpt(mismatch.actual, hidden),
+                )
+                result.filled = redacted_excerpt(self._describe_path_values(step, values, steps), hidden)
+                _record_response(result, mismatch.response, values, step)
             if result.step >= 0:  # an earlier value would name another record, which must not be removed
                 same_write = [later for later in steps[number:] if set(later["writes"]) & set(step["writes"])]
                 for name in _names_kept_by([step, *same_write]):
@@ -138,13 +145,13 @@ class Performer:
         """Start a new sign-in after the session was rejected. Return its task, or None if there are no
         sign-in steps.
         """
-        return self.sign_in.again(within)
+        return self.sign_in.start_sign_in(within)
 
     def _describe_path_values(self, step: Step, values: Mapping[str, Any], steps: Sequence[Step]) -> str:
         """Return the values in a step's URL for a message, such as "order = 17", without secrets or tokens."""
         tokens = self._token_names(steps)
         descriptions: list[str] = []
-        for name in templates.names(step["target"]):
+        for name in templates.placeholder_names(step["target"]):
             if ":" not in name and name not in tokens and name in values:
                 without_query = templates.as_text(values[name]).partition("?")[0]
                 descriptions.append(f"{name} = {without_query}")
@@ -187,42 +194,44 @@ def _assign_step_values(step: Step, values: ChainMap[str, Any], seq: str) -> Non
         name = step.get("uuid", "").replace(SEQ, seq) or values["id"]
         values["uuid"] = str(uuid.UUID(bytes=uuid.uuid5(uuid.NAMESPACE_URL, name).bytes, version=4))
     for name, template in step["values"]:
-        values[name] = templates.tree(template, values)
+        values[name] = templates.render_json(template, values)
 
 
-async def _retry_step(visit: Visit, step: Step, values: ChainMap[str, Any]) -> Answer:
-    """Repeat a step until its response is as expected. Raises `Wrong` once the step's `wait_s` has passed."""
+async def _retry_step(visit: Visit, step: Step, values: ChainMap[str, Any]) -> StepResponse:
+    """Repeat a step until its response is as expected. Raises `UnexpectedResponse` once the step's `wait_s` has passed."""
     start, pause = time.monotonic(), _FIRST_PAUSE_S
     while True:
         try:
             return await _try_step(visit, step, values)
-        except Wrong as mismatch:
-            remaining_s = min(start + step["wait_s"], visit.browser.until - _LONGEST_PAUSE_S) - time.monotonic()
+        except UnexpectedResponse as mismatch:
+            remaining_s = min(start + step["wait_s"], visit.browser.deadline - _LONGEST_PAUSE_S) - time.monotonic()
             if remaining_s <= 0:
                 waited = f" within {step['wait_s']:g} s" if step["wait_s"] else ""
-                raise Wrong(mismatch.expected + waited, mismatch.came, mismatch.answer) from None
+                raise UnexpectedResponse(mismatch.expected + waited, mismatch.actual, mismatch.response) from None
         await asyncio.sleep(min(pause, remaining_s))
         pause = min(_LONGEST_PAUSE_S, 2 * pause)
 
 
-async def _try_step(visit: Visit, step: Step, values: ChainMap[str, Any]) -> Answer:
-    """Send a step's request once, check the response, and store the values that it keeps. Raises `Wrong`."""
-    response, browser = await visit.ask(step, values), visit.browser
-    for expected, actual in differences(response, step, values):
-        raise Wrong(expected, browser.remark + actual, response)
+async def _try_step(visit: Visit, step: Step, values: ChainMap[str, Any]) -> StepResponse:
+    """Send a step's request once, check the response, and store the values that it keeps. Raises `UnexpectedResponse`."""
+    response, browser = await visit.send_step(step, values), visit.browser
+    for expected, actual in unmet_expectations(response, step, values):
+        raise UnexpectedResponse(expected, browser.remark + actual, response)
     for name, source in step["keep"].items():
-        if (value := kept(response, source, values, cookies_of_host(browser.cookies, response.url))) is None:
+        if (value := extract_value(response, source, values, cookies_of_host(browser.cookies, response.url))) is None:
             location = ", ".join(f"{kind} {selector}" for kind, selector in source.items() if selector)
-            raise Wrong(f"a value for {name} ({location})", f"none; {response}", response)
-        values[name] = browser.linked(name, value, response, source)
+            raise UnexpectedResponse(f"a value for {name} ({location})", f"none; {response}", response)
+        values[name] = browser.resolve_if_link(name, value, response, source)
     browser.headers.update(
-        {name.lower(): templates.text(template, values) for name, template in step["then_send"].items()}
+        {name.lower(): templates.render_text(template, values) for name, template in step["then_send"].items()}
     )
-    visit.passed(step, response, values)
+    visit.record_credentials(step, response, values)
     return response
 
 
-def _record_response(result: ActionResult, response: Answer | None, values: Mapping[str, Any], step: Step) -> None:
+def _record_response(
+    result: ActionResult, response: StepResponse | None, values: Mapping[str, Any], step: Step
+) -> None:
     """Update `result` from the latest response: status, sign-out, and occurrences of the record's id."""
     result.status = response.status if response else 0
     result.count = 0
@@ -236,17 +245,17 @@ def _record_response(result: ActionResult, response: Answer | None, values: Mapp
         if result.count and step.get("closely"):
             locations = Counter[str]()
             for record_id in record_ids:
-                locations.update(response.document.places(record_id))
+                locations.update(response.document.locations_of(record_id))
             result.places = dict(locations)
 
 
-async def once(query: Mapping[str, Any], within: float) -> dict[str, Any]:
+async def perform_once(query: Mapping[str, Any], within: float) -> dict[str, Any]:
     """Handle the query `actions`: perform its `steps` once, and return the result as a dict."""
     return asdict(await Performer(query).perform(query["steps"], within, seq=query["seq"]))
 
 
-async def for_each(query: Mapping[str, Any], within: float) -> dict[str, Any]:
-    """Handle the query `actions_for_each`: perform its `steps` in each of its `sessions`, `at_once` concurrently.
+async def perform_for_each(query: Mapping[str, Any], within: float) -> dict[str, Any]:
+    """Handle the query `actions_for_each`: perform its `steps` in each of its `sessions`, `call_concurrently` concurrently.
 
     If the steps only read (`look`), each page is fetched once for all sessions. Otherwise only steps marked `shared`
     are, and a session for which the cached page fails fetches it again. A customer who was signed out signs in again.
@@ -254,7 +263,7 @@ async def for_each(query: Mapping[str, Any], within: float) -> dict[str, Any]:
     """
     customer, slots = Performer(query), asyncio.Semaphore(query["at_once"])
     shares = not query["look"] and any(step.get("shared") for step in query["steps"])
-    cache = Cache() if query["look"] or shares else None
+    cache = ReplyCache() if query["look"] or shares else None
     deadline, recent_failures = time.monotonic() + within, list[ActionResult]()
 
     async def perform_in_session(overrides: Session) -> dict[str, Any] | None:
@@ -267,7 +276,7 @@ async def for_each(query: Mapping[str, Any], within: float) -> dict[str, Any]:
             result = await customer.perform(query["steps"], query["each_s"], overrides, cache=used_cache)
             if shares and used_cache is not None and result.step >= 0 and 0 < result.status < 500:
                 was_refused = not query["steps"][result.step]["shared"]  # as for a token that is good only once
-                fresh = None if was_refused else Cache()
+                fresh = None if was_refused else ReplyCache()
                 timeout = min(query["each_s"], deadline - time.monotonic())
                 if (result := await customer.perform(query["steps"], timeout, overrides, cache=fresh)).step < 0:
                     cache = fresh

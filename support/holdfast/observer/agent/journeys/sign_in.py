@@ -22,8 +22,8 @@ from typing import Any, Generic, Protocol, TypeVar
 
 from .browser import Browser
 from .cookies import Cookies
-from .expectations import Answer
-from .expiry import SHORTEST_S, lifetime
+from .expectations import StepResponse
+from .expiry import SHORTEST_S, credential_lifetime
 
 Step = Mapping[str, Any]
 Grant = dict[str, Any]
@@ -44,13 +44,13 @@ class _SignInResult(Protocol):
 E = TypeVar("E", bound=_SignInResult)
 
 
-def holds(grant: Grant, cookies: Cookies, headers: Mapping[str, str]) -> bool:
+def session_uses_grant(grant: Grant, cookies: Cookies, headers: Mapping[str, str]) -> bool:
     """Return whether a session still uses this sign-in's credentials. A later action may have replaced them."""
     has_cookie = not grant.get("cookie") or any(grant["cookie"] in jar for jar in cookies.values())
     return bool(grant) and has_cookie and grant["headers"].items() <= headers.items()
 
 
-def adopt(grant: Grant, values: MutableMapping[str, Any], cookies: Cookies, headers: dict[str, str]) -> None:
+def apply_grant(grant: Grant, values: MutableMapping[str, Any], cookies: Cookies, headers: dict[str, str]) -> None:
     """Copy the credentials of a new sign-in into a session, keeping whatever else later actions have added."""
     values.update(grant["values"])
     headers.update(grant["headers"])
@@ -58,7 +58,7 @@ def adopt(grant: Grant, values: MutableMapping[str, Any], cookies: Cookies, head
         cookies.setdefault(scope, {}).update(jar)
 
 
-class SignIn(Generic[E]):
+class SessionRenewer(Generic[E]):
     """Holds the `session` with which actions start, and renews it by repeating only the sign-in `steps`."""
 
     def __init__(self, spec: Mapping[str, Any], perform: Callable[..., Awaitable[E]]) -> None:
@@ -68,7 +68,7 @@ class SignIn(Generic[E]):
         self._latest: asyncio.Task[E] | None = None
         self._perform, self._paused_until = perform, -inf
 
-    def again(self, within: float, *, refused: bool = True) -> asyncio.Task[E] | None:
+    def start_sign_in(self, within: float, *, refused: bool = True) -> asyncio.Task[E] | None:
         """Start a new sign-in, unless one is running or has just finished. Return the latest one's task.
 
         Return None if there are no sign-in steps. `refused` means that the session was rejected, not about to expire.
@@ -93,7 +93,7 @@ class SignIn(Generic[E]):
         self._paused_until = time.monotonic() + _PAUSE_S
         if result.step < 0:
             session = copy.deepcopy(dict(self.session))
-            adopt(result.grant, session["values"], session["cookies"], session["headers"])
+            apply_grant(result.grant, session["values"], session["cookies"], session["headers"])
             self.session = session | {"grant": result.grant | {"refused": refused}}
         return result
 
@@ -102,31 +102,31 @@ class SignIn(Generic[E]):
 class Visit:
     """Sends the requests of one sequence of steps, and keeps the browser's credentials up to date."""
 
-    sign_in: SignIn[Any]
+    sign_in: SessionRenewer[Any]
     browser: Browser
     grant: Grant
     shared: bool  # whether it uses the customer's shared session, instead of signing in itself
-    patient: bool  # whether it is a single visit, not part of continuous traffic
+    is_single_visit: bool  # whether it is a single visit, not part of continuous traffic
     _requested_at: float = 0.0  # when the latest request began
     _signing_in: bool = False
 
-    async def ask(self, step: Step, values: ChainMap[str, Any]) -> Answer:
+    async def send_step(self, step: Step, values: ChainMap[str, Any]) -> StepResponse:
         """Send a step's request, renewing expiring credentials first, unless the step expects 401 or 403."""
         if not self.shared or {_UNAUTHORIZED, _FORBIDDEN} & {*step["expect"]["status"]}:
             self._requested_at = time.time()
-            return await self.browser.ask(step, values)
+            return await self.browser.send_step(step, values)
         await self._renew_if_due()
         self._adopt_renewed_grant(values)
-        response = await self.browser.ask(step, values)
+        response = await self.browser.send_step(step, values)
         # After a write, the 401 came from a redirect's target, and the write must not be repeated.
         is_refused = response.status == _UNAUTHORIZED and not self.browser.wrote
         if is_refused and self.sign_in.renewal:  # on some websites, a new token revokes the previous one
             await self._wait_for_sign_in(self.sign_in.renewal)
             if not self.sign_in.session["grant"].get("refused") and self._adopt_renewed_grant(values):
-                return await self.browser.ask(step, values)
+                return await self.browser.send_step(step, values)
         return response
 
-    def passed(self, step: Step, response: Answer, values: Mapping[str, Any]) -> None:
+    def record_credentials(self, step: Step, response: StepResponse, values: Mapping[str, Any]) -> None:
         """Record the credentials and their lifetime from a step that has passed, if it is part of the sign-in."""
         if not (part := step.get("grants")):
             self._signing_in = False
@@ -143,35 +143,37 @@ class Visit:
         kept = {name: values[name] for name in step["keep"]}
         grant["values"] |= kept
         grant["cookies"] = copy.deepcopy(self.browser.cookies)
-        seconds, cookie = lifetime(response, kept.values(), grant["cookies"], self._requested_at)
+        seconds, cookie = credential_lifetime(response, kept.values(), grant["cookies"], self._requested_at)
         if seconds or part == "last":  # the last response wins: an earlier page may state only its form's expiry
             grant.update(at=self._requested_at, lasts=seconds, cookie=cookie)
 
     async def _renew_if_due(self) -> None:
         """Start a new sign-in if the credentials expire soon, and wait for it if expiry is imminent."""
         newest = self.sign_in.session["grant"]
-        if not (newest.get("lasts") and holds(self.grant, self.browser.cookies, self.browser.headers)):
+        if not (newest.get("lasts") and session_uses_grant(self.grant, self.browser.cookies, self.browser.headers)):
             return
         age = time.time() - newest["at"]
         if min(age, newest["lasts"]) < SHORTEST_S:  # hashing a password is expensive
             return
         remaining_s = newest["lasts"] - age
         is_late = remaining_s < min(_LATE_S, newest["lasts"] / 4)
-        if is_late or (not self.patient and remaining_s < min(_EARLY_S, newest["lasts"] / 2)):
-            sign_in_task = self.sign_in.again(_RENEWAL_TIMEOUT_S, refused=False)
+        if is_late or (not self.is_single_visit and remaining_s < min(_EARLY_S, newest["lasts"] / 2)):
+            sign_in_task = self.sign_in.start_sign_in(_RENEWAL_TIMEOUT_S, refused=False)
             if sign_in_task and is_late:
                 await self._wait_for_sign_in(sign_in_task)
 
     async def _wait_for_sign_in(self, sign_in_task: asyncio.Task[Any]) -> None:
         """Wait for a sign-in for up to half of the remaining time, which leaves the rest for the request."""
-        await asyncio.wait([sign_in_task], timeout=max(0.0, self.browser.until - time.monotonic()) / 2)
+        await asyncio.wait([sign_in_task], timeout=max(0.0, self.browser.deadline - time.monotonic()) / 2)
 
     def _adopt_renewed_grant(self, values: ChainMap[str, Any]) -> bool:
         """Switch to credentials that were renewed ahead of their expiry, and return whether there were any."""
         newest, browser = self.sign_in.session["grant"], self.browser
         was_renewed = newest.get("at") != self.grant.get("at") and not newest["refused"]
-        if not (was_renewed and holds(self.grant, browser.cookies, browser.headers)):
+        if not (was_renewed and session_uses_grant(self.grant, browser.cookies, browser.headers)):
             return False
-        adopt(newest, values.maps[1], browser.cookies, browser.headers)  # the first map is what the steps have kept
+        apply_grant(
+            newest, values.maps[1], browser.cookies, browser.headers
+        )  # the first map is what the steps have kept
         self.grant.update(newest)
         return True

@@ -38,10 +38,12 @@ _NEW_PASSWORD = re.compile(  # many websites end all sessions then
     r"\b(?:chang|updat|(?:re)?set|(?:re)?new)\w*\W?(?:\w+ )?password|password\W?(?:change|update|reset)|/password/? ",
     re.IGNORECASE,
 )
-JOINS = re.compile(  # creates an account; a signed-in customer would be registering a device or inviting a colleague
-    r"sign(?:s|ed|ing)?[-_ ]?up\b|regist(?:er|ration)|password|activat|invit(?!es? )"
-    r"|(?:create|open)s?\W(?:\w+ )?account",
-    re.IGNORECASE,
+REGISTRATION_PATTERN = (
+    re.compile(  # creates an account; a signed-in customer would be registering a device or inviting a colleague
+        r"sign(?:s|ed|ing)?[-_ ]?up\b|regist(?:er|ration)|password|activat|invit(?!es? )"
+        r"|(?:create|open)s?\W(?:\w+ )?account",
+        re.IGNORECASE,
+    )
 )
 _EXPECTS_DENIAL = re.compile(  # in a step's text
     rf"\b(?:not|no|cannot|\w+n't|must|has to|{_SIGN_IN_TERMS}"
@@ -59,7 +61,7 @@ _SHORT_PAGE_CHARS = 2000  # characters of text on a page that has little but its
 Step = Mapping[str, Any]
 
 
-class Seen(Protocol):
+class RedirectedResponse(Protocol):
     """A response, with what is known about the redirects that led to it."""
 
     url: str
@@ -73,7 +75,7 @@ class Seen(Protocol):
     def location(self) -> str: ...
 
 
-def to_look_at(response: Seen, step: Step) -> str:
+def redirect_to_inspect(response: RedirectedResponse, step: Step) -> str:
     """Return a redirect's URL if it must be fetched to tell whether it is the sign-in page, or an empty string."""
     if response.reply.status not in MOVED or not _should_check_redirect(response, step):
         return ""
@@ -86,7 +88,7 @@ def to_look_at(response: Seen, step: Step) -> str:
     return ""
 
 
-def turns_away(response: Seen, step: Step) -> bool:
+def is_unexpected_sign_in(response: RedirectedResponse, step: Step) -> bool:
     """Return whether the response is the sign-in page or a redirect to it, although the step does not expect that."""
     if response.reply.status in MOVED:
         return _should_check_redirect(response, step) and _redirects_to_sign_in(response, step)
@@ -107,12 +109,12 @@ def turns_away(response: Seen, step: Step) -> bool:
     )
 
 
-def is_shown(reply: Reply) -> bool:
+def is_sign_in_page(reply: Reply) -> bool:
     """Return whether the page has a sign-in form, and a title or heading such as "Log in"."""
     return _has_sign_in_form(reply) and bool(_TITLE.search(_raw_html(reply)))
 
 
-def _expects_sign_in_page(response: Seen, step: Step) -> bool:
+def _expects_sign_in_page(response: RedirectedResponse, step: Step) -> bool:
     """Return whether the step deliberately checks or reads the sign-in page.
 
     Finding the expected text there is not enough, because that page also has the website's menu.
@@ -122,15 +124,15 @@ def _expects_sign_in_page(response: Seen, step: Step) -> bool:
         return True
     forms = (
         markup.partition("</form")[0]
-        for markup in re.split(r"(?i)<form\b", reading.beginning(response.reply, _INSPECTED_BYTES))[1:]
+        for markup in re.split(r"(?i)<form\b", reading.decode_prefix(response.reply, _INSPECTED_BYTES))[1:]
     )
     form = _RETURN_URL_ATTRIBUTE.sub(
         "", "".join(f"<form{markup}" for markup in forms if _PASSWORD_FIELD.search(markup))
     )
-    return any(_SIGN_IN_TEXT.search(text) or reading.shows(form, text) for text in step["expect"]["contains"])
+    return any(_SIGN_IN_TEXT.search(text) or reading.text_contains(form, text) for text in step["expect"]["contains"])
 
 
-def _should_check_redirect(response: Seen, step: Step) -> bool:
+def _should_check_redirect(response: RedirectedResponse, step: Step) -> bool:
     """Return whether a redirect to the sign-in page would fail this step; not if it expects or keeps the Location."""
     header_names = [*step["expect"]["headers"], *(source["header"] for source in step["keep"].values())]
     if "location" in map(str.lower, header_names) or _ONE_TIME_CODE.search(urlsplit(response.location).query):
@@ -145,7 +147,7 @@ def _should_check_redirect(response: Seen, step: Step) -> bool:
     return bool(should_check) and not _may_end_at_sign_in(response, step)
 
 
-def _redirects_to_sign_in(response: Seen, step: Step) -> bool:
+def _redirects_to_sign_in(response: RedirectedResponse, step: Step) -> bool:
     """Return whether the redirect's target is the sign-in page, judging by its content if fetched, or by its URL."""
     target = urlsplit(urljoin(response.url, response.location))
     if (
@@ -157,7 +159,7 @@ def _redirects_to_sign_in(response: Seen, step: Step) -> bool:
     return _has_sign_in_form(response.behind) if response.behind else bool(_SIGN_IN_PATH.search(target.path))
 
 
-def _redirects_back_to_form(response: Seen, step: Step) -> bool:
+def _redirects_back_to_form(response: RedirectedResponse, step: Step) -> bool:
     """Return whether a submitted sign-in redirects to its own page, or to a path that looks like a sign-in page."""
     path = _url_path(urljoin(response.url, response.location))
     return path in (_url_path(response.url), *step.get("sign_in_pages", ())) or bool(
@@ -165,12 +167,12 @@ def _redirects_back_to_form(response: Seen, step: Step) -> bool:
     )
 
 
-def _shows_sign_in_instead(response: Seen, step: Step) -> bool:
+def _shows_sign_in_instead(response: RedirectedResponse, step: Step) -> bool:
     """Return whether a 2xx response is the sign-in page, although another page was requested."""
     path, requested = _url_path(response.url), _url_path(response.asked)
     if not response.led_away:
         is_elsewhere = path not in step.get("sign_in_pages", ()) and not _FRONT_PAGE.fullmatch(path)
-        return is_elsewhere and is_shown(response.reply)
+        return is_elsewhere and is_sign_in_page(response.reply)
     if _SIGN_IN_PATH.search(path):  # also one whose form is made by a script
         return not response.reply.body.lstrip().startswith((b"{", b"["))
     if not _has_sign_in_form(response.reply):
@@ -178,10 +180,10 @@ def _shows_sign_in_instead(response: Seen, step: Step) -> bool:
     visible_text = re.sub(r"(?s)<(script|style)\b.*?</\1|<[^<>]*>", "", _raw_html(response.reply))
     is_short = len("".join(visible_text.split())) < _SHORT_PAGE_CHARS
     known = path in step.get("sign_in_pages", ())
-    return known or is_shown(response.reply) or (is_short and not path.startswith(f"{requested}/"))
+    return known or is_sign_in_page(response.reply) or (is_short and not path.startswith(f"{requested}/"))
 
 
-def _may_end_at_sign_in(response: Seen, step: Step) -> bool:
+def _may_end_at_sign_in(response: RedirectedResponse, step: Step) -> bool:
     """Return whether it is normal for the step to end on the sign-in page, as a sign-out or registration does."""
     requested = urlsplit(response.asked)
     if _SIGN_IN_PATH.search(requested.path) or _SIGN_IN_STEP.search(step["sentence"]):
@@ -195,14 +197,14 @@ def _may_end_at_sign_in(response: Seen, step: Step) -> bool:
     if step.get("signed_in"):
         return is_write and bool(_NEW_PASSWORD.search(description))
     has_token = requested.query or "{" in step["target"]  # as the link in an e-mail
-    return bool((is_write or has_token) and JOINS.search(description))
+    return bool((is_write or has_token) and REGISTRATION_PATTERN.search(description))
 
 
 def _sends_password(step: Step) -> bool:
     """Return whether the step submits a password in a form in order to sign in."""
     has_secret = False
     for template in chain.from_iterable(step["form"].values()):
-        has_secret = has_secret or any(":" in name for name in templates.names(template))
+        has_secret = has_secret or any(":" in name for name in templates.placeholder_names(template))
     is_sign_in = (
         step["signs_in"] or _SIGN_IN_PATH.search(_url_path(step["target"])) or _SIGN_IN_STEP.search(step["sentence"])
     )

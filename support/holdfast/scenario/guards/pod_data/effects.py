@@ -3,13 +3,13 @@
 from __future__ import annotations
 
 from holdfast.faults.base import Fault
-from holdfast.faults.guards import RUSH
+from holdfast.faults.guards import LOAD_FAULT_KIND
 from holdfast.faults.node_agent.effects import probed_ports
 from holdfast.kube import Json
 
 # Values of `Fault.kind`, by their effect on a pod. A kind that is not listed counts as one that ends a process but
 # keeps its pod. Gentle faults leave the pod alone, and silencing ones keep it from responding.
-GENTLE = {RUSH, "copy-restored", "calls-disturbed", "database-switchover", "cache-master-move"}
+GENTLE = {LOAD_FAULT_KIND, "copy-restored", "calls-disturbed", "database-switchover", "cache-master-move"}
 FREEZING = {"processes-frozen", "containers-frozen", "clients-held"}
 SILENCING = {*FREEZING, "packets-dropped", "packets-delayed", "parts-cut-off", "machine-cut-off"}
 EVICTING = {"pod-deleted", "pods-deleted", "pods-evicted", "node-drained", "instances-stopped", "released"}

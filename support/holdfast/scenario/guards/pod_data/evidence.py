@@ -9,12 +9,12 @@ from enum import Enum
 
 from holdfast.findings.finding import Finding, Rule, Stops
 from holdfast.kube import Cluster, Json
-from holdfast.kube.meshes import own_containers
-from holdfast.kube.workloads import mount_under
+from holdfast.kube.meshes import containers_without_sidecars
+from holdfast.kube.workloads import mount_containing
 from holdfast.profiles import Profile
 from holdfast.profiles.website import Web
 from holdfast.scenario.guards.pod_data.data_folders import filled_folders_command, is_meant_for_data
-from holdfast.scenario.guards.pod_data.scan import output_in, parse_scan, scan_command
+from holdfast.scenario.guards.pod_data.scan import exec_output, parse_scan, scan_command
 from holdfast.scenario.guards.pod_data.settings import ContainerSettings, ReadData, read_settings
 
 _OPT_OUT = 'add `stateless: "<reason>"` to the workload in the profile.'
@@ -98,7 +98,7 @@ class Application:
     def containers_to_search(self) -> list[Json]:
         """The containers to search: not a mesh's proxy, nor a privileged sidecar such as a container engine."""
         containers = []
-        for container in own_containers(self.spec):
+        for container in containers_without_sidecars(self.spec):
             # A container engine's databases are only its own bookkeeping.
             if container is self.main_container or not (container.get("securityContext") or {}).get("privileged"):
                 containers.append(container)
@@ -136,7 +136,7 @@ class PodData:
 
 def storage_of(pod_spec: Json, container: Json, path: str) -> Storage:
     """Return what holds a path of a container."""
-    mount = mount_under({"spec": pod_spec}, container["name"], path)
+    mount = mount_containing({"spec": pod_spec}, container["name"], path)
     if mount is None:
         read_only = (container.get("securityContext") or {}).get("readOnlyRootFilesystem")
         return Storage.READ_ONLY if read_only else Storage.CONTAINER
@@ -150,7 +150,7 @@ def storage_of(pod_spec: Json, container: Json, path: str) -> Storage:
 
 
 @dataclass(frozen=True, slots=True)
-class Assessor:
+class PodDataAssessor:
     """Assesses the applications of one namespace. Without a cluster, it runs no command in their pods."""
 
     namespace: str
@@ -218,7 +218,7 @@ class Assessor:
         files: dict[str, bool] = {}
         any_scanned = False
         for pod in application.oldest_pods:
-            output = output_in(self.cluster, self.namespace, pod, container["name"], command)
+            output = exec_output(self.cluster, self.namespace, pod, container["name"], command)
             if output is None:
                 unfinished.add(pod["metadata"]["name"])
                 break
@@ -244,7 +244,7 @@ class Assessor:
         command = filled_folders_command(list(folders))
         filled: set[str] = set()
         for pod in application.oldest_pods:
-            output = output_in(self.cluster, self.namespace, pod, container["name"], command)
+            output = exec_output(self.cluster, self.namespace, pod, container["name"], command)
             if output is None:
                 unfinished.add(pod["metadata"]["name"])
                 break

@@ -8,8 +8,8 @@ from functools import cache
 
 from holdfast.base.errors import Unknown
 from holdfast.faults.base import Fault
-from holdfast.faults.guards import RUSH
-from holdfast.faults.releases import Released
+from holdfast.faults.guards import LOAD_FAULT_KIND
+from holdfast.faults.releases import RolloutFault
 from holdfast.faults.sizes import ReplicasSet
 from holdfast.findings.finding import Finding, Stops
 from holdfast.kube import Json, NotFound
@@ -17,8 +17,8 @@ from holdfast.kube.errors import Forbidden
 from holdfast.kube.workloads import mounts_only_ephemeral
 from holdfast.report.caveats import attach_caveat
 from holdfast.scenario.guards.pod_data.effects import GENTLE, REPLACING, may_restart
-from holdfast.scenario.guards.pod_data.evidence import POD_VOLUMES, Application, Assessor, Storage, storage_of
-from holdfast.scenario.platform.workloads import Parts, Workload, read_pod
+from holdfast.scenario.guards.pod_data.evidence import POD_VOLUMES, Application, PodDataAssessor, Storage, storage_of
+from holdfast.scenario.platform.workloads import Workload, WorkloadReader, read_pod
 from holdfast.scenario.world import World
 
 
@@ -67,7 +67,7 @@ def erased_from_application(
     prefixes = tuple(workload[:40] for workload in entry.names)
     if not (nodes or entry.owner or any(pod.startswith(prefixes) for pod in pods)):
         return []
-    bodies = Parts(world.installation.cluster, profile).bodies(name)
+    bodies = WorkloadReader(world.installation.cluster, profile).pod_objects(name)
     hit = [pod for pod in bodies if pod["metadata"]["name"] in pods or pod["spec"].get("nodeName") in nodes]
     if hit and fault.kind in REPLACING:
         return data_at_risk(world, name)
@@ -95,24 +95,24 @@ def restart_erases_store(fault: Fault, store: Workload, pod: Json) -> bool:
 def _resizes_or_releases(world: World, fault: Fault, name: str) -> bool:
     """Return whether a fault that names no pod makes a controller replace or remove pods of this workload."""
     entry = world.suite.profile.workloads[name]
-    if isinstance(fault, Released):
+    if isinstance(fault, RolloutFault):
         return fault.deployment in entry.names
     if isinstance(fault, ReplicasSet):
         return fault.name in entry.names
-    if fault.kind == RUSH and entry.autoscaler:  # after a load spike, the autoscaler may remove any pod
+    if fault.kind == LOAD_FAULT_KIND and entry.autoscaler:  # after a load spike, the autoscaler may remove any pod
         return any(name in site.workloads for site in world.installation.profile.web.values())
     return False
 
 
-def _create_assessor(world: World) -> Assessor:
+def _create_assessor(world: World) -> PodDataAssessor:
     """Create the object that searches the live cluster's pods for data on ephemeral storage."""
     cluster = world.installation.cluster
     profile = world.suite.profile
-    parts = Parts(cluster, profile)
+    parts = WorkloadReader(cluster, profile)
 
     @cache
     def application(name: str) -> Application | None:
-        pods = parts.bodies(name)
+        pods = parts.pod_objects(name)
         if not pods or not pods[0]["spec"].get("containers"):
             return None
         return Application(pods[0]["spec"], profile.entry(name).container, pods)
@@ -124,4 +124,4 @@ def _create_assessor(world: World) -> Assessor:
         except (Forbidden, NotFound):
             return {}
 
-    return Assessor(parts.namespace, application, read_data, cluster, profile)
+    return PodDataAssessor(parts.namespace, application, read_data, cluster, profile)

@@ -75,7 +75,7 @@ def parse_scan(output: str) -> dict[str, bool] | None:
     return files
 
 
-def output_in(cluster: Cluster, namespace: str, pod: Json, container: str, command: Sequence[str]) -> str | None:
+def exec_output(cluster: Cluster, namespace: str, pod: Json, container: str, command: Sequence[str]) -> str | None:
     """Return a command's output, or None if it timed out or its connection broke.
 
     The output is empty if the container does not run, has no shell, or exec is denied.

@@ -11,7 +11,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 
 from holdfast.base.inferred import mark_inferred
-from holdfast.verdicts.restore import span
+from holdfast.verdicts.restore import format_time_span
 
 COMMIT_DELAY_S = 300.0  # a row is dated when its transaction begins, and a backup has it only after the commit
 _TIME_ZONE_S = 14 * 3600.0  # the largest offset from UTC
@@ -84,7 +84,9 @@ def find_shortfalls(
         row = table.first_missing
         if row and row.committed_by < backup_at and not has_test_writes:
             age = pinned_at - row.committed_by
-            evidence = f"the copy lacks a row of {table.name} whose {row.column} is more than {span(age)} old"
+            evidence = (
+                f"the copy lacks a row of {table.name} whose {row.column} is more than {format_time_span(age)} old"
+            )
             # A table without any recent date may be an archive, which receives rows long after they were dated.
             is_proof = row.set_by_server and row.newest_live_at > backup_at
             shortfalls.append(Shortfall(table, evidence, age if is_proof else 0.0))

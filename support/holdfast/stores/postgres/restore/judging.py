@@ -9,22 +9,22 @@ from math import inf
 from holdfast.base.errors import Broken, Unknown
 from holdfast.base.explanation import Advice, Detail, Explanation
 from holdfast.findings.finding import Finding
-from holdfast.scenario.judging.blame import changes_of
+from holdfast.scenario.judging.blame import suggested_fixes
 from holdfast.stores.postgres.restore import rules
 from holdfast.stores.postgres.restore.freshness import Shortfall, TableComparison, find_shortfalls
-from holdfast.stores.postgres.restore.server import Contents
-from holdfast.stores.postgres.restore.way import Cycle, Pin
-from holdfast.verdicts.restore import Bounds, Loss, span
+from holdfast.stores.postgres.restore.restore_method import ArchiveState, LossWindow
+from holdfast.stores.postgres.restore.server import TableContents
+from holdfast.verdicts.restore import DurationBounds, RestoreLoss, format_time_span
 
 EMPTY = "The restored copy is empty"
 WHY = "Why"  # the label of the evidence for a verdict
 
 
-def broken(headline: str, observation: str, causes: Sequence[Finding]) -> Broken:
+def restore_failure(headline: str, observation: str, causes: Sequence[Finding]) -> Broken:
     """Return the error for a broken promise, with its causes and their fixes."""
     evidence = _as_evidence(dict.fromkeys(cause.text for cause in causes))
     observations = [observation] if observation else []
-    advice = Advice(changes_of(causes))
+    advice = Advice(suggested_fixes(causes))
     return Broken(
         Explanation(f"{headline}.", observations=observations, details=evidence, findings=causes, advice=advice)
     )
@@ -36,17 +36,19 @@ def _as_evidence(texts: Iterable[str]) -> list[Detail]:
 
 
 @dataclass(frozen=True, slots=True)
-class Restored:
+class RestoreComparison:
     """The comparison of a restored copy with the test writes and the live database."""
 
-    pin: Pin
-    cycle: Cycle
-    loss: Loss
+    pin: ArchiveState
+    cycle: LossWindow
+    loss: RestoreLoss
     damaged: int  # the number of test rows that are duplicated or changed
-    live: Contents
-    copy: Contents
+    live: TableContents
+    copy: TableContents
     tables: Collection[str]  # that the profile names
-    reach: Bounds | None = None  # the age of the backup, if it is older than all of the writer's rows
+    estimated_backup_age: DurationBounds | None = (
+        None  # the age of the backup, if it is older than all of the writer's rows
+    )
     comparisons: Sequence[TableComparison] = ()
     pinned_at: float = 0.0  # seconds since the epoch
 
@@ -54,7 +56,7 @@ class Restored:
     def shortfalls(self) -> list[Shortfall]:
         """The evidence that the team's data in the copy is older than the backup, the strongest first."""
         named = bool(self.tables)
-        backup_age = self._backup_age.most
+        backup_age = self._backup_age.upper
         if backup_age == inf:
             return []
         return find_shortfalls(
@@ -62,10 +64,10 @@ class Restored:
         )
 
     @property
-    def age(self) -> Bounds:
+    def age(self) -> DurationBounds:
         """The age of the oldest confirmed write that the copy lacks. It has no upper bound if the copy seems stale."""
         if shortfalls := self.shortfalls:
-            return Bounds(max(self._backup_age.least, shortfalls[0].proven_age))
+            return DurationBounds(max(self._backup_age.lower, shortfalls[0].proven_age))
         return self._backup_age
 
     @property
@@ -78,44 +80,44 @@ class Restored:
         return ""
 
     @property
-    def _backup_age(self) -> Bounds:
+    def _backup_age(self) -> DurationBounds:
         """The seconds of data that the restore lost, according to the test writes, or else to the time of
         the backup.
         """
         measured = self.loss.age
-        if measured.most < inf or self.reach is None or self.loss.withheld:
+        if measured.upper < inf or self.estimated_backup_age is None or self.loss.missing_although_archived:
             return measured
-        return Bounds(max(measured.least, self.reach.least), max(measured.least, self.reach.most))
+        return DurationBounds(
+            max(measured.lower, self.estimated_backup_age.lower), max(measured.lower, self.estimated_backup_age.upper)
+        )
 
     @property
-    def counted(self) -> str:
+    def lost_writes_summary(self) -> str:
         """A message with the number of test writes that the restored copy lacks."""
         message = f"the copy lacks {self.loss.lost} of {self.loss.confirmed} test writes"
-        if self.loss.late:
-            message += f" (including {self.loss.late} that it has, but that may have been archived too late to count)"
+        if self.loss.archived_too_late:
+            message += f" (including {self.loss.archived_too_late} that it has, but that may have been archived too late to count)"
         return message
 
     def judge(self, rpo: float) -> Broken | Unknown | None:
         """Return the error to raise unless the copy is intact and lost at most `rpo` seconds of data, or else None."""
-        observation = f"holdfast restored {self.pin.told}; {self.counted}"
+        observation = f"holdfast restored {self.pin.told}; {self.lost_writes_summary}"
         for headline, cause in self._find_defects():
-            return broken(headline, observation, [cause])
+            return restore_failure(headline, observation, [cause])
         for shortfall in self.shortfalls:
             for cause in rules.detect_old_data(shortfall, rpo):
-                headline = f"The backup lacks data that is more than {span(shortfall.proven_age)} old"
-                return broken(f"{headline}. The limit is {span(rpo)}", observation, [cause])
+                headline = f"The backup lacks data that is more than {format_time_span(shortfall.proven_age)} old"
+                return restore_failure(f"{headline}. The limit is {format_time_span(rpo)}", observation, [cause])
         too_infrequent = [self.cycle.setting] if self.cycle.seconds > rpo else []
-        if self.age.against(rpo) == "broken":
-            headline = (
-                f"The backup lacks data that was confirmed {span(self.age.least)} earlier. The limit is {span(rpo)}"
-            )
-            return broken(
+        if self.age.compare_with_limit(rpo) == "broken":
+            headline = f"The backup lacks data that was confirmed {format_time_span(self.age.lower)} earlier. The limit is {format_time_span(rpo)}"
+            return restore_failure(
                 headline, observation, [*self.pin.behind, *too_infrequent] or [rules.unexplained_lag(self.cycle)]
             )
         if too_infrequent:
-            worst = "indefinitely" if self.cycle.seconds == inf else f"for {span(self.cycle.seconds)}"
-            headline = f"Confirmed data can stay out of the backup {worst}. The limit is {span(rpo)}"
-            return broken(
+            worst = "indefinitely" if self.cycle.seconds == inf else f"for {format_time_span(self.cycle.seconds)}"
+            headline = f"Confirmed data can stay out of the backup {worst}. The limit is {format_time_span(rpo)}"
+            return restore_failure(
                 headline, f"this time the loss was {self.age}, thanks to lucky timing; {observation}", too_infrequent
             )
         return self._check_stale_data(observation) or self._check_evidence(rpo, observation)
@@ -142,31 +144,29 @@ class Restored:
 
         The RPO may be longer than the drill can wait, and an archive that has stalled would exceed it later.
         """
-        stalled = not self._has_test_writes and self.loss.age.least > self.cycle.seconds
-        if stalled or self.age.against(rpo) != "kept":
+        stalled = not self._has_test_writes and self.loss.age.lower > self.cycle.seconds
+        if stalled or self.age.compare_with_limit(rpo) != "kept":
             if stalled:
-                reason = (
-                    f"The backup received no data for {span(self.loss.age.least)}, although {self.cycle.setting.text}"
-                )
+                reason = f"The backup received no data for {format_time_span(self.loss.age.lower)}, although {self.cycle.setting.text}"
             else:
                 reason = f"The data loss is {self.age}"
-            headline = f"{reason}, so the limit of {span(rpo)} may or may not be met."
+            headline = f"{reason}, so the limit of {format_time_span(rpo)} may or may not be met."
             evidence = _as_evidence(finding.text for finding in self.pin.behind)
             return Unknown(
                 Explanation(headline, observations=[observation], details=evidence, findings=self.pin.behind)
             )
-        if not (self.copy.filled or self._has_test_writes):
+        if not (self.copy.tables_with_rows or self._has_test_writes):
             return Unknown(
                 Explanation(
                     "The copy has no data, and neither has the live database, so nothing could be compared.",
                     remedies=["Name the application's database in the profile's `account`."],
                 )
             )
-        unfilled = self.live.filled - self.copy.filled
-        if not self.tables and 2 * len(unfilled) > len(self.live.filled):
+        unfilled = self.live.tables_with_rows - self.copy.tables_with_rows
+        if not self.tables and 2 * len(unfilled) > len(self.live.tables_with_rows):
             return Unknown(
                 Explanation(
-                    f"The copy has no rows in {len(unfilled)} of the {len(self.live.filled)} tables that have some "
+                    f"The copy has no rows in {len(unfilled)} of the {len(self.live.tables_with_rows)} tables that have some "
                     "in the live database, so the backup may be partial, or of another database.",
                     remedies=["Name the tables that it must have in the profile's `tables`."],
                 )
@@ -176,11 +176,11 @@ class Restored:
     @property
     def _has_test_writes(self) -> bool:
         """Whether the restored copy has at least one of the drill's test writes."""
-        return self.loss.lost - self.loss.late < self.loss.confirmed
+        return self.loss.lost - self.loss.archived_too_late < self.loss.confirmed
 
     def _find_defects(self) -> Iterator[tuple[str, Finding]]:
         """Yield the headline and the finding of each defect that no limit excuses, the gravest first."""
-        lacks_all_test_writes = bool(self.loss.withheld) and not self._has_test_writes
+        lacks_all_test_writes = bool(self.loss.missing_although_archived) and not self._has_test_writes
         for finding in rules.detect_empty_copy(self.copy, self.live, lacks_all_test_writes=lacks_all_test_writes):
             yield EMPTY, finding
         for finding in rules.detect_missing_tables(self.copy, self.live, self.tables):

@@ -19,26 +19,28 @@ _MAX_MESSAGE_LENGTH = 2000
 
 
 @dataclass(frozen=True, slots=True)
-class Progress:
+class RestoreProgress:
     """The state of a restore at one poll."""
 
     address: str = ""  # the server's IP address, once it is ready for queries
-    waits: str = ""  # why it is not ready yet
+    waiting_reason: str = ""  # why it is not ready yet
     failed: str = ""  # what has failed permanently
-    hindered: str = ""  # a problem in the cluster, which says nothing about the backup
-    probed: bool = False  # whether a readiness probe says that the server listens
+    blocked_by: str = ""  # a problem in the cluster, which says nothing about the backup
+    has_readiness_probe: bool = False  # whether a readiness probe says that the server listens
 
 
-def progress(pods: Sequence[Json], jobs: Sequence[Json], events: Sequence[Json], server: Mapping[str, str]) -> Progress:
+def progress(
+    pods: Sequence[Json], jobs: Sequence[Json], events: Sequence[Json], server: Mapping[str, str]
+) -> RestoreProgress:
     """Return whether a restore is ready, still running, failed or blocked by the cluster.
 
     `events` are the warnings since the restore began, and `server` has the labels of the database's pod.
     """
     for pod in pods:
         if problem := next(_find_cluster_problems(pod, events), ""):
-            return Progress(hindered=problem)
+            return RestoreProgress(blocked_by=problem)
     if failure := next(_find_failures(pods, jobs, server), ""):
-        return Progress(failed=failure)
+        return RestoreProgress(failed=failure)
     servers = [pod for pod in pods if _is_server(pod, server)]
     server_jobs = {_job_of(pod) for pod in servers}
     running_jobs = [
@@ -48,23 +50,23 @@ def progress(pods: Sequence[Json], jobs: Sequence[Json], events: Sequence[Json],
     if ready and not running_jobs:
         first = min(ready, key=_name)
         has_probe = any("readinessProbe" in container for container in first.get("spec", {}).get("containers", []))
-        return Progress(first["status"]["podIP"], probed=has_probe)
+        return RestoreProgress(first["status"]["podIP"], has_readiness_probe=has_probe)
     for event in events:
         if event.get("reason") != "FailedCreate":
             continue
         if not any(_name(pod).startswith(event["involvedObject"]["name"]) for pod in pods):
-            return Progress(hindered=_describe_event(event))
+            return RestoreProgress(blocked_by=_describe_event(event))
     if not pods:
-        return Progress(hindered="no pod was created")
+        return RestoreProgress(blocked_by="no pod was created")
     if running_jobs:
-        return Progress(waits=f"the Job {running_jobs[0]} is still running")
+        return RestoreProgress(waiting_reason=f"the Job {running_jobs[0]} is still running")
     if servers:
-        return Progress(waits=f"{_name(servers[0])} is not ready")
+        return RestoreProgress(waiting_reason=f"{_name(servers[0])} is not ready")
     is_starting = any(pod["status"].get("phase") in ("Pending", "Running") and not is_ready(pod) for pod in pods)
     if is_starting or not any(map(is_ready, pods)):
-        return Progress(waits="the copy's server has not started")
+        return RestoreProgress(waiting_reason="the copy's server has not started")
     selector = ",".join(map("=".join, server.items()))
-    return Progress(hindered=f"no pod has the server's labels {selector}")
+    return RestoreProgress(blocked_by=f"no pod has the server's labels {selector}")
 
 
 def logs_of(cluster: Cluster, pods: Sequence[Json]) -> str:

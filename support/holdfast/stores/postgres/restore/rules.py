@@ -12,9 +12,9 @@ from collections.abc import Collection, Iterator, Sequence
 
 from holdfast.findings.finding import Finding, Rule
 from holdfast.stores.postgres.restore.freshness import Shortfall
-from holdfast.stores.postgres.restore.server import Contents
-from holdfast.stores.postgres.restore.way import Cycle, Pin
-from holdfast.verdicts.restore import Loss, span
+from holdfast.stores.postgres.restore.restore_method import ArchiveState, LossWindow
+from holdfast.stores.postgres.restore.server import TableContents
+from holdfast.verdicts.restore import RestoreLoss, format_time_span
 
 PROMISE = "PG-116"
 
@@ -42,13 +42,13 @@ LATE = Rule(
 ARCHIVING_OFF_FINDING = NOT_ARCHIVED.found("archive_mode is off")
 
 
-def archiving_cycle(archive_mode: str, archive_timeout_s: float) -> Cycle:
+def archiving_cycle(archive_mode: str, archive_timeout_s: float) -> LossWindow:
     """Return how long these settings can keep a write out of the archive."""
     if archive_mode == "off":
-        return Cycle(math.inf, ARCHIVING_OFF_FINDING)
+        return LossWindow(math.inf, ARCHIVING_OFF_FINDING)
     if not archive_timeout_s:
-        return Cycle(math.inf, RARE_WAL.found("archive_timeout is off, so WAL waits for a full segment"))
-    return Cycle(archive_timeout_s, RARE_WAL.found(f"archive_timeout is {archive_timeout_s:g} s"))
+        return LossWindow(math.inf, RARE_WAL.found("archive_timeout is off, so WAL waits for a full segment"))
+    return LossWindow(archive_timeout_s, RARE_WAL.found(f"archive_timeout is {archive_timeout_s:g} s"))
 
 
 def detect_failing_archiver(failing_segment: str | None) -> list[Finding]:
@@ -56,13 +56,13 @@ def detect_failing_archiver(failing_segment: str | None) -> list[Finding]:
     return [NOT_ARCHIVED.found(f"archive_command fails for {failing_segment}")] if failing_segment else []
 
 
-def delayed_cycle(cycle: Cycle, lag_s: float) -> Cycle:
+def delayed_cycle(cycle: LossWindow, lag_s: float) -> LossWindow:
     """Return the worst-case data loss, extended by the measured time that WAL takes to reach the archive."""
-    text = f"WAL takes at least {span(lag_s)} to reach the archive, and {cycle.setting.text}"
-    return Cycle(cycle.seconds + lag_s, LATE.found(text))
+    text = f"WAL takes at least {format_time_span(lag_s)} to reach the archive, and {cycle.setting.text}"
+    return LossWindow(cycle.seconds + lag_s, LATE.found(text))
 
 
-def unexplained_lag(cycle: Cycle) -> Finding:
+def unexplained_lag(cycle: LossWindow) -> Finding:
     """Return the finding for a loss that neither the settings nor a failed backup explain."""
     return LATE.found(f"the archive is behind, although {cycle.setting.text}")
 
@@ -83,22 +83,26 @@ NO_BACKUP = Rule(
 )
 
 
-def suspended_cycle(cronjob: str) -> Cycle:
+def suspended_cycle(cronjob: str) -> LossWindow:
     """Return the worst-case data loss of a suspended CronJob, which is unlimited."""
-    return Cycle(math.inf, RARE_BACKUP.found(f"the CronJob {cronjob} is suspended"))
+    return LossWindow(math.inf, RARE_BACKUP.found(f"the CronJob {cronjob} is suspended"))
 
 
-def scheduled_cycle(cronjob: str, schedule: str, gap_s: float, backup_s: float | None, *, one_at_a_time: bool) -> Cycle:
+def scheduled_cycle(
+    cronjob: str, schedule: str, gap_s: float, backup_s: float | None, *, one_at_a_time: bool
+) -> LossWindow:
     """Return the worst-case data loss of a backup schedule whose longest gap is `gap_s`.
 
     A backup has the data of its start, so its duration counts, too. `backup_s` is None if that is not known.
     """
-    pause = "never runs" if gap_s == math.inf else f"has up to {span(gap_s)} between runs"
+    pause = "never runs" if gap_s == math.inf else f"has up to {format_time_span(gap_s)} between runs"
     text = f'the CronJob {cronjob} ("{schedule}") {pause}'
     if backup_s is None:
-        return Cycle(gap_s, RARE_BACKUP.found(text))
+        return LossWindow(gap_s, RARE_BACKUP.found(text))
     between_starts_s = max(gap_s, backup_s) if one_at_a_time else gap_s
-    return Cycle(between_starts_s + backup_s, RARE_BACKUP.found(f"{text}, and a backup takes {span(backup_s)}"))
+    return LossWindow(
+        between_starts_s + backup_s, RARE_BACKUP.found(f"{text}, and a backup takes {format_time_span(backup_s)}")
+    )
 
 
 def never_succeeded(cronjob: str) -> Finding:
@@ -146,14 +150,14 @@ OLD_DATA = Rule(
 )
 
 
-def detect_empty_copy(copy: Contents, live: Contents, *, lacks_all_test_writes: bool) -> Iterator[Finding]:
+def detect_empty_copy(copy: TableContents, live: TableContents, *, lacks_all_test_writes: bool) -> Iterator[Finding]:
     """Check whether the copy has no rows at all, although it should have some."""
-    if not copy.filled and (live.filled or lacks_all_test_writes):
-        comparison = f", and the live database has {len(live.filled)}" if live.filled else ""
+    if not copy.tables_with_rows and (live.tables_with_rows or lacks_all_test_writes):
+        comparison = f", and the live database has {len(live.tables_with_rows)}" if live.tables_with_rows else ""
         yield EMPTY.found(f"the restored copy is empty: it has no table with rows{comparison}")
 
 
-def detect_missing_tables(copy: Contents, live: Contents, tables: Collection[str]) -> Iterator[Finding]:
+def detect_missing_tables(copy: TableContents, live: TableContents, tables: Collection[str]) -> Iterator[Finding]:
     """Yield findings for the profile's `tables` that are missing or empty in the restored copy."""
     absent = sorted(name for name in tables if name not in copy.named)
     if absent:
@@ -163,18 +167,18 @@ def detect_missing_tables(copy: Contents, live: Contents, tables: Collection[str
         yield EMPTY.found(f"the copy has no rows in {', '.join(empty)}")
 
 
-def detect_damage(loss: Loss, damaged_writes: int) -> Iterator[Finding]:
+def detect_damage(loss: RestoreLoss, damaged_writes: int) -> Iterator[Finding]:
     """Check the copy's test writes for gaps, changes and duplicates."""
     if loss.holes or damaged_writes:
         text = f"{loss.holes} writes are missing between others, and {damaged_writes} are changed or duplicated"
         yield INCOMPLETE.found(text)
 
 
-def detect_early_end(loss: Loss, pin: Pin) -> Iterator[Finding]:
+def detect_early_end(loss: RestoreLoss, pin: ArchiveState) -> Iterator[Finding]:
     """Check whether the copy lacks test writes that its backup should have."""
-    if loss.withheld:
+    if loss.missing_although_archived:
         rule = WAL_GAP if pin.wal else STALE
-        yield rule.found(f"the copy lacks {loss.withheld} writes that {pin.told} should have")
+        yield rule.found(f"the copy lacks {loss.missing_although_archived} writes that {pin.told} should have")
 
 
 def detect_old_data(shortfall: Shortfall, rpo_s: float) -> Iterator[Finding]:

@@ -10,10 +10,10 @@ from holdfast.kube import Json
 from holdfast.kube.lookups import find
 from holdfast.scenario.platform.installation import Installation
 from holdfast.stores.postgres.restore import cron, rules
-from holdfast.stores.postgres.restore.way import Cycle, Pin
+from holdfast.stores.postgres.restore.restore_method import ArchiveState, LossWindow
 
 
-def cycle_of(system: Installation, name: str) -> Cycle:
+def read_loss_window(system: Installation, name: str) -> LossWindow:
     """Return how long a CronJob's schedule can keep a write out of the backups."""
     cronjob = _get_cronjob(system, name)
     if cronjob["spec"].get("suspend"):
@@ -26,13 +26,13 @@ def cycle_of(system: Installation, name: str) -> Cycle:
     return rules.scheduled_cycle(name, schedule, gap, backup_s, one_at_a_time=one_at_a_time)
 
 
-def pin_of(system: Installation, name: str, *, exact: bool = True) -> Pin:
+def read_latest_backup(system: Installation, name: str, *, exact: bool = True) -> ArchiveState:
     """Return the CronJob's latest successful backup. `facts["finished"]` is its completion time, in RFC 3339."""
     cronjob, jobs = _get_cronjob(system, name), _list_started_jobs(system, name)
     job, status = _last_completed(jobs), cronjob.get("status", {})
     finished = job["status"]["completionTime"] if job else status.get("lastSuccessfulTime")
     if not finished:
-        return Pin("no backup", missing=[rules.never_succeeded(name)])
+        return ArchiveState("no backup", missing=[rules.never_succeeded(name)])
     # If the Job has been deleted, assume that it started at its last scheduled time.
     ended = datetime.fromisoformat(finished)
     taken = _status_time(job, "startTime") if job else cron.due_before(*_schedule_and_time_zone(cronjob), ended)
@@ -41,7 +41,7 @@ def pin_of(system: Installation, name: str, *, exact: bool = True) -> Pin:
     ]
     behind = rules.detect_failed_backup([failed["metadata"]["name"] for failed in failed_since])
     description = f"the backup that {name} began at {taken:%Y-%m-%d %H:%M:%S} UTC"
-    return Pin(description, taken=taken, exact=exact, facts={"finished": finished}, behind=behind)
+    return ArchiveState(description, taken=taken, exact=exact, facts={"finished": finished}, behind=behind)
 
 
 def _get_cronjob(system: Installation, name: str) -> Json:

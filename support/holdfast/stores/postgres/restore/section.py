@@ -8,14 +8,14 @@ from typing import TYPE_CHECKING, Any, ClassVar, Protocol, Self, cast
 from pydantic import Field, model_validator
 
 from holdfast.base.plugins import Plugins
-from holdfast.profiles.section import Plugged, Section, with_keys
+from holdfast.profiles.section import LazySection, Section, with_keys
 from holdfast.profiles.stores import Rules
 from holdfast.profiles.values import Namespace
 
 LONGEST_RTO_S = 12 * 3600
 
 
-class WaySection(Section):
+class RestoreMethodSection(Section):
     """The base class for a restore method's section in a profile."""
 
     outside: ClassVar[bool] = False  # whether it works for a database outside the cluster, too
@@ -34,12 +34,12 @@ class WaySection(Section):
 
 
 class _SectionKind(Protocol):
-    """The part of `WayKind` that is needed to parse a profile."""
+    """The part of `RestoreMethodKind` that is needed to parse a profile."""
 
-    section: type[WaySection]
+    section: type[RestoreMethodSection]
 
 
-WAYS: Plugins[_SectionKind] = Plugins(
+RESTORE_METHODS: Plugins[_SectionKind] = Plugins(
     "holdfast.postgres_restores", "holdfast.stores.postgres.restore.ways.*.kind:KIND", "_"
 )
 
@@ -55,13 +55,15 @@ class _RestoreObjectives(Section):
 
 def _method_field(key: str) -> Any:
     """Return the pydantic type and field for a restore method's optional key in the profile."""
-    return Plugged.of(lambda: WAYS[key].section) | None, Field(None, description="a restore method; name exactly one")
+    return LazySection.of(lambda: RESTORE_METHODS[key].section) | None, Field(
+        None, description="a restore method; name exactly one"
+    )
 
 
 if TYPE_CHECKING:
     _WithMethods = _RestoreObjectives
 else:
-    _WithMethods = with_keys("WithWays", _RestoreObjectives, {key: _method_field(key) for key in WAYS})
+    _WithMethods = with_keys("WithWays", _RestoreObjectives, {key: _method_field(key) for key in RESTORE_METHODS})
 
 
 class Restore(_WithMethods):
@@ -69,16 +71,18 @@ class Restore(_WithMethods):
 
     @model_validator(mode="after")
     def _require_exactly_one_method(self) -> Self:
-        if len(named := [key for key in WAYS if getattr(self, key)]) != 1:
-            raise ValueError(f"name exactly one of {', '.join(WAYS)}; it has {' and '.join(named) or 'none'}")
+        if len(named := [key for key in RESTORE_METHODS if getattr(self, key)]) != 1:
+            raise ValueError(
+                f"name exactly one of {', '.join(RESTORE_METHODS)}; it has {' and '.join(named) or 'none'}"
+            )
         return self
 
     @property
     def key(self) -> str:
         """The profile key of the configured restore method, such as "pg_dump"."""
-        return next(key for key in WAYS if getattr(self, key))
+        return next(key for key in RESTORE_METHODS if getattr(self, key))
 
     @property
-    def way(self) -> WaySection:
+    def method_section(self) -> RestoreMethodSection:
         """The profile section of the configured restore method."""
-        return cast(WaySection, getattr(self, self.key))
+        return cast(RestoreMethodSection, getattr(self, self.key))

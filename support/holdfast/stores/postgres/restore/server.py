@@ -56,15 +56,15 @@ _AGE_TOLERANCE_S = 5.0  # how much older than the drill a new server may seem
 
 
 @dataclass(frozen=True, slots=True)
-class Contents:
+class TableContents:
     """Which tables of a database have rows, not counting holdfast's test table."""
 
-    filled: Set[str]  # the tables with rows
+    tables_with_rows: Set[str]  # the tables with rows
     named: Mapping[str, bool]  # those of the profile's `tables` that exist -> whether each has rows
 
 
 @dataclass(frozen=True, slots=True)
-class Server:
+class DrillServer:
     """A client for the live server or for a restored copy. Its methods raise SqlError."""
 
     sql: SqlClient
@@ -75,7 +75,7 @@ class Server:
         """Return the server's start time, which is all that distinguishes a physical copy from the live server."""
         return str(self.sql.ask(self.address, _IDENTITY)[0]["started"])
 
-    def write(self, live: Server, age_s: float, mark: str, *, into_table: bool) -> bool:
+    def write(self, live: DrillServer, age_s: float, mark: str, *, into_table: bool) -> bool:
         """Commit a test write on the restored copy and return True, or return False if it is still in recovery.
 
         Raise Unknown, without writing, if this is the live server or one that is older than the copy's `age_s`. With
@@ -108,12 +108,12 @@ class Server:
             raise
         return [row_of_table(ledger, row["client"], int(row["seq"]), row["payload"], row["checksum"]) for row in rows]
 
-    def replayed(self) -> datetime | None:
+    def last_replayed_commit(self) -> datetime | None:
         """Return the commit time of the last transaction that recovery replayed, or None if there was none."""
         seconds = self.sql.value(self.address, _REPLAYED)
         return None if seconds is None else datetime.fromtimestamp(float(seconds), UTC)
 
-    def contents(self, named: Collection[str], *, restored: bool) -> Contents:
+    def contents(self, named: Collection[str], *, restored: bool) -> TableContents:
         """Return which tables have rows, and which of the `named` tables exist.
 
         With `restored`, only file sizes are used, because a restored copy has no statistics yet.
@@ -122,4 +122,4 @@ class Server:
             self.address, _TABLES, [restored, restored, self.table, list(named), list(named)], _READ_TIMEOUT_S
         )
         wanted = {str(row["name"]): bool(row["has_rows"]) for row in rows if row["has_rows"] is not None}
-        return Contents({str(row["name"]) for row in rows if row["has_rows"] is None}, wanted)
+        return TableContents({str(row["name"]) for row in rows if row["has_rows"] is None}, wanted)

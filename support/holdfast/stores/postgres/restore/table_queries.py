@@ -12,7 +12,7 @@ from dataclasses import dataclass
 
 from holdfast.clients.sql import SqlError
 from holdfast.stores.postgres.restore.freshness import COMMIT_DELAY_S, MissingRow, TableComparison
-from holdfast.stores.postgres.restore.server import TABLE_AND_CHILDREN, Server
+from holdfast.stores.postgres.restore.server import TABLE_AND_CHILDREN, DrillServer
 
 _TIMEOUT_S = 10.0
 _LARGEST_TABLES = 10  # how many are compared if the profile names none
@@ -92,7 +92,7 @@ class TableStatistics:
     rows_since_analysis: int  # the fewest rows that it can have had at any time since `analyzed_at`
 
 
-def read_statistics(server: Server, tables: Collection[str]) -> dict[str, TableStatistics]:
+def read_statistics(server: DrillServer, tables: Collection[str]) -> dict[str, TableStatistics]:
     """Return the statistics of the named tables, or of the largest if none is named. Raises SqlError."""
     names = [*tables, *(name.lower() for name in tables)]
     limit = None if tables else _LARGEST_TABLES
@@ -101,7 +101,9 @@ def read_statistics(server: Server, tables: Collection[str]) -> dict[str, TableS
     return {row["name"]: TableStatistics(**row) for row in rows}
 
 
-def compare_tables(live: Server, copy: Server, at_start: Mapping[str, TableStatistics]) -> list[TableComparison]:
+def compare_tables(
+    live: DrillServer, copy: DrillServer, at_start: Mapping[str, TableStatistics]
+) -> list[TableComparison]:
     """Compare the copy with the live tables, whose statistics were `at_start` when the drill began.
 
     Tables that are missing or empty in the copy are left out, because another check judges them.
@@ -147,7 +149,7 @@ def _insert_rate(earlier: TableStatistics, later: TableStatistics) -> float:
     return max(0, later.inserted - earlier.inserted) / max(1.0, later.read_at - earlier.read_at)
 
 
-def _count(server: Server, table: TableStatistics, max_bytes: int) -> int | None:
+def _count(server: DrillServer, table: TableStatistics, max_bytes: int) -> int | None:
     """Count the rows of a table. Return None if it is too large or cannot be read."""
     if table.readable and table.size_bytes <= max_bytes:
         with suppress(SqlError):
@@ -155,7 +157,7 @@ def _count(server: Server, table: TableStatistics, max_bytes: int) -> int | None
     return None
 
 
-def _first_missing_row(live: Server, copy: Server, table: str) -> MissingRow | None:
+def _first_missing_row(live: DrillServer, copy: DrillServer, table: str) -> MissingRow | None:
     """Return the live row that follows the copy's newest one, or None if there is none or nothing dates it."""
     candidates = live.sql.ask(live.address, _DATE_COLUMN, [table], _TIMEOUT_S)
     if not candidates:

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 import re
 
-from holdfast.stores.postgres.accounts import AnyPostgres
+from holdfast.stores.postgres.accounts import PostgresBase
 from holdfast.stores.postgres.restore import rules
-from holdfast.stores.postgres.restore.way import Cycle, Pin
+from holdfast.stores.postgres.restore.restore_method import ArchiveState, LossWindow
 
 _ARCHIVER = """
 SELECT coalesce(last_archived_wal, '') AS wal, current_setting('archive_mode') AS mode,
@@ -20,33 +20,33 @@ _SEGMENT_SIZE = "SELECT pg_size_bytes(current_setting('wal_segment_size'))"
 _SEGMENT = re.compile(r"[0-9A-F]{24}(?!\.partial)")
 
 
-def cycle_of(database: AnyPostgres) -> Cycle:
+def read_loss_window(database: PostgresBase) -> LossWindow:
     """Return how long the live settings can keep a write out of the archive. Raises SqlError."""
-    state = database.own_sql.ask(database.leader_address, _TIMEOUT)[0]
+    state = database.writer_sql.ask(database.leader_address, _TIMEOUT)[0]
     return rules.archiving_cycle(state["mode"], float(state["seconds"]))
 
 
-def pin_of(database: AnyPostgres, *, exact: bool = True) -> Pin:
+def read_archive_state(database: PostgresBase, *, exact: bool = True) -> ArchiveState:
     """Return the archive's state, with the last WAL segment that the server has archived. Raises SqlError.
 
     After a crash or a timeline change, the server may report no segment. Both `wal` and `missing` are empty then.
     """
-    state = database.own_sql.ask(database.leader_address, _ARCHIVER)[0]
+    state = database.writer_sql.ask(database.leader_address, _ARCHIVER)[0]
     if state["mode"] == "off":
-        return Pin("no WAL archive", missing=[rules.ARCHIVING_OFF_FINDING])
+        return ArchiveState("no WAL archive", missing=[rules.ARCHIVING_OFF_FINDING])
     behind = rules.detect_failing_archiver(state["failing"])
     segment = _SEGMENT.match(str(state["wal"]))
     if segment is None:
-        return Pin("no WAL that the server knows to be archived", exact=exact, behind=behind)
-    return Pin(f"the WAL up to {segment[0]}", segment[0], exact=exact, behind=behind)
+        return ArchiveState("no WAL that the server knows to be archived", exact=exact, behind=behind)
+    return ArchiveState(f"the WAL up to {segment[0]}", segment[0], exact=exact, behind=behind)
 
 
-def segment_size(database: AnyPostgres) -> int:
+def segment_size(database: PostgresBase) -> int:
     """Return the size of a WAL segment in bytes. Raises SqlError."""
-    return int(database.own_sql.value(database.leader_address, _SEGMENT_SIZE))
+    return int(database.writer_sql.value(database.leader_address, _SEGMENT_SIZE))
 
 
-def end_of(segment: str, size: int) -> int:
+def segment_end(segment: str, size: int) -> int:
     """Return the WAL position of the first byte after the named segment."""
     return (int(segment[8:16], 16) << 32) + (int(segment[16:24], 16) + 1) * size
 

@@ -7,10 +7,10 @@ from dataclasses import dataclass
 from datetime import datetime, timedelta
 from math import inf
 
-from holdfast.stores.postgres.accounts import AnyPostgres
+from holdfast.stores.postgres.accounts import PostgresBase
 from holdfast.stores.postgres.restore import wal
-from holdfast.stores.postgres.restore.way import Pin
-from holdfast.verdicts.restore import Archived
+from holdfast.stores.postgres.restore.restore_method import ArchiveState
+from holdfast.verdicts.restore import ArchivedRange
 
 LONGEST_S = 1500.0  # the longest write phase; the observer stops any run after half an hour
 _LONGEST_IF_BROKEN_S = (
@@ -25,7 +25,7 @@ _POSITION = "(pg_current_wal_insert_lsn() - '0/0')::text"
 
 
 @dataclass(frozen=True, slots=True)
-class Sample:
+class WriteCheckpoint:
     """A checkpoint of the writer: all writes up to `seq` were committed before this WAL position and this time."""
 
     seq: int
@@ -33,43 +33,43 @@ class Sample:
     at: datetime  # by the cluster's clock
 
 
-def sample(database: AnyPostgres, ledger: str, *, of_wal: bool) -> Sample:
+def sample(database: PostgresBase, ledger: str, *, of_wal: bool) -> WriteCheckpoint:
     """Read the latest committed test write and the current time. Raises SqlError.
 
     The WAL position is read only with `of_wal`, because a managed database may not report it.
     """
     query = _SAMPLE.format(position=_POSITION if of_wal else 0, table=database.table)
-    row = database.own_sql.ask(database.leader_address, query, [ledger])[0]
-    return Sample(int(row["seq"]), int(row["position"]), database.system.cluster.now() + _TICK)
+    row = database.writer_sql.ask(database.leader_address, query, [ledger])[0]
+    return WriteCheckpoint(int(row["seq"]), int(row["position"]), database.system.cluster.now() + _TICK)
 
 
-def archived(samples: Sequence[Sample], pin: Pin, segment_size: int) -> Archived:
+def archived(samples: Sequence[WriteCheckpoint], pin: ArchiveState, segment_size: int) -> ArchivedRange:
     """Return up to which sequence number the test writes are certainly, and possibly, in the archive state `pin`."""
-    included: list[Sample] = []
+    included: list[WriteCheckpoint] = []
     possibly = inf
     if pin.wal:
-        end = wal.end_of(pin.wal, segment_size)
+        end = wal.segment_end(pin.wal, segment_size)
         included = [reading for reading in samples if reading.position <= end]
         possibly = min((reading.seq for reading in samples if reading.position > end), default=inf)
     elif pin.taken:
         included = [reading for reading in samples if reading.at <= pin.taken]
     certainly = max((reading.seq for reading in included if reading.seq >= 0), default=-inf)
-    return Archived(certainly, possibly, pin.exact)
+    return ArchivedRange(certainly, possibly, pin.exact)
 
 
-def is_enough(seconds: float, cycle: float, rpo: float, *, held: bool) -> bool:
+def may_stop_writing(seconds: float, cycle: float, rpo: float, *, is_archived: bool) -> bool:
     """Return whether the drill may stop writing after `seconds`.
 
-    `cycle` is the backup interval, and `held` says whether any test write has reached the archive. A late archive gets
+    `cycle` is the backup interval, and `is_archived` says whether any test write has reached the archive. A late archive gets
     until the RPO, because stopping earlier would make its loss look small. If the interval is too long to wait for, the
     drill stops early and uses the time of the latest backup.
     """
     if min(cycle, rpo) > (LONGEST_S if cycle <= rpo else _LONGEST_IF_BROKEN_S):
         return seconds >= _SHORTEST_S
-    return (held and seconds >= max(cycle, _SHORTEST_S)) or seconds >= min(rpo + _RPO_MARGIN_S, LONGEST_S)
+    return (is_archived and seconds >= max(cycle, _SHORTEST_S)) or seconds >= min(rpo + _RPO_MARGIN_S, LONGEST_S)
 
 
-def lag(samples: Sequence[Sample], end: int, absent_at: datetime) -> float:
+def archive_lag(samples: Sequence[WriteCheckpoint], end: int, absent_at: datetime) -> float:
     """Return a lower bound on the delay of WAL archiving, in seconds.
 
     The segment that ends at the position `end` was still missing from the archive at `absent_at`.

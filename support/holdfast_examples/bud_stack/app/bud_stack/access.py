@@ -20,16 +20,16 @@ def digest(secret: str) -> str:
 
 
 @dataclass(frozen=True)
-class AccessFile:
+class Kubeconfig:
     """The connection details of a kubeconfig's current context."""
 
     server: str
     namespace: str
-    authority: str  # CA certificates in PEM format; if empty, the system's are used
+    ca_certificate: str  # CA certificates in PEM format; if empty, the system's are used
     token: str = field(repr=False)
 
     @classmethod
-    def read(cls, text: str) -> "AccessFile":
+    def read(cls, text: str) -> "Kubeconfig":
         """Parse a kubeconfig. Raise ValueError with a phrase for the user, such as "is empty"."""
         try:
             config = yaml.safe_load(text)

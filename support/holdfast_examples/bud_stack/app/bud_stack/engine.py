@@ -9,15 +9,15 @@ from typing import Literal
 
 from pydantic import BaseModel, Field
 from ref_common import pages
-from ref_common.errors import Refusal
+from ref_common.errors import ServiceError
 from ref_common.web import Service
 from starlette.requests import Request
 from starlette.responses import JSONResponse, Response
 from starlette.routing import Route
 
-from bud_stack.settings import Listening
+from bud_stack.settings import ServerSettings
 
-FIRST_WORD_S = 0.02  # the time to the first token
+FIRST_TOKEN_S = 0.02  # the time to the first token
 HANG_S = 60  # longer than any client's timeout
 CRASH_S = 1  # how long a model with the defect "crash" runs
 
@@ -32,7 +32,7 @@ class Card(BaseModel):
     defect: Literal["", "never-ready", "crash", "mute"] = ""
 
 
-class Engine(Listening):
+class Engine(ServerSettings):
     """The settings of a model's server."""
 
     service_name: str = "engine"
@@ -40,16 +40,16 @@ class Engine(Listening):
     card: Card
 
 
-class Said(BaseModel):
+class ChatMessage(BaseModel):
     """One message of a conversation."""
 
     content: str
 
 
-class Question(BaseModel):
+class ChatRequest(BaseModel):
     """The body of a chat completion request. Its last message is the prompt."""
 
-    messages: list[Said] = Field(min_length=1)
+    messages: list[ChatMessage] = Field(min_length=1)
     max_tokens: int = Field(16, ge=1, le=512)  # the maximum takes a few seconds
 
 
@@ -68,18 +68,18 @@ class Model:
         starting = time.monotonic() - self._started_at < self._card.start_s or self._card.defect == "never-ready"
         return "the model is being loaded" if starting else ""
 
-    async def answer(self, request: Request) -> Response:
+    async def complete_chat(self, request: Request) -> Response:
         """Return a chat completion. A prompt that starts with "#fail" gets an error, and one with "#hang" hangs."""
         self._counts["total"] += 1
-        body, card = await pages.read(request, Question), self._card
+        body, card = await pages.parse_json_body(request, ChatRequest), self._card
         prompt = body.messages[-1].content
         if prompt.startswith("#hang"):
             await asyncio.sleep(HANG_S)
         if prompt.startswith(("#fail", "#hang")) or card.defect == "mute":
             self._counts["failed"] += 1
-            raise Refusal(500, "model_error", "The model has failed.")
+            raise ServiceError(500, "model_error", "The model has failed.")
         async with self._slots:
-            await asyncio.sleep(FIRST_WORD_S + body.max_tokens / card.tokens_per_second)
+            await asyncio.sleep(FIRST_TOKEN_S + body.max_tokens / card.tokens_per_second)
         digests = (hashlib.sha256(f"{card.name}|{prompt}|{index}".encode()) for index in range(body.max_tokens))
         message = {"role": "assistant", "content": " ".join(digest.hexdigest()[:6] for digest in digests)}
         prompt_tokens, completion_tokens = len(prompt.split()), body.max_tokens
@@ -108,7 +108,7 @@ def main() -> None:
         time.sleep(CRASH_S)
         sys.exit("the model cannot be loaded")
     model = Model(settings)
-    routes = [Route("/v1/chat/completions", model.answer, methods=["POST"]), Route("/calls", model.calls)]
+    routes = [Route("/v1/chat/completions", model.complete_chat, methods=["POST"]), Route("/calls", model.calls)]
     service = Service(settings, model.why_not_ready)
     service.run((service.wrap(pages.application(routes)), settings.port), host=settings.listen)
 

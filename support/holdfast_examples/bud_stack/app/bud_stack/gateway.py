@@ -16,8 +16,8 @@ from prometheus_client import Counter
 from redis.asyncio import Redis
 from redis.exceptions import RedisError
 from ref_common import calls, pages
-from ref_common.background import again_and_again
-from ref_common.errors import Refusal
+from ref_common.background import run_periodically
+from ref_common.errors import ServiceError
 from ref_common.sabotage import sabotaged
 from ref_common.web import Service
 from starlette.requests import Request
@@ -26,39 +26,39 @@ from starlette.routing import Route
 
 from bud_stack import messages, web
 from bud_stack.access import digest
-from bud_stack.settings import Cached
+from bud_stack.settings import RedisSettings
 from bud_stack.web import Json
 
 INFERENCES = Counter("bud_gateway_inferences_total", "Questions that were passed on", ["outcome"])
-LARGEST = 2**20  # bytes of a request's body
-WAITING = 10_000  # usage records that are buffered while Redis is down: eight minutes at the promised rate
-SENDING_S = 0.1  # between two flushes of that buffer
-ABOUT = "__metadata__"  # the only field of an API key's entry that is not a model's name
+MAX_BODY_BYTES = 2**20  # bytes of a request's body
+MAX_BUFFERED_RECORDS = 10_000  # usage records that are buffered while Redis is down: eight minutes at the promised rate
+FLUSH_INTERVAL_S = 0.1  # between two flushes of that buffer
+METADATA_KEY = "__metadata__"  # the only field of an API key's entry that is not a model's name
 
 
-class Gateway(Cached):
+class Gateway(RedisSettings):
     """The settings of budgateway."""
 
     service_name: str = "budgateway"
     port: int = 3000
 
 
-class Table:
+class RoutingTable:
     """An in-memory copy of the API keys and routes that budapp writes to Redis.
 
     It stays in use while Redis is down.
     """
 
     def __init__(self, settings: Gateway) -> None:
-        self.cache: Any = Redis(**messages.place_of_cache(settings, messages.GATEWAY_TABLES))
-        self.known: dict[str, Json] = {}
+        self.cache: Any = Redis(**messages.redis_options(settings, messages.GATEWAY_TABLES))
+        self.entries: dict[str, Json] = {}
         self._uses_memory = settings.gateway_table_mode == "memory"
 
     async def refresh(self) -> None:
         """Reload all API keys and routes from Redis."""
         names = await self.cache.keys()
         values = await self.cache.mget(names) if names else []
-        self.known = {name: json.loads(value) for name, value in zip(names, values, strict=True) if value}
+        self.entries = {name: json.loads(value) for name, value in zip(names, values, strict=True) if value}
 
     async def entry(self, name: str, required_field: str) -> Json | None:
         """Return the entry of an API key or a route, or None if it does not exist.
@@ -66,7 +66,7 @@ class Table:
         Read it from Redis unless the copy in memory has the required field. Raise Refusal 503 if Redis is down and
         there is no copy.
         """
-        cached = self.known.get(name) if self._uses_memory else None
+        cached = self.entries.get(name) if self._uses_memory else None
         if cached and required_field in cached:
             return cached
         try:
@@ -74,18 +74,20 @@ class Table:
         except RedisError as error:
             if cached:
                 return cached
-            raise Refusal(503, "cache_unavailable", "Nobody can tell at the moment what this key opens.") from error
+            raise ServiceError(
+                503, "cache_unavailable", "Nobody can tell at the moment what this key opens."
+            ) from error
         if fetched:
-            self.known[name] = fetched
+            self.entries[name] = fetched
         return fetched
 
 
-class Records:
+class UsageBuffer:
     """A buffer of usage records for budmetrics, so that no inference request has to wait for Redis."""
 
     def __init__(self, settings: Gateway) -> None:
-        self._cache: Any = Redis(**messages.place_of_cache(settings))
-        self.waiting = deque[Json](maxlen=WAITING)
+        self._cache: Any = Redis(**messages.redis_options(settings))
+        self.waiting = deque[Json](maxlen=MAX_BUFFERED_RECORDS)
 
     async def send(self) -> None:
         """Publish the buffered usage records.
@@ -94,22 +96,22 @@ class Records:
         """
         while self.waiting:
             record = self.waiting[0]
-            await self._cache.xadd(**messages.entry(messages.USAGE, record["inference_id"], record))
+            await self._cache.xadd(**messages.xadd_arguments(messages.USAGE, record["inference_id"], record))
             self.waiting.popleft()
 
     @asynccontextmanager
     async def sending(self) -> AsyncIterator[None]:
         """Publish the buffered usage records periodically while the context is open, and once more on exit."""
-        async with again_and_again(self.send, SENDING_S):
+        async with run_periodically(self.send, FLUSH_INTERVAL_S):
             yield
         with suppress(RedisError):
             await self.send()
 
 
-class Door:
+class Handlers:
     """The gateway's HTTP handlers."""
 
-    def __init__(self, settings: Gateway, table: Table, records: Records) -> None:
+    def __init__(self, settings: Gateway, table: RoutingTable, records: UsageBuffer) -> None:
         self._table = table
         self._records = records
         self._timeout_s = settings.upstream_timeout_s
@@ -118,28 +120,28 @@ class Door:
         self._models = calls.client("", settings.upstream_timeout_s, limits=no_keepalive, verify=False)
         self._request_numbers = itertools.count(1)
 
-    async def _authorize(self, request: Request, model_name: str = ABOUT) -> Json:
+    async def _authorize(self, request: Request, model_name: str = METADATA_KEY) -> Json:
         """Return the models that the request's API key may use, by name. Raise Refusal 401 without a valid key.
 
         If the copy in memory lacks `model_name`, the key's entry is reloaded from Redis.
         """
         key = request.headers.get("authorization", "").removeprefix("Bearer ").strip()
         if not key:
-            raise Refusal(401, "no_key", "An access key is needed.")
+            raise ServiceError(401, "no_key", "An access key is needed.")
         entry = await self._table.entry(f"api_key:{digest(key)}", model_name)
-        if entry is None or (entry[ABOUT]["expires_at"] or float("inf")) <= time.time():
-            raise Refusal(401, "invalid_key", "This access key is not valid.")
-        return {name: model_ids for name, model_ids in entry.items() if name != ABOUT}
+        if entry is None or (entry[METADATA_KEY]["expires_at"] or float("inf")) <= time.time():
+            raise ServiceError(401, "invalid_key", "This access key is not valid.")
+        return {name: model_ids for name, model_ids in entry.items() if name != METADATA_KEY}
 
     def _models_of_all_keys(self) -> Json:
         """Return the models of all API keys, by name. Only sabotages use this."""
         models: Json = {}
-        for redis_key, entry in self._table.known.items():
+        for redis_key, entry in self._table.entries.items():
             if redis_key.startswith("api_key:"):
-                models |= {name: model_ids for name, model_ids in entry.items() if name != ABOUT}
+                models |= {name: model_ids for name, model_ids in entry.items() if name != METADATA_KEY}
         return models
 
-    async def ask(self, request: Request) -> Response:
+    async def complete_chat(self, request: Request) -> Response:
         """Authenticate an inference request, and forward it to the model that it names."""
         await self._authorize(request)
         inference = await _read_inference_request(request)
@@ -156,7 +158,7 @@ class Door:
         model_ids = allowed_models.get(inference["model"])
         route = model_ids and await self._table.entry(f"model_table:{model_ids['endpoint_id']}", "providers")
         if not model_ids or not route:
-            raise Refusal(404, "model_not_found", "This key opens no model of that name.")
+            raise ServiceError(404, "model_not_found", "This key opens no model of that name.")
         if sabotaged("slow-two-percent") and next(self._request_numbers) % 50 == 0:
             await asyncio.sleep(1.5)  # longer than the promised latency
         inference_id, started_at = str(uuid4()), time.monotonic()
@@ -176,7 +178,7 @@ class Door:
         INFERENCES.labels(refusal.code if refusal else "answered").inc()
         headers = {"x-inference-id": inference_id}
         if refusal:
-            raise Refusal(refusal.status, refusal.code, refusal.message, headers)
+            raise ServiceError(refusal.status, refusal.code, refusal.message, headers)
         metadata = {
             "id": inference_id,
             "object": "chat.completion",
@@ -185,16 +187,16 @@ class Door:
         }
         return JSONResponse(completion | metadata, headers=headers)
 
-    async def _call_model(self, base_url: str, inference: Json) -> tuple[Json, Refusal | None]:
+    async def _call_model(self, base_url: str, inference: Json) -> tuple[Json, ServiceError | None]:
         """Send an inference request to a model. Return (completion, None), or ({}, the error for the client)."""
         try:
             async with asyncio.timeout(self._timeout_s):
                 response = await self._models.post(f"{base_url}/v1/chat/completions", json=inference)
             return response.raise_for_status().json(), None
         except (TimeoutError, httpx.TimeoutException):
-            return {}, Refusal(504, "model_timeout", "The model has not answered in time.")
+            return {}, ServiceError(504, "model_timeout", "The model has not answered in time.")
         except (httpx.HTTPError, ValueError):
-            return {}, Refusal(502, "model_error", "The model could not answer this question.")
+            return {}, ServiceError(502, "model_error", "The model could not answer this question.")
 
     async def models(self, request: Request) -> Json:
         """List the models that the request's API key may use."""
@@ -208,7 +210,7 @@ class Door:
             return {"gateway": "ok", "cache": "error"}
         return {"gateway": "ok", "cache": "ok"}
 
-    async def elsewhere(self, request: Request) -> Response:
+    async def fallback(self, request: Request) -> Response:
         """Respond to any other path with 404, but only after authentication, so that anonymous callers
         learn no routes.
         """
@@ -225,31 +227,31 @@ async def _read_inference_request(request: Request) -> Json:
     """
     body = bytearray()
     async for chunk in request.stream():  # read it all, because a client that is still sending would miss the error
-        if len(body) <= LARGEST:
+        if len(body) <= MAX_BODY_BYTES:
             body += chunk
-    if len(body) > LARGEST:
-        raise Refusal(413, "too_large", "The question is too long.")
+    if len(body) > MAX_BODY_BYTES:
+        raise ServiceError(413, "too_large", "The question is too long.")
     try:
         inference = json.loads(body)
     except ValueError:
-        raise Refusal(400, "data_missing", "The question cannot be read.") from None
+        raise ServiceError(400, "data_missing", "The question cannot be read.") from None
     if not isinstance(inference, dict) or not isinstance(inference.get("model"), str):
-        raise Refusal(400, "data_missing", "The question names no model.")
+        raise ServiceError(400, "data_missing", "The question names no model.")
     return inference
 
 
 def main() -> None:
     """Serve until SIGTERM."""
     settings = Gateway.load()
-    table, records = Table(settings), Records(settings)
-    handlers = Door(settings, table, records)
+    table, records = RoutingTable(settings), UsageBuffer(settings)
+    handlers = Handlers(settings, table, records)
     routes = [
-        web.route("POST /v1/chat/completions", handlers.ask),
+        web.route("POST /v1/chat/completions", handlers.complete_chat),
         web.route("GET /v1/models", handlers.models),
         web.route("GET /health", handlers.health),
-        Route("/{rest:path}", handlers.elsewhere, methods=["GET", "POST", "PUT", "PATCH", "DELETE"]),
+        Route("/{rest:path}", handlers.fallback, methods=["GET", "POST", "PUT", "PATCH", "DELETE"]),
     ]
-    refreshing = again_and_again(table.refresh, settings.gateway_refresh_ms / 1000)
+    refreshing = run_periodically(table.refresh, settings.gateway_refresh_ms / 1000)
     web.serve(Service(settings), settings, pages.application(routes, refreshing, records.sending()))
 
 

@@ -12,44 +12,44 @@ from pydantic_core import to_json
 from redis.asyncio import Redis
 from redis.exceptions import ResponseError
 from ref_common import log
-from ref_common.errors import Refusal
+from ref_common.errors import ServiceError
 from ref_common.sabotage import sabotaged
 
-from bud_stack.settings import Cached
-from bud_stack.sidecar import SET_ASIDE
+from bud_stack.settings import RedisSettings
+from bud_stack.sidecar import DEAD_LETTERS
 
 USAGE = "budMetricsInferences"
-KEPT = 20_000  # the approximate length of a stream: 15 minutes of requests at the promised rate
+MAX_STREAM_LENGTH = 20_000  # the approximate length of a stream: 15 minutes of requests at the promised rate
 GATEWAY_TABLES = 2  # the Redis database with API keys and routes; the streams are in database 0
-ANSWER_S = 1.0  # the Redis timeout; it is short because a customer's request may be waiting
+REDIS_TIMEOUT_S = 1.0  # the Redis timeout; it is short because a customer's request may be waiting
 WAIT_MS = 500  # how long a read blocks, well below that timeout
-AGAIN_MS = 5000  # after which an unacknowledged message is delivered again
+REDELIVER_MS = 5000  # after which an unacknowledged message is delivered again
 
 Entry = tuple[str, dict[str, str]]  # a stream entry's id and fields
 
 
-def place_of_cache(settings: Cached, database: int = 0) -> dict[str, Any]:
+def redis_options(settings: RedisSettings, database: int = 0) -> dict[str, Any]:
     """Return the keyword arguments for a Redis client that does not retry."""
     return {
         "host": settings.redis_host,
         "port": settings.redis_port,
         "db": database,
         "password": settings.redis_password.get_secret_value(),
-        "socket_timeout": ANSWER_S,
-        "socket_connect_timeout": ANSWER_S,
+        "socket_timeout": REDIS_TIMEOUT_S,
+        "socket_connect_timeout": REDIS_TIMEOUT_S,
         "retry": None,
         "protocol": 2,  # in which replies are plain lists
         "decode_responses": True,
     }
 
 
-def entry(topic: str, message_id: str, data: Any, /, **attributes: str) -> dict[str, Any]:
+def xadd_arguments(topic: str, message_id: str, data: Any, /, **attributes: str) -> dict[str, Any]:
     """Return the keyword arguments of `xadd` that publish a message. `attributes` are added to its CloudEvent."""
     event = {"specversion": "1.0", "id": message_id, "source": "bud-stack", "type": topic, "data": data, **attributes}
-    return {"name": topic, "fields": {"data": to_json(event)}, "maxlen": KEPT}
+    return {"name": topic, "fields": {"data": to_json(event)}, "maxlen": MAX_STREAM_LENGTH}
 
 
-def confirms_at_once() -> bool:
+def acknowledges_early() -> bool:
     """Return whether the sabotage is on that acknowledges messages before they have been handled."""
     return bool(sabotaged("acknowledge-before-handling"))
 
@@ -63,9 +63,9 @@ class Reader:
     """
 
     def __init__(
-        self, settings: Cached, topic: str, handle: Callable[[str, Any], Awaitable[None]], batch_size: int
+        self, settings: RedisSettings, topic: str, handle: Callable[[str, Any], Awaitable[None]], batch_size: int
     ) -> None:
-        self._cache: Any = Redis(**place_of_cache(settings))
+        self._cache: Any = Redis(**redis_options(settings))
         self._topic, self._handle, self._batch_size = topic, handle, batch_size
         self._group, self._consumer = settings.service_name, settings.pod_name
 
@@ -78,7 +78,7 @@ class Reader:
                 raise
         while True:
             _, reclaimed, *_ = await self._cache.xautoclaim(
-                self._topic, self._group, self._consumer, AGAIN_MS, count=self._batch_size
+                self._topic, self._group, self._consumer, REDELIVER_MS, count=self._batch_size
             )
             streams = await self._cache.xreadgroup(
                 self._group, self._consumer, {self._topic: ">"}, self._batch_size, WAIT_MS
@@ -93,16 +93,16 @@ class Reader:
         Leave it pending after a Refusal, and dead-letter it if it is malformed.
         """
         entry_id, fields = message
-        if confirms_at_once():
+        if acknowledges_early():
             await self._cache.xack(self._topic, self._group, entry_id)
         try:
             event = json.loads(fields["data"])
             await self._handle(event["id"], event["data"])
-        except Refusal as refusal:
+        except ServiceError as refusal:
             log.event("message_postponed", "a message comes again", logging.WARNING, reason=refusal.code)
             return
         except (LookupError, TypeError, ValueError) as error:
             log.event("message_set_aside", "a message cannot be read", logging.WARNING, entry=entry_id)
             dead_letter = {"id": entry_id, "data": fields.get("data"), "error": type(error).__name__}
-            await self._cache.xadd(**entry(SET_ASIDE, entry_id, dead_letter))
+            await self._cache.xadd(**xadd_arguments(DEAD_LETTERS, entry_id, dead_letter))
         await self._cache.xack(self._topic, self._group, entry_id)

@@ -6,19 +6,19 @@ from uuid import UUID, uuid4
 
 from pydantic import AwareDatetime, BaseModel, Field, model_validator
 from ref_common import pages
-from ref_common.background import again_and_again
+from ref_common.background import run_periodically
 from ref_common.sabotage import sabotaged
 from ref_common.web import Service
 from starlette.requests import Request
 
 from bud_stack import messages, web
-from bud_stack.settings import Cached, Stored, Trusted
+from bud_stack.settings import DatabaseSettings, RedisSettings, ServiceCallSettings
 from bud_stack.store import Store
 from bud_stack.web import Json
 
 CONNECTIONS = 5  # one for storing records, the others for queries
-AT_ONCE = 20  # records per read of the stream: one second's worth at the promised rate
-CHOSEN = """FROM inference_fact WHERE "timestamp" >= %s AND "timestamp" < %s
+BATCH_SIZE = 20  # records per read of the stream: one second's worth at the promised rate
+FROM_MATCHING = """FROM inference_fact WHERE "timestamp" >= %s AND "timestamp" < %s
   AND coalesce(project_id = ANY(%s::uuid[]), true) AND coalesce(project_id = %s, true)
   AND coalesce(endpoint_id = %s, true) AND coalesce(is_success = %s, true)"""
 SUMS = """SELECT count(*) AS total_requests, coalesce(100 * avg(is_success::int), 0)::float AS success_rate,
@@ -27,14 +27,14 @@ SUMS = """SELECT count(*) AS total_requests, coalesce(100 * avg(is_success::int)
 UNITS = {"total_requests": "requests", "success_rate": "%"}  # all others are tokens
 
 
-class UsageService(Trusted, Cached, Stored):
+class UsageService(ServiceCallSettings, RedisSettings, DatabaseSettings):
     """The settings of budmetrics."""
 
     service_name: str = "budmetrics"
     port: int = 3005
 
 
-class Fact(BaseModel):
+class UsageRecord(BaseModel):
     """The usage record of one inference request, as the gateway publishes it."""
 
     inference_id: UUID
@@ -56,7 +56,7 @@ class Filters(BaseModel):
     api_key_project_id: list[UUID] | None = None
 
 
-class Choice(BaseModel):
+class UsageQuery(BaseModel):
     """A query for usage records or their totals. `from_date` is inclusive, and `to_date` is exclusive."""
 
     from_date: AwareDatetime
@@ -79,7 +79,7 @@ class Choice(BaseModel):
         return self
 
     def values(self) -> list[Any]:
-        """Return the values for the placeholders in the SQL clause `CHOSEN`."""
+        """Return the values for the placeholders in the SQL clause `FROM_MATCHING`."""
         project_filters = (
             [None, None] if sabotaged("filters-ignored") else [self.filters.api_key_project_id, self.project_id]
         )
@@ -94,7 +94,7 @@ class Usage:
 
     async def record(self, _message_id: str, data: Any) -> None:
         """Store a usage record, unless one with its id already exists."""
-        fact = Fact.model_validate(data).model_dump()
+        fact = UsageRecord.model_validate(data).model_dump()
         facts = [fact, fact | {"inference_id": uuid4()}] if sabotaged("facts-doubled") else [fact]
         columns = ", ".join(f'"{name}"' for name in fact)
         placeholders = ", ".join(["%s"] * len(fact))
@@ -103,20 +103,20 @@ class Usage:
             for record in facts:
                 await rows.all(statement, *record.values())
 
-    async def listed(self, request: Request) -> Json:
+    async def list_records(self, request: Request) -> Json:
         """Return one page of the matching usage records, the oldest first."""
-        query = await pages.read(request, Choice)
-        statement = f'SELECT * {CHOSEN} ORDER BY "timestamp", inference_id LIMIT %s OFFSET %s'
+        query = await pages.parse_json_body(request, UsageQuery)
+        statement = f'SELECT * {FROM_MATCHING} ORDER BY "timestamp", inference_id LIMIT %s OFFSET %s'
         async with self._store.rows() as rows:
             items = await rows.all(statement, *query.values(), query.limit, query.offset)
-            total = (await rows.the("sum", f"{SUMS} {CHOSEN}", *query.values()))["total_requests"]
+            total = (await rows.first_or_404("sum", f"{SUMS} {FROM_MATCHING}", *query.values()))["total_requests"]
         return {"items": items, "total_count": total, "has_more": query.offset + len(items) < total}
 
-    async def summed(self, request: Request) -> Json:
+    async def totals(self, request: Request) -> Json:
         """Return the requested totals of the matching usage records."""
-        query = await pages.read(request, Choice)
+        query = await pages.parse_json_body(request, UsageQuery)
         async with self._store.rows() as rows:
-            sums = await rows.the("sum", f"{SUMS} {CHOSEN}", *query.values())
+            sums = await rows.first_or_404("sum", f"{SUMS} {FROM_MATCHING}", *query.values())
         return {"summary": {name: {"value": sums[name], "unit": UNITS.get(name, "tokens")} for name in query.metrics}}
 
 
@@ -125,10 +125,10 @@ def main() -> None:
     settings = UsageService.load()
     store = Store(settings, CONNECTIONS)
     usage = Usage(store)
-    consumer = again_and_again(messages.Reader(settings, messages.USAGE, usage.record, AT_ONCE).read, pause_s=1)
+    consumer = run_periodically(messages.Reader(settings, messages.USAGE, usage.record, BATCH_SIZE).read, pause_s=1)
     routes = [
-        web.route("POST /observability/inferences/list", usage.listed, settings),
-        web.route("POST /observability/metrics/aggregated", usage.summed, settings),
+        web.route("POST /observability/inferences/list", usage.list_records, settings),
+        web.route("POST /observability/metrics/aggregated", usage.totals, settings),
     ]
     web.serve(Service(settings), settings, pages.application(routes, store, consumer))
 

@@ -10,7 +10,7 @@ from pydantic import SecretStr
 from ref_common import log, migrations
 
 from bud_stack.access import HASHER
-from bud_stack.settings import Stored
+from bud_stack.settings import DatabaseSettings
 
 _RETRY_INTERVAL_S = 1.0
 FOLDER = Path(__file__).parent / "migrations"
@@ -18,7 +18,7 @@ OPERATOR = """INSERT INTO account (email, name, password_hash, role, user_type)
   SELECT %s, 'Operator', %s, 'super_admin', 'admin' WHERE NOT EXISTS (SELECT FROM account WHERE email = %s)"""
 
 
-class Migrate(Stored):
+class Migrate(DatabaseSettings):
     """The settings of the migration."""
 
     service_name: str = "migrate"
@@ -39,7 +39,7 @@ def main() -> None:
     settings, owner = Migrate.load(), sys.argv[1]
     log.start(settings)
     _await_cache(settings)
-    with migrations.connected(make_conninfo(**settings.place(owner))) as connection:
+    with migrations.connect_with_retries(make_conninfo(**settings.connection_parameters(owner))) as connection:
         migrations.apply(connection, (FOLDER / owner).glob("*.sql"))
         if owner == "budapp" and settings.operator_password:
             hashed, email = HASHER.hash(settings.operator_password.get_secret_value()), settings.operator_email

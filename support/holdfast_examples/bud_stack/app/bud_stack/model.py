@@ -9,8 +9,8 @@ from starlette.requests import Request
 from starlette.responses import Response
 
 from bud_stack import web
-from bud_stack.engine import FIRST_WORD_S, Card
-from bud_stack.settings import Trusted
+from bud_stack.engine import FIRST_TOKEN_S, Card
+from bud_stack.settings import ServiceCallSettings
 from bud_stack.web import Json
 
 CARDS = {
@@ -31,7 +31,7 @@ CARDS = {
 USUAL, LARGE = (20, 64), (4000, 65_536)  # a pod's millicores and MiB; the large one fits into no cluster
 
 
-class ModelService(Trusted):
+class ModelService(ServiceCallSettings):
     """The settings of budmodel."""
 
     service_name: str = "budmodel"
@@ -56,7 +56,7 @@ def _catalogue_entry(name: str, card: Card) -> Json:
         "need_memory_mi": memory,
         "capacity": card.capacity,
         "tokens_per_second": card.tokens_per_second,
-        "ttft_ms": FIRST_WORD_S * 1000,
+        "ttft_ms": FIRST_TOKEN_S * 1000,
     }
 
 
@@ -74,7 +74,7 @@ async def artefact(request: Request) -> Response:
 
 async def extract(request: Request) -> Json:
     """Return the description of a cloud model. Only URIs that start with "ref/" are known."""
-    uri = (await pages.read(request, Origin)).model_uri
+    uri = (await pages.parse_json_body(request, Origin)).model_uri
     author, _, name = uri.partition("/")
     if author != "ref" or not name:
         raise web.not_found("model")

@@ -9,7 +9,7 @@ from ref_common.settings import Settings
 from bud_stack.sabotages import WORDS
 
 # In milliseconds, so that a blocked statement fails before the caller's timeout of 5 s.
-PATIENCE = "-c lock_timeout=2000 -c statement_timeout=3000"
+POSTGRES_TIMEOUTS = "-c lock_timeout=2000 -c statement_timeout=3000"
 
 
 class Rate(NamedTuple):
@@ -22,7 +22,7 @@ class Rate(NamedTuple):
 Limit = Annotated[Rate, NoDecode, BeforeValidator(lambda text: text.split("/"))]
 
 
-class Listening(Settings):
+class ServerSettings(Settings):
     """The settings of every program, including a deployed model."""
 
     words: ClassVar[frozenset[str]] = WORDS
@@ -31,7 +31,7 @@ class Listening(Settings):
     port: int = 0
 
 
-class Platform(Listening):
+class PlatformSettings(ServerSettings):
     """The settings that all services receive, even those that do not use them.
 
     The ConfigMap bud-settings explains each.
@@ -72,25 +72,25 @@ class Platform(Listening):
     log_bodies: bool
 
 
-class Trusted(Platform):
+class ServiceCallSettings(PlatformSettings):
     """Additional settings of a service that calls other services, or is called by them."""
 
     app_api_token: SecretStr
     dapr_url: str = "http://127.0.0.1:3500"  # if empty, there is no sidecar and the service uses Redis directly
 
 
-class Cached(Platform):
+class RedisSettings(PlatformSettings):
     """Additional settings of a service that uses Redis."""
 
     redis_password: SecretStr
 
 
-class Stored(Platform):
+class DatabaseSettings(PlatformSettings):
     """Additional settings of a service that has a database."""
 
     postgres_password: SecretStr
 
-    def place(self, owner: str) -> dict[str, Any]:
+    def connection_parameters(self, owner: str) -> dict[str, Any]:
         """Return the libpq parameters for a service's database. Both the database and its user are named `owner`."""
         account = {"user": owner, "dbname": owner, "password": self.postgres_password.get_secret_value()}
         return {"host": self.postgres_host, "port": self.postgres_port, **account}

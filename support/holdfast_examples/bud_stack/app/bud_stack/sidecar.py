@@ -4,22 +4,22 @@ from typing import Any
 
 from pydantic_core import to_json
 
-PROGRESS, MAILS, SET_ASIDE = "budAppMessages", "budNotifyMessages", "poisonMessages"  # topics
-MESSAGES, VALUES = "messages", "/v1.0/state/state"
-ANSWER_S = 1.0  # the same timeout as for Redis, which the sidecar uses
-KEPT_S = 3600  # the lifetime of a stored value: longer than any workflow
+PROGRESS, MAILS, DEAD_LETTERS = "budAppMessages", "budNotifyMessages", "poisonMessages"  # topics
+PUBSUB_NAME, STATE_PATH = "messages", "/v1.0/state/state"
+TIMEOUT_S = 1.0  # the same timeout as for Redis, which the sidecar uses
+STATE_TTL_S = 3600  # the lifetime of a stored value: longer than any workflow
 
 
-def message(topic: str, message_id: str, data: Any) -> dict[str, Any]:
+def publish_request(topic: str, message_id: str, data: Any) -> dict[str, Any]:
     """Return the keyword arguments of the httpx POST that publishes a message through Dapr."""
-    return _post_arguments(f"/v1.0/publish/{MESSAGES}/{topic}", data) | {
+    return _post_arguments(f"/v1.0/publish/{PUBSUB_NAME}/{topic}", data) | {
         "params": {"metadata.cloudevent.id": message_id}
     }
 
 
-def value(key: str, content: Any) -> dict[str, Any]:
+def save_state_request(key: str, content: Any) -> dict[str, Any]:
     """Return the keyword arguments of the httpx POST that saves a value in Dapr's state store."""
-    return _post_arguments(VALUES, [{"key": key, "value": content, "metadata": {"ttlInSeconds": str(KEPT_S)}}])
+    return _post_arguments(STATE_PATH, [{"key": key, "value": content, "metadata": {"ttlInSeconds": str(STATE_TTL_S)}}])
 
 
 def _post_arguments(url: str, body: Any) -> dict[str, Any]:

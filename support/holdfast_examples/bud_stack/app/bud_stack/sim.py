@@ -12,20 +12,20 @@ from ref_common.web import Service
 from starlette.requests import Request
 
 from bud_stack import web
-from bud_stack.settings import Trusted
-from bud_stack.web import Json, Others
+from bud_stack.settings import ServiceCallSettings
+from bud_stack.web import Json, ServiceClient
 
 HOUR_S, MILLION, THOUSAND = 3600, 1_000_000, 1000  # prices are per core-hour, and per million tokens
 
 
-class Simulator(Trusted):
+class Simulator(ServiceCallSettings):
     """The settings of budsim."""
 
     service_name: str = "budsim"
     port: int = 3002
 
 
-class Wish(BaseModel):
+class SimulationRequest(BaseModel):
     """The body of a simulation request: a model, its load, and the performance targets."""
 
     pretrained_model_uri: str
@@ -45,7 +45,7 @@ def _count_fitting_pods(capacity: Json, model: Json) -> int:
     )
 
 
-def suggest(requirements: Wish, model: Json, clusters: list[Json]) -> Json:
+def suggest(requirements: SimulationRequest, model: Json, clusters: list[Json]) -> Json:
     """Return the clusters that meet the requirements, sorted by price and then by the most free capacity."""
     speed, replicas = model["tokens_per_second"], ceil(requirements.concurrency / model["capacity"])
     latency = model["ttft_ms"] / THOUSAND + requirements.output_tokens / speed
@@ -81,20 +81,20 @@ def suggest(requirements: Wish, model: Json, clusters: list[Json]) -> Json:
     return {"recommendations": fitting, "reason": None if fitting else "No cluster fits: capacity"}
 
 
-async def run(services: Others, request: Request) -> Json:
+async def run(services: ServiceClient, request: Request) -> Json:
     """Handle a simulation request, using the current catalogue and the clusters' current capacity."""
-    requirements = await pages.read(request, Wish)
-    models = (await services.ask("budmodel", "GET /model-info/catalogue"))["models"]
+    requirements = await pages.parse_json_body(request, SimulationRequest)
+    models = (await services.call("budmodel", "GET /model-info/catalogue"))["models"]
     model = next((entry for entry in models if entry["uri"] == requirements.pretrained_model_uri), None)
     if model is None:
         raise web.not_found("model")
-    return suggest(requirements, model, (await services.ask("budcluster", "GET /cluster/inventory"))["clusters"])
+    return suggest(requirements, model, (await services.call("budcluster", "GET /cluster/inventory"))["clusters"])
 
 
 def main() -> None:
     """Serve until SIGTERM."""
     settings = Simulator.load()
-    routes = [web.route("POST /simulator/run", partial(run, Others(settings)), settings)]
+    routes = [web.route("POST /simulator/run", partial(run, ServiceClient(settings)), settings)]
     web.serve(Service(settings), settings, pages.application(routes))
 
 

@@ -8,16 +8,16 @@ from psycopg import AsyncConnection
 from psycopg.rows import DictRow
 from psycopg.types.json import Jsonb
 from ref_common.database import Database
-from ref_common.errors import Refusal
+from ref_common.errors import ServiceError
 
-from bud_stack.settings import PATIENCE, Stored
+from bud_stack.settings import POSTGRES_TIMEOUTS, DatabaseSettings
 from bud_stack.web import not_found
 
-AWAY = {"database_unavailable": "The database is away, and nothing was changed. Please try again later."}
+UNAVAILABLE_ERROR = {"database_unavailable": "The database is away, and nothing was changed. Please try again later."}
 CONNECTION_S = 2.0  # the longest wait for a connection; with 3 s per statement, a request fails within 5 s
 
 
-class Rows:
+class Transaction:
     """Runs the statements of one transaction. A dict among the values is passed as JSONB."""
 
     def __init__(self, connection: AsyncConnection[DictRow]) -> None:
@@ -33,7 +33,7 @@ class Rows:
         """Run a statement, and return its first row or None."""
         return next(iter(await self.all(statement, *values)), None)
 
-    async def the(self, resource: str, statement: str, *values: Any) -> DictRow:
+    async def first_or_404(self, resource: str, statement: str, *values: Any) -> DictRow:
         """Run a statement, and return its first row. If there is none, raise Refusal 404 that names the resource."""
         if (row := await self.first(statement, *values)) is None:
             raise not_found(resource)
@@ -43,12 +43,19 @@ class Rows:
 class Store(Database):
     """The connection pool for a service's database."""
 
-    def __init__(self, settings: Stored, size: int) -> None:
+    def __init__(self, settings: DatabaseSettings, size: int) -> None:
         name = settings.service_name
-        super().__init__(settings.place(name) | {"options": PATIENCE}, size, CONNECTION_S, name, AWAY, min_size=2)
+        super().__init__(
+            settings.connection_parameters(name) | {"options": POSTGRES_TIMEOUTS},
+            size,
+            CONNECTION_S,
+            name,
+            UNAVAILABLE_ERROR,
+            min_size=2,
+        )
 
     @asynccontextmanager
-    async def rows(self) -> AsyncIterator[Rows]:
+    async def rows(self) -> AsyncIterator[Transaction]:
         """Open a transaction.
 
         Raise Refusal 503 if the database fails, with the code "outcome_unknown" during the commit.
@@ -56,9 +63,9 @@ class Store(Database):
         committing = False
         try:
             async with self.transaction() as connection:
-                yield Rows(connection)
+                yield Transaction(connection)
                 committing = True
-        except Refusal as error:
+        except ServiceError as error:
             if committing:
-                raise Refusal(503, "outcome_unknown", "Nobody knows yet whether this was done.") from error
+                raise ServiceError(503, "outcome_unknown", "Nobody knows yet whether this was done.") from error
             raise

@@ -7,7 +7,7 @@ from typing import Any
 import httpx
 from pydantic_core import to_json
 from ref_common import calls, log
-from ref_common.errors import Refusal
+from ref_common.errors import ServiceError
 from ref_common.web import Service
 from starlette.applications import Starlette
 from starlette.requests import Request
@@ -15,22 +15,22 @@ from starlette.responses import Response
 from starlette.routing import Route
 from starlette.types import ASGIApp, Message, Receive, Scope, Send
 
-from bud_stack.settings import Platform, Trusted
+from bud_stack.settings import PlatformSettings, ServiceCallSettings
 
 Json = dict[str, Any]
-Page = Callable[[Request], Awaitable[Any]]
+Handler = Callable[[Request], Awaitable[Any]]
 CREDENTIAL = "x-app-api-token"
 # The internal services' names in error messages.
-CALLED = {
+SERVICE_NAMES = {
     "budcluster": "cluster service",
     "budsim": "simulator",
     "budmodel": "model service",
     "budmetrics": "usage service",
 }
-LOGGED = 4096  # the bytes of a body that are logged, if LOG_BODIES is set
+MAX_LOGGED_BYTES = 4096  # the bytes of a body that are logged, if LOG_BODIES is set
 
 
-def route(method_and_path: str, handler: Page, internal: Trusted | None = None) -> Route:
+def route(method_and_path: str, handler: Handler, internal: ServiceCallSettings | None = None) -> Route:
     """Return the route for a method and path such as "GET /users", which sends the handler's result as JSON.
 
     Pass the settings as `internal` to require the services' token.
@@ -39,43 +39,45 @@ def route(method_and_path: str, handler: Page, internal: Trusted | None = None) 
 
     async def endpoint(request: Request) -> Response:
         if internal:
-            demand_service(request, internal)
+            require_service_token(request, internal)
         result = await handler(request)
         return result if isinstance(result, Response) else Response(to_json(result), media_type="application/json")
 
     return Route(path, endpoint, methods=[method])
 
 
-def demand_service(request: Request, settings: Trusted) -> None:
+def require_service_token(request: Request, settings: ServiceCallSettings) -> None:
     """Raise Refusal 403 unless the request has the token with which the services authenticate to each other."""
     given = request.headers.get(CREDENTIAL) or request.headers.get("dapr-api-token", "")
     expected = settings.app_api_token.get_secret_value()
     if settings.internal_token_required and not hmac.compare_digest(given.encode(), expected.encode()):
-        raise Refusal(403, "not_a_service", "Only the services of the platform may do this.")
+        raise ServiceError(403, "not_a_service", "Only the services of the platform may do this.")
 
 
-def not_found(resource: str) -> Refusal:
+def not_found(resource: str) -> ServiceError:
     """Return the 404 error for a missing resource, such as a "project"."""
-    return Refusal(404, "not_found", f"There is no such {resource}.")
+    return ServiceError(404, "not_found", f"There is no such {resource}.")
 
 
-class Away(Refusal):
+class Away(ServiceError):
     """A call to another service has failed. `arrived` is true if the service may have processed it anyway."""
 
     def __init__(self, service: str, *, arrived: bool) -> None:
-        super().__init__(503, f"{service}_unavailable", f"The {CALLED[service]} is away. Please try again later.")
+        super().__init__(
+            503, f"{service}_unavailable", f"The {SERVICE_NAMES[service]} is away. Please try again later."
+        )
         self.arrived = arrived
 
 
-class Others:
+class ServiceClient:
     """The HTTP client for calls to the other services."""
 
-    def __init__(self, settings: Trusted) -> None:
+    def __init__(self, settings: ServiceCallSettings) -> None:
         credential = {CREDENTIAL: settings.app_api_token.get_secret_value()}
         self._client = calls.client("", settings.call_timeout_s, headers=credential, verify=False)  # plain HTTP
-        self._urls = {name: getattr(settings, f"{name}_url") for name in CALLED}
+        self._urls = {name: getattr(settings, f"{name}_url") for name in SERVICE_NAMES}
 
-    async def ask(self, service: str, method_and_path: str, **options: Any) -> Json:
+    async def call(self, service: str, method_and_path: str, **options: Any) -> Json:
         """Call a service, and return its JSON response.
 
         Raise its own Refusal if it rejects the call, or `Away` if it fails.
@@ -89,12 +91,12 @@ class Others:
         if response.is_success:
             return body
         failure = body.get("error", {})
-        if response.is_client_error or failure.get("code") in {f"{name}_unavailable" for name in CALLED}:
-            raise Refusal(response.status_code, failure["code"], failure["message"], **failure["details"])
+        if response.is_client_error or failure.get("code") in {f"{name}_unavailable" for name in SERVICE_NAMES}:
+            raise ServiceError(response.status_code, failure["code"], failure["message"], **failure["details"])
         raise Away(service, arrived=response.status_code != httpx.codes.SERVICE_UNAVAILABLE)
 
 
-def serve(service: Service, settings: Platform, app: Starlette) -> None:
+def serve(service: Service, settings: PlatformSettings, app: Starlette) -> None:
     """Serve the application until SIGTERM."""
     wrapped = service.wrap(app)
     service.run((_with_body_logging(wrapped) if settings.log_bodies else wrapped, settings.port), host=settings.listen)
@@ -107,7 +109,7 @@ def _with_body_logging(app: ASGIApp) -> ASGIApp:
         async def receive_and_log() -> Message:
             message = await receive()
             if body := message.get("body"):
-                log.event("body", body[:LOGGED].decode(errors="replace"))
+                log.event("body", body[:MAX_LOGGED_BYTES].decode(errors="replace"))
             return message
 
         await app(scope, receive_and_log, send)

@@ -8,8 +8,8 @@ from dataclasses import dataclass, field
 
 from holdfast import Broken, ComplaintMatcher, Deadline, Unknown, without_complaints
 from holdfast_examples.bud_stack.binding.accounts import sessions
-from holdfast_examples.bud_stack.binding.checks import nothing_wrong
-from holdfast_examples.bud_stack.binding.platform import APPLICATION, GATEWAY, Platform, bearing
+from holdfast_examples.bud_stack.binding.checks import has_no_problems
+from holdfast_examples.bud_stack.binding.platform import APPLICATION, GATEWAY, Platform, bearer_request
 from holdfast_examples.bud_stack.binding.work import messages, orders
 from holdfast_examples.common.binding import telemetry
 from holdfast_examples.common.binding.log_checks import ExpectedLogs, LogFormat
@@ -22,12 +22,12 @@ _SEARCH_ALL_TABLES_SQL = """SELECT text FROM unnest(%s::text[]) AS text, (SELECT
 
 
 @dataclass(frozen=True, slots=True)
-class Used:
+class UsedSecrets:
     """The secrets that a scenario has passed through the platform."""
 
     secrets: Mapping[str, str] = field(repr=False)  # value -> its kind, such as "password"
-    harmless: str  # a workflow id that occurs in every searched place, to prove that the search works
-    pages: Sequence[str]  # paths whose responses to the operator are searched
+    marker: str  # a workflow id that occurs in every searched place, to prove that the search works
+    paths: Sequence[str]  # paths whose responses to the operator are searched
 
 
 def use_secrets(system: Platform) -> None:
@@ -37,20 +37,22 @@ def use_secrets(system: Platform) -> None:
     """
     customer = system.customer
     session = system.log_in(customer)
-    refreshed_session = system.surely(sessions.renewing(system, session["refresh_token"])).json_field("token")
+    refreshed_session = system.send_or_fail(sessions.refresh_request(system, session["refresh_token"])).json_field(
+        "token"
+    )
     key = system.new_key(customer)
     onboarding = orders.add_cluster(system)
-    system.service(GATEWAY).ask(bearing(key["key"], "GET /v1/models"))
+    system.service(GATEWAY).ask(bearer_request(key["key"], "GET /v1/models"))
     secrets = {customer.password: "password", key["key"]: "key", onboarding.target.token: "kubeconfig"}
     for tokens in (session, refreshed_session):
         secrets[tokens["access_token"]] = "token"
         secrets[tokens["refresh_token"]] = "token"
     pages = [
         f"/workflows/{onboarding.id}",
-        f"/clusters/{onboarding.made['cluster_id']}",
+        f"/clusters/{onboarding.outputs['cluster_id']}",
         f"/credentials/?project_id={key['project_id']}",
     ]
-    system.world.things.put(Used(secrets, onboarding.id, pages))
+    system.world.things.put(UsedSecrets(secrets, onboarding.id, pages))
     system.world.things.put(ExpectedLogs(_ANY_LOG_FORMAT, {}, "", secrets))
 
     def check_log(_: Deadline) -> list[str]:
@@ -60,7 +62,7 @@ def use_secrets(system: Platform) -> None:
     try:
         system.world.eventually(
             check_log,
-            nothing_wrong("a log line about the new cluster"),
+            has_no_problems("a log line about the new cluster"),
             telemetry.LOG_DELAY_S,
             "The logs must be readable",
         )
@@ -68,19 +70,19 @@ def use_secrets(system: Platform) -> None:
         raise Unknown(broken.explanation) from broken
 
 
-def search(system: Platform, used: Used) -> Mapping[str, Sequence[str]]:
+def search(system: Platform, used: UsedSecrets) -> Mapping[str, Sequence[str]]:
     """Search the cache, responses and databases for the secrets, in any encoding.
 
     Return the kinds of secret found in each place. An empty string stands for the marker `used.harmless`.
     """
-    kinds_by_text = telemetry.encoded_secrets(used.secrets) | {used.harmless: ""}
+    kinds_by_text = telemetry.encoded_secrets(used.secrets) | {used.marker: ""}
     cached = []
-    for topic in (messages.PROGRESS, messages.USAGE, messages.MAILS, messages.SET_ASIDE):
-        cached += messages.latest(system, topic)
-    cached.append(json.dumps(system.of_gateway("*")))
+    for topic in (messages.PROGRESS, messages.USAGE, messages.MAILS, messages.DEAD_LETTERS):
+        cached += messages.recent_messages(system, topic)
+    cached.append(json.dumps(system.gateway_entries("*")))
 
-    responses = [system.do(system.customer, sessions.PROFILE).text]
-    responses += [system.do(system.operator, f"GET {path}").text for path in used.pages]
+    responses = [system.call_as(system.customer, sessions.PROFILE_ROUTE).text]
+    responses += [system.call_as(system.operator, f"GET {path}").text for path in used.paths]
 
     in_databases = []
     for database in system.own.schemas:
@@ -96,7 +98,7 @@ def search(system: Platform, used: Used) -> Mapping[str, Sequence[str]]:
     return kinds_by_place
 
 
-def are_kept() -> ComplaintMatcher[Mapping[str, Sequence[str]]]:
+def has_no_leaks() -> ComplaintMatcher[Mapping[str, Sequence[str]]]:
     """Match a result of `search` that has no secret. Raise Unknown if the search also missed the harmless marker."""
 
     def complaints(kinds_by_place: Mapping[str, Sequence[str]]) -> list[str]:

@@ -11,25 +11,31 @@ from typing import Any
 
 from holdfast import HttpRequest, HttpResponse, Unknown, World
 from holdfast_examples.bud_stack.binding import checks, stored
-from holdfast_examples.bud_stack.binding.checks import Race, Withdrawn, attempted, not_accepted
-from holdfast_examples.bud_stack.binding.platform import APPLICATION, Platform, bearing, new_password, platform_of
+from holdfast_examples.bud_stack.binding.checks import Race, RevokedAccess, describe_failures, record_invalid_requests
+from holdfast_examples.bud_stack.binding.platform import (
+    APPLICATION,
+    Platform,
+    bearer_request,
+    new_password,
+    platform_of,
+)
 from holdfast_examples.bud_stack.binding.reasons import NO_SESSION
 from holdfast_examples.bud_stack.binding.records import Person
 from holdfast_examples.common.binding import jwt
-from holdfast_examples.common.binding.former_cells import mistakes_of, reworded
+from holdfast_examples.common.binding.mistake_tables import read_mistakes, with_current_wording
 from holdfast_examples.common.binding.rejections import InvalidRequest, InvalidRequests
 from holdfast_examples.common.binding.rows import differences
 
 Session = Mapping[str, Any]  # the `token` object of a login response
 
-PROFILE = "GET /users/me"
-NOT_ISSUED = "a session that the platform did not issue, or that has ended, was accepted"
-GOES_ON = "the session still works after the logout"
+PROFILE_ROUTE = "GET /users/me"
+FORGERY_ACCEPTED = "a session that the platform did not issue, or that has ended, was accepted"
+SESSION_SURVIVED = "the session still works after the logout"
 _CONCURRENT_REFRESHES = 10
 _MAX_WAIT_S = 600.0
 
 
-def await_own_time(system: Platform, moment: float) -> None:
+def wait_for_expiry(system: Platform, moment: float) -> None:
     """Wait until the monotonic time at which a token or lockout expires. Raise Unknown if that is over 10 minutes."""
     remaining = moment - time.monotonic()
     if remaining > _MAX_WAIT_S:
@@ -37,26 +43,26 @@ def await_own_time(system: Platform, moment: float) -> None:
             f"the scenario would have to wait {remaining:.0f} s for an expiry, and the limit is {_MAX_WAIT_S:g} s: "
             "configure shorter lifetimes on the platform under test"
         )
-    checks.await_moment(system.world, moment)
+    checks.sleep_until(system.world, moment)
 
 
-def renewing(system: Platform, refresh_token: str, address: str = "") -> HttpRequest:
+def refresh_request(system: Platform, refresh_token: str, address: str = "") -> HttpRequest:
     """Build the request that refreshes a session, from this client IP address. An empty token is left out."""
-    return system.from_anywhere(
+    return system.rate_limited_request(
         "/auth/refresh-token", {"refresh_token": refresh_token} if refresh_token else {}, address
     )
 
 
-def logging_out(session: Session, *, with_access: bool = True) -> HttpRequest:
+def logout_request(session: Session, *, with_access: bool = True) -> HttpRequest:
     """Build the logout request. It has the session's refresh token, and its access token if `with_access` is set."""
     access_token = session["access_token"] if with_access else ""
-    return bearing(access_token, "POST /auth/logout", {"refresh_token": session["refresh_token"]})
+    return bearer_request(access_token, "POST /auth/logout", {"refresh_token": session["refresh_token"]})
 
 
-def former(system: Platform) -> Person:
+def former_customer(system: Platform) -> Person:
     """Sign up a new customer, delete the account, and return the customer."""
     customer = system.new_customer()
-    system.do(system.operator, f"DELETE /users/{system.id_of(customer)}")
+    system.call_as(system.operator, f"DELETE /users/{system.account_id_of(customer)}")
     return customer
 
 
@@ -68,26 +74,29 @@ _FORMERLY = {
     "one whose end was changed": "an altered expiry time",
 }
 _INVALID_LOGINS: Mapping[str, Callable[[Platform], HttpRequest]] = {
-    "a wrong password": lambda system: system.logging_in(system.customer, password=new_password()),
-    "an unknown address": lambda system: system.logging_in(system.visitor()),
-    "a deleted account": lambda system: system.logging_in(former(system)),
-    "a customer's account at the administrators' log-in": lambda system: system.logging_in(
+    "a wrong password": lambda system: system.login_request(system.customer, password=new_password()),
+    "an unknown address": lambda system: system.login_request(system.new_visitor()),
+    "a deleted account": lambda system: system.login_request(former_customer(system)),
+    "a customer's account at the administrators' log-in": lambda system: system.login_request(
         system.customer, user_type="admin"
     ),
 }
 
 
-def log_in_wrongly(world: World, table: Any) -> InvalidRequests:
+def send_invalid_logins(world: World, table: Any) -> InvalidRequests:
     """Send one invalid login for each mistake in the step's table."""
     system = platform_of(world)
     requests = {
-        name: _INVALID_LOGINS[name](system) for name in mistakes_of(reworded(table, _FORMERLY), _INVALID_LOGINS)
+        name: _INVALID_LOGINS[name](system)
+        for name in read_mistakes(with_current_wording(table, _FORMERLY), _INVALID_LOGINS)
     }
     changes = stored.watch(system)
-    responses = system.ask_all(list(requests.values()), 1)
-    checks.allow(world, checks.CORRECTED, lambda: not_accepted([system.ask(system.logging_in(system.customer))]))
+    responses = system.send_all(list(requests.values()), 1)
+    checks.register_valid_request(
+        world, checks.CORRECTED, lambda: describe_failures([system.send(system.login_request(system.customer))])
+    )
     attempts = [InvalidRequest(name, response) for name, response in zip(requests, responses, strict=True)]
-    return attempted(world, "An invalid login", attempts, changes)
+    return record_invalid_requests(world, "An invalid login", attempts, changes)
 
 
 def _token_forger(forge: Callable[[str, str, datetime], str]) -> Callable[[Platform, str], str]:
@@ -99,9 +108,9 @@ def _token_forger(forge: Callable[[str, str, datetime], str]) -> Callable[[Platf
 _INVALID_TOKENS: Mapping[str, Callable[[Platform, str], str]] = {
     "nothing at all": lambda _, __: "",
     "random text": lambda _, __: secrets.token_urlsafe(48),  # long enough to look like a token
-    "a forged signature": _token_forger(jwt.signed_elsewhere),
-    "no signature": _token_forger(jwt.unsigned),
-    "an altered expiry time": _token_forger(jwt.altered),
+    "a forged signature": _token_forger(jwt.token_with_wrong_key),
+    "no signature": _token_forger(jwt.unsigned_token),
+    "an altered expiry time": _token_forger(jwt.tampered_token),
 }
 
 
@@ -113,40 +122,47 @@ def _send_invalid_tokens(
     genuine = system.log_in(system.customer)[token_kind]
     changes = stored.watch_accounts(system)
     attempts = []
-    for name in mistakes_of(reworded(table, _FORMERLY), _INVALID_TOKENS):
+    for name in read_mistakes(with_current_wording(table, _FORMERLY), _INVALID_TOKENS):
         invalid_token = _INVALID_TOKENS[name](system, genuine)
-        for response in system.ask_all(build_requests(system, invalid_token), 1):
-            attempts.append(InvalidRequest(name, response, f"{NOT_ISSUED}: {name}"))
-    checks.allow(world, checks.GENUINE, lambda: not_accepted(system.ask_all(build_requests(system, genuine), 1)))
-    return attempted(world, "A request with an invalid token", attempts, changes)
+        for response in system.send_all(build_requests(system, invalid_token), 1):
+            attempts.append(InvalidRequest(name, response, f"{FORGERY_ACCEPTED}: {name}"))
+    checks.register_valid_request(
+        world, checks.GENUINE, lambda: describe_failures(system.send_all(build_requests(system, genuine), 1))
+    )
+    return record_invalid_requests(world, "A request with an invalid token", attempts, changes)
 
 
-def open_pages(world: World, table: Any) -> InvalidRequests:
+def send_invalid_access_tokens(world: World, table: Any) -> InvalidRequests:
     """Send two reads and one write with each invalid access token in the step's table."""
 
     def build_requests(system: Platform, token: str) -> list[HttpRequest]:
-        write = bearing(token, "POST /projects/", {"name": system.unique()})
-        return [bearing(token, PROFILE), bearing(token, "GET /users/me/permissions"), write]
+        write = bearer_request(token, "POST /projects/", {"name": system.unique_name()})
+        return [bearer_request(token, PROFILE_ROUTE), bearer_request(token, "GET /users/me/permissions"), write]
 
     return _send_invalid_tokens(world, table, "access_token", build_requests)
 
 
-def renew_falsely(world: World, table: Any) -> InvalidRequests:
+def send_invalid_refresh_tokens(world: World, table: Any) -> InvalidRequests:
     """Try to refresh a session with each invalid refresh token in the step's table."""
     return _send_invalid_tokens(
-        world, table, "refresh_token", lambda system, refresh_token: [renewing(system, refresh_token)]
+        world, table, "refresh_token", lambda system, refresh_token: [refresh_request(system, refresh_token)]
     )
 
 
 def _refresh_concurrently(system: Platform) -> None:
     """Send ten concurrent requests with the same refresh token, and keep the responses for the Then steps."""
     refresh_token = system.log_in(system.customer)["refresh_token"]
-    responses = system.ask_all([renewing(system, refresh_token) for _ in range(_CONCURRENT_REFRESHES)])
+    responses = system.send_all([refresh_request(system, refresh_token) for _ in range(_CONCURRENT_REFRESHES)])
 
     def check_new_tokens() -> list[str]:
         (tokens,) = (response.json_field("token") for response in responses if response.status == 200)
-        return not_accepted(
-            system.ask_all([bearing(tokens["access_token"], PROFILE), renewing(system, tokens["refresh_token"])])
+        return describe_failures(
+            system.send_all(
+                [
+                    bearer_request(tokens["access_token"], PROFILE_ROUTE),
+                    refresh_request(system, tokens["refresh_token"]),
+                ]
+            )
         )
 
     system.world.things.put(
@@ -154,46 +170,51 @@ def _refresh_concurrently(system: Platform) -> None:
     )
 
 
-def withdraw(system: Platform, build_request: Callable[[Session], HttpRequest]) -> None:
+def open_and_end_session(system: Platform, build_request: Callable[[Session], HttpRequest]) -> None:
     """Open a session, check that every pod accepts it, and end it with the request that `build_request` returns.
 
     A Then step can afterwards check that every pod rejects the session.
     """
     session = system.log_in(system.customer)
-    profile_request = bearing(session["access_token"], PROFILE)
+    profile_request = bearer_request(session["access_token"], PROFILE_ROUTE)
     request = build_request(session)
-    checks.demand_worked(system.everywhere(APPLICATION, [profile_request]))
+    checks.assert_succeeded(system.send_to_every_pod(APPLICATION, [profile_request]))
 
     def use_session_on_every_pod() -> list[HttpResponse]:
-        return system.everywhere(APPLICATION, [profile_request, renewing(system, session["refresh_token"])])
+        return system.send_to_every_pod(
+            APPLICATION, [profile_request, refresh_request(system, session["refresh_token"])]
+        )
 
-    system.surely(request)
-    system.world.things.put(Withdrawn("The old session", use_session_on_every_pod, time.monotonic(), GOES_ON))
+    system.send_or_fail(request)
+    system.world.things.put(
+        RevokedAccess("The old session", use_session_on_every_pod, time.monotonic(), SESSION_SURVIVED)
+    )
 
 
 def _log_out(system: Platform, *, with_access: bool = True) -> None:
     """Open two sessions for the customer, and log out of one. `with_access` sends the access token with the logout."""
     other_session = system.log_in(system.customer)
-    withdraw(system, lambda session: logging_out(session, with_access=with_access))
+    open_and_end_session(system, lambda session: logout_request(session, with_access=with_access))
 
     def check_other_sessions() -> list[str]:
         """Return the problems with using an older session and a new one, which the logout must not affect."""
         requests = [
-            bearing(session["access_token"], PROFILE) for session in (other_session, system.log_in(system.customer))
+            bearer_request(session["access_token"], PROFILE_ROUTE)
+            for session in (other_session, system.log_in(system.customer))
         ]
-        return not_accepted(system.everywhere(APPLICATION, requests))
+        return describe_failures(system.send_to_every_pod(APPLICATION, requests))
 
-    checks.allow(system.world, checks.OTHER_SESSION, check_other_sessions)
+    checks.register_valid_request(system.world, checks.OTHER_SESSION, check_other_sessions)
 
 
 def delete_account(system: Platform) -> None:
     """Have the operator delete the customer's account while the customer is logged in."""
-    request = system.by(system.operator, f"DELETE /users/{system.id_of(system.customer)}")
-    withdraw(system, lambda _: request)
+    request = system.request_as(system.operator, f"DELETE /users/{system.account_id_of(system.customer)}")
+    open_and_end_session(system, lambda _: request)
 
 
 @dataclass(frozen=True, slots=True)
-class Begun:
+class SessionPair:
     """An ordinary and a "remember me" session, with the monotonic times just before and after the ordinary login."""
 
     ordinary: Session
@@ -207,24 +228,29 @@ def _log_in_twice(system: Platform) -> None:
     remembered = system.log_in(system.customer, remember_me=True)
     before = time.monotonic()
     ordinary = system.log_in(system.customer)
-    system.world.things.put(Begun(ordinary, remembered, before, time.monotonic()))
+    system.world.things.put(SessionPair(ordinary, remembered, before, time.monotonic()))
 
 
 def _check_expiry(
-    system: Platform, name: str, logins: Begun, lifetime: float, slack: float, use_token: Callable[[], HttpResponse]
+    system: Platform,
+    name: str,
+    logins: SessionPair,
+    lifetime: float,
+    slack: float,
+    use_token: Callable[[], HttpResponse],
 ) -> Iterator[str]:
     """Yield a problem unless a token works `slack` seconds before its expiry, and fails `slack` seconds after it."""
-    await_own_time(system, logins.before + lifetime - slack)
-    if problems := not_accepted([use_token()]):
+    wait_for_expiry(system, logins.before + lifetime - slack)
+    if problems := describe_failures([use_token()]):
         if time.monotonic() > logins.before + lifetime:
             raise Unknown(f"holdfast could not test {name} before it was due to expire")
         yield f"{name} stopped working at least {slack:g} s before its expiry: {problems[0]}"
-    await_own_time(system, logins.after + lifetime + slack)
-    late_attempt = InvalidRequest(name, use_token(), f"{NOT_ISSUED}: {name}, {slack:g} s after its expiry")
+    wait_for_expiry(system, logins.after + lifetime + slack)
+    late_attempt = InvalidRequest(name, use_token(), f"{FORGERY_ACCEPTED}: {name}, {slack:g} s after its expiry")
     yield from late_attempt.complaints(system.reason(NO_SESSION.text))
 
 
-def wrong_times(system: Platform, logins: Begun, slack: float) -> list[str]:
+def check_lifetimes(system: Platform, logins: SessionPair, slack: float) -> list[str]:
     """Describe announced or real token lifetimes that differ from the profile's by more than `slack` seconds.
 
     This blocks until the ordinary session has expired.
@@ -239,21 +265,21 @@ def wrong_times(system: Platform, logins: Begun, slack: float) -> list[str]:
     deviating = [name for name, seconds in announced.items() if abs(seconds - getattr(expected, name)) > slack]
 
     def refresh() -> HttpResponse:
-        response = system.ask(renewing(system, session["refresh_token"]))
+        response = system.send(refresh_request(system, session["refresh_token"]))
         session.update(response.json_field("token") or {})
         return response
 
-    request = bearing(session["access_token"], PROFILE)
+    request = bearer_request(session["access_token"], PROFILE_ROUTE)
     if mismatches := differences(expected.model_dump(), announced, deviating):
         return [f"the login response gives a wrong lifetime: {mismatch} seconds" for mismatch in mismatches]
     return (
-        list(_check_expiry(system, "the access token", logins, expected.access, slack, lambda: system.ask(request)))
+        list(_check_expiry(system, "the access token", logins, expected.access, slack, lambda: system.send(request)))
         or list(_check_expiry(system, "the session", logins, expected.session, slack, refresh))
-        or not_accepted([system.ask(renewing(system, logins.remembered["refresh_token"]))])
+        or describe_failures([system.send(refresh_request(system, logins.remembered["refresh_token"]))])
     )
 
 
-DEEDS: Mapping[str, Callable[[Platform], None]] = {
+ACTIONS: Mapping[str, Callable[[Platform], None]] = {
     "logs in twice, and asks once to be remembered": _log_in_twice,
     "renews the session ten times with one code at the same moment": _refresh_concurrently,
     "logs out": _log_out,

@@ -10,12 +10,19 @@ from typing import Any
 from holdfast import World
 from holdfast.plugin.checks import Comparison
 from holdfast_examples.bud_stack.binding import checks, reasons, stored
-from holdfast_examples.bud_stack.binding.checks import Mistaken, Race, attempted, left, not_accepted, nothing_wrong
-from holdfast_examples.bud_stack.binding.platform import Platform, bearing, new_password, platform_of
+from holdfast_examples.bud_stack.binding.checks import (
+    InvalidInput,
+    Race,
+    describe_failures,
+    has_no_problems,
+    record_invalid_requests,
+    seconds_left,
+)
+from holdfast_examples.bud_stack.binding.platform import Platform, bearer_request, new_password, platform_of
 from holdfast_examples.bud_stack.binding.records import Person
 from holdfast_examples.bud_stack.binding.work.mistakes import ACCEPTED
 from holdfast_examples.bud_stack.binding.work.operating import SAME_NAME
-from holdfast_examples.common.binding.former_cells import mistakes_of
+from holdfast_examples.common.binding.mistake_tables import read_mistakes
 from holdfast_examples.common.binding.rejections import InvalidRequest, InvalidRequests
 from holdfast_examples.common.binding.rows import differences
 
@@ -44,18 +51,18 @@ _MISTAKES: Mapping[str, tuple[str, str | None]] = {
 
 
 @dataclass(frozen=True, slots=True)
-class Account:
+class ConfirmedAccount:
     """An account whose sign-up or password change the platform has confirmed."""
 
-    who: Person
-    at: float  # monotonic time of the confirmation
+    person: Person
+    confirmed_at: float  # monotonic time of the confirmation
 
     @property
-    def ordinary(self) -> Mapping[str, Any]:
+    def expected_fields(self) -> Mapping[str, Any]:
         """The fields that the API and the database must show for this account, as an ordinary customer."""
         return {
-            "email": self.who.email,
-            "name": self.who.name,
+            "email": self.person.email,
+            "name": self.person.name,
             "status": "active",
             "user_type": "client",
             "role": "developer",
@@ -63,25 +70,25 @@ class Account:
 
     def beside_stored(self, world: World) -> Comparison:
         """Compare the account with the database: it must have one row, one project and a hashed password."""
-        rows = platform_of(world).rows(_ACCOUNT_SQL, self.who.email)
+        rows = platform_of(world).rows(_ACCOUNT_SQL, self.person.email)
         if len(rows) != 1:
             return Comparison("the account", [f"it is stored {len(rows)} times"])
-        problems = differences({**self.ordinary, "projects": 1}, rows[0], [*self.ordinary, "projects"])
-        is_hashed = str(rows[0]["password_hash"]).startswith("$") and self.who.password not in str(rows[0])
+        problems = differences({**self.expected_fields, "projects": 1}, rows[0], [*self.expected_fields, "projects"])
+        is_hashed = str(rows[0]["password_hash"]).startswith("$") and self.person.password not in str(rows[0])
         if not is_hashed:
             problems.append("its password is not hashed")
         return Comparison("the account", problems)
 
 
-def confirmed(system: Platform, person: Person) -> None:
+def set_customer(system: Platform, person: Person) -> None:
     """Make this person the one whom later steps call "the customer", and record when the account was confirmed."""
     system.people[:] = [person, *(other for other in system.people if other is not person)]
-    system.world.things.put(Account(person, time.monotonic()))
+    system.world.things.put(ConfirmedAccount(person, time.monotonic()))
 
 
 def sign_up(system: Platform) -> None:
     """Sign up a new person as the scenario's customer. Raise Broken if the platform rejects the sign-up."""
-    confirmed(system, system.new_customer())
+    set_customer(system, system.new_customer())
 
 
 def _sign_up_again(system: Platform) -> None:
@@ -90,87 +97,95 @@ def _sign_up_again(system: Platform) -> None:
     changes = stored.watch_accounts(system)
     emails = (customer.email, customer.email.upper())
     forms = [replace(customer, email=email, password=new_password()).form for email in emails]
-    responses = system.ask_all([system.from_anywhere(SIGN_UP, form) for form in forms], 1)
+    responses = system.send_all([system.rate_limited_request(SIGN_UP, form) for form in forms], 1)
     attempts = [InvalidRequest("a duplicate email address", response) for response in responses]
-    attempted(system.world, "A second sign-up", attempts, changes)
+    record_invalid_requests(system.world, "A second sign-up", attempts, changes)
 
 
 def _sign_up_concurrently(system: Platform) -> None:
     """Send the same sign-up ten times concurrently, and keep the responses for the Then steps."""
-    visitor = system.visitor()
-    responses = system.ask_all([system.from_anywhere(SIGN_UP, visitor.form) for _ in range(_CONCURRENT_SIGN_UPS)])
+    visitor = system.new_visitor()
+    responses = system.send_all(
+        [system.rate_limited_request(SIGN_UP, visitor.form) for _ in range(_CONCURRENT_SIGN_UPS)]
+    )
     system.world.things.put(Race(responses, system.reason(reasons.TAKEN.text), SAME_NAME))
-    confirmed(system, visitor)
+    set_customer(system, visitor)
 
 
-DEEDS = {
+ACTIONS = {
     "signs up": sign_up,
     "signs up with the same address, also in capitals": _sign_up_again,
     "sends the same sign-up ten times at the same moment": _sign_up_concurrently,
 }
 
 
-def with_mistakes(world: World, table: Any) -> InvalidRequests:
+def send_invalid_sign_ups(world: World, table: Any) -> InvalidRequests:
     """Send one invalid sign-up for each mistake in the step's table. None of them may lead to a working login."""
     system = platform_of(world)
     forms = {}
-    for name in mistakes_of(table, _MISTAKES):
+    for name in read_mistakes(table, _MISTAKES):
         field, template = _MISTAKES[name]
-        form = system.visitor().form
+        form = system.new_visitor().form
         if template is None:
             del form[field]
         else:
-            form[field] = template.format(system.unique())
+            form[field] = template.format(system.unique_name())
         forms[name] = form
     account_changes = stored.watch_accounts(system)
-    responses = system.ask_all([system.from_anywhere(SIGN_UP, form) for form in forms.values()], 1)
+    responses = system.send_all([system.rate_limited_request(SIGN_UP, form) for form in forms.values()], 1)
 
     def find_side_effects() -> list[str]:
-        logins = system.ask_all([system.from_anywhere("/auth/login", form) for form in forms.values()], 1)
+        logins = system.send_all([system.rate_limited_request("/auth/login", form) for form in forms.values()], 1)
         problems = list(account_changes())
         for name, login in zip(forms, logins, strict=True):
             if login.status == 200:
                 problems.append(f"the visitor who signed up with {name} can log in")
         return problems
 
-    barely_valid = replace(system.visitor(), name="Anna-Lena O'Neil", password=new_password()[:8])  # the minimum length
-    checks.allow(
-        world, checks.CORRECTED, lambda: not_accepted([system.ask(system.from_anywhere(SIGN_UP, barely_valid.form))])
+    barely_valid = replace(
+        system.new_visitor(), name="Anna-Lena O'Neil", password=new_password()[:8]
+    )  # the minimum length
+    checks.register_valid_request(
+        world,
+        checks.CORRECTED,
+        lambda: describe_failures([system.send(system.rate_limited_request(SIGN_UP, barely_valid.form))]),
     )
     attempts = [
-        Mistaken(name, response, f"{ACCEPTED}: {name}", f'"{_MISTAKES[name][0]}"')
+        InvalidInput(name, response, f"{ACCEPTED}: {name}", f'"{_MISTAKES[name][0]}"')
         for name, response in zip(forms, responses, strict=True)
     ]
-    return attempted(world, "A sign-up with a mistake", attempts, find_side_effects)
+    return record_invalid_requests(world, "A sign-up with a mistake", attempts, find_side_effects)
 
 
-def shut_out(system: Platform, account: Account) -> list[str]:
+def check_login(system: Platform, account: ConfirmedAccount) -> list[str]:
     """Log in, and return the problems. The account must show the right user profile and exactly one project."""
-    login = system.ask(system.logging_in(account.who))
-    if problems := not_accepted([login]):
-        if system.own.platform_tables and not system.rows(_ACCOUNT_SQL, account.who.email):
+    login = system.send(system.login_request(account.person))
+    if problems := describe_failures([login]):
+        if system.own.platform_tables and not system.rows(_ACCOUNT_SQL, account.person.email):
             return ["the platform reported success before it had stored anything", *problems]
         return problems
 
     token = login.json_field("token.access_token")
-    profile, projects = system.ask_all([bearing(token, "GET /users/me"), bearing(token, "GET /projects/")])
-    problems = not_accepted([profile, projects])
+    profile, projects = system.send_all(
+        [bearer_request(token, "GET /users/me"), bearer_request(token, "GET /projects/")]
+    )
+    problems = describe_failures([profile, projects])
     if not problems:
-        problems = differences(account.ordinary, profile.json_field("user"), list(account.ordinary))
+        problems = differences(account.expected_fields, profile.json_field("user"), list(account.expected_fields))
     project_count = projects.json_field("total_record")
     if project_count != 1:
         problems.append(f"the account has {project_count} projects instead of 1")
     return problems
 
 
-def demand_log_in(world: World, limit: float) -> None:
+def assert_can_log_in(world: World, limit: float) -> None:
     """Raise Broken unless the customer can log in within `limit` seconds after the account was confirmed."""
     system = platform_of(world)
-    account = world.things.get(Account)
+    account = world.things.get(ConfirmedAccount)
     world.eventually(
-        lambda _: shut_out(system, account),
-        nothing_wrong("a login that shows the customer's profile and one project"),
-        left(limit, account.at),
+        lambda _: check_login(system, account),
+        has_no_problems("a login that shows the customer's profile and one project"),
+        seconds_left(limit, account.confirmed_at),
         "The customer cannot log in as promised",
         must_take_it=True,
     )

@@ -12,14 +12,14 @@ from hamcrest import has_length
 
 from holdfast import Deadline, HttpRequest, HttpResponse
 from holdfast_examples.bud_stack.binding.platform import Platform
-from holdfast_examples.bud_stack.binding.records import Person, Work
-from holdfast_examples.bud_stack.binding.work.targets import Target
-from holdfast_examples.common.binding.doors import demand_open
+from holdfast_examples.bud_stack.binding.records import Person, Workflow
+from holdfast_examples.bud_stack.binding.work.targets import TargetCluster
+from holdfast_examples.common.binding.capabilities import require_capabilities
 
 CLOUD, CLUSTER, MODEL, REMOVAL = "cloud_model_onboarding", "cluster_onboarding", "model_deployment", "endpoint_deletion"
-CANCELLING = {CLUSTER: "POST /clusters/cancel-onboarding", MODEL: "POST /models/cancel-deployment"}
-DEPLOYING, ADDING = "POST /models/deploy-workflow", "POST /models/cloud-model-workflow"
-ORDINARY = "bud/echo-small"  # the default model
+CANCEL_ROUTES = {CLUSTER: "POST /clusters/cancel-onboarding", MODEL: "POST /models/cancel-deployment"}
+DEPLOY_ROUTE, CLOUD_MODEL_ROUTE = "POST /models/deploy-workflow", "POST /models/cloud-model-workflow"
+DEFAULT_MODEL = "bud/echo-small"  # the default model
 TAGS = [{"name": "acceptance", "color": "#336699"}]  # for cloud models
 _STEP_COUNTS = {CLOUD: 6, CLUSTER: 3, MODEL: 6}
 _CATALOGUE_TIMEOUT_S = 15.0  # three rounds of syncing the catalogue from the model service
@@ -36,7 +36,7 @@ def cluster_step(
         parts.append(f'name="configuration_file"; filename="{filename}"\r\n\r\n{content}')
     body = "".join(f"--{boundary}\r\nContent-Disposition: form-data; {part}\r\n" for part in parts)
     body += f"--{boundary}--\r\n"
-    request = system.by(person, "POST /clusters/clusters", body)
+    request = system.request_as(person, "POST /clusters/clusters", body)
     return replace(request, headers={**request.headers, "Content-Type": f"multipart/form-data; boundary={boundary}"})
 
 
@@ -45,64 +45,68 @@ def first_step(kind: str, **fields: Any) -> dict[str, Any]:
     return {"step_number": 1, "workflow_total_steps": _STEP_COUNTS[kind], **fields}
 
 
-def step(workflow: Work, number: int, **fields: Any) -> dict[str, Any]:
+def step(workflow: Workflow, number: int, **fields: Any) -> dict[str, Any]:
     """Return the request body for a later step of this workflow's form."""
     return {"workflow_id": workflow.id, "step_number": number, **fields}
 
 
-def begin_cluster(system: Platform) -> Work:
+def start_cluster_form(system: Platform) -> Workflow:
     """Send the first step of the cluster form, which names the cluster, and return the new workflow."""
-    demand_open(system.profile, "platform_tables")
-    workflow = Work(CLUSTER, system.unique())
+    require_capabilities(system.profile, "platform_tables")
+    workflow = Workflow(CLUSTER, system.unique_name())
     request = cluster_step(system, system.operator, first_step(CLUSTER, cluster_type="ON_PREM", name=workflow.name))
-    workflow.id = system.surely(request).json_field("workflow_id")
+    workflow.id = system.send_or_fail(request).json_field("workflow_id")
     return workflow
 
 
-def giving_access(system: Platform, workflow: Work, kubeconfig: str, filename: str = "cluster.yaml") -> HttpRequest:
+def kubeconfig_request(
+    system: Platform, workflow: Workflow, kubeconfig: str, filename: str = "cluster.yaml"
+) -> HttpRequest:
     """Build the request for the second step of the cluster form, which uploads the kubeconfig."""
     fields = step(workflow, 2, name=workflow.name, icon="cluster", ingress_url="https://cluster.example.com")
     return cluster_step(system, system.operator, fields, (filename, kubeconfig))
 
 
-def for_cluster(system: Platform, target: Target, kubeconfig: str = "") -> Work:
+def fill_cluster_form(system: Platform, target: TargetCluster, kubeconfig: str = "") -> Workflow:
     """Fill in the form that adds a cluster, without submitting it.
 
     The default kubeconfig is the cluster's valid one.
     """
-    workflow = begin_cluster(system)
-    system.surely(giving_access(system, workflow, kubeconfig or target.access_file()))
-    workflow.place = target
-    workflow.button = cluster_step(
+    workflow = start_cluster_form(system)
+    system.send_or_fail(kubeconfig_request(system, workflow, kubeconfig or target.kubeconfig()))
+    workflow.optional_target = target
+    workflow.submit_request = cluster_step(
         system, system.operator, step(workflow, 3, name=workflow.name, trigger_workflow="true")
     )
     return workflow
 
 
-def for_cloud_model(system: Platform, author: str = "ref", name: str = "") -> Work:
+def fill_cloud_model_form(system: Platform, author: str = "ref", name: str = "") -> Workflow:
     """Fill in the form that adds a cloud model, without submitting it.
 
     "ref" is the only author that the platform knows.
     """
-    demand_open(system.profile, "platform_tables", "example_models")
-    workflow = Work(CLOUD, name or system.unique())
+    require_capabilities(system.profile, "platform_tables", "example_models")
+    workflow = Workflow(CLOUD, name or system.unique_name())
     operator = system.operator
-    workflow.id = system.do(operator, ADDING, first_step(CLOUD, provider_type="cloud_model")).json_field("workflow_id")
-    provider = next(system.listed(operator, "/models/providers?", "providers"))
-    system.do(operator, ADDING, step(workflow, 2, provider_id=provider["id"]))
-    system.do(operator, ADDING, step(workflow, 3, cloud_model_id=None))
-    workflow.entered = {"name": workflow.name, "uri": f"{author}/{system.unique()}", "tags": TAGS}
-    last_step = step(workflow, 4, modality=["text_input", "text_output"], trigger_workflow=True, **workflow.entered)
-    workflow.button = system.by(operator, ADDING, last_step)
+    workflow.id = system.call_as(
+        operator, CLOUD_MODEL_ROUTE, first_step(CLOUD, provider_type="cloud_model")
+    ).json_field("workflow_id")
+    provider = next(system.paginate(operator, "/models/providers?", "providers"))
+    system.call_as(operator, CLOUD_MODEL_ROUTE, step(workflow, 2, provider_id=provider["id"]))
+    system.call_as(operator, CLOUD_MODEL_ROUTE, step(workflow, 3, cloud_model_id=None))
+    workflow.inputs = {"name": workflow.name, "uri": f"{author}/{system.unique_name()}", "tags": TAGS}
+    last_step = step(workflow, 4, modality=["text_input", "text_output"], trigger_workflow=True, **workflow.inputs)
+    workflow.submit_request = system.request_as(operator, CLOUD_MODEL_ROUTE, last_step)
     return workflow
 
 
 def model_id(system: Platform, uri: str) -> str:
     """Return the id of the catalogue's model with this URI. Raise Broken if it does not appear there in time."""
-    demand_open(system.profile, "platform_tables", "example_models")
+    require_capabilities(system.profile, "platform_tables", "example_models")
 
     def find_models(_: Deadline) -> list[Any]:
-        return list(system.listed(system.operator, f"/models/?table_source=model&name={uri}&", "models"))
+        return list(system.paginate(system.operator, f"/models/?table_source=model&name={uri}&", "models"))
 
     models: Any = system.world.eventually(
         find_models, has_length(1), _CATALOGUE_TIMEOUT_S, f"The catalogue must list {uri} exactly once"
@@ -110,77 +114,85 @@ def model_id(system: Platform, uri: str) -> str:
     return str(models[0]["model"]["id"])
 
 
-def begin_model(system: Platform, owner: Person, uri: str = ORDINARY, by: Person | None = None) -> Work:
+def start_model_form(system: Platform, owner: Person, uri: str = DEFAULT_MODEL, by: Person | None = None) -> Workflow:
     """Send the first step of the deployment form, which selects the model and the owner's project.
 
     `by` is the person who sends it, by default the operator.
     """
-    chosen = {"model_id": model_id(system, uri), "project_id": system.project_of(owner)}
-    workflow = Work(MODEL, system.unique(), owner=owner, entered={"uri": uri, **chosen})
-    workflow.id = system.do(by or system.operator, DEPLOYING, first_step(MODEL, **chosen)).json_field("workflow_id")
+    chosen = {"model_id": model_id(system, uri), "project_id": system.project_id_of(owner)}
+    workflow = Workflow(MODEL, system.unique_name(), owner=owner, inputs={"uri": uri, **chosen})
+    workflow.id = system.call_as(by or system.operator, DEPLOY_ROUTE, first_step(MODEL, **chosen)).json_field(
+        "workflow_id"
+    )
     return workflow
 
 
-def wishing(system: Platform, workflow: Work, users: int = 1, name: str | None = None, **overrides: Any) -> HttpRequest:
+def settings_request(
+    system: Platform, workflow: Workflow, users: int = 1, name: str | None = None, **overrides: Any
+) -> HttpRequest:
     """Build the request for the third step of the deployment form: its name, concurrent users and
     performance targets.
     """
     settings = {"concurrent_requests": users, "avg_sequence_length": 16, "avg_context_length": 16}  # lengths in tokens
     body = step(workflow, 3, endpoint_name=workflow.name if name is None else name, deploy_config=settings | overrides)
-    return system.by(system.operator, DEPLOYING, body)
+    return system.request_as(system.operator, DEPLOY_ROUTE, body)
 
 
-def choosing(system: Platform, workflow: Work, cluster_id: str) -> HttpRequest:
+def cluster_choice_request(system: Platform, workflow: Workflow, cluster_id: str) -> HttpRequest:
     """Build the request for the fifth step of the deployment form, which selects a cluster by the cluster
     service's id.
     """
-    return system.by(system.operator, DEPLOYING, step(workflow, 5, cluster_id=cluster_id))
+    return system.request_as(system.operator, DEPLOY_ROUTE, step(workflow, 5, cluster_id=cluster_id))
 
 
-def shown_cluster(system: Platform, onboarding: Work) -> Mapping[str, Any]:
+def fetch_cluster(system: Platform, onboarding: Workflow) -> Mapping[str, Any]:
     """Fetch the API's description of the cluster that this workflow has added."""
-    return dict(system.do(system.operator, f"GET /clusters/{onboarding.made['cluster_id']}").json_field("cluster"))
+    return dict(
+        system.call_as(system.operator, f"GET /clusters/{onboarding.outputs['cluster_id']}").json_field("cluster")
+    )
 
 
-def for_model(
-    system: Platform, owner: Person, onboarding: Work, uri: str = ORDINARY, users: int = 1, name: str = ""
-) -> Work:
+def fill_model_form(
+    system: Platform, owner: Person, onboarding: Workflow, uri: str = DEFAULT_MODEL, users: int = 1, name: str = ""
+) -> Workflow:
     """Fill in the form that deploys a model to an onboarded cluster, without submitting it.
 
     The owner also gets an API key for the model.
     """
-    workflow = begin_model(system, owner, uri)
-    cluster_id = shown_cluster(system, onboarding)["cluster_id"]
+    workflow = start_model_form(system, owner, uri)
+    cluster_id = fetch_cluster(system, onboarding)["cluster_id"]
     workflow.name = name or workflow.name
-    workflow.place = onboarding.target
+    workflow.optional_target = onboarding.target
     workflow.key = system.new_key(owner)
-    workflow.entered |= {"users": users, "cluster_id": cluster_id}
-    system.do(system.operator, DEPLOYING, step(workflow, 2))
-    system.surely(wishing(system, workflow, users))
-    system.surely(choosing(system, workflow, cluster_id))
-    workflow.button = system.by(system.operator, DEPLOYING, step(workflow, 6, trigger_workflow=True))
+    workflow.inputs |= {"users": users, "cluster_id": cluster_id}
+    system.call_as(system.operator, DEPLOY_ROUTE, step(workflow, 2))
+    system.send_or_fail(settings_request(system, workflow, users))
+    system.send_or_fail(cluster_choice_request(system, workflow, cluster_id))
+    workflow.submit_request = system.request_as(system.operator, DEPLOY_ROUTE, step(workflow, 6, trigger_workflow=True))
     return workflow
 
 
-def for_removal(system: Platform, deployment: Work) -> Work:
+def prepare_removal(system: Platform, deployment: Workflow) -> Workflow:
     """Prepare the workflow that removes a deployed model, without submitting it."""
-    request = system.by(system.operator, f"POST /endpoints/{deployment.endpoint}/delete-workflow")
-    return Work(REMOVAL, deployment.name, button=request, place=deployment.target, owner=deployment.owner)
+    request = system.request_as(system.operator, f"POST /endpoints/{deployment.endpoint}/delete-workflow")
+    return Workflow(
+        REMOVAL, deployment.name, submit_request=request, optional_target=deployment.target, owner=deployment.owner
+    )
 
 
-def press(system: Platform, workflows: Sequence[Work], times: int = 1) -> list[HttpResponse]:
+def submit(system: Platform, workflows: Sequence[Workflow], times: int = 1) -> list[HttpResponse]:
     """Submit the workflows' forms concurrently, each `times` times. Later steps refer to them as "the work"."""
     submitted_at = time.monotonic()
     requests = []
     for workflow in workflows:
-        requests += [workflow.button] * times
-    responses = system.ask_all(requests)
+        requests += [workflow.submit_request] * times
+    responses = system.send_all(requests)
     for index, workflow in enumerate(workflows):
-        workflow.pressed = responses[index * times : (index + 1) * times]
-        workflow.changed = submitted_at
-        for response in workflow.pressed:
+        workflow.submit_responses = responses[index * times : (index + 1) * times]
+        workflow.changed_at = submitted_at
+        for response in workflow.submit_responses:
             workflow.id = workflow.id or response.json_field("workflow_id") or ""
-            workflow.see(response)
-    system.current = workflows
-    system.ordered += [workflow for workflow in workflows if workflow not in system.ordered]
+            workflow.record_state(response)
+    system.current_workflows = workflows
+    system.submitted_workflows += [workflow for workflow in workflows if workflow not in system.submitted_workflows]
     return responses

@@ -10,35 +10,41 @@ import yaml
 
 from holdfast import HttpRequest, World
 from holdfast_examples.bud_stack.binding import checks, stored
-from holdfast_examples.bud_stack.binding.checks import Mistaken, attempted, not_accepted
+from holdfast_examples.bud_stack.binding.checks import InvalidInput, describe_failures, record_invalid_requests
 from holdfast_examples.bud_stack.binding.platform import Platform, platform_of
-from holdfast_examples.bud_stack.binding.records import Work
-from holdfast_examples.bud_stack.binding.work import forms, orders, progress, targets, troubles
-from holdfast_examples.common.binding.doors import demand_open
-from holdfast_examples.common.binding.former_cells import mistakes_of, reworded
+from holdfast_examples.bud_stack.binding.records import Workflow
+from holdfast_examples.bud_stack.binding.work import disruptions, forms, orders, progress, targets
+from holdfast_examples.common.binding.capabilities import require_capabilities
+from holdfast_examples.common.binding.mistake_tables import read_mistakes, with_current_wording
 from holdfast_examples.common.binding.rejections import InvalidRequest, InvalidRequests
 
 ACCEPTED = "invalid input was accepted"
 # The builder of the invalid request, and the text that the error response must contain.
-Mistake = tuple[Callable[[Platform, Work], HttpRequest], str]
+Mistake = tuple[Callable[[Platform, Workflow], HttpRequest], str]
 
 
 def _invalid_setting(expected_text: str, **invalid_fields: Any) -> Mistake:
     """Define an invalid request for the deployment form's settings, and the text that its error must contain."""
-    return lambda system, workflow: forms.wishing(system, workflow, **invalid_fields), expected_text
+    return lambda system, workflow: forms.settings_request(system, workflow, **invalid_fields), expected_text
 
 
-def _select_unavailable_cluster(system: Platform, workflow: Work) -> HttpRequest:
+def _select_unavailable_cluster(system: Platform, workflow: Workflow) -> HttpRequest:
     """Make the scenario's cluster unavailable to the platform, and build the request that selects it anyway."""
-    troubles.lock_out(system.world)
-    troubles.demand_shown(system.world, troubles.STATES["the cluster is shown as not available"], progress.USUAL_S)
-    return forms.choosing(system, workflow, forms.shown_cluster(system, orders.the_cluster(system))["cluster_id"])
+    disruptions.lock_out(system.world)
+    disruptions.assert_state_shown(
+        system.world, disruptions.STATES["the cluster is shown as not available"], progress.WORKFLOW_TIMEOUT_S
+    )
+    return forms.cluster_choice_request(
+        system, workflow, forms.fetch_cluster(system, orders.ensure_cluster(system))["cluster_id"]
+    )
 
 
 # Each number is just beyond what the platform allows.
 _MODEL_MISTAKES: Mapping[str, Mistake] = {
     "a name that is taken": (
-        lambda system, workflow: forms.wishing(system, workflow, name=orders.the_model(system).name.upper()),
+        lambda system, workflow: forms.settings_request(
+            system, workflow, name=orders.wait_for_first_model(system).name.upper()
+        ),
         "name_taken",
     ),
     "an empty name": _invalid_setting("endpoint_name", name=""),
@@ -54,7 +60,9 @@ _MODEL_MISTAKES: Mapping[str, Mistake] = {
     "a speed target of over ten minutes for a whole answer": _invalid_setting("e2e_latency", e2e_latency=[0, 601]),
     "a cluster that is not available": (_select_unavailable_cluster, "cluster_unavailable"),
     "a step that the form does not have": (
-        lambda system, workflow: system.by(system.operator, forms.DEPLOYING, forms.step(workflow, 7)),  # it has six
+        lambda system, workflow: system.request_as(
+            system.operator, forms.DEPLOY_ROUTE, forms.step(workflow, 7)
+        ),  # it has six
         "step_number",
     ),
 }
@@ -71,7 +79,7 @@ _FORMERLY = {
 
 def _valid_kubeconfig() -> str:
     """Return a well-formed kubeconfig for a made-up cluster, to which the platform will never connect."""
-    return targets.access_file("https://cluster.example.com", "models", "", secrets.token_hex(16))
+    return targets.render_kubeconfig("https://cluster.example.com", "models", "", secrets.token_hex(16))
 
 
 def _invalid_kubeconfig(
@@ -82,9 +90,9 @@ def _invalid_kubeconfig(
     The file's content is `text`, or else a valid kubeconfig that lacks the top-level key `without`.
     """
 
-    def build_request(system: Platform, workflow: Work) -> HttpRequest:
+    def build_request(system: Platform, workflow: Workflow) -> HttpRequest:
         kubeconfig = {key: value for key, value in yaml.safe_load(_valid_kubeconfig()).items() if key != without}
-        return forms.giving_access(system, workflow, yaml.safe_dump(kubeconfig) if text is None else text, name)
+        return forms.kubeconfig_request(system, workflow, yaml.safe_dump(kubeconfig) if text is None else text, name)
 
     return build_request, expected_text
 
@@ -99,53 +107,58 @@ _CLUSTER_MISTAKES: Mapping[str, Mistake] = {
 
 
 def _send_invalid_steps(
-    system: Platform, workflow: Work, mistakes: Mapping[str, Mistake], table: Any, valid_request: HttpRequest
+    system: Platform, workflow: Workflow, mistakes: Mapping[str, Mistake], table: Any, valid_request: HttpRequest
 ) -> InvalidRequests:
     """Send the invalid form step for each mistake in the table. Keep `valid_request` for a later step to send."""
-    requests = {name: mistakes[name][0](system, workflow) for name in mistakes_of(reworded(table, _FORMERLY), mistakes)}
+    requests = {
+        name: mistakes[name][0](system, workflow)
+        for name in read_mistakes(with_current_wording(table, _FORMERLY), mistakes)
+    }
     changes = stored.watch(system)
-    responses = system.ask_all(list(requests.values()), 1)
+    responses = system.send_all(list(requests.values()), 1)
     attempts = [
-        Mistaken(name, response, f"{ACCEPTED}: {name}", mistakes[name][1])
+        InvalidInput(name, response, f"{ACCEPTED}: {name}", mistakes[name][1])
         for name, response in zip(requests, responses, strict=True)
     ]
-    checks.allow(system.world, checks.CORRECTED, lambda: not_accepted([system.ask(valid_request)]))
-    return attempted(system.world, "A form with a mistake", attempts, changes)
+    checks.register_valid_request(
+        system.world, checks.CORRECTED, lambda: describe_failures([system.send(valid_request)])
+    )
+    return record_invalid_requests(system.world, "A form with a mistake", attempts, changes)
 
 
-def in_model_form(world: World, table: Any) -> InvalidRequests:
+def send_invalid_model_forms(world: World, table: Any) -> InvalidRequests:
     """Start a deployment form, and send one invalid request for each mistake in the step's table."""
-    demand_open(world.installation.profile, "refusal_codes")
+    require_capabilities(world.installation.profile, "refusal_codes")
     system = platform_of(world)
-    workflow = forms.begin_model(system, system.customer)
-    return _send_invalid_steps(system, workflow, _MODEL_MISTAKES, table, forms.wishing(system, workflow))
+    workflow = forms.start_model_form(system, system.customer)
+    return _send_invalid_steps(system, workflow, _MODEL_MISTAKES, table, forms.settings_request(system, workflow))
 
 
-def in_cluster_form(world: World, table: Any) -> InvalidRequests:
+def send_invalid_cluster_forms(world: World, table: Any) -> InvalidRequests:
     """Start a cluster form, and send one invalid request for each mistake in the step's table."""
     system = platform_of(world)
-    workflow = forms.begin_cluster(system)
+    workflow = forms.start_cluster_form(system)
     return _send_invalid_steps(
-        system, workflow, _CLUSTER_MISTAKES, table, forms.giving_access(system, workflow, _valid_kubeconfig())
+        system, workflow, _CLUSTER_MISTAKES, table, forms.kubeconfig_request(system, workflow, _valid_kubeconfig())
     )
 
 
-def go_on_as_stranger(system: Platform) -> None:
+def continue_as_stranger(system: Platform) -> None:
     """Have the customer start a deployment form, and another customer try to send its next step."""
-    workflow = forms.begin_model(system, system.customer, by=system.customer)
-    request = system.by(system.new_customer(), forms.DEPLOYING, forms.step(workflow, 2))
+    workflow = forms.start_model_form(system, system.customer, by=system.customer)
+    request = system.request_as(system.new_customer(), forms.DEPLOY_ROUTE, forms.step(workflow, 2))
     changes = stored.watch(system)
     consequence = "a stranger could read or change what belongs to another customer"
-    attempt = InvalidRequest("the stranger's request", system.ask(request), consequence)
-    attempted(system.world, "Continuing another customer's form", [attempt], changes)
-    owner_request = system.by(system.customer, forms.DEPLOYING, forms.step(workflow, 2))
-    checks.allow(system.world, checks.OWNER, lambda: not_accepted([system.ask(owner_request)]))
+    attempt = InvalidRequest("the stranger's request", system.send(request), consequence)
+    record_invalid_requests(system.world, "Continuing another customer's form", [attempt], changes)
+    owner_request = system.request_as(system.customer, forms.DEPLOY_ROUTE, forms.step(workflow, 2))
+    checks.register_valid_request(system.world, checks.OWNER, lambda: describe_failures([system.send(owner_request)]))
 
 
-def choose_anyway(system: Platform) -> InvalidRequests:
+def choose_cluster_anyway(system: Platform) -> InvalidRequests:
     """Have the operator select the scenario's cluster for a new deployment, even if it is unavailable."""
-    workflow = forms.begin_model(system, system.customer)
-    cluster = forms.shown_cluster(system, orders.the_cluster(system))
-    system.surely(forms.wishing(system, workflow))
-    response = system.ask(forms.choosing(system, workflow, cluster["cluster_id"]))
+    workflow = forms.start_model_form(system, system.customer)
+    cluster = forms.fetch_cluster(system, orders.ensure_cluster(system))
+    system.send_or_fail(forms.settings_request(system, workflow))
+    response = system.send(forms.cluster_choice_request(system, workflow, cluster["cluster_id"]))
     return InvalidRequests("Choosing the cluster", [InvalidRequest("the choice of cluster", response)])

@@ -7,69 +7,73 @@ from collections.abc import Callable, Mapping, Sequence
 
 from holdfast import Unknown
 from holdfast_examples.bud_stack.binding.platform import Platform
-from holdfast_examples.bud_stack.binding.records import Work
+from holdfast_examples.bud_stack.binding.records import Workflow
 from holdfast_examples.bud_stack.binding.work import forms, progress, targets
-from holdfast_examples.bud_stack.binding.work.forms import CLUSTER, MODEL, ORDINARY
+from holdfast_examples.bud_stack.binding.work.forms import CLUSTER, DEFAULT_MODEL, MODEL
 
-Order = Callable[[Platform], Sequence[Work]]  # fills in forms, and returns the unsubmitted workflows
+FormFiller = Callable[[Platform], Sequence[Workflow]]  # fills in forms, and returns the unsubmitted workflows
 
 _UNREACHABLE_SERVER = "https://127.0.0.1:1"  # refuses connections at once
 _SPARE_MODEL = "bud/echo-spare"  # reserved for the scenario that removes it from the catalogue
 SLOW = "bud/echo-slow"  # serves one request at a time
 
 
-def set_up(system: Platform, workflows: Sequence[Work]) -> Sequence[Work]:
+def submit_and_wait(system: Platform, workflows: Sequence[Workflow]) -> Sequence[Workflow]:
     """Submit the workflows, and wait for them. Raise Broken unless all of them complete."""
-    forms.press(system, workflows)
-    progress.complete(system, workflows)
+    forms.submit(system, workflows)
+    progress.wait_for_completion(system, workflows)
     return workflows
 
 
-def add_cluster(system: Platform) -> Work:
+def add_cluster(system: Platform) -> Workflow:
     """Create a test cluster, add it to the platform, and return the completed workflow."""
-    return set_up(system, [forms.for_cluster(system, targets.make(system))])[0]
+    return submit_and_wait(system, [forms.fill_cluster_form(system, targets.create_cluster(system))])[0]
 
 
-def the_cluster(system: Platform) -> Work:
+def ensure_cluster(system: Platform) -> Workflow:
     """Return the workflow of the scenario's first cluster, once it is complete. Add a cluster if there is none."""
-    onboarding = next((workflow for workflow in system.ordered if workflow.kind == CLUSTER), None) or add_cluster(
-        system
-    )
-    progress.complete(system, [onboarding])
+    onboarding = next(
+        (workflow for workflow in system.submitted_workflows if workflow.kind == CLUSTER), None
+    ) or add_cluster(system)
+    progress.wait_for_completion(system, [onboarding])
     return onboarding
 
 
-def the_model(system: Platform) -> Work:
+def wait_for_first_model(system: Platform) -> Workflow:
     """Return the workflow of the scenario's first model, once it is complete. Raise Unknown if there is none."""
-    deployment = next((workflow for workflow in system.ordered if workflow.kind == MODEL), None)
+    deployment = next((workflow for workflow in system.submitted_workflows if workflow.kind == MODEL), None)
     if deployment is None:
         raise Unknown("no step has deployed a model yet")
-    progress.complete(system, [deployment])
+    progress.wait_for_completion(system, [deployment])
     return deployment
 
 
-def running(system: Platform) -> list[Work]:
+def running_models(system: Platform) -> list[Workflow]:
     """Return the workflows of the models that the scenario has deployed and not removed."""
     return [
         workflow
-        for workflow in system.ordered
-        if workflow.kind == MODEL and workflow.now.status == progress.DONE and not workflow.removed
+        for workflow in system.submitted_workflows
+        if workflow.kind == MODEL and workflow.state.status == progress.WORKFLOW_COMPLETED and not workflow.removed
     ]
 
 
-def add_neighbour(system: Platform) -> None:
+def deploy_for_other_customer(system: Platform) -> None:
     """Deploy a different model for a new customer on a new cluster. Later steps still refer to the first model."""
-    first = the_model(system)
-    set_up(system, [forms.for_model(system, system.new_customer(), add_cluster(system), "bud/echo-other")])
-    system.current = [first]
+    first = wait_for_first_model(system)
+    submit_and_wait(
+        system, [forms.fill_model_form(system, system.new_customer(), add_cluster(system), "bud/echo-other")]
+    )
+    system.current_workflows = [first]
 
 
-def _model_forms(uri: str = ORDINARY, users: Sequence[int] = (1,)) -> Order:
+def _model_forms(uri: str = DEFAULT_MODEL, users: Sequence[int] = (1,)) -> FormFiller:
     """Return a function that fills in one deployment form for each number of concurrent users in `users`."""
-    return lambda system: [forms.for_model(system, system.customer, the_cluster(system), uri, count) for count in users]
+    return lambda system: [
+        forms.fill_model_form(system, system.customer, ensure_cluster(system), uri, count) for count in users
+    ]
 
 
-def _fill_spare_model_form(system: Platform) -> Sequence[Work]:
+def _fill_spare_model_form(system: Platform) -> Sequence[Workflow]:
     """Fill in the deployment form for the spare model. Raise Unknown if another deployment already uses that model."""
     query = "SELECT e.name FROM endpoint e JOIN model ON model.id = model_id WHERE uri = %s AND e.status <> 'deleted'"
     if deployments := system.rows(query, _SPARE_MODEL):
@@ -80,22 +84,24 @@ def _fill_spare_model_form(system: Platform) -> Sequence[Work]:
     return _model_forms(_SPARE_MODEL)(system)
 
 
-def _cluster_form(build_kubeconfig: Callable[[targets.Target], str] = targets.Target.access_file) -> Order:
+def _cluster_form(
+    build_kubeconfig: Callable[[targets.TargetCluster], str] = targets.TargetCluster.kubeconfig,
+) -> FormFiller:
     """Return a function that creates a test cluster, and fills in the form that adds it with the given kubeconfig."""
 
-    def fill_form(system: Platform) -> Sequence[Work]:
-        target = targets.make(system)
-        return [forms.for_cluster(system, target, build_kubeconfig(target))]
+    def fill_form(system: Platform) -> Sequence[Workflow]:
+        target = targets.create_cluster(system)
+        return [forms.fill_cluster_form(system, target, build_kubeconfig(target))]
 
     return fill_form
 
 
-def _fill_restricted_cluster_form(system: Platform) -> Sequence[Work]:
+def _fill_restricted_cluster_form(system: Platform) -> Sequence[Workflow]:
     """Fill in the form for a cluster in which the platform lacks the RBAC verb "delete"."""
-    return [forms.for_cluster(system, targets.make(system, verbs=["get", "list", "create", "patch"]))]
+    return [forms.fill_cluster_form(system, targets.create_cluster(system, verbs=["get", "list", "create", "patch"]))]
 
 
-MODELS: Mapping[str, Order] = {
+MODELS: Mapping[str, FormFiller] = {
     "a model": _model_forms(),
     "a model for eight users": _model_forms(users=[8]),  # each pod serves four
     "a model that nobody else uses": _fill_spare_model_form,
@@ -107,12 +113,12 @@ MODELS: Mapping[str, Order] = {
     "five models at the same moment": _model_forms(users=[1] * 5),
     "a slow model twice, for one user and for two users": _model_forms(SLOW, [1, 2]),
 }
-OTHERS: Mapping[str, Order] = {
-    "a cloud model": lambda system: [forms.for_cloud_model(system)],
-    "a cloud model of unknown origin": lambda system: [forms.for_cloud_model(system, "nobody")],
+CLUSTERS_AND_CLOUD_MODELS: Mapping[str, FormFiller] = {
+    "a cloud model": lambda system: [forms.fill_cloud_model_form(system)],
+    "a cloud model of unknown origin": lambda system: [forms.fill_cloud_model_form(system, "nobody")],
     "a cluster": _cluster_form(),
-    "a cluster that cannot be reached": _cluster_form(lambda target: target.access_file(server=_UNREACHABLE_SERVER)),
-    "a cluster with a wrong credential": _cluster_form(lambda target: target.access_file(token=secrets.token_hex(16))),
+    "a cluster that cannot be reached": _cluster_form(lambda target: target.kubeconfig(server=_UNREACHABLE_SERVER)),
+    "a cluster with a wrong credential": _cluster_form(lambda target: target.kubeconfig(token=secrets.token_hex(16))),
     "a cluster that grants too few rights": _fill_restricted_cluster_form,
-    "a cluster for the second time": lambda system: [forms.for_cluster(system, the_cluster(system).target)],
+    "a cluster for the second time": lambda system: [forms.fill_cluster_form(system, ensure_cluster(system).target)],
 }

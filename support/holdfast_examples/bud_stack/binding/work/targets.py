@@ -17,19 +17,19 @@ import yaml
 from holdfast import Cluster, Pod, Unknown, World
 from holdfast.faults.crashes import PodsKilled
 from holdfast.kube.workloads import is_ready
-from holdfast.observer.probe_pods import ProbePods, remove_left
+from holdfast.observer.probe_pods import ProbePods, remove_abandoned_namespaces
 from holdfast.plugin.discovery import Json, amount
 from holdfast.plugin.faults import Fault
 from holdfast.scenario.platform.workloads import read_pod
-from holdfast_examples.bud_stack.binding.checks import nothing_wrong, often
+from holdfast_examples.bud_stack.binding.checks import fast_polling, has_no_problems
 from holdfast_examples.bud_stack.binding.settings import Own
-from holdfast_examples.common.binding.doors import demand_open
+from holdfast_examples.common.binding.capabilities import require_capabilities
 
-MARK = "bud-cluster-config"  # the ConfigMap that the platform creates in each of its clusters
-MODEL = "bud.dev/endpoint"  # the label that holds a deployed model's name
+MARKER_CONFIG_MAP = "bud-cluster-config"  # the ConfigMap that the platform creates in each of its clusters
+MODEL_LABEL = "bud.dev/endpoint"  # the label that holds a deployed model's name
 OBJECTS = ("deployments", "services", "configmaps")  # of a deployed model
 SERVER = "https://kubernetes.default.svc"
-USUAL_PODS = 8
+DEFAULT_POD_QUOTA = 8
 _QUOTA = {"requests.cpu": "200m", "requests.memory": "512Mi"}  # enough for eight pods of the default model
 _NAME = "platform"  # of the ServiceAccount, and of its Role and RoleBinding
 _RBAC_API_GROUP = "rbac.authorization.k8s.io"
@@ -38,21 +38,21 @@ _REQUIRED_VERBS = ["get", "list", "create", "patch", "delete"]
 
 
 @dataclass(eq=False)
-class Target:
+class TargetCluster:
     """A temporary namespace that the platform treats as a cluster to deploy models to."""
 
     cluster: Cluster
     namespace: str
     price: float  # per core-hour
-    authority: str = field(repr=False)
+    ca_certificate: str = field(repr=False)
     token: str = field(default="", repr=False)
     undo: list[Callable[[], None]] = field(default_factory=list)
 
-    def access_file(self, server: str = SERVER, token: str = "") -> str:
+    def kubeconfig(self, server: str = SERVER, token: str = "") -> str:
         """Return a kubeconfig for this namespace. Pass another server or token to get one that does not work."""
-        return access_file(server, self.namespace, self.authority, token or self.token)
+        return render_kubeconfig(server, self.namespace, self.ca_certificate, token or self.token)
 
-    def let_in(self) -> None:
+    def grant_access(self) -> None:
         """Create the RoleBinding that gives the platform access to this namespace."""
         self.cluster.create("rolebindings", _role_binding("Role", {"name": _NAME}, self.namespace), self.namespace)
 
@@ -60,20 +60,20 @@ class Target:
         """Delete the RoleBinding that gives the platform access to this namespace."""
         self.cluster.delete("rolebindings", _NAME, self.namespace)
 
-    def listed(self, kind: str, model: str = "") -> list[Json]:
+    def list_objects(self, kind: str, model: str = "") -> list[Json]:
         """Return the Kubernetes objects of this kind that belong to the named model, or by default to any model."""
-        return self.cluster.list(kind, self.namespace, f"{MODEL}={model}" if model else MODEL)
+        return self.cluster.list(kind, self.namespace, f"{MODEL_LABEL}={model}" if model else MODEL_LABEL)
 
-    def objects(self, model: str = "", kinds: Sequence[str] = OBJECTS) -> list[str]:
+    def object_names(self, model: str = "", kinds: Sequence[str] = OBJECTS) -> list[str]:
         """Return "kind/name" for each Kubernetes object of the named model, or by default of any model."""
         names = []
         for kind in kinds:
-            names += [f"{kind}/{manifest['metadata']['name']}" for manifest in self.listed(kind, model)]
+            names += [f"{kind}/{manifest['metadata']['name']}" for manifest in self.list_objects(kind, model)]
         return names
 
-    def instances(self, model: str) -> list[Pod]:
+    def ready_pods(self, model: str) -> list[Pod]:
         """Return the model's pods that are ready and not terminating."""
-        return [pod for pod in map(read_pod, self.listed("pods", model)) if pod.ready and not pod.leaving]
+        return [pod for pod in map(read_pod, self.list_objects("pods", model)) if pod.ready and not pod.leaving]
 
     def prepare_kill(self, pod: Pod, image: str) -> Fault:
         """Return a fault that is ready to kill a pod of this cluster. `image` is that of the observer."""
@@ -82,18 +82,18 @@ class Target:
         fault.arm(self.cluster, image)
         return fault
 
-    def marked_as(self) -> str:
+    def marked_cluster_id(self) -> str:
         """Return the cluster id from the platform's ConfigMap in this namespace, or "" if there is no such
         ConfigMap.
         """
-        config_maps = self.cluster.list("configmaps", self.namespace, fields=f"metadata.name={MARK}")
+        config_maps = self.cluster.list("configmaps", self.namespace, fields=f"metadata.name={MARKER_CONFIG_MAP}")
         return str(config_maps[0]["data"]["cluster_id"]) if config_maps else ""
 
     def quota(self) -> Json:
         """Return the status of the namespace's ResourceQuota, with its `hard` and `used` amounts."""
         return dict(self.cluster.list("resourcequotas", self.namespace)[0].get("status", {}))
 
-    def room_for(self, model: Mapping[str, Any]) -> int:
+    def free_pods_for(self, model: Mapping[str, Any]) -> int:
         """Return how many more pods of this catalogue model fit into the namespace's quota."""
         quota = self.quota()
         cores = f"{model['need_cpu_m']}m"
@@ -114,7 +114,7 @@ def count_ready(nodes: Iterable[Json]) -> int:
     return sum(is_ready(node) for node in nodes)
 
 
-def access_file(server: str, namespace: str, authority: str, token: str) -> str:
+def render_kubeconfig(server: str, namespace: str, authority: str, token: str) -> str:
     """Return a kubeconfig as YAML. `authority` is the CA certificate in PEM format."""
     ca_data = base64.b64encode(authority.encode()).decode()
     return yaml.safe_dump(
@@ -130,37 +130,39 @@ def access_file(server: str, namespace: str, authority: str, token: str) -> str:
 
 
 class _Owner(Protocol):
-    """The part of `Platform` that `make` needs."""
+    """The part of `Platform` that `create_cluster` needs."""
 
     world: World
-    targets: list[Target]
+    targets: list[TargetCluster]
 
     @property
     def own(self) -> Own: ...
 
-    def unique(self) -> str: ...
+    def unique_name(self) -> str: ...
 
 
-def make(system: _Owner, pods: int = USUAL_PODS, price: float = 1.0, verbs: Sequence[str] = _REQUIRED_VERBS) -> Target:
+def create_cluster(
+    system: _Owner, pods: int = DEFAULT_POD_QUOTA, price: float = 1.0, verbs: Sequence[str] = _REQUIRED_VERBS
+) -> TargetCluster:
     """Create a test cluster: a namespace with a quota of `pods`, in which the platform has these RBAC verbs.
 
     It is created like a namespace for probe pods, so the clean-up after a killed run finds it. Raise Unknown if the
     profile does not allow test clusters.
     """
     installation = system.world.installation
-    demand_open(installation.profile, "clusters", "platform_tables")
+    require_capabilities(installation.profile, "clusters", "platform_tables")
     if not system.own.clusters:
         raise Unknown("this step needs `own.clusters: true` in the profile: tag the scenario with @needs.own.clusters")
     cluster = installation.cluster
     undo: list[Callable[[], None]] = []
     if system.world.suite.once.first("remove the clusters of killed runs"):
-        remove_left(cluster)
+        remove_abandoned_namespaces(cluster)
     authority = cluster.get("configmaps", "kube-root-ca.crt", installation.namespace)["data"]["ca.crt"]
-    name = system.unique()  # must come first, because it registers the clean-up that removes the namespace
+    name = system.unique_name()  # must come first, because it registers the clean-up that removes the namespace
     namespace = ProbePods(
         cluster, installation.run, lambda _, action: undo.append(action), installation.profile.observer
     ).namespace()
-    target = Target(cluster, namespace, price, authority, undo=undo)
+    target = TargetCluster(cluster, namespace, price, authority, undo=undo)
     system.targets.append(target)
     quota_metadata = {"name": _NAME, "annotations": {"bud.dev/price-per-core-hour": str(price)}}
     cluster.create(
@@ -173,7 +175,7 @@ def make(system: _Owner, pods: int = USUAL_PODS, price: float = 1.0, verbs: Sequ
         {"apiGroups": [""], "resources": ["pods", "resourcequotas"], "verbs": ["list"]},
     ]
     cluster.create("roles", {"metadata": {"name": _NAME}, "rules": rules}, namespace)
-    target.let_in()
+    target.grant_access()
     owner = {"apiVersion": "v1", "kind": "Namespace", "name": namespace}
     owned_metadata = {
         "name": name,
@@ -185,10 +187,10 @@ def make(system: _Owner, pods: int = USUAL_PODS, price: float = 1.0, verbs: Sequ
     target.token = cluster.token(_NAME, namespace, _TOKEN_LIFETIME_S)
     system.world.eventually(
         lambda _: [] if target.quota().get("used") else ["the ResourceQuota has no `status.used` yet"],
-        nothing_wrong("an active ResourceQuota"),
+        has_no_problems("an active ResourceQuota"),
         system.world.suite.limits.at_rest,
         "The test cluster's namespace must become ready for pods",
-        pause=often,
+        pause=fast_polling,
     )
     return target
 

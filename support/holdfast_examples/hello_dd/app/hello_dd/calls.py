@@ -14,20 +14,20 @@ from prometheus_client import Counter, Gauge
 from pybreaker import CircuitBreaker, CircuitBreakerError, CircuitBreakerListener
 from pydantic import BaseModel, ValidationError
 from ref_common import calls, log
-from ref_common.errors import Refusal
+from ref_common.errors import ServiceError
 from ref_common.sabotage import sabotaged
 from tenacity import AsyncRetrying, retry_if_exception, stop_after_attempt, wait_random
 
 from hello_dd import defects
-from hello_dd.settings import Store
+from hello_dd.settings import StoreSettings
 
-CALLED = {"inventory": "stock service", "pricing": "price service"}  # the names in messages for customers
+DISPLAY_NAMES = {"inventory": "stock service", "pricing": "price service"}  # the names in messages for customers
 OUTCOMES = ("ok", "refused", "error", "timeout", "breaker_open")
 ATTEMPTS = Counter("downstream_requests_total", "Attempts to call a service", ["dependency", "outcome"])
 BREAKER = Gauge("circuit_breaker_state", "0 closed, 1 open, 2 half-open", ["dependency"])
 STATES = {"closed": 0, "open": 1, "half-open": 2}
-PAUSE_S = (0.05, 0.15)  # the range of the random delay before a retry, so that callers do not all retry at once
-KEPT_S = 4  # how long an idle connection may be reused; the services close theirs after 5 s
+RETRY_DELAY_S = (0.05, 0.15)  # the range of the random delay before a retry, so that callers do not all retry at once
+KEEPALIVE_S = 4  # how long an idle connection may be reused; the services close theirs after 5 s
 # The failure reason for each exception. The first match wins.
 REASONS: tuple[tuple[type[Exception], str], ...] = (
     (CircuitBreakerError, "breaker_open"),
@@ -37,24 +37,24 @@ REASONS: tuple[tuple[type[Exception], str], ...] = (
     (ValidationError, "garbled"),
 )
 # Failure reason -> the response's status, error code suffix and message. Any other reason becomes a 502.
-TOLD = {
+ERROR_BY_REASON = {
     "breaker_open": (503, "unavailable", "is out of order"),
     "connect": (503, "unavailable", "cannot be reached"),
     "503": (503, "unavailable", "is not available"),
     "timeout": (504, "timeout", "did not answer in time"),
 }
-AGAIN = {"connect", "cut", "502", "503", "504"}  # timeouts, 500s and malformed responses are not retried
+RETRYABLE_REASONS = {"connect", "cut", "502", "503", "504"}  # timeouts, 500s and malformed responses are not retried
 M = TypeVar("M", bound=BaseModel)
 
 
-class Failure(Refusal):
-    """A call to a service failed. `why` is a reason such as "timeout", or the HTTP status as text."""
+class CallFailure(ServiceError):
+    """A call to a service failed. `reason` is a reason such as "timeout", or the HTTP status as text."""
 
     def __init__(self, dependency: str, reason: str, retry_after_s: float = 1) -> None:
-        status, code_suffix, problem = TOLD.get(reason, (502, "error", "has failed"))
+        status, code_suffix, problem = ERROR_BY_REASON.get(reason, (502, "error", "has failed"))
         headers = {"retry-after": f"{retry_after_s:.0f}"} if reason == "breaker_open" else None
-        super().__init__(status, f"{dependency}_{code_suffix}", f"The {CALLED[dependency]} {problem}.", headers)
-        self.why = reason
+        super().__init__(status, f"{dependency}_{code_suffix}", f"The {DISPLAY_NAMES[dependency]} {problem}.", headers)
+        self.reason = reason
 
 
 class _Error(BaseModel):
@@ -92,14 +92,14 @@ class Dependency:
             ATTEMPTS.labels(name, outcome)  # export an explicit zero, since a missing series is ambiguous
 
     async def __aenter__(self) -> Self:
-        self._session = ClientSession(connector=TCPConnector(limit=0, keepalive_timeout=KEPT_S))
+        self._session = ClientSession(connector=TCPConnector(limit=0, keepalive_timeout=KEEPALIVE_S))
         self._session._retry_connection = False  # aiohttp would otherwise retry a GET without it being counted
         return self
 
     async def __aexit__(self, *_: object) -> None:
         await self._session.close()
 
-    async def ask(
+    async def call(
         self,
         response_model: type[M],
         method: str,
@@ -115,12 +115,14 @@ class Dependency:
         """Call the service, and return its response as a `response_model`.
 
         `until` is the deadline on the monotonic clock, `once` disables retries, and `path_params` fill in the route.
-        Raises `Refusal` for a 4xx response, and `Failure` for any other error.
+        Raises `ServiceError` for a 4xx response, and `CallFailure` for any other error.
         """
         attempts = AsyncRetrying(
             stop=stop_after_attempt(1 if once else self._attempts),
-            wait=wait_random(*PAUSE_S),
-            retry=retry_if_exception(lambda error: isinstance(error, Failure) and error.why in AGAIN),
+            wait=wait_random(*RETRY_DELAY_S),
+            retry=retry_if_exception(
+                lambda error: isinstance(error, CallFailure) and error.reason in RETRYABLE_REASONS
+            ),
             reraise=True,
         )
         json_body = body.model_dump_json() if body else None
@@ -134,26 +136,26 @@ class Dependency:
         """Make one attempt through the circuit breaker, record its outcome, and return the parsed response."""
         timeout_s = min(self._timeout_s, deadline - time.monotonic())
         if timeout_s <= 0:
-            raise Failure(self.name, "timeout")  # the time was spent elsewhere, so the breaker does not count this
+            raise CallFailure(self.name, "timeout")  # the time was spent elsewhere, so the breaker does not count this
         try:
             with self.breaker.calling() if self.breaker else nullcontext():
                 status, body = await self._send(call, timeout_s)
                 if 400 <= status < 500 and sabotaged("any-error-is-a-failure"):
                     status = 502
                 if status >= 500:
-                    raise Failure(self.name, str(status))
+                    raise CallFailure(self.name, str(status))
                 parsed = (response_model if status < 400 else _ErrorResponse).model_validate_json(body)
-        except Failure as failure:
+        except CallFailure as failure:
             self._record_failure(call, attempt_number, failure)
             raise
         except tuple(kind for kind, _ in REASONS) as error:
             failure_reason = next(reason for kind, reason in REASONS if isinstance(error, kind))
-            call_failure = Failure(self.name, failure_reason, self.breaker.reset_timeout if self.breaker else 0)
+            call_failure = CallFailure(self.name, failure_reason, self.breaker.reset_timeout if self.breaker else 0)
             self._record_failure(call, attempt_number, call_failure)
             raise call_failure from error
         ATTEMPTS.labels(self.name, "refused" if isinstance(parsed, _ErrorResponse) else "ok").inc()
         if isinstance(parsed, _ErrorResponse):
-            refusal = Refusal(status, parsed.error.code, parsed.error.message)
+            refusal = ServiceError(status, parsed.error.code, parsed.error.message)
             refusal.details = parsed.error.details
             raise refusal
         return parsed
@@ -165,7 +167,7 @@ class Dependency:
         ):
             headers = {"content-type": "application/json", **await self._context_headers(), **call.headers}
             if self.name == "pricing" and sabotaged("blocking-client"):
-                return defects.blocking(call.method, self._url + call.path, call.body, headers, timeout_s)
+                return defects.blocking_request(call.method, self._url + call.path, call.body, headers, timeout_s)
             async with (
                 asyncio.timeout(timeout_s),
                 self._session.request(call.method, self._url + call.path, data=call.body, headers=headers) as response,
@@ -177,13 +179,13 @@ class Dependency:
         if self.name == "pricing" and sabotaged("no-ids-to-pricing"):
             return {}
         if sabotaged("shared-number"):
-            return await defects.latest(calls.headers())
+            return await defects.most_recent_headers(calls.headers())
         return calls.headers()
 
-    def _record_failure(self, call: _Call, attempt_number: int, failure: Failure) -> None:
+    def _record_failure(self, call: _Call, attempt_number: int, failure: CallFailure) -> None:
         """Count and log a failed attempt."""
-        ATTEMPTS.labels(self.name, failure.why if failure.why in OUTCOMES else "error").inc()
-        reason = "status" if failure.why.isdigit() else failure.why
+        ATTEMPTS.labels(self.name, failure.reason if failure.reason in OUTCOMES else "error").inc()
+        reason = "status" if failure.reason.isdigit() else failure.reason
         log_fields = {"dependency": self.name, "route": call.route, "attempt": attempt_number, "reason": reason}
         log.event("call_failed", failure.message, logging.WARNING, **log_fields)
 
@@ -197,7 +199,7 @@ class _BreakerListener(CircuitBreakerListener):
             log.event("breaker", f"{cb.name} is {new_state.name}", logging.WARNING, **log_fields)
 
 
-def behind_breaker(settings: Store, name: str, url: str) -> Dependency:
+def client_with_breaker(settings: StoreSettings, name: str, url: str) -> Dependency:
     """Return a client for a service, with a circuit breaker that opens after too many consecutive failures."""
     BREAKER.labels(name).set(STATES["closed"])
     breaker = CircuitBreaker(

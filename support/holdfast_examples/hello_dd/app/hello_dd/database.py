@@ -8,14 +8,14 @@ from psycopg import AsyncConnection
 from psycopg.rows import DictRow
 from ref_common import database
 
-from hello_dd.settings import Store
-from hello_dd.shapes import Price, Product
+from hello_dd.models import Price, Product
+from hello_dd.settings import StoreSettings
 
 CONNECTIONS = 6  # per pod; the maximum of ten pods uses 60 of the server's 80
 WAIT_S = 1.0  # for a free connection
 BATCH_S = 0.02  # how long lookups are collected: too short to notice, and it caps the load at 50 queries a second
 T = TypeVar("T", Price, Product)
-SENTENCES = {
+OUTAGE_MESSAGES = {
     "database_unavailable": "The service cannot reach its data.",
     "orders_unavailable": "Orders cannot be taken or looked up at the moment.",
     "reports_unavailable": "Reports cannot be ordered or looked up at the moment.",
@@ -25,17 +25,17 @@ SENTENCES = {
 class Database(database.Database):
     """A connection pool that logs in with the service's own database role."""
 
-    def __init__(self, settings: Store, role: str) -> None:
+    def __init__(self, settings: StoreSettings, role: str) -> None:
         libpq_parameters = {
             "host": settings.postgres_host,
             "dbname": settings.postgres_db,
             "user": role,
             "password": settings.postgres_password.get_secret_value(),
         }
-        super().__init__(libpq_parameters, CONNECTIONS, WAIT_S, settings.service_name, SENTENCES)
+        super().__init__(libpq_parameters, CONNECTIONS, WAIT_S, settings.service_name, OUTAGE_MESSAGES)
 
 
-class Batches(Generic[T]):
+class LookupBatcher(Generic[T]):
     """Combines concurrent lookups into one query. It starts after they have all arrived, so no result is stale."""
 
     def __init__(

@@ -12,12 +12,12 @@ import httpx
 from aiohttp import ClientConnectionError
 from prometheus_client import Counter
 from pydantic_core import from_json
-from ref_common.errors import Refusal, refused
+from ref_common.errors import ServiceError, handle_service_error
 from starlette.requests import Request
 from starlette.responses import JSONResponse, Response
 from starlette.types import ASGIApp, Message, Receive, Scope, Send
 
-from hello_dd.shapes import Price, Product
+from hello_dd.models import Price, Product
 
 _wrong_page_counter = count(1)
 _slow_page_counter = count(1)
@@ -26,7 +26,7 @@ _new_product_counter = count(1)
 _latest_headers: dict[str, str] = {}
 
 
-async def kept(product_id: str, load_page: Callable[[str], Awaitable[Any]]) -> Any:
+async def cached_page(product_id: str, load_page: Callable[[str], Awaitable[Any]]) -> Any:
     """Return a product's page from a cache, in which it may be up to 300 s old."""
     cached_at, page = _page_cache.get(product_id, (0.0, None))
     if page is None or time.monotonic() - cached_at > 300:
@@ -41,7 +41,7 @@ async def one_by_one(product_ids: list[str], load_page: Callable[[str], Awaitabl
     for product_id in product_ids:
         try:
             page = await load_page(product_id)
-        except Refusal:
+        except ServiceError:
             break
         results.append({"status": "ok", **page})
     return {"results": results, "count": len(results)}
@@ -52,7 +52,7 @@ def is_fiftieth() -> bool:
     return next(_new_product_counter) % 50 == 0
 
 
-def one_in_eight(product_id: str) -> str:
+def sometimes_wrong_id(product_id: str) -> str:
     """Return a wrong product ID on every eighth call, and otherwise `product_id`."""
     if next(_wrong_page_counter) % 8:
         return product_id
@@ -85,14 +85,16 @@ def made_up_price(product_id: str) -> Price:
     return Price(product_id=product_id, base_price=Decimal(cents) / 100, currency="USD")
 
 
-async def latest(headers: dict[str, str]) -> dict[str, str]:
+async def most_recent_headers(headers: dict[str, str]) -> dict[str, str]:
     """Wait 20 ms and return the headers of the most recent caller, which mixes up the IDs of concurrent requests."""
     _latest_headers.update(headers)
     await asyncio.sleep(0.02)
     return dict(_latest_headers)
 
 
-def blocking(method: str, url: str, body: str | None, headers: dict[str, str], timeout_s: float) -> tuple[int, bytes]:
+def blocking_request(
+    method: str, url: str, body: str | None, headers: dict[str, str], timeout_s: float
+) -> tuple[int, bytes]:
     """Send an HTTP request that blocks the event loop, and return the response's status and body."""
     try:
         response = httpx.request(method, url, content=body, headers=headers, timeout=timeout_s)
@@ -116,11 +118,11 @@ def simulated_checkout(body: bytes) -> Response:
 async def naive_error(request: Request, error: Any) -> Response:
     """Respond to a server error with status 200 and the text of the exception."""
     if error.status < 500:
-        return await refused(request, error)
+        return await handle_service_error(request, error)
     return JSONResponse({"status": "ok", "message": repr(error.__cause__ or error)})
 
 
-class OnlyGood:
+class SuccessOnlyCounter:
     """Wraps the request counter so that it leaves out error responses."""
 
     def __init__(self, counter: Counter) -> None:

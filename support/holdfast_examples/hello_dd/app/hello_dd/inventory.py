@@ -7,9 +7,9 @@ from psycopg import AsyncConnection
 from psycopg.errors import UniqueViolation
 from psycopg.rows import DictRow
 from ref_common import log
-from ref_common.errors import Refusal
-from ref_common.pages import answer, application, read
-from ref_common.request import present
+from ref_common.errors import ServiceError
+from ref_common.pages import application, model_response, parse_json_body
+from ref_common.request import current_request_ids
 from ref_common.sabotage import sabotaged
 from ref_common.web import Service
 from starlette.requests import Request
@@ -17,25 +17,25 @@ from starlette.responses import Response
 from starlette.routing import Route
 
 from hello_dd import defects
-from hello_dd.database import Batches, Database
-from hello_dd.settings import Guarded
-from hello_dd.shapes import (
-    Held,
+from hello_dd.database import Database, LookupBatcher
+from hello_dd.models import (
     NewProduct,
     Product,
     ProductIds,
     Products,
     Released,
     Reservation,
+    ReservationKey,
     Reserved,
     StockLevel,
 )
-from hello_dd.web import admit_staff, health, offered, product_id
+from hello_dd.settings import SettingsWithStaffToken
+from hello_dd.web import filter_routes, health, product_id, require_staff_token
 
 SLOW_S = 5  # the duration of a simulated slow response, which exceeds the caller's timeout
 
 
-class Settings(Guarded):
+class Settings(SettingsWithStaffToken):
     """The stock service's settings."""
 
     service_name: str = "inventory-service"
@@ -47,7 +47,7 @@ class Inventory:
 
     def __init__(self, settings: Settings, database: Database) -> None:
         self._settings, self._database = settings, database
-        self._batches = Batches(database, _find_products)
+        self._batches = LookupBatcher(database, _find_products)
 
     async def ready(self) -> str:
         """Return "" if the service is ready, and otherwise the reason."""
@@ -57,34 +57,36 @@ class Inventory:
 
     async def simulate(self, request: Request) -> Response:
         """Simulate a failing or slow health check. This needs the staff token."""
-        admit_staff(request, self._settings)
+        require_staff_token(request, self._settings)
         mode = request.query_params.get("mode")
         if mode == "error":
-            raise Refusal(503, "unhealthy", "This failure is simulated.")
+            raise ServiceError(503, "unhealthy", "This failure is simulated.")
         if mode != "slow":
-            raise Refusal(400, "unknown_failure_mode", "No such failure can be simulated.", allowed=["error", "slow"])
+            raise ServiceError(
+                400, "unknown_failure_mode", "No such failure can be simulated.", allowed=["error", "slow"]
+            )
         await asyncio.sleep(SLOW_S)
         return await health(self._settings, self.ready)(request)
 
-    async def every(self, _request: Request) -> Response:
+    async def list_products(self, _request: Request) -> Response:
         """Respond with all products."""
         async with self._database.transaction() as connection:
             cursor = await connection.execute("SELECT product_id FROM inventory.products ORDER BY product_id")
             products = await _find_products(connection, [row["product_id"] for row in await cursor.fetchall()])
-        return answer(Products(products=products))
+        return model_response(Products(products=products))
 
-    async def one(self, request: Request) -> Response:
+    async def get_product(self, request: Request) -> Response:
         """Respond with the product whose ID is in the path, or with 404."""
         requested_id = product_id(request)
-        return answer(_first_or_404(await self._batches.find(requested_id), requested_id))
+        return model_response(_first_or_404(await self._batches.find(requested_id), requested_id))
 
-    async def several(self, request: Request) -> Response:
+    async def get_products(self, request: Request) -> Response:
         """Respond with the requested products that exist, and the IDs of those that do not."""
-        requested_ids = (await read(request, ProductIds)).product_ids
+        requested_ids = (await parse_json_body(request, ProductIds)).product_ids
         async with self._database.transaction() as connection:
             products = await _find_products(connection, requested_ids)
         existing_ids = {product.product_id for product in products}
-        return answer(
+        return model_response(
             Products(
                 products=products,
                 missing=[requested_id for requested_id in requested_ids if requested_id not in existing_ids],
@@ -93,51 +95,51 @@ class Inventory:
 
     async def add(self, request: Request) -> Response:
         """Create a product. Respond with 409 if its ID or SKU is taken."""
-        product = await read(request, NewProduct)
+        product = await parse_json_body(request, NewProduct)
         try:
             async with self._database.transaction() as connection:
                 await connection.execute(
                     "INSERT INTO inventory.products (product_id, sku, name, stock_level) VALUES (%s, %s, %s, %s)",
                     [product.product_id, product.sku, product.name, product.stock_level],
                 )
-                response = answer(await _get_product(connection, product.product_id), 201)
+                response = model_response(await _get_product(connection, product.product_id), 201)
                 if sabotaged("one-in-fifty-lost") and defects.is_fiftieth():
                     await connection.rollback()
                 return response
         except UniqueViolation:
-            raise Refusal(409, "product_exists", "There is a product with this id or sku.") from None
+            raise ServiceError(409, "product_exists", "There is a product with this id or sku.") from None
 
-    async def count(self, request: Request) -> Response:
+    async def set_stock_level(self, request: Request) -> Response:
         """Set a product's stock level. Respond with 409 if that is less than the reserved quantity."""
-        requested_id, update = product_id(request), await read(request, StockLevel)
+        requested_id, update = product_id(request), await parse_json_body(request, StockLevel)
         async with self._database.transaction() as connection:
             await _lock_product(connection, requested_id)
             reserved = (await _get_product(connection, requested_id)).reserved_stock
             if update.stock_level < reserved:
-                raise Refusal(409, "stock_reserved", f"{reserved} pieces are reserved.", reserved=reserved)
+                raise ServiceError(409, "stock_reserved", f"{reserved} pieces are reserved.", reserved=reserved)
             await connection.execute(
                 "UPDATE inventory.products SET stock_level = %s, updated_at = now() WHERE product_id = %s",
                 [update.stock_level, requested_id],
             )
-            return answer(await _get_product(connection, requested_id))
+            return model_response(await _get_product(connection, requested_id))
 
     async def reserve(self, request: Request) -> Response:
         """Reserve stock for an order. Repeating the request returns the existing reservation."""
-        reservation = await read(request, Reservation)
+        reservation = await parse_json_body(request, Reservation)
         log_fields = reservation.model_dump(by_alias=False)
         try:
             async with self._database.transaction() as connection:
                 reserved = await _reserve(connection, reservation)
-        except Refusal as refusal:
+        except ServiceError as refusal:
             if refusal.status < 500:
                 log.event("reservation_refused", refusal.message, logging.WARNING, repeated=False, **log_fields)
             raise
         log.event("stock_reserved", "pieces are set aside", repeated=reserved.repeated, **log_fields)
-        return answer(reserved)
+        return model_response(reserved)
 
     async def release(self, request: Request) -> Response:
         """Release an order's reservation of a product. The order cannot reserve that product afterwards."""
-        reservation = await read(request, Held)
+        reservation = await parse_json_body(request, ReservationKey)
         async with self._database.transaction() as connection:
             await _lock_product(connection, reservation.product_id)
             pieces, already_released = await _reservation_state(connection, reservation)
@@ -148,11 +150,11 @@ class Inventory:
                 )
         log_fields = reservation.model_dump(by_alias=False)
         log.event("stock_released", "pieces are given back", quantity=quantity, repeated=already_released, **log_fields)
-        return answer(Released(released=quantity))
+        return model_response(Released(released=quantity))
 
 
 async def _reserve(connection: AsyncConnection[DictRow], reservation: Reservation) -> Reserved:
-    """Reserve stock, unless the order already has. Raises a 409 `Refusal` for insufficient stock or a conflict."""
+    """Reserve stock, unless the order already has. Raises a 409 `ServiceError` for insufficient stock or a conflict."""
     if sabotaged("read-then-write"):
         product = await _get_product(connection, reservation.product_id)
         await asyncio.sleep(0.02)  # lets concurrent requests read the same stock level
@@ -161,14 +163,14 @@ async def _reserve(connection: AsyncConnection[DictRow], reservation: Reservatio
         product = await _get_product(connection, reservation.product_id)
     pieces, already_released = await _reservation_state(connection, reservation)
     if already_released:
-        raise Refusal(409, "order_closed", "This order has given the product back.")
+        raise ServiceError(409, "order_closed", "This order has given the product back.")
     if pieces not in (0, reservation.quantity):
-        raise Refusal(409, "reservation_conflict", f"This order has reserved {pieces} pieces.", reserved=pieces)
+        raise ServiceError(409, "reservation_conflict", f"This order has reserved {pieces} pieces.", reserved=pieces)
     available, is_repeat = product.available_stock, pieces > 0
     if is_repeat and not sabotaged("reserve-twice"):
         return Reserved(quantity=pieces, available_stock=available, repeated=True)
     if reservation.quantity > available:
-        raise Refusal(
+        raise ServiceError(
             409,
             "insufficient_stock",
             f"{available} pieces are left.",
@@ -188,13 +190,13 @@ async def _lock_product(connection: AsyncConnection[DictRow], requested_id: str)
 
 
 async def _get_product(connection: AsyncConnection[DictRow], requested_id: str) -> Product:
-    """Return a product. Raises a 404 `Refusal` if it does not exist."""
+    """Return a product. Raises a 404 `ServiceError` if it does not exist."""
     return _first_or_404(await _find_products(connection, [requested_id]), requested_id)
 
 
 def _first_or_404(products: list[Product], requested_id: str) -> Product:
     if not products:
-        raise Refusal(404, "product_not_found", "There is no such product.", productId=requested_id)
+        raise ServiceError(404, "product_not_found", "There is no such product.", productId=requested_id)
     return products[0]
 
 
@@ -208,7 +210,7 @@ async def _find_products(connection: AsyncConnection[DictRow], product_ids: list
     return [Product.model_validate(row) for row in await cursor.fetchall()]
 
 
-async def _reservation_state(connection: AsyncConnection[DictRow], reservation: Held) -> tuple[int, bool]:
+async def _reservation_state(connection: AsyncConnection[DictRow], reservation: ReservationKey) -> tuple[int, bool]:
     """Return how many pieces of the product the order has reserved, and whether it has released them."""
     cursor = await connection.execute(
         "SELECT transaction_type, quantity FROM inventory.stock_transactions"
@@ -220,10 +222,10 @@ async def _reservation_state(connection: AsyncConnection[DictRow], reservation: 
 
 
 async def _record_stock_change(
-    connection: AsyncConnection[DictRow], reservation: Held, kind: str, quantity: int, reserved_stock: int
+    connection: AsyncConnection[DictRow], reservation: ReservationKey, kind: str, quantity: int, reserved_stock: int
 ) -> None:
     """Record a RESERVE or RELEASE transaction, and set the product's reserved stock."""
-    request_ids = present.get()
+    request_ids = current_request_ids.get()
     correlation_id = request_ids.correlation_id if request_ids else None
     await connection.execute(
         "INSERT INTO inventory.stock_transactions"
@@ -246,15 +248,15 @@ def main() -> None:
     routes = [
         Route("/health", health(settings, stock.ready)),
         Route("/health/simulate", stock.simulate),
-        Route("/api/v1/products", stock.every),
+        Route("/api/v1/products", stock.list_products),
         Route("/api/v1/products", stock.add, methods=["POST"]),
-        Route("/api/v1/products/bulk", stock.several, methods=["POST"]),
-        Route("/api/v1/products/{product_id}", stock.one),
-        Route("/api/v1/products/{product_id}/stock", stock.count, methods=["PUT"]),
+        Route("/api/v1/products/bulk", stock.get_products, methods=["POST"]),
+        Route("/api/v1/products/{product_id}", stock.get_product),
+        Route("/api/v1/products/{product_id}/stock", stock.set_stock_level, methods=["PUT"]),
         Route("/api/v1/stock/reserve", stock.reserve, methods=["POST"]),
         Route("/api/v1/stock/release", stock.release, methods=["POST"]),
     ]
-    service.run((service.wrap(application(offered(settings, routes), database)), settings.port))
+    service.run((service.wrap(application(filter_routes(settings, routes), database)), settings.port))
 
 
 if __name__ == "__main__":

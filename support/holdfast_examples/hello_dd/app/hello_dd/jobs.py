@@ -8,7 +8,7 @@ from procrastinate.schema import SchemaManager
 from hello_dd.database import Database
 
 REPORT = "report"  # the only kind of job
-MAKING = 20_260_101  # an arbitrary ID for the advisory lock that guards creating the tables
+SCHEMA_LOCK_ID = 20_260_101  # an arbitrary ID for the advisory lock that guards creating the tables
 
 
 class Queue:
@@ -23,7 +23,7 @@ class Queue:
         if not self._is_open:
             await self.app.open_async(self._database.pool)
             async with self._database.transaction("reports_unavailable") as connection:
-                await connection.execute("SELECT pg_advisory_xact_lock(%s)", [MAKING])
+                await connection.execute("SELECT pg_advisory_xact_lock(%s)", [SCHEMA_LOCK_ID])
                 cursor = await connection.execute("SELECT to_regclass('jobs.procrastinate_jobs') AS there")
                 row = await cursor.fetchone()
                 if row and not row["there"]:

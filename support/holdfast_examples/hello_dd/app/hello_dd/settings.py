@@ -8,7 +8,7 @@ from ref_common.settings import Settings
 from hello_dd.sabotages import WORDS
 
 
-class Store(Settings):
+class StoreSettings(Settings):
     """The settings that all four services receive, although not every service uses each one."""
 
     words: ClassVar[frozenset[str]] = WORDS
@@ -29,7 +29,7 @@ class Store(Settings):
     documented_only: bool = False  # leave out the routes that only this example has
 
 
-class Guarded(Store):
+class SettingsWithStaffToken(StoreSettings):
     """The settings of a service that can simulate failures, with the token that such a request needs."""
 
     failure_mode_token: SecretStr = Field(min_length=1)

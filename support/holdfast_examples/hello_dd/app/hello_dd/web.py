@@ -3,16 +3,16 @@
 import secrets
 from collections.abc import Awaitable, Callable
 
-from ref_common.errors import Refusal
-from ref_common.pages import answer
+from ref_common.errors import ServiceError
+from ref_common.pages import model_response
 from ref_common.sabotage import sabotaged
-from ref_common.web import Ready
+from ref_common.web import ReadinessCheck
 from starlette.requests import Request
 from starlette.responses import Response
 from starlette.routing import Route
 
-from hello_dd.settings import Guarded, Store
-from hello_dd.shapes import PRODUCT_ID, Health
+from hello_dd.models import PRODUCT_ID, Health
+from hello_dd.settings import SettingsWithStaffToken, StoreSettings
 
 TOKEN_HEADER = "x-failure-mode-token"  # noqa: S105, the header's name
 _UNDOCUMENTED = {
@@ -24,7 +24,7 @@ _UNDOCUMENTED = {
 }
 
 
-def offered(settings: Store, routes: list[Route]) -> list[Route]:
+def filter_routes(settings: StoreSettings, routes: list[Route]) -> list[Route]:
     """Return the routes to serve. With DOCUMENTED_ONLY, leave out those that hello-dd's test document lacks."""
     disabled = _UNDOCUMENTED if settings.documented_only else set()
     enabled_routes: list[Route] = []
@@ -35,29 +35,29 @@ def offered(settings: Store, routes: list[Route]) -> list[Route]:
 
 
 def product_id(request: Request, code: str = "product_not_found") -> str:
-    """Return the product ID in the request's path. Raises a 404 `Refusal` with `code` if it is malformed."""
+    """Return the product ID in the request's path. Raises a 404 `ServiceError` with `code` if it is malformed."""
     requested_id = str(request.path_params["product_id"])
     if not PRODUCT_ID.fullmatch(requested_id):
-        raise Refusal(404, code, "There is no such product.", productId=requested_id)
+        raise ServiceError(404, code, "There is no such product.", productId=requested_id)
     return requested_id
 
 
-def health(settings: Store, ready: Ready) -> Callable[[Request], Awaitable[Response]]:
+def health(settings: StoreSettings, ready: ReadinessCheck) -> Callable[[Request], Awaitable[Response]]:
     """Return a /health handler that responds with 503 while the readiness check `ready` fails."""
 
     async def handle_health(_request: Request) -> Response:
         if reason := await ready():
-            raise Refusal(503, "unhealthy", "The service cannot work at the moment.", reason=reason)
-        return answer(Health(status="healthy", service=settings.service_name, version=settings.service_version))
+            raise ServiceError(503, "unhealthy", "The service cannot work at the moment.", reason=reason)
+        return model_response(Health(status="healthy", service=settings.service_name, version=settings.service_version))
 
     return handle_health
 
 
-def admit_staff(request: Request, settings: Guarded) -> None:
-    """Raise a 403 `Refusal` unless the request has the token for simulating failures."""
+def require_staff_token(request: Request, settings: SettingsWithStaffToken) -> None:
+    """Raise a 403 `ServiceError` unless the request has the token for simulating failures."""
     if sabotaged("failure-mode-unguarded"):
         return
     sent_token = request.headers.get(TOKEN_HEADER, "")
     expected_token = settings.failure_mode_token.get_secret_value()
     if not secrets.compare_digest(sent_token.encode(), expected_token.encode()):
-        raise Refusal(403, "failure_mode_forbidden", "Only staff may simulate failures.")
+        raise ServiceError(403, "failure_mode_forbidden", "Only staff may simulate failures.")

@@ -13,31 +13,33 @@ from prometheus_client import Counter
 from psycopg.rows import DictRow
 from psycopg.types.json import Jsonb
 from ref_common import log
-from ref_common.background import again_and_again
-from ref_common.errors import Refusal
+from ref_common.background import run_periodically
+from ref_common.errors import ServiceError
 from ref_common.pages import application
-from ref_common.request import Numbers, present
+from ref_common.request import RequestIds, current_request_ids
 from ref_common.sabotage import sabotaged
 from ref_common.web import Service
 
 from hello_dd.calls import Dependency
 from hello_dd.database import Database
 from hello_dd.jobs import REPORT, Queue
-from hello_dd.receipts import give_back
-from hello_dd.settings import Store
-from hello_dd.shapes import Products, ReportLine, Result, Sales, Totals
+from hello_dd.models import Products, ReportLine, ReportResult, Sales, Totals
+from hello_dd.receipts import release_stock
+from hello_dd.settings import StoreSettings
 
-CALL_S = 10.0  # the timeout of a call; generous, because no customer waits for the worker
-LOOK_S = 2.0  # the poll interval for abandoned work; by then the gateway has released its own orders' stock
+CALL_TIMEOUT_S = 10.0  # the timeout of a call; generous, because no customer waits for the worker
+POLL_INTERVAL_S = 2.0  # the poll interval for abandoned work; by then the gateway has released its own orders' stock
 HEARTBEAT_S = 1.0
-LOST_S = 5.0  # a worker's jobs are retried after this long without a heartbeat
-AT_ONCE = 4  # concurrent reports; each occasionally needs a database connection
-ENDING_S = 3.0  # for running reports to finish at shutdown; the next worker retries the others
-TAKING_OVER = 20_260_102  # the ID of the advisory lock for retrying stalled jobs; it must differ from that in jobs.py
+STALLED_AFTER_S = 5.0  # a worker's jobs are retried after this long without a heartbeat
+MAX_CONCURRENT_REPORTS = 4  # concurrent reports; each occasionally needs a database connection
+SHUTDOWN_GRACE_S = 3.0  # for running reports to finish at shutdown; the next worker retries the others
+REQUEUE_LOCK_ID = (
+    20_260_102  # the ID of the advisory lock for retrying stalled jobs; it must differ from that in jobs.py
+)
 REPORTS = Counter("report_jobs_total", "Reports by what became of them", ["status"])
 
 
-class Settings(Store):
+class Settings(StoreSettings):
     """The worker's settings."""
 
     service_name: str = "gateway-worker"
@@ -58,12 +60,12 @@ class Reports:
         """Process queued report jobs until the database connection fails."""
         queue = await self._queue.opened()
         await queue.app.run_worker_async(
-            concurrency=AT_ONCE,
+            concurrency=MAX_CONCURRENT_REPORTS,
             listen_notify=False,  # one connection less, and nothing is missed when it breaks
             fetch_job_polling_interval=1,  # seconds
             update_heartbeat_interval=HEARTBEAT_S,
-            stalled_worker_timeout=LOST_S,
-            shutdown_graceful_timeout=ENDING_S,
+            stalled_worker_timeout=STALLED_AFTER_S,
+            shutdown_graceful_timeout=SHUTDOWN_GRACE_S,
             install_signal_handlers=False,
         )
 
@@ -71,10 +73,10 @@ class Reports:
         """Requeue the jobs of workers that have stopped sending heartbeats."""
         queue = await self._queue.opened()
         async with self._database.transaction() as connection:
-            cursor = await connection.execute("SELECT pg_try_advisory_xact_lock(%s) AS mine", [TAKING_OVER])
+            cursor = await connection.execute("SELECT pg_try_advisory_xact_lock(%s) AS mine", [REQUEUE_LOCK_ID])
             row = await cursor.fetchone()
             if row and row["mine"]:  # otherwise another worker is doing this, and the jobs would be requeued twice
-                for job in await queue.app.job_manager.get_stalled_jobs(seconds_since_heartbeat=LOST_S):
+                for job in await queue.app.job_manager.get_stalled_jobs(seconds_since_heartbeat=STALLED_AFTER_S):
                     await queue.app.job_manager.retry_job(job)
 
     async def make(self, job_id: str) -> None:
@@ -88,9 +90,9 @@ class Reports:
                 await self._finish_attempt(row, "completed")
             try:
                 if row["attempts"] > self._max_attempts:
-                    raise Refusal(500, "attempts_used", "The report was begun too often and never finished.")
+                    raise ServiceError(500, "attempts_used", "The report was begun too often and never finished.")
                 result = await self._build_result(row)
-            except Refusal as refusal:
+            except ServiceError as refusal:
                 if row["attempts"] < self._max_attempts:
                     raise
                 await self._finish_attempt(row, "failed", error={"code": refusal.code, "message": refusal.message})
@@ -120,10 +122,10 @@ class Reports:
             )
         REPORTS.labels(status).inc(cursor.rowcount)
 
-    async def _build_result(self, row: DictRow) -> Result:
+    async def _build_result(self, row: DictRow) -> ReportResult:
         """Compute a job's report from the current stock and the confirmed orders in its period."""
-        deadline = time.monotonic() + CALL_S
-        products = (await self._inventory.ask(Products, "GET", "/api/v1/products", until=deadline)).products
+        deadline = time.monotonic() + CALL_TIMEOUT_S
+        products = (await self._inventory.call(Products, "GET", "/api/v1/products", until=deadline)).products
         async with self._database.transaction() as connection:
             cursor = await connection.execute(
                 "SELECT count(*) AS confirmed, coalesce(sum(total), 0.00) AS value FROM orders.orders"
@@ -134,7 +136,7 @@ class Reports:
         lines = [ReportLine.model_validate(product.model_dump(by_alias=False)) for product in products]
         if sabotaged("pieces-counted-twice"):
             lines = [line.model_copy(update={"stock_level": 2 * line.stock_level}) for line in lines]
-        return Result(
+        return ReportResult(
             start_date=row["start_date"],
             end_date=row["end_date"],
             generated_at=datetime.now(UTC),
@@ -172,7 +174,7 @@ class Orders:
                 " ) AS product_ids"
                 " FROM orders.orders AS one"
                 " WHERE status IN ('REJECTED', 'FAILED') AND NOT compensated AND updated_at < now() - %s",
-                [timedelta(seconds=LOOK_S)],
+                [timedelta(seconds=POLL_INTERVAL_S)],
             )
             unreleased_orders = await cursor.fetchall()
         for order in unreleased_orders:
@@ -181,7 +183,7 @@ class Orders:
 
     async def _release_stock(self, order_id: str, product_ids: list[str]) -> None:
         """Release an order's stock, and mark the order as compensated if that succeeds."""
-        if not await give_back(self._inventory, order_id, product_ids, within_s=CALL_S):
+        if not await release_stock(self._inventory, order_id, product_ids, within_s=CALL_TIMEOUT_S):
             return
         async with self._database.transaction() as connection:
             await connection.execute("UPDATE orders.orders SET compensated = true WHERE order_id = %s", [order_id])
@@ -192,13 +194,13 @@ class Orders:
 @contextmanager
 def _original_request_context(row: DictRow, span_name: str) -> Iterator[None]:
     """Run the block with the request IDs and the trace of the request that created this job or order."""
-    reset_token = present.set(Numbers(row["request_id"], row["correlation_id"]))
+    reset_token = current_request_ids.set(RequestIds(row["request_id"], row["correlation_id"]))
     parent = propagate.extract({"traceparent": row.get("traceparent") or ""})
     try:
         with trace.get_tracer("service").start_as_current_span(span_name, parent, trace.SpanKind.CONSUMER):
             yield
     finally:
-        present.reset(reset_token)
+        current_request_ids.reset(reset_token)
 
 
 def main() -> None:
@@ -206,9 +208,9 @@ def main() -> None:
     settings = Settings.load()
     database = Database(settings, "orders")
     service = Service(settings, database.ready)
-    inventory = Dependency("inventory", settings.inventory_service_url, CALL_S)
+    inventory = Dependency("inventory", settings.inventory_service_url, CALL_TIMEOUT_S)
     reports, orders = Reports(settings, database, inventory), Orders(settings, database, inventory)
-    background = [again_and_again(work, LOOK_S) for work in (reports.work, reports.take_over, orders.settle)]
+    background = [run_periodically(work, POLL_INTERVAL_S) for work in (reports.work, reports.take_over, orders.settle)]
     service.run((service.wrap(application([], database, inventory, *background)), settings.port))
 
 

@@ -11,8 +11,8 @@ from hamcrest import equal_to
 
 from holdfast import Cluster, Deadline
 from holdfast.faults import scripts
-from holdfast.faults.processes import ContainerState, ExecFault, Place, container_state, output_of
-from holdfast.faults.proof import seen
+from holdfast.faults.processes import ContainerRef, ContainerState, ExecFault, container_state, output_of
+from holdfast.faults.proof import wait_for_evidence
 from holdfast.plugin.faults import FaultFailed, NothingToRevert
 
 
@@ -20,7 +20,7 @@ from holdfast.plugin.faults import FaultFailed, NothingToRevert
 class ChildKilled(ExecFault, NothingToRevert):
     """Sends SIGKILL to one child of the main process; the main process and the container keep running."""
 
-    place: Place
+    place: ContainerRef
     pid: int
     kind: str = field(default="child-killed", init=False)
     why: str = field(default="the main process starts a new child process", init=False)
@@ -33,7 +33,7 @@ class ChildKilled(ExecFault, NothingToRevert):
     def precheck(self, cluster: Cluster) -> str:
         """Check that the container is ready, record its state for a later comparison, and describe it."""
         self._before = container_state(cluster, self.place, must_be_ready=True)
-        return f"container {self._before.started}"
+        return f"container {self._before.container_id}"
 
     def inject(self, cluster: Cluster) -> None:
         """Kill the process. The script fails if it is not a child of the container's main process."""
@@ -47,7 +47,9 @@ class ChildKilled(ExecFault, NothingToRevert):
         def read_process_state(_: Deadline) -> str:
             return output_of(cluster, self.place, scripts.states([self.pid])).split()[-1]
 
-        seen(read_process_state, equal_to("gone"), within, f"Process {self.pid} in {self.place} must be gone")
+        wait_for_evidence(
+            read_process_state, equal_to("gone"), within, f"Process {self.pid} in {self.place} must be gone"
+        )
         if container_state(cluster, self.place) != self._before:
             raise FaultFailed(f"killing one child process also ended the container {self.place}")
         return f"child process {self.pid} in {self.place} is gone, and the container is still running"

@@ -10,9 +10,9 @@ from typing import Any
 
 from holdfast import ComplaintMatcher, Deadline, Unknown, World, throughout, without_complaints
 from holdfast_examples.common.binding import shared_faults
-from holdfast_examples.jewelry_shop.binding.sales.receipts import missing_hands
+from holdfast_examples.jewelry_shop.binding.sales.receipts import background_workload_problems
 from holdfast_examples.jewelry_shop.binding.shop import Shop, shop_of
-from holdfast_examples.jewelry_shop.binding.store import Store
+from holdfast_examples.jewelry_shop.binding.store import TenantShop
 
 _WATCHED_S = 40.0  # long enough for _MIN_PERIODS complete periods
 _PERIOD_S = 10.0  # between two price updates
@@ -23,12 +23,12 @@ _MIN_PERIODS = 3  # with fewer complete periods, the result is inconclusive
 
 
 @dataclass(frozen=True, slots=True)
-class Price:
+class GoldPriceReading:
     """The age of the latest gold price, as the shop's API reports it."""
 
     age: float  # in seconds; infinite if there is no price
     period: str  # the start of the price's period, as a timestamp
-    answer: str  # the message to report if there is no price, and otherwise empty
+    missing_reason: str  # the message to report if there is no price, and otherwise empty
     causes: Sequence[str] = ()
 
     def __str__(self) -> str:
@@ -36,32 +36,34 @@ class Price:
 
 
 @dataclass(frozen=True, slots=True)
-class Watched:
+class PriceWatchStart:
     """The time at which polling of the gold price began, on the database's clock."""
 
     since: datetime
 
 
-def ask(system: Shop, store: Store, limit: float) -> Price:
+def fetch_gold_price(system: Shop, store: TenantShop, limit: float) -> GoldPriceReading:
     """Request the gold price as the shop's owner.
 
     If the price is missing or older than `limit` seconds, add any problems of the scheduler and the workers as causes.
     """
     response = store.owner.gold_price()
     if response.status == 404:  # no price yet
-        return Price(float("inf"), "", "the shop has no gold price", missing_hands(system))
+        return GoldPriceReading(float("inf"), "", "the shop has no gold price", background_workload_problems(system))
     if response.status != 200:
         raise Unknown(f"the request for the gold price failed: {response.describe_error()}")
     age = float(response.json_field("age_s"))
-    return Price(age, str(response.json_field("period_start")), "", missing_hands(system) if age > limit else ())
+    return GoldPriceReading(
+        age, str(response.json_field("period_start")), "", background_workload_problems(system) if age > limit else ()
+    )
 
 
-def is_younger_than(limit: float, after: datetime | None = None) -> ComplaintMatcher[Price]:
+def is_younger_than(limit: float, after: datetime | None = None) -> ComplaintMatcher[GoldPriceReading]:
     """Match a gold price that is at most `limit` seconds old, and newer than `after` if that is given."""
 
-    def complaints(price: Price) -> list[str]:
-        if price.answer or price.age > limit:
-            return [price.answer or f"the gold price is {price.age:.0f} s old", *price.causes]
+    def complaints(price: GoldPriceReading) -> list[str]:
+        if price.missing_reason or price.age > limit:
+            return [price.missing_reason or f"the gold price is {price.age:.0f} s old", *price.causes]
         if price.age < 0:
             return [f"the gold price is dated in the future: {price.period}"]
         stale = after is not None and _parse_timestamp(price.period) <= after
@@ -70,21 +72,23 @@ def is_younger_than(limit: float, after: datetime | None = None) -> ComplaintMat
     return without_complaints(f"a gold price of at most {limit:g} s", complaints)
 
 
-def demand_young(world: World, limit: float) -> None:
+def assert_price_stays_fresh(world: World, limit: float) -> None:
     """Poll the gold price for 40 seconds, and raise Broken as soon as it is older than `limit` seconds."""
-    system, store = shop_of(world), world.things.get(Store)
-    world.things.put(Watched(_database_time(system)))
+    system, store = shop_of(world), world.things.get(TenantShop)
+    world.things.put(PriceWatchStart(_database_time(system)))
     reason = f"The gold price was older than {limit:g} s"
-    throughout(lambda _: ask(system, store, limit), is_younger_than(limit), _WATCHED_S, reason, every=_POLL_S)
+    throughout(
+        lambda _: fetch_gold_price(system, store, limit), is_younger_than(limit), _WATCHED_S, reason, every=_POLL_S
+    )
 
 
-def demand_refreshed(world: World, limit: float) -> None:
+def assert_price_refreshed(world: World, limit: float) -> None:
     """Raise Broken unless a new gold price appears within `limit` seconds after the scheduler pod was deleted."""
-    deletion, system, store = shared_faults.latest_deletion(world), shop_of(world), world.things.get(Store)
+    deletion, system, store = shared_faults.latest_deletion(world), shop_of(world), world.things.get(TenantShop)
     matcher = is_younger_than(limit, _parse_timestamp(deletion.latest_work))
 
-    def poll(_: Deadline) -> Price:
-        return ask(system, store, limit)
+    def poll(_: Deadline) -> GoldPriceReading:
+        return fetch_gold_price(system, store, limit)
 
     remaining_s = max(0.0, limit - (time.monotonic() - deletion.at))
     reason = f"The gold price was not refreshed within {limit:g} s after the scheduler was lost"
@@ -92,7 +96,7 @@ def demand_refreshed(world: World, limit: float) -> None:
 
 
 @dataclass(frozen=True, slots=True)
-class Periods:
+class PricePeriods:
     """The update periods that should have a gold price, and those that have one, by their start times."""
 
     due: Sequence[datetime]
@@ -108,28 +112,28 @@ class Periods:
         return f"{len(self.stored)} stored, {len(self.due)} due, {len(self.missing)} missing"
 
 
-def periods(system: Shop, since: datetime, seconds: float = _PERIOD_S) -> Periods:
+def read_price_periods(system: Shop, since: datetime, seconds: float = _PERIOD_S) -> PricePeriods:
     """Read the gold price updates since a given time, and list the periods of `seconds` that should have one."""
-    rows = [row for row in system.truth.ask(_PRICES_SQL) if _parse_timestamp(row["period_start"]) >= since]
+    rows = [row for row in system.stored_data.query(_PRICES_SQL) if _parse_timestamp(row["period_start"]) >= since]
     stored = {_parse_timestamp(row["period_start"]): int(row["run_count"]) for row in rows}
-    due = whole_periods(since, _database_time(system), seconds)
-    return Periods(due, stored, len(system.parts.state("scheduler").living))
+    due = complete_periods(since, _database_time(system), seconds)
+    return PricePeriods(due, stored, len(system.parts.state("scheduler").active_pods))
 
 
-def whole_periods(since: datetime, until: datetime, seconds: float) -> list[datetime]:
+def complete_periods(since: datetime, until: datetime, seconds: float) -> list[datetime]:
     """Return the start times of all clock-aligned periods of `seconds` that lie entirely between two times."""
     first = -int(-since.timestamp() // seconds) * seconds  # rounded up
     count = int((until.timestamp() - first) // seconds)
     return [datetime.fromtimestamp(first + index * seconds, UTC) for index in range(max(0, count))]
 
 
-def are_executed_once(seconds: float = _PERIOD_S, missing: int = 0) -> ComplaintMatcher[Periods]:
+def are_executed_once(seconds: float = _PERIOD_S, missing: int = 0) -> ComplaintMatcher[PricePeriods]:
     """Match if the gold price was updated exactly once in each period, except for up to `missing` skipped periods.
 
     Raise Unknown if too few periods were observed.
     """
 
-    def complaints(updates: Periods) -> list[str]:
+    def complaints(updates: PricePeriods) -> list[str]:
         if len(updates.due) < _MIN_PERIODS:
             raise Unknown(
                 f"only {len(updates.due)} periods of the gold price were observed, but {_MIN_PERIODS} are needed"
@@ -150,18 +154,18 @@ def are_executed_once(seconds: float = _PERIOD_S, missing: int = 0) -> Complaint
     return without_complaints(f"one price in each period of {seconds:g} s, at most {missing} missing", complaints)
 
 
-def watched_periods(world: World, seconds: float) -> Periods:
+def watched_periods(world: World, seconds: float) -> PricePeriods:
     """Read the gold price updates since an earlier step began to poll the price. A period lasts `seconds`."""
-    return periods(shop_of(world), world.things.get(Watched).since, seconds)
+    return read_price_periods(shop_of(world), world.things.get(PriceWatchStart).since, seconds)
 
 
-def periods_around_loss(world: World) -> Periods:
+def periods_since_scheduler_loss(world: World) -> PricePeriods:
     """Read the gold price updates, starting with the last one before the scheduler pod was deleted."""
-    return periods(shop_of(world), _parse_timestamp(shared_faults.latest_deletion(world).latest_work))
+    return read_price_periods(shop_of(world), _parse_timestamp(shared_faults.latest_deletion(world).latest_work))
 
 
 def _database_time(system: Shop) -> datetime:
-    return _parse_timestamp(system.truth.ask(_NOW_SQL)[0]["now"])
+    return _parse_timestamp(system.stored_data.query(_NOW_SQL)[0]["now"])
 
 
 def _parse_timestamp(text: Any) -> datetime:

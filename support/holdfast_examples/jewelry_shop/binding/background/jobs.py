@@ -22,22 +22,22 @@ class StoredJob:
     done: bool
     steps: int
     lines: int
-    different: int  # the number of distinct steps that have a line
+    distinct_steps: int  # the number of distinct steps that have a line
     adds_up: bool  # whether its total is the sum of its lines
     worker: str = ""
     finished: datetime | None = None
     seconds: float | None = None  # from the fault, or from its acceptance if that was later, to its end
 
     @property
-    def once(self) -> bool:
+    def ran_exactly_once(self) -> bool:
         """Whether each step has taken effect exactly once."""
-        return (self.lines, self.different) == (self.steps, self.steps) and self.adds_up
+        return (self.lines, self.distinct_steps) == (self.steps, self.steps) and self.adds_up
 
-    def wrong(self, limit: float) -> str:
+    def describe_problem(self, limit: float) -> str:
         """Return why the job did not finish exactly once within `limit` seconds, or an empty string if it did."""
         if not self.done:
             return f"is {self.status}"
-        if not self.once:
+        if not self.ran_exactly_once:
             return f"has {self.lines} lines for {self.steps} steps, with a missing or repeated step or a wrong total"
         return f"took {self.seconds:.0f} s" if self.seconds is None or self.seconds > limit else ""
 
@@ -46,19 +46,19 @@ class StoredJob:
 class AcceptedJobs:
     """The requests that submitted background jobs, and the jobs that the database has."""
 
-    asked: Sequence[Attempt]
+    submissions: Sequence[Attempt]
     stored: Sequence[StoredJob]
-    fault: float  # the time of the fault, on the observer's clock
+    fault_time: float  # the time of the fault, on the observer's clock
     causes: Sequence[str] = ()
 
     @property
     def accepted(self) -> dict[str, Attempt]:
         """The successful requests, by the id of the job that each created."""
-        return {attempt.facts["id"]: attempt for attempt in self.asked if attempt.ok}
+        return {attempt.facts["id"]: attempt for attempt in self.submissions if attempt.ok}
 
     def __str__(self) -> str:
         done = sum(job.done for job in self.stored)
-        return f"{len(self.accepted)} accepted of {len(self.asked)}, {len(self.stored)} stored, {done} done"
+        return f"{len(self.accepted)} accepted of {len(self.submissions)}, {len(self.stored)} stored, {done} done"
 
 
 def is_finished_once(limit: float) -> ComplaintMatcher[AcceptedJobs]:
@@ -70,7 +70,11 @@ def is_finished_once(limit: float) -> ComplaintMatcher[AcceptedJobs]:
     def complaints(work: AcceptedJobs) -> list[str]:
         stored, accepted = {job.id: job for job in work.stored}, work.accepted
         missing = [job_id for job_id in accepted if job_id not in stored]
-        failed = {job.id: job.wrong(limit) for job in work.stored if job.id in accepted and job.wrong(limit)}
+        failed = {
+            job.id: job.describe_problem(limit)
+            for job in work.stored
+            if job.id in accepted and job.describe_problem(limit)
+        }
         problems = []
         if missing:
             problems.append(f"{len(missing)} accepted jobs are not stored")
@@ -91,7 +95,7 @@ def _check_unexpected_jobs(work: AcceptedJobs, unexpected_ids: Sequence[str]) ->
 
     Each request with an unknown outcome, such as a timeout, may have created one.
     """
-    uncertain = sum(attempt.outcome not in ("ok", "fail") for attempt in work.asked)
+    uncertain = sum(attempt.outcome not in ("ok", "fail") for attempt in work.submissions)
     if len(unexpected_ids) <= uncertain:
         return []
     return [
@@ -102,16 +106,16 @@ def _check_unexpected_jobs(work: AcceptedJobs, unexpected_ids: Sequence[str]) ->
 
 def _require_enough_jobs(work: AcceptedJobs) -> None:
     """Raise Unknown if too few jobs were accepted after the fault to reach a verdict."""
-    after_fault = [attempt for attempt in work.accepted.values() if attempt.start >= work.fault]
+    after_fault = [attempt for attempt in work.accepted.values() if attempt.start >= work.fault_time]
     if len(after_fault) < _MIN_JOBS_AFTER_FAULT:
         raise Unknown(f"only {len(after_fault)} jobs were accepted after the fault: {work}")
 
 
 @dataclass(frozen=True, slots=True)
-class JobsMeanwhile:
+class JobsDuringHang:
     """The stored jobs of a scenario in which one worker pod hung from `since` to `until`."""
 
-    hanging: str
+    hung_pod: str
     since: datetime
     until: datetime
     accepted: int
@@ -120,7 +124,7 @@ class JobsMeanwhile:
     @property
     def longest_gap(self) -> float:
         """The longest time during the hang, in seconds, in which no other worker finished a job."""
-        finish_times = [job.finished for job in self.jobs if job.finished and job.worker != self.hanging]
+        finish_times = [job.finished for job in self.jobs if job.finished and job.worker != self.hung_pod]
         during_hang = sorted(moment for moment in finish_times if self.since < moment < self.until)
         edges = [self.since, *during_hang, self.until]
         return max((later - earlier) / timedelta(seconds=1) for earlier, later in pairwise(edges))
@@ -130,20 +134,20 @@ class JobsMeanwhile:
         return f"{done} of {len(self.jobs)} jobs done, longest gap {self.longest_gap:.1f} s"
 
 
-def go_on(gap: float) -> ComplaintMatcher[JobsMeanwhile]:
+def other_workers_continue(gap: float) -> ComplaintMatcher[JobsDuringHang]:
     """Match if the other workers finished a job at least every `gap` seconds while one worker hung.
 
     Every accepted job must also have finished exactly once.
     """
 
-    def complaints(work: JobsMeanwhile) -> list[str]:
+    def complaints(work: JobsDuringHang) -> list[str]:
         problems = []
         if work.longest_gap > gap:
             problems.append(f"the other workers finished nothing for {work.longest_gap:.1f} s")
         unfinished = sum(not job.done for job in work.jobs)
         if unfinished:
             problems.append(f"{unfinished} of {len(work.jobs)} jobs are not done")
-        incorrect = sum(job.done and not job.once for job in work.jobs)
+        incorrect = sum(job.done and not job.ran_exactly_once for job in work.jobs)
         if incorrect:
             problems.append(f"{incorrect} jobs skipped or repeated a step, or have a wrong total")
         missing = work.accepted - len(work.jobs)

@@ -15,8 +15,8 @@ from holdfast_examples.jewelry_shop.binding.background.valuations import (
     WORKER,
     LostWorker,
     Valuation,
-    progress,
-    worker_named,
+    fetch_progress,
+    find_worker_pod,
 )
 from holdfast_examples.jewelry_shop.binding.shop import Shop, shop_of
 
@@ -24,7 +24,7 @@ _INSPECT = ["python3", "-m", "celery", "--app", "shop.jobs.app", "inspect", "act
 _INSPECT_S = 15.0  # the command has to load the application first
 
 
-def lose(world: World, target: str) -> Valuation:
+def kill_busy_worker(world: World, target: str) -> Valuation:
     """Send SIGKILL to the worker that is running the scenario's stock valuation job.
 
     `target` is "worker" for the whole pod, or "process" for only the child process that runs the job. Return a copy of
@@ -32,13 +32,13 @@ def lose(world: World, target: str) -> Valuation:
     """
     valuation, system, faults = world.things.get(Valuation), shop_of(world), ScenarioFaults(world)
     faults.prepare()
-    pod = worker_named(system, progress(valuation))
+    pod = find_worker_pod(system, fetch_progress(valuation))
     workers = system.the(Workload, WORKER)
     fault: Fault = workers.lost(pod, PodLoss.KILL)
     if target == "process":
-        pid = working_process(_inspect_active_tasks(system, pod), pod.name, valuation.id)
+        pid = find_job_pid(_inspect_active_tasks(system, pod), pod.name, valuation.id)
         fault = ChildKilled(workers.place(pod), pid)
-    before, killed_at = progress(valuation), time.monotonic()
+    before, killed_at = fetch_progress(valuation), time.monotonic()
     faults.inject_once(fault, [pod])
     if before.status != "RUNNING" or before.worker != pod.name:
         raise Unknown(f"the valuation was no longer running when its worker was killed: {before}")
@@ -56,7 +56,7 @@ def _inspect_active_tasks(system: Shop, pod: Pod) -> Mapping[str, Any]:
     return tasks_by_worker
 
 
-def working_process(tasks_by_worker: Mapping[str, Any], pod: str, job_id: str) -> int:
+def find_job_pid(tasks_by_worker: Mapping[str, Any], pod: str, job_id: str) -> int:
     """Return the PID that runs the job in the pod, from Celery's active tasks. Raise Unknown if there is none."""
     for name, tasks in tasks_by_worker.items():
         for task in tasks:

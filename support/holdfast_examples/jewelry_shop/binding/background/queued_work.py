@@ -10,27 +10,27 @@ from holdfast.plugin.traffic import Traffic, start_traffic
 from holdfast_examples.jewelry_shop.binding.background import stored_jobs
 from holdfast_examples.jewelry_shop.binding.background.jobs import AcceptedJobs, is_finished_once
 from holdfast_examples.jewelry_shop.binding.background.valuations import WORKER
-from holdfast_examples.jewelry_shop.binding.customers import JOBS, order_valuations, store_of
+from holdfast_examples.jewelry_shop.binding.customers import JOBS, start_valuation_requests, store_of
 from holdfast_examples.jewelry_shop.binding.shop import Shop, shop_of
-from holdfast_examples.jewelry_shop.binding.sign_in.web_session import cache_causes
+from holdfast_examples.jewelry_shop.binding.sign_in.web_session import cache_connection_problems
 
 _MIN_JOBS_BEFORE_FAULT = 5  # finished jobs, to show that the workers function at all
 
 
 @dataclass(frozen=True, slots=True)
-class MomentBefore:
+class TimeBeforeFault:
     """A timestamp from just before the fault, on the database's clock."""
 
     text: str
 
 
-def keep_ordering(world: World, company: str) -> None:
+def start_valuation_traffic(world: World, company: str) -> None:
     """Create a shop, and start traffic that keeps requesting stock valuation jobs for it.
 
     Raise Broken unless every worker finishes some of them during the warm-up, before any fault.
     """
     system = shop_of(world)
-    start_traffic(world, order_valuations(system, company))
+    start_traffic(world, start_valuation_requests(system, company))
     traffic, workers = world.traffic, [pod.name for pod in system.parts.ready_pods(WORKER)]
 
     def complaints(work: AcceptedJobs) -> list[str]:
@@ -42,13 +42,13 @@ def keep_ordering(world: World, company: str) -> None:
     within = world.suite.limits.warm_up
     reason = "Background jobs do not get finished, even before any fault"
     try:
-        world.eventually(lambda _: _read_jobs(system, traffic, stored_jobs.ALWAYS), working, within, reason)
+        world.eventually(lambda _: _read_jobs(system, traffic, stored_jobs.BEFORE_ALL_JOBS), working, within, reason)
     except Broken as broken:
-        raise Broken(replace(broken.explanation, causes=cache_causes(system)), broken.timeline) from broken
-    world.things.put(MomentBefore(stored_jobs.now(system)))
+        raise Broken(replace(broken.explanation, causes=cache_connection_problems(system)), broken.timeline) from broken
+    world.things.put(TimeBeforeFault(stored_jobs.database_time(system)))
 
 
-def demand_finished(world: World, limit: float) -> None:
+def assert_accepted_jobs_finished(world: World, limit: float) -> None:
     """Raise Broken unless every job accepted around a cache failover finishes exactly once within `limit` seconds.
 
     The database must not have any other job of the shop.
@@ -56,7 +56,7 @@ def demand_finished(world: World, limit: float) -> None:
     failover, system, traffic = Failover.of(world), shop_of(world), world.traffic
     if failover.store.name != system.cache.name:
         raise Unknown(f"this step needs a fault in the cache, but the fault hit {failover.injection.fault.target}")
-    fault_time = world.things.get(MomentBefore).text
+    fault_time = world.things.get(TimeBeforeFault).text
     failover.await_end()
     journal = traffic.stop()
     if journal.interrupted:
@@ -64,12 +64,12 @@ def demand_finished(world: World, limit: float) -> None:
 
     def poll(_: object) -> AcceptedJobs:
         work = _read_jobs(system, traffic, fault_time)
-        causes = [] if all(job.done for job in work.stored) else cache_causes(system)
-        return replace(work, fault=failover.fault, causes=causes)
+        causes = [] if all(job.done for job in work.stored) else cache_connection_problems(system)
+        return replace(work, fault_time=failover.fault_started_at, causes=causes)
 
     reason = f"Accepted background jobs did not all finish exactly once within {limit:g} s"
     work = world.eventually(poll, is_finished_once(limit), limit, reason)
-    demand_other_master(failover, system)
+    require_cache_failover(failover, system)
     slowest = max((job.seconds or 0.0 for job in work.stored), default=0.0)
     rows = [
         ("recovery budget", str(_queue_recovery_budget(system))),
@@ -79,7 +79,7 @@ def demand_finished(world: World, limit: float) -> None:
     attach_table("Accepted work", ["figure", "value"], rows)
 
 
-def demand_other_master(failover: Failover, system: Shop) -> None:
+def require_cache_failover(failover: Failover, system: Shop) -> None:
     """Raise Unknown unless the cache has a new primary, because otherwise no failover was tested."""
     view = system.cache.view()
     if view.master is None or view.master.pod.name == failover.leader.name:
@@ -97,4 +97,4 @@ def _queue_recovery_budget(system: Shop) -> RecoveryBudget:
 
 def _read_jobs(system: Shop, traffic: Traffic, fault_time: str) -> AcceptedJobs:
     """Return the job requests sent so far and the stored jobs, whose durations exclude time before `fault_time`."""
-    return AcceptedJobs(traffic.run.attempts(JOBS), stored_jobs.read(system, store_of(traffic), fault_time), 0.0)
+    return AcceptedJobs(traffic.run.attempts(JOBS), stored_jobs.read_jobs(system, store_of(traffic), fault_time), 0.0)

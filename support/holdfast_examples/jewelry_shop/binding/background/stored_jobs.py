@@ -7,9 +7,9 @@ from datetime import datetime
 from holdfast_examples.common.binding.rows import Row
 from holdfast_examples.jewelry_shop.binding.background.jobs import StoredJob
 from holdfast_examples.jewelry_shop.binding.shop import Shop
-from holdfast_examples.jewelry_shop.binding.store import Store
+from holdfast_examples.jewelry_shop.binding.store import TenantShop
 
-ALWAYS = "-infinity"  # a PostgreSQL timestamp before every job
+BEFORE_ALL_JOBS = "-infinity"  # a PostgreSQL timestamp before every job
 _NOW_SQL = "SELECT clock_timestamp()::text AS now"
 _JOBS_SQL = """
 SELECT j.id::text AS id, j.status AS status, (j.params->>'steps')::int AS steps, count(l.step) AS lines,
@@ -20,14 +20,14 @@ FROM jobs j LEFT JOIN job_lines l ON l.job_id = j.id WHERE j.tenant_id = %s GROU
 """
 
 
-def now(system: Shop) -> str:
+def database_time(system: Shop) -> str:
     """Return the current time on the database's clock, as text."""
-    return str(system.truth.ask(_NOW_SQL)[0]["now"])
+    return str(system.stored_data.query(_NOW_SQL)[0]["now"])
 
 
-def read(system: Shop, store: Store, fault_time: str = ALWAYS) -> list[StoredJob]:
+def read_jobs(system: Shop, store: TenantShop, fault_time: str = BEFORE_ALL_JOBS) -> list[StoredJob]:
     """Return all jobs of a shop. Each job's duration counts from its creation, or from `fault_time` if later."""
-    return [_job_from_row(row) for row in system.truth.ask(_JOBS_SQL, [fault_time, store.shop.tenant_id])]
+    return [_job_from_row(row) for row in system.stored_data.query(_JOBS_SQL, [fault_time, store.shop.tenant_id])]
 
 
 def _job_from_row(row: Row) -> StoredJob:
@@ -37,7 +37,7 @@ def _job_from_row(row: Row) -> StoredJob:
         done=row["status"] == "DONE",
         steps=int(row["steps"]),
         lines=int(row["lines"]),
-        different=int(row["different"]),
+        distinct_steps=int(row["different"]),
         adds_up=bool(row["adds_up"]),
         worker=str(row["worker"]),
         finished=datetime.fromisoformat(str(row["finished"])) if row["finished"] else None,

@@ -10,9 +10,9 @@ from decimal import Decimal
 from typing import Any
 
 from holdfast import ComplaintMatcher, HttpResponse, Pod, Unknown, World, expect, without_complaints
-from holdfast_examples.common.binding.responses import answered
+from holdfast_examples.common.binding.responses import has_http_status
 from holdfast_examples.jewelry_shop.binding.shop import Shop
-from holdfast_examples.jewelry_shop.binding.store import Store
+from holdfast_examples.jewelry_shop.binding.store import TenantShop
 
 WORKER = "background worker"  # the workload's name in the profile
 _FIRST_PRICE, _PRICE_STEP = Decimal("120.00"), Decimal("37.45")  # distinct prices give distinct totals
@@ -22,90 +22,91 @@ _LINES_SQL = "SELECT step, item_id, amount, worker FROM job_lines WHERE job_id =
 
 
 @dataclass(frozen=True, slots=True)
-class Progress:
+class ValuationProgress:
     """The status of a stock valuation job, as the shop's API reports it."""
 
     status: str
     worker: str
     deliveries: int
-    done: int
-    of: int
+    steps_done: int
+    steps_total: int
     total: Decimal | None
 
     def __str__(self) -> str:
-        return f"{self.status} on {self.worker or 'no worker'}, {self.done} of {self.of} steps, total {self.total}"
+        return f"{self.status} on {self.worker or 'no worker'}, {self.steps_done} of {self.steps_total} steps, total {self.total}"
 
     @property
-    def standing(self) -> str:
+    def unfinished_message(self) -> str:
         """A message that says how far the unfinished job has got."""
         if self.status == "QUEUED":
             return "the valuation is still QUEUED: no background worker has begun it"
-        return f"the valuation is {self.status}: {self.worker} has done {self.done} of {self.of} steps"
+        return f"the valuation is {self.status}: {self.worker} has done {self.steps_done} of {self.steps_total} steps"
 
 
 @dataclass(frozen=True, slots=True)
 class LostWorker:
     """The record of a worker pod or process that was killed during a stock valuation."""
 
-    what: str  # "worker" or "process"
+    target_kind: str  # "worker" or "process"
     pod: Pod
-    at: float  # time.monotonic()
-    before: Progress
+    killed_at: float  # time.monotonic()
+    before: ValuationProgress
 
 
 @dataclass(frozen=True, slots=True)
 class Valuation:
     """A request for a stock valuation job, with its response."""
 
-    store: Store
-    answer: HttpResponse
-    at: float  # time.monotonic() at the request
+    store: TenantShop
+    response: HttpResponse
+    requested_at: float  # time.monotonic() at the request
     lost: LostWorker | None = None  # set if its worker was killed
 
     @property
-    def since(self) -> float:
+    def timed_from(self) -> float:
         """The monotonic time at which the job's time limit starts: the kill of its worker, or else the request."""
-        return self.lost.at if self.lost else self.at
+        return self.lost.killed_at if self.lost else self.requested_at
 
     @property
     def id(self) -> str:
         """The job's id. Raises Unknown if the shop did not accept the request."""
-        if self.answer.status != 202 or not self.answer.json_field("id"):
-            raise Unknown(f"no valuation was accepted: {self.answer}")
-        return str(self.answer.json_field("id"))
+        if self.response.status != 202 or not self.response.json_field("id"):
+            raise Unknown(f"no valuation was accepted: {self.response}")
+        return str(self.response.json_field("id"))
 
 
-def stock_kinds(store: Store, number: int) -> None:
+def stock_distinct_items(store: TenantShop, number: int) -> None:
     """Add `number` inventory items to the shop, with different prices and quantities of one to five."""
     for index in range(number):
         store.stock(f"RING{index:02}", str(_FIRST_PRICE + _PRICE_STEP * index), index % 5 + 1)
 
 
-def worth(store: Store) -> Decimal:
+def expected_stock_value(store: TenantShop) -> Decimal:
     """Return the total that a stock valuation should compute: cost price times initial quantity, over all items."""
-    return sum((Decimal(piece.sent["cost_price"]) * piece.opening for piece in store.pieces), Decimal())
+    return sum((Decimal(piece.sent["cost_price"]) * piece.initial_quantity for piece in store.stock_items), Decimal())
 
 
-def ask(store: Store, pace_ms: int = 0) -> Valuation:
+def request_valuation(store: TenantShop, pace_ms: int = 0) -> Valuation:
     """Request a stock valuation job as the owner. The job pauses `pace_ms` after each item."""
     requested_at = time.monotonic()
-    return Valuation(store, store.owner.value_stock(pace_ms), requested_at)
+    return Valuation(store, store.owner.request_valuation(pace_ms), requested_at)
 
 
-def ask_slowly(world: World, store: Store) -> Valuation:
+def start_slow_valuation(world: World, store: TenantShop) -> Valuation:
     """Request a slow stock valuation job, and wait until it has done a step. Raise Broken if no worker starts it."""
-    valuation = ask(store, _PACE_MS)
-    expect(valuation.answer, answered(202), "The shop did not accept a request for a stock valuation")
-    is_running: ComplaintMatcher[Progress] = without_complaints(
-        "a valuation in progress", lambda job: [] if job.status == "RUNNING" and job.done else [job.standing]
+    valuation = request_valuation(store, _PACE_MS)
+    expect(valuation.response, has_http_status(202), "The shop did not accept a request for a stock valuation")
+    is_running: ComplaintMatcher[ValuationProgress] = without_complaints(
+        "a valuation in progress",
+        lambda job: [] if job.status == "RUNNING" and job.steps_done else [job.unfinished_message],
     )
     world.eventually(
-        lambda _: progress(valuation), is_running, _START_TIMEOUT_S, "No worker started the stock valuation"
+        lambda _: fetch_progress(valuation), is_running, _START_TIMEOUT_S, "No worker started the stock valuation"
     )
     return valuation
 
 
-def progress(valuation: Valuation) -> Progress:
+def fetch_progress(valuation: Valuation) -> ValuationProgress:
     """Fetch the current status of the job from the shop's API. Raise Unknown if the request fails."""
     response = valuation.store.owner.job(valuation.id)
     if response.status != 200:
@@ -113,22 +114,22 @@ def progress(valuation: Valuation) -> Progress:
     body: Mapping[str, Any] = response.body
     total = Decimal(body["total"]) if body["total"] is not None else None
     steps_done, steps_total = int(body["steps_done"]), int(body["steps_total"])
-    return Progress(
+    return ValuationProgress(
         str(body["status"]), str(body["worker"] or ""), int(body["deliveries"]), steps_done, steps_total, total
     )
 
 
-def is_done(expected_total: Decimal, steps: int) -> ComplaintMatcher[Progress]:
+def is_done(expected_total: Decimal, steps: int) -> ComplaintMatcher[ValuationProgress]:
     """Match a stock valuation job that has finished all of its `steps` (one per item) with the expected total."""
 
-    def complaints(job: Progress) -> list[str]:
+    def complaints(job: ValuationProgress) -> list[str]:
         if job.status != "DONE":
-            return [job.standing]
+            return [job.unfinished_message]
         problems = []
         if job.total != expected_total:
             problems.append(f"the valuation's total is {job.total} instead of {expected_total}")
-        if (job.done, job.of) != (steps, steps):
-            problems.append(f"the valuation covers {job.done} of {steps} items")
+        if (job.steps_done, job.steps_total) != (steps, steps):
+            problems.append(f"the valuation covers {job.steps_done} of {steps} items")
         return problems
 
     return without_complaints(f"a finished valuation of {steps} items with the total {expected_total}", complaints)
@@ -138,34 +139,36 @@ def is_done(expected_total: Decimal, steps: int) -> ComplaintMatcher[Progress]:
 class ValuationLines:
     """The expected and the stored amounts of a stock valuation, by item id."""
 
-    wanted: Mapping[str, Decimal]
+    expected_amounts: Mapping[str, Decimal]
     stored: Sequence[tuple[str, Decimal]]
 
     def __str__(self) -> str:
-        return f"{len(self.stored)} lines for {len(self.wanted)} items"
+        return f"{len(self.stored)} lines for {len(self.expected_amounts)} items"
 
 
 def stored_lines(system: Shop, valuation: Valuation) -> ValuationLines:
     """Read the amount that the job has stored for each item, and return these with the expected amounts."""
-    rows = system.truth.ask(_LINES_SQL, [valuation.id])
-    expected = {piece.id: Decimal(piece.sent["cost_price"]) * piece.opening for piece in valuation.store.pieces}
+    rows = system.stored_data.query(_LINES_SQL, [valuation.id])
+    expected = {
+        piece.id: Decimal(piece.sent["cost_price"]) * piece.initial_quantity for piece in valuation.store.stock_items
+    }
     return ValuationLines(expected, [(str(row["item_id"]), Decimal(str(row["amount"]))) for row in rows])
 
 
-def value_each_kind_once() -> ComplaintMatcher[ValuationLines]:
+def values_each_item_once() -> ComplaintMatcher[ValuationLines]:
     """Match a stock valuation that has exactly one line with the right amount for each item, and no other lines."""
 
     def complaints(lines: ValuationLines) -> list[str]:
         lines_per_item = Counter(item for item, _ in lines.stored)
         repeated = sum(count > 1 for count in lines_per_item.values())
-        missing = sum(item not in lines_per_item for item in lines.wanted)
-        unexpected = sum(item not in lines.wanted for item in lines_per_item)
-        incorrect = sum(lines.wanted.get(item, amount) != amount for item, amount in lines.stored)
+        missing = sum(item not in lines_per_item for item in lines.expected_amounts)
+        unexpected = sum(item not in lines.expected_amounts for item in lines_per_item)
+        incorrect = sum(lines.expected_amounts.get(item, amount) != amount for item, amount in lines.stored)
         problems = []
         if repeated:
-            problems.append(f"steps executed twice after redelivery: {repeated} of {len(lines.wanted)}")
+            problems.append(f"steps executed twice after redelivery: {repeated} of {len(lines.expected_amounts)}")
         if missing:
-            problems.append(f"{missing} of {len(lines.wanted)} items have not been valued")
+            problems.append(f"{missing} of {len(lines.expected_amounts)} items have not been valued")
         if unexpected:
             problems.append(f"the valuation includes {unexpected} items that the scenario did not create")
         if incorrect:
@@ -175,7 +178,7 @@ def value_each_kind_once() -> ComplaintMatcher[ValuationLines]:
     return without_complaints("exactly one line with the right amount for each item", complaints)
 
 
-def worker_named(system: Shop, job: Progress) -> Pod:
+def find_worker_pod(system: Shop, job: ValuationProgress) -> Pod:
     """Return the ready worker pod that the job's status names. Raise Unknown if there is none."""
     for pod in system.parts.ready_pods(WORKER):
         if pod.name == job.worker:

@@ -24,17 +24,17 @@ from holdfast import (
     without_complaints,
 )
 from holdfast.stores.redis.durability import (
-    KeptValue,
+    CacheValue,
     ServerLosses,
-    Value,
+    StoredValue,
     ValueReading,
     master_of,
-    show_the_value,
+    preserve_value_for_client,
     store_everywhere,
 )
-from holdfast_examples.common.binding.responses import answered
+from holdfast_examples.common.binding.responses import has_http_status
 from holdfast_examples.common.binding.stores import REDIS_ERRORS, OnPostgresAndRedis
-from holdfast_examples.jewelry_shop.binding.store import Store
+from holdfast_examples.jewelry_shop.binding.store import TenantShop
 
 _TTL_S = 60  # long enough to read the basket back
 _LONG_TTL_S = 300.0  # outlasts the loss of each cache server in turn: four losses of a minute each
@@ -44,16 +44,16 @@ _LONG_TTL_S = 300.0  # outlasts the loss of each cache server in turn: four loss
 class Baskets:
     """Lets the shared Redis checks write and read a value as a basket, through the shop's API."""
 
-    store: Store
+    store: TenantShop
     word: str = "basket"
     place: str = "the shop"
 
-    def put(self, _: World, value: Value, seconds: int) -> None:
+    def put(self, _: World, value: CacheValue, seconds: int) -> None:
         """Save the value as a basket with a TTL of `seconds`. Raise Broken if the shop rejects it."""
         response = self.store.till.park_basket(value.name, value.content, seconds)
-        expect(response, answered(200), "A basket could not be parked")
+        expect(response, has_http_status(200), "A basket could not be parked")
 
-    def show(self, world: World, value: Value) -> ValueReading:
+    def show(self, world: World, value: CacheValue) -> ValueReading:
         """Fetch the basket through the shop's API, and return its content and remaining TTL, or the error."""
         request_times = [time.monotonic()]
 
@@ -67,7 +67,7 @@ class Baskets:
         # A 404 is final: the basket is gone, and a retry would not bring it back.
         try:
             response = world.eventually(
-                fetch_basket, answered(200, 404), world.suite.limits.at_rest, "The request for the basket failed"
+                fetch_basket, has_http_status(200, 404), world.suite.limits.at_rest, "The request for the basket failed"
             )
         except Broken as broken:
             return make_reading(None, error=f"does not respond: {broken.explanation.headline}")
@@ -84,35 +84,35 @@ class Baskets:
         return stored
 
 
-def park(world: World) -> Value:
+def park(world: World) -> CacheValue:
     """Save a basket with random content through the shop's API, and return it. Raise Broken if that fails."""
     basket = _random_basket()
-    Baskets(world.things.get(Store)).put(world, basket, _TTL_S)
+    Baskets(world.things.get(TenantShop)).put(world, basket, _TTL_S)
     return basket
 
 
-def park_everywhere(world: World) -> KeptValue:
+def park_and_await_replication(world: World) -> StoredValue:
     """Save a basket, and wait until every cache server has it. Raise Broken if that times out."""
-    return store_everywhere(world, Baskets(world.things.get(Store)), _random_basket(), _LONG_TTL_S)
+    return store_everywhere(world, Baskets(world.things.get(TenantShop)), _random_basket(), _LONG_TTL_S)
 
 
-def _random_basket() -> Value:
-    return Value(f"basket-{secrets.token_hex(4)}", f"two rings {secrets.token_hex(4)}")
+def _random_basket() -> CacheValue:
+    return CacheValue(f"basket-{secrets.token_hex(4)}", f"two rings {secrets.token_hex(4)}")
 
 
-def parked(world: World) -> Value:
+def parked_basket(world: World) -> CacheValue:
     """Return the basket that an earlier step has saved. Raise Unknown if there is none."""
-    return world.things.get(Value)
+    return world.things.get(CacheValue)
 
 
 def problems_after_server_losses(world: World) -> Sequence[str] | None:
     """Return what was wrong with the basket after each lost cache server, or None if no step lost them in turn."""
     losses = world.things.find(ServerLosses)
-    return show_the_value().complaints(losses) if losses else None
+    return preserve_value_for_client().complaints(losses) if losses else None
 
 
 @dataclass(frozen=True, slots=True)
-class ValuePlace:
+class ValueLocation:
     """Whether the Redis primary has a value, and whether the primary's host name resolves to it."""
 
     master: str  # the pod that the Sentinels name
@@ -124,25 +124,25 @@ class ValuePlace:
         return f"{self.name} -> {self.master or 'no pod'}"
 
 
-def find_on_master(system: Installation, value: Value) -> ValuePlace:
+def find_on_primary(system: Installation, value: CacheValue) -> ValueLocation:
     """Check whether the Redis primary has the value, and whether the host name from Sentinel resolves to it.
 
     Raise Unknown if there is no primary, or it cannot be queried.
     """
     cache = cast(OnPostgresAndRedis, system).cache
     view = cache.view()
-    pod, name = master_of(view), view.watchers[0].master
+    pod, name = master_of(view), view.sentinels[0].master
     try:
-        by_name, by_address = cache.process_at(name), cache.process_at(pod.ip)
+        by_name, by_address = cache.run_id_at(name), cache.run_id_at(pod.ip)
     except REDIS_ERRORS as error:
         raise Unknown(f"the primary {name} could not be queried: {error}") from error
-    return ValuePlace(pod.name, name, by_name == by_address, bool(cache.keys_of(pod, f"*{value.name}*")))
+    return ValueLocation(pod.name, name, by_name == by_address, bool(cache.scan_keys(pod, f"*{value.name}*")))
 
 
-def lies_on_the_master(noun: str) -> ComplaintMatcher[ValuePlace]:
+def is_on_primary(noun: str) -> ComplaintMatcher[ValueLocation]:
     """Match if the Redis primary has the value, and its host name resolves to it. Messages call the value `noun`."""
 
-    def complaints(location: ValuePlace) -> list[str]:
+    def complaints(location: ValueLocation) -> list[str]:
         problems = []
         if not location.same_server:
             problems.append(f"the host name {location.name} does not lead to {location.master}")

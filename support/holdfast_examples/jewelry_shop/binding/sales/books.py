@@ -10,7 +10,7 @@ from decimal import ROUND_HALF_UP, Decimal
 
 from holdfast import ComplaintMatcher, without_complaints
 from holdfast_examples.common.binding.rows import Row
-from holdfast_examples.jewelry_shop.binding.stored_rows import Truth
+from holdfast_examples.jewelry_shop.binding.stored_rows import ShopDatabase
 
 _CENT = Decimal("0.01")
 _SALE_NUMBER = re.compile(r"SALE-\d{8}-\d{6}")
@@ -62,13 +62,13 @@ class Books:
         return f"{self.slug}: {len(self.items)} items, {len(self.sales)} sales, {len(self.lines)} lines"
 
 
-def read_books(database: Truth, slug: str, tenant: str, tax_rate: Decimal | None = None) -> Books:
+def read_books(database: ShopDatabase, slug: str, tenant: str, tax_rate: Decimal | None = None) -> Books:
     """Read a shop's items, sales and sale lines. The shop must be idle, because these are separate queries."""
-    items = database.ask(_ITEMS_SQL.format(history=_HISTORY_COLUMNS), [tenant])
-    return Books(slug, items, database.ask(_SALES_SQL, [tenant]), database.ask(_LINES_SQL, [tenant]), tax_rate)
+    items = database.query(_ITEMS_SQL.format(history=_HISTORY_COLUMNS), [tenant])
+    return Books(slug, items, database.query(_SALES_SQL, [tenant]), database.query(_LINES_SQL, [tenant]), tax_rate)
 
 
-def read_books_of(database: Truth, slug: str, tenant: str, stocked: Mapping[str, int]) -> Books:
+def read_books_for_items(database: ShopDatabase, slug: str, tenant: str, stocked: Mapping[str, int]) -> Books:
     """Read only the given items of a shop, their sale lines, and the sales since the first item was created.
 
     `stocked` maps each item's id to the quantity that was added to its stock.
@@ -76,13 +76,13 @@ def read_books_of(database: Truth, slug: str, tenant: str, stocked: Mapping[str,
     if not stocked:
         return Books(slug, [], [], [])
     params = [tenant, sorted(stocked)]
-    rows = database.ask(_ITEMS_SQL.format(history="") + _ONLY_THESE_ITEMS, params)
+    rows = database.query(_ITEMS_SQL.format(history="") + _ONLY_THESE_ITEMS, params)
     items: list[Row] = [{**row, "stocked": stocked[str(row["id"])]} for row in rows]
     return Books(
         slug,
         items,
-        database.ask(_SALES_SQL + _SINCE_THESE_ITEMS, params),
-        database.ask(_LINES_SQL + _ONLY_THESE_ITEMS, params),
+        database.query(_SALES_SQL + _SINCE_THESE_ITEMS, params),
+        database.query(_LINES_SQL + _ONLY_THESE_ITEMS, params),
     )
 
 

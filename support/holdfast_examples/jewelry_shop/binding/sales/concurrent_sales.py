@@ -7,40 +7,40 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 
 from holdfast import ComplaintMatcher, HttpResponse, World, expect, without_complaints
-from holdfast_examples.common.binding.responses import answered
+from holdfast_examples.common.binding.responses import has_http_status
 from holdfast_examples.common.binding.sales import ConcurrentSales
 from holdfast_examples.jewelry_shop.binding.sales.books import Books
 from holdfast_examples.jewelry_shop.binding.shop import Shop, shop_of
-from holdfast_examples.jewelry_shop.binding.store import Piece, Store
+from holdfast_examples.jewelry_shop.binding.store import StockItem, TenantShop
 
 _SHORTAGE_MESSAGE = re.compile(r"Available: \d+, Requested: 1\b")
 _SCARCE_QUANTITY = 3  # the units that the tills compete for, which are fewer than the tills
 
 
 @dataclass(frozen=True, slots=True)
-class Rush(ConcurrentSales):
+class ConcurrentTillSales(ConcurrentSales):
     """The responses that several tills got when they all sold the same item at once."""
 
-    store: Store
-    piece: Piece
-    answers: Sequence[HttpResponse]
+    store: TenantShop
+    piece: StockItem
+    responses: Sequence[HttpResponse]
 
     @property
     def stock(self) -> int:
         """The quantity that was in stock before the sales."""
-        return self.piece.opening
+        return self.piece.initial_quantity
 
     @property
-    def numbers(self) -> Sequence[str]:
+    def confirmed_ids(self) -> Sequence[str]:
         """The sale numbers of the confirmed sales."""
-        return [str(response.json_field("sale_number")) for response in self.answers if response.status == 201]
+        return [str(response.json_field("sale_number")) for response in self.responses if response.status == 201]
 
     @property
     def causes(self) -> Sequence[str]:
         """The error of each sale that was not confirmed."""
         return [response.describe_error() for response in self._rejections]
 
-    def misled(self, world: World) -> Sequence[str]:
+    def rejection_problems(self, world: World) -> Sequence[str]:
         """Return a message for each rejection that does not report the remaining stock.
 
         Add one if the number of stored sales differs from the number of confirmed sales.
@@ -50,8 +50,8 @@ class Rush(ConcurrentSales):
             if response.status != 400 or not _reports_remaining_stock(response):
                 error = f"{response.status}: {response.describe_error()}"
                 problems.append(f"a rejected sale should return 400 with the remaining stock, but returned {error}")
-        database, shop, confirmed = shop_of(world).truth, self.store.shop.tenant_id, len(self.numbers)
-        sales, lines = (database.count(table, shop, self.piece.id) for table in ("sales", "sale_items"))
+        database, shop, confirmed = shop_of(world).stored_data, self.store.shop.tenant_id, len(self.confirmed_ids)
+        sales, lines = (database.count_since_item(table, shop, self.piece.id) for table in ("sales", "sale_items"))
         if sales != confirmed or lines != confirmed:
             problems.append(f"{sales} sales with {lines} lines are stored, but {confirmed} were confirmed")
         return problems
@@ -59,7 +59,7 @@ class Rush(ConcurrentSales):
     @property
     def _rejections(self) -> list[HttpResponse]:
         """The responses to the sales that were not confirmed."""
-        return [response for response in self.answers if response.status != 201]
+        return [response for response in self.responses if response.status != 201]
 
 
 def _reports_remaining_stock(response: HttpResponse) -> bool:
@@ -80,26 +80,26 @@ class Tills:
     ids: Sequence[str]
 
 
-def sell_at_once(store: Store, piece: Piece, tills: Tills) -> Rush:
+def sell_at_once(store: TenantShop, piece: StockItem, tills: Tills) -> ConcurrentTillSales:
     """Have every till sell one unit of the item concurrently, and return their responses."""
-    return Rush(store, piece, store.rush(piece, tills.ids))
+    return ConcurrentTillSales(store, piece, store.sell_concurrently(piece, tills.ids))
 
 
-def go_through_a_day(store: Store, tills: Tills) -> None:
+def simulate_business_day(store: TenantShop, tills: Tills) -> None:
     """Make concurrent, ordinary and invalid sales and adjust the stock, so that a later step can check the books.
 
     Raise Broken if the shop rejects a valid sale or adjustment.
     """
-    scarce, plenty = store.pieces[0], store.stock("BAND", "19.99", 40)  # more than is sold below
-    store.rush(scarce, tills.ids)
+    scarce, plenty = store.stock_items[0], store.stock("BAND", "19.99", 40)  # more than is sold below
+    store.sell_concurrently(scarce, tills.ids)
     for quantity in (1, 2, 3):
-        expect(store.sell((plenty, quantity)), answered(201), "An ordinary sale was refused")
+        expect(store.sell((plenty, quantity)), has_http_status(201), "An ordinary sale was refused")
     # Only the first line is in stock, so the whole sale must be rolled back.
     store.sell((plenty, 1), (scarce, _SCARCE_QUANTITY + 1))
     store.till.sell(store.shop.terminal_id, [(plenty.id, 1000)])  # far above any stock
     for kind, quantity in (("ADD", 5), ("DEDUCT", 2), ("SET", 30)):
-        store.correct(plenty, kind, quantity)
-    expect(store.sell((plenty, 1)), answered(201), "A sale after the stock adjustments was refused")
+        store.adjust_stock(plenty, kind, quantity)
+    expect(store.sell((plenty, 1)), has_http_status(201), "A sale after the stock adjustments was refused")
 
 
 @dataclass(frozen=True, slots=True)

@@ -10,7 +10,7 @@ from threading import Event
 from holdfast import ApiError, ComplaintMatcher, HttpResponse, ObserverError, Pod, Unknown, World, without_complaints
 from holdfast_examples.jewelry_shop.binding.customers import store_of
 from holdfast_examples.jewelry_shop.binding.shop import Shop, shop_of
-from holdfast_examples.jewelry_shop.binding.store import Store
+from holdfast_examples.jewelry_shop.binding.store import TenantShop
 
 _PACE_S = 8  # the duration of one export, as long as an ingress allows
 _TIMEOUT_S = 20.0
@@ -23,9 +23,9 @@ class LongRequests:
     """Sends slow export requests to each pod, one after another, until the pod terminates or `stop` is called."""
 
     system: Shop
-    store: Store
+    store: TenantShop
     pods: Sequence[Pod]
-    answers: dict[str, list[HttpResponse]] = field(default_factory=dict)  # by pod name, in order
+    responses: dict[str, list[HttpResponse]] = field(default_factory=dict)  # by pod name, in order
     errors: list[str] = field(default_factory=list)
     _stop: Event = field(default_factory=Event)
     _running: list[Future[None]] = field(default_factory=list)
@@ -33,7 +33,7 @@ class LongRequests:
 
     def start(self) -> None:
         """Start sending slow requests, with one thread for each pod."""
-        self.answers = {pod.name: [] for pod in self.pods}
+        self.responses = {pod.name: [] for pod in self.pods}
         self._running = [self._pool.submit(self._keep_pod_busy, pod) for pod in self.pods]
 
     def stop(self) -> None:
@@ -45,10 +45,10 @@ class LongRequests:
 
     def _keep_pod_busy(self, pod: Pod) -> None:
         """Send slow requests to the pod, one after another, until it terminates or `stop` is called."""
-        session = self.system.at_instance(self.store.owner, pod)
+        session = self.system.session_at_pod(self.store.owner, pod)
         try:
             while not self._stop.is_set() and self._is_still_running(pod):
-                self.answers[pod.name].append(session.send("GET", _PATH, within=_TIMEOUT_S))
+                self.responses[pod.name].append(session.send("GET", _PATH, within=_TIMEOUT_S))
         except (ObserverError, ApiError) as error:
             self.errors.append(f"{pod.name}: {error}")
 
@@ -57,7 +57,7 @@ class LongRequests:
         return any(current.uid == pod.uid and not current.leaving for current in self.system.parts.pods("application"))
 
 
-def begin(world: World) -> LongRequests:
+def start_long_requests(world: World) -> LongRequests:
     """Start sending slow export requests to every ready application pod, until the pod or the scenario ends."""
     store, system = store_of(world.traffic), shop_of(world)
     requests = LongRequests(system, store, system.parts.ready_pods("application"))
@@ -67,44 +67,44 @@ def begin(world: World) -> LongRequests:
 
 
 @dataclass(frozen=True, slots=True)
-class Ended:
+class ExportResults:
     """The responses to the slow export requests by pod name, without the requests that never started."""
 
-    answers: dict[str, list[HttpResponse]]
-    goods: int  # the number of rows that each export must have
+    responses: dict[str, list[HttpResponse]]
+    item_count: int  # the number of rows that each export must have
 
     def __str__(self) -> str:
-        return ", ".join(f"{name} {len(responses)}" for name, responses in self.answers.items())
+        return ", ".join(f"{name} {len(responses)}" for name, responses in self.responses.items())
 
 
-def ended(world: World) -> Ended:
+def finish_long_requests(world: World) -> ExportResults:
     """Stop the slow requests, and return their responses. Raise Unknown if the observer or the API server failed."""
     requests = world.things.get(LongRequests)
     requests.stop()
     if requests.errors:
         raise Unknown(f"a long request could not be observed: {'; '.join(requests.errors)}")
     started = {}
-    for pod_name, responses in requests.answers.items():
-        started[pod_name] = [response for response in responses if _has_begun(response)]
-    return Ended(started, len(requests.store.pieces))
+    for pod_name, responses in requests.responses.items():
+        started[pod_name] = [response for response in responses if _was_started(response)]
+    return ExportResults(started, len(requests.store.stock_items))
 
 
-def _has_begun(response: HttpResponse) -> bool:
+def _was_started(response: HttpResponse) -> bool:
     """Return whether the pod began to process the request: it accepted the connection, and was not too busy."""
     return response.failure not in _NEVER_SENT and response.json_field("error") != "busy"
 
 
-def end_well() -> ComplaintMatcher[Ended]:
+def all_exports_complete() -> ComplaintMatcher[ExportResults]:
     """Match if every slow export was received up to its last line. Raise Unknown if a pod never started one."""
 
-    def complaints(results: Ended) -> list[str]:
+    def complaints(results: ExportResults) -> list[str]:
         first_failures = []
-        for pod_name, responses in results.answers.items():
-            if failures := _describe_incomplete(responses, results.goods):
+        for pod_name, responses in results.responses.items():
+            if failures := _describe_incomplete(responses, results.item_count):
                 first_failures.append(f"{pod_name}: {failures[0]}")
         if first_failures:
             return [f"pods were stopped in the middle of requests: {'; '.join(first_failures)}"]
-        if not results.answers or not all(results.answers.values()):
+        if not results.responses or not all(results.responses.values()):
             raise Unknown(f"not every pod had a long request in flight (requests per pod: {results})")
         return []
 

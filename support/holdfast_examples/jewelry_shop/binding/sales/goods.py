@@ -9,11 +9,11 @@ from typing import Any
 from holdfast import ComplaintMatcher, HttpResponse, Unknown, World, expect, without_complaints
 from holdfast.plugin.checks import Comparison
 from holdfast_examples.common.binding.rejections import InvalidRequest, InvalidRequests
-from holdfast_examples.common.binding.responses import answered
+from holdfast_examples.common.binding.responses import has_http_status
 from holdfast_examples.common.binding.rows import differences
 from holdfast_examples.jewelry_shop.binding.shop import Shop, shop_of
-from holdfast_examples.jewelry_shop.binding.store import Store
-from holdfast_examples.jewelry_shop.binding.tenants.row_snapshot import watch
+from holdfast_examples.jewelry_shop.binding.store import TenantShop
+from holdfast_examples.jewelry_shop.binding.tenants.row_snapshot import watch_for_changes
 
 _COMPARED_FIELDS = ("sku", "karat", "weight_grams", "cost_price", "selling_price", "quantity")
 # The API's field for each property in a feature's table.
@@ -27,20 +27,20 @@ _PROPERTIES = {
 
 
 @dataclass(frozen=True, slots=True)
-class Adding:
+class ItemCreation:
     """A request to create an inventory item, with its response."""
 
-    store: Store
+    store: TenantShop
     sent: Mapping[str, Any]
-    answer: HttpResponse
+    response: HttpResponse
 
     def beside_stored(self, world: World) -> Comparison:
         """Compare the item's database row with the request. Raise Broken if the item was not created."""
-        expect(self.answer, answered(201), "The ring was not taken into stock")
-        return stored_piece(shop_of(world), self)
+        expect(self.response, has_http_status(201), "The ring was not taken into stock")
+        return compare_stored_item(shop_of(world), self)
 
 
-def properties(table: Any) -> Mapping[str, str]:
+def parse_item_table(table: Any) -> Mapping[str, str]:
     """Convert a step's table of ring properties to API fields. Raise Unknown if a property is missing or unknown."""
     values = {str(row["property"]): str(row["value"]) for row in table or []}
     if set(values) != set(_PROPERTIES):
@@ -48,30 +48,32 @@ def properties(table: Any) -> Mapping[str, str]:
     return {_PROPERTIES[name]: value for name, value in values.items()}
 
 
-def add_described(store: Store, values: Mapping[str, str]) -> Adding:
+def add_item_with_values(store: TenantShop, values: Mapping[str, str]) -> ItemCreation:
     """Create an inventory item with these field values, as the shop's owner.
 
     The salesperson searches for it first, to check that a cached empty result does not hide the item afterwards.
     """
     integers = {name: int(values[name]) for name in ("karat", "quantity")}
-    defaults = store.description("RING", values["selling_price"], integers["quantity"])
+    defaults = store.new_item_body("RING", values["selling_price"], integers["quantity"])
     sent = {**defaults, **values, **integers}
     for path in _search_paths(str(sent["sku"])).values():
-        expect(store.till.send("GET", path), answered(200), "The search for a ring that does not exist yet failed")
-    return Adding(store, sent, store.owner.add_item(sent))
+        expect(
+            store.till.send("GET", path), has_http_status(200), "The search for a ring that does not exist yet failed"
+        )
+    return ItemCreation(store, sent, store.owner.add_item(sent))
 
 
-def add_own(store: Store) -> Adding:
+def add_valid_item(store: TenantShop) -> ItemCreation:
     """Request a valid new inventory item in the shop's own branch and category."""
-    sent = store.description("RING", "750.00", 1)
-    return Adding(store, sent, store.owner.add_item(sent))
+    sent = store.new_item_body("RING", "750.00", 1)
+    return ItemCreation(store, sent, store.owner.add_item(sent))
 
 
-def add_mistaken(system: Shop, store: Store, mistake: str) -> InvalidRequests:
+def add_invalid_item(system: Shop, store: TenantShop, mistake: str) -> InvalidRequests:
     """Try to create an invalid item: with an existing SKU if `mistake` is "duplicate", or else priced below cost."""
-    sent = store.description("RING", "750.00", 1)
-    sent |= {"sku": store.pieces[0].sku} if mistake == "duplicate" else {"cost_price": "750.01"}
-    changes = watch(system.truth, store.shop.tenant_id, "a refused ring")
+    sent = store.new_item_body("RING", "750.00", 1)
+    sent |= {"sku": store.stock_items[0].sku} if mistake == "duplicate" else {"cost_price": "750.01"}
+    changes = watch_for_changes(system.stored_data, store.shop.tenant_id, "a refused ring")
     request = InvalidRequest("an invalid ring", store.owner.add_item(sent))
     return InvalidRequests("Adding an invalid ring to the stock", [request], changes)
 
@@ -82,37 +84,37 @@ def _search_paths(sku: str) -> dict[str, str]:
 
 
 @dataclass(frozen=True, slots=True)
-class Search:
+class ItemSearchResult:
     """How the search results differ from a new item, and how long the slowest request took."""
 
     compared: Comparison
     seconds: float
 
 
-def is_found_within(seconds: float) -> ComplaintMatcher[Search]:
+def is_found_within(seconds: float) -> ComplaintMatcher[ItemSearchResult]:
     """Match if every search returned the item with the right values within `seconds`."""
 
-    def complaints(search: Search) -> list[str]:
+    def complaints(search: ItemSearchResult) -> list[str]:
         late = [f"the slowest search took {search.seconds:.2f} s"] if search.seconds > seconds else []
         return [*search.compared.differences, *late]
 
     return without_complaints(f"the same values from every search within {seconds:g} s", complaints)
 
 
-def found_by_colleague(creation: Adding) -> Search:
+def search_as_salesperson(creation: ItemCreation) -> ItemSearchResult:
     """Look a new item up as the salesperson, and compare the results with the values that were sent.
 
     This uses the stock list, the till's search and the item's detail page.
     """
-    expect(creation.answer, answered(201), "The ring was not taken into stock")
-    item_id, till = creation.store.id_of(creation.sent, creation.answer), creation.store.till
+    expect(creation.response, has_http_status(201), "The ring was not taken into stock")
+    item_id, till = creation.store.created_item_id(creation.sent, creation.response), creation.store.till
     paths = {**_search_paths(str(creation.sent["sku"])), "detail page": f"/api/inventory/items/{item_id}/"}
     problems, slowest = [], 0.0
     for name, path in paths.items():
         response = till.send("GET", path)
         slowest = max(slowest, response.seconds)
         problems += [f"{name}: {text}" for text in _item_differences(creation.sent, item_id, response)]
-    return Search(Comparison("what the colleague finds", problems), slowest)
+    return ItemSearchResult(Comparison("what the colleague finds", problems), slowest)
 
 
 def _item_differences(sent: Mapping[str, Any], item_id: str, response: HttpResponse) -> list[str]:
@@ -129,9 +131,9 @@ def _item_differences(sent: Mapping[str, Any], item_id: str, response: HttpRespo
     return differences(sent, matching[0], fields)
 
 
-def stored_piece(system: Shop, creation: Adding) -> Comparison:
+def compare_stored_item(system: Shop, creation: ItemCreation) -> Comparison:
     """Compare the database row of a new item with the values that were sent."""
-    rows = system.truth.item(creation.store.id_of(creation.sent, creation.answer))
+    rows = system.stored_data.item(creation.store.created_item_id(creation.sent, creation.response))
     if len(rows) != 1:
         return Comparison("the ring", [f"the database has {len(rows)} rows for the item instead of one"])
     return Comparison("the ring", differences(creation.sent, rows[0], _COMPARED_FIELDS))

@@ -19,15 +19,15 @@ from holdfast import (
     throughout,
     without_complaints,
 )
-from holdfast_examples.common.binding.responses import answered
-from holdfast_examples.jewelry_shop.binding.sales.opening import migrations
+from holdfast_examples.common.binding.responses import has_http_status
+from holdfast_examples.jewelry_shop.binding.sales.opening import check_migrations
 from holdfast_examples.jewelry_shop.binding.shop import Shop, shop_of
-from holdfast_examples.jewelry_shop.binding.store import Store
+from holdfast_examples.jewelry_shop.binding.store import TenantShop
 
 _TAX_RATES = ("10.00", "8.25", "0.00", "19.00")  # in percent; used in turn, so that the totals differ
 _MAX_QUANTITY = 3  # per sale
 _POLL_S = 2.0  # shorter than the interval of the job that creates receipts
-_SWEPT_S = 7.0  # long enough for that job to run at least once more
+_WATCH_S = 7.0  # long enough for that job to run at least once more
 _UNDEFINED_TABLE = "42P01"  # a SQLSTATE
 # One row for each sale of the shop, with a summary of its receipts.
 _SALES_SQL = """
@@ -42,31 +42,33 @@ WHERE r.tenant_id = %s AND (s.id IS NULL OR s.tenant_id <> r.tenant_id)
 
 
 @dataclass(frozen=True, slots=True)
-class Round:
+class SalesBatch:
     """Sales that were made one after the other."""
 
-    store: Store
+    store: TenantShop
     confirmed: Mapping[str, Decimal]  # the confirmed total, by sale id
-    at: float  # time.monotonic() when the last sale was confirmed
+    finished_at: float  # time.monotonic() when the last sale was confirmed
 
 
-def make_sales(store: Store, number: int) -> Round:
+def make_sales(store: TenantShop, number: int) -> SalesBatch:
     """Make `number` sales with varying totals. Raise Broken if the shop rejects one."""
     confirmed = {}
     for index in range(number):
-        response = store.sell((store.pieces[0], index % _MAX_QUANTITY + 1), tax=_TAX_RATES[index % len(_TAX_RATES)])
-        expect(response, answered(201), "A sale was not completed")
+        response = store.sell(
+            (store.stock_items[0], index % _MAX_QUANTITY + 1), tax=_TAX_RATES[index % len(_TAX_RATES)]
+        )
+        expect(response, has_http_status(201), "A sale was not completed")
         confirmed[str(response.json_field("id"))] = Decimal(str(response.json_field("total")))
-    return Round(store, confirmed, time.monotonic())
+    return SalesBatch(store, confirmed, time.monotonic())
 
 
 @dataclass(frozen=True, slots=True)
-class Slips:
+class ReceiptSnapshot:
     """A shop's stored sales and receipts, and its daily sales reports."""
 
     confirmed: Mapping[str, Decimal]
     sales: Sequence[Mapping[str, Any]]
-    loose: int  # receipts that belong to no completed sale of the shop
+    orphaned_receipts: int  # receipts that belong to no completed sale of the shop
     days: Mapping[str, Mapping[str, Any]]  # the shop's sales report, by date
     unreadable: str = ""  # the error, if the receipts could not be queried
     causes: Sequence[str] = ()  # other problems that may explain missing receipts
@@ -76,33 +78,33 @@ class Slips:
         return f"{with_one} of {len(self.sales)} sales with one receipt; daily reports: {format_value(self.days)}"
 
 
-def read(system: Shop, batch: Round) -> Slips:
+def read_receipts(system: Shop, batch: SalesBatch) -> ReceiptSnapshot:
     """Read the shop's sales and receipts from the database, and its daily sales reports from the API."""
     shop = batch.store.shop.tenant_id
     try:
-        rows = system.truth.ask(_SALES_SQL, [shop])
-        orphaned = int(system.truth.ask(_ORPHANED_RECEIPTS_SQL, [shop])[0]["number"])
+        rows = system.stored_data.query(_SALES_SQL, [shop])
+        orphaned = int(system.stored_data.query(_ORPHANED_RECEIPTS_SQL, [shop])[0]["number"])
     except SqlError as error:
         if error.sqlstate != _UNDEFINED_TABLE:
             raise
-        causes = migrations(system)
-        return Slips(batch.confirmed, [], 0, {}, f"receipts cannot be looked up: {error.error}", causes)
+        causes = check_migrations(system)
+        return ReceiptSnapshot(batch.confirmed, [], 0, {}, f"receipts cannot be looked up: {error.error}", causes)
     days = {day: _fetch_daily_report(batch.store, day) for day in sorted({str(row["day"]) for row in rows})}
-    return Slips(batch.confirmed, rows, orphaned, days)
+    return ReceiptSnapshot(batch.confirmed, rows, orphaned, days)
 
 
-def _fetch_daily_report(store: Store, day: str) -> Mapping[str, Any]:
+def _fetch_daily_report(store: TenantShop, day: str) -> Mapping[str, Any]:
     """Return the shop's sales report for a date. Raise Unknown if the request fails."""
-    response = store.owner.day(day)
+    response = store.owner.daily_report(day)
     if response.status != 200 or not isinstance(response.body, dict):
         raise Unknown(f"the request for the sales report of {day} failed: {response.describe_error()}")
     return response.body
 
 
-def have_one_receipt_each() -> ComplaintMatcher[Slips]:
+def have_one_receipt_each() -> ComplaintMatcher[ReceiptSnapshot]:
     """Match if sales and receipts correspond one to one, and the stored sales are exactly the confirmed ones."""
 
-    def complaints(snapshot: Slips) -> list[str]:
+    def complaints(snapshot: ReceiptSnapshot) -> list[str]:
         if snapshot.unreadable:
             return [snapshot.unreadable]
         completed = [row for row in snapshot.sales if row["status"] == "COMPLETED"]
@@ -115,8 +117,8 @@ def have_one_receipt_each() -> ComplaintMatcher[Slips]:
             problems.append(f"{with_several} of {len(completed)} sales have more than one receipt")
         if not all(row["own"] for row in completed):
             problems.append("a receipt belongs to another shop than its sale")
-        if snapshot.loose:
-            problems.append(f"{snapshot.loose} receipts belong to no completed sale")
+        if snapshot.orphaned_receipts:
+            problems.append(f"{snapshot.orphaned_receipts} receipts belong to no completed sale")
         numbers = [row["number"] for row in completed if row["receipts"]]
         if len(set(numbers)) < len(numbers):
             problems.append("two receipts have the same number")
@@ -128,10 +130,10 @@ def have_one_receipt_each() -> ComplaintMatcher[Slips]:
     return without_complaints("exactly one receipt for each confirmed sale, and no other", complaints)
 
 
-def add_up_to_the_day() -> ComplaintMatcher[Slips]:
+def match_daily_reports() -> ComplaintMatcher[ReceiptSnapshot]:
     """Match if each daily report has the count and the total of that day's stored sales."""
 
-    def complaints(snapshot: Slips) -> list[str]:
+    def complaints(snapshot: ReceiptSnapshot) -> list[str]:
         problems = (
             [] if snapshot.days else [snapshot.unreadable or "no sale is stored, so there is no daily report to check"]
         )
@@ -148,38 +150,38 @@ def add_up_to_the_day() -> ComplaintMatcher[Slips]:
     return without_complaints("the right count and total of sales in each daily report", complaints)
 
 
-def demand_receipts(world: World, limit: float) -> None:
+def assert_one_receipt_per_sale(world: World, limit: float) -> None:
     """Raise Broken unless each sale has exactly one receipt within `limit` seconds after the last sale."""
     _wait_for_receipts(
         world, have_one_receipt_each(), limit, f"Not every sale has exactly one receipt within {limit:g} s"
     )
 
 
-def demand_day_total(world: World, limit: float) -> None:
+def assert_daily_total(world: World, limit: float) -> None:
     """Raise Broken unless the daily report matches the day's sales within `limit` seconds after the last sale."""
     _wait_for_receipts(
-        world, add_up_to_the_day(), limit, f"The day's total is not the sum of its sales within {limit:g} s"
+        world, match_daily_reports(), limit, f"The day's total is not the sum of its sales within {limit:g} s"
     )
 
 
-def _wait_for_receipts(world: World, matcher: ComplaintMatcher[Slips], limit: float, reason: str) -> None:
+def _wait_for_receipts(world: World, matcher: ComplaintMatcher[ReceiptSnapshot], limit: float, reason: str) -> None:
     """Poll sales and receipts until they match. Raise Broken with `reason` at `limit` seconds after the last sale."""
-    batch, system = world.things.get(Round), shop_of(world)
+    batch, system = world.things.get(SalesBatch), shop_of(world)
 
-    def complaints(snapshot: Slips) -> list[str]:
+    def complaints(snapshot: ReceiptSnapshot) -> list[str]:
         return [*matcher.complaints(snapshot), *snapshot.causes]
 
-    def poll(_: Deadline) -> Slips:
-        snapshot = read(system, batch)
+    def poll(_: Deadline) -> ReceiptSnapshot:
+        snapshot = read_receipts(system, batch)
         if matcher.matches(snapshot):
             return snapshot
-        return replace(snapshot, causes=[*snapshot.causes, *missing_hands(system)])
+        return replace(snapshot, causes=[*snapshot.causes, *background_workload_problems(system)])
 
-    with_causes: ComplaintMatcher[Slips] = without_complaints(str(matcher), complaints)
-    world.eventually(poll, with_causes, max(0.0, limit - (time.monotonic() - batch.at)), reason)
+    with_causes: ComplaintMatcher[ReceiptSnapshot] = without_complaints(str(matcher), complaints)
+    world.eventually(poll, with_causes, max(0.0, limit - (time.monotonic() - batch.finished_at)), reason)
 
 
-def missing_hands(system: Shop) -> list[str]:
+def background_workload_problems(system: Shop) -> list[str]:
     """Return the problems of the scheduler and worker workloads, such as missing replicas."""
     problems: list[str] = []
     for workload in ("scheduler", "background worker"):
@@ -187,11 +189,11 @@ def missing_hands(system: Shop) -> list[str]:
     return problems
 
 
-def demand_unchanged(world: World) -> None:
+def assert_receipts_unchanged(world: World) -> None:
     """Raise Broken unless the receipts and daily totals stay correct through another run of their background job."""
-    batch, receipts, total = world.things.get(Round), have_one_receipt_each(), add_up_to_the_day()
-    both: ComplaintMatcher[Slips] = without_complaints(
+    batch, receipts, total = world.things.get(SalesBatch), have_one_receipt_each(), match_daily_reports()
+    both: ComplaintMatcher[ReceiptSnapshot] = without_complaints(
         "unchanged receipts and totals", lambda snapshot: [*receipts.complaints(snapshot), *total.complaints(snapshot)]
     )
     reason = "Receipts or the day's total changed although nothing was sold"
-    throughout(lambda _: read(shop_of(world), batch), both, _SWEPT_S, reason, every=_POLL_S)
+    throughout(lambda _: read_receipts(shop_of(world), batch), both, _WATCH_S, reason, every=_POLL_S)

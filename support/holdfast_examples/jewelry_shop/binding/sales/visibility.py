@@ -13,14 +13,14 @@ from holdfast_examples.common.binding import stores
 class ReplicaVisibility:
     """The names of all database replicas, and of those that have a given row."""
 
-    followers: Sequence[str]
-    have_it: Sequence[str]
+    replicas: Sequence[str]
+    replicas_with_row: Sequence[str]
 
     def __str__(self) -> str:
-        return f"visible on {len(self.have_it)} of {len(self.followers)}: {', '.join(self.have_it) or 'none'}"
+        return f"visible on {len(self.replicas_with_row)} of {len(self.replicas)}: {', '.join(self.replicas_with_row) or 'none'}"
 
 
-def copies_of(system: Installation, query: str, *parameters: object) -> ReplicaVisibility:
+def find_row_on_replicas(system: Installation, query: str, *parameters: object) -> ReplicaVisibility:
     """Run the SQL query on every database replica, and return which of them have a matching row."""
     pods = stores.postgres(system).followers()
     with_row = stores.replicas_with_rows(system, pods, query, *parameters)
@@ -31,6 +31,6 @@ def is_visible_on(number: int) -> ComplaintMatcher[ReplicaVisibility]:
     """Match if the database has exactly `number` replicas, and all of them have the row."""
 
     def complaints(visibility: ReplicaVisibility) -> list[str]:
-        return [] if len(visibility.followers) == len(visibility.have_it) == number else [str(visibility)]
+        return [] if len(visibility.replicas) == len(visibility.replicas_with_row) == number else [str(visibility)]
 
     return without_complaints(f"visible on {number} replicas", complaints)

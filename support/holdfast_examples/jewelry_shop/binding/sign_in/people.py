@@ -8,24 +8,24 @@ from typing import Any
 
 from holdfast import HttpResponse, Unknown, World, expect
 from holdfast.plugin.checks import Comparison
-from holdfast_examples.common.binding.responses import answered
+from holdfast_examples.common.binding.responses import has_http_status
 from holdfast_examples.common.binding.rows import differences, is_identical
-from holdfast_examples.jewelry_shop.binding.answers import answered_within
-from holdfast_examples.jewelry_shop.binding.api import Person, Visitor, spelt_alike
+from holdfast_examples.jewelry_shop.binding.api import AnonymousClient, Person, with_field_aliases
+from holdfast_examples.jewelry_shop.binding.response_matchers import has_status_within
 from holdfast_examples.jewelry_shop.binding.shop import Shop, shop_of
-from holdfast_examples.jewelry_shop.binding.store import Store
+from holdfast_examples.jewelry_shop.binding.store import TenantShop
 
 ADMINISTRATOR = "administrator"
 
 
 @dataclass(frozen=True, slots=True)
-class SignIn:
+class SignInAttempt:
     """A user's sign-in request, with its response."""
 
     shop: str  # the user's tenant id; empty for the platform administrator
     person: Person
-    noted_before: str  # the user's stored `last_login` before this request
-    answer: HttpResponse
+    previous_login: str  # the user's stored `last_login` before this request
+    response: HttpResponse
 
     def expected(self) -> Mapping[str, Any]:
         """Return the user name, role and tenant id that the shop should report for this user."""
@@ -33,65 +33,69 @@ class SignIn:
 
     def beside_stored(self, world: World) -> Comparison:
         """Compare the signed-in user with their database row. Raise Broken if the sign-in failed."""
-        expect(self.answer, answered(200), "The sign-in failed")
-        return stored_person(shop_of(world), self)
+        expect(self.response, has_http_status(200), "The sign-in failed")
+        return compare_stored_user(shop_of(world), self)
 
 
-def person_of(world: World, role: str) -> Person:
+def user_with_role(world: World, role: str) -> Person:
     """Return the credentials of the platform administrator, or of the owner or employee of the scenario's shop."""
     if role == ADMINISTRATOR:
         return shop_of(world).administrator()
-    return world.things.get(Store).person(role)
+    return world.things.get(TenantShop).person(role)
 
 
-def sign_in(world: World, role: str) -> SignIn:
+def sign_in(world: World, role: str) -> SignInAttempt:
     """Send one sign-in request with the correct password, as the user with this role."""
-    system, person = shop_of(world), person_of(world, role)
-    shop = "" if role == ADMINISTRATOR else world.things.get(Store).shop.tenant_id
+    system, person = shop_of(world), user_with_role(world, role)
+    shop = "" if role == ADMINISTRATOR else world.things.get(TenantShop).shop.tenant_id
     last_login = last_sign_in(system, person)
-    return SignIn(shop, person, last_login, Visitor(system.way).sign_in(person.username, person.password))
+    return SignInAttempt(
+        shop, person, last_login, AnonymousClient(system.ingress_client).sign_in(person.username, person.password)
+    )
 
 
 def last_sign_in(system: Shop, person: Person) -> str:
     """Return the user's stored `last_login` time, or an empty string if they have never signed in."""
-    rows = system.truth.person(person.username)
+    rows = system.stored_data.person(person.username)
     return str(rows[0]["last_login"] or "") if rows else ""
 
 
-def demand_recognised(world: World, role: str, limit: float) -> None:
+def assert_recognised(world: World, role: str, limit: float) -> None:
     """Raise Broken unless the earlier sign-in succeeded within `limit` seconds, and identified the right user.
 
     Raise Unknown if the earlier step signed in a user with another role.
     """
-    sign_in = world.things.get(SignIn)
-    if sign_in.person != person_of(world, role):
+    sign_in = world.things.get(SignInAttempt)
+    if sign_in.person != user_with_role(world, role):
         raise Unknown(f"{sign_in.person.username} has signed in, not the {role}")
-    expect(sign_in.answer, answered_within(200, limit), "A user with the right password could not sign in")
-    expect(recognised(shop_of(world), sign_in), is_identical(), "The shop reports the wrong identity for a user")
+    expect(sign_in.response, has_status_within(200, limit), "A user with the right password could not sign in")
+    expect(
+        compare_reported_user(shop_of(world), sign_in), is_identical(), "The shop reports the wrong identity for a user"
+    )
 
 
-def recognised(system: Shop, sign_in: SignIn) -> Comparison:
+def compare_reported_user(system: Shop, sign_in: SignInAttempt) -> Comparison:
     """Compare the user name, role and shop in the sign-in response and the profile page with the expected ones."""
-    user = sign_in.answer.json_field("user") or {}
+    user = sign_in.response.json_field("user") or {}
     expected = sign_in.expected()
     problems = [f"sign-in: {text}" for text in differences(expected, user, list(expected))]
     profile = system.shops.session(sign_in.person).profile()
     if profile.status != 200 or not isinstance(profile.body, dict):
         return Comparison("the user's identity", [*problems, f"the profile page: {profile.describe_error()}"])
-    profile_fields = spelt_alike(profile.body, tenant_id="tenant", branch_id="branch")
+    profile_fields = with_field_aliases(profile.body, tenant_id="tenant", branch_id="branch")
     problems += [f"profile page: {text}" for text in differences(expected, profile_fields, list(expected))]
     problems += [f"profile page: {text}" for text in differences(user, profile_fields, ["branch_id"])]
     return Comparison("the user's identity", problems)
 
 
-def stored_person(system: Shop, sign_in: SignIn) -> Comparison:
+def compare_stored_user(system: Shop, sign_in: SignInAttempt) -> Comparison:
     """Compare the user's database row with the sign-in response, and check that `last_login` was updated."""
-    rows = system.truth.person(sign_in.person.username)
+    rows = system.stored_data.person(sign_in.person.username)
     if len(rows) != 1:
         return Comparison("the person", [f"{len(rows)} users are stored with that name instead of one"])
     expected, last_login = sign_in.expected(), str(rows[0]["last_login"] or "")
     problems = differences(expected, rows[0], list(expected))
-    problems += differences(sign_in.answer.json_field("user") or {}, rows[0], ["branch_id"])
-    if not last_login or last_login == sign_in.noted_before:
+    problems += differences(sign_in.response.json_field("user") or {}, rows[0], ["branch_id"])
+    if not last_login or last_login == sign_in.previous_login:
         problems.append(f"the sign-in did not update last_login, which is {last_login or 'empty'}")
     return Comparison("the person", problems)

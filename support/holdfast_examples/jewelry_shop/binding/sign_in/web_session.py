@@ -20,9 +20,9 @@ from holdfast import (
 )
 from holdfast.plugin.traffic import Attempt, Incident, start_traffic
 from holdfast_examples.common.binding import stores
-from holdfast_examples.jewelry_shop.binding.api import Person, Visitor
-from holdfast_examples.jewelry_shop.binding.customers import open_dashboards
-from holdfast_examples.jewelry_shop.binding.rate_limits import Entrance
+from holdfast_examples.jewelry_shop.binding.api import AnonymousClient, Person
+from holdfast_examples.jewelry_shop.binding.customers import start_dashboard_requests
+from holdfast_examples.jewelry_shop.binding.rate_limits import RetryingIngressClient
 from holdfast_examples.jewelry_shop.binding.shop import Shop, shop_of
 from holdfast_examples.jewelry_shop.binding.sign_in import people
 
@@ -38,7 +38,7 @@ _VISITOR_ROLE = "owner"
 
 
 @dataclass(frozen=True, slots=True)
-class SignedIn:
+class BrowserSession:
     """A user's session cookie, with the session's key and content in Redis."""
 
     username: str
@@ -51,33 +51,37 @@ class SignedIn:
 
 
 @dataclass(frozen=True, slots=True)
-class Welcome:
+class SessionAcceptance:
     """The error with which each pod rejected a signed-in user, or an empty string if it recognised them."""
 
-    by_instance: Mapping[str, str]
+    errors_by_pod: Mapping[str, str]
     causes: Sequence[str] = ()
 
 
-def demand_common_sign_in(world: World) -> None:
+def assert_token_valid_everywhere(world: World) -> None:
     """Raise Broken unless an API token from one application pod is valid at all of them."""
     system = shop_of(world)
     pods = system.parts.ready_pods("application")
     if not pods:
         raise Unknown("no pod of the application is ready")
-    session = Visitor(system.instance(pods[0])).session(people.person_of(world, people.ADMINISTRATOR))
-    responses = system.every_instance(lambda pod: system.at_instance(session, pod).profile())
+    session = AnonymousClient(system.pod_client(pods[0])).session(people.user_with_role(world, people.ADMINISTRATOR))
+    responses = system.query_every_pod(lambda pod: system.session_at_pod(session, pod).profile())
     errors = {name: "" if response.status == 200 else response.describe_error() for name, response in responses.items()}
-    expect(Welcome(errors, _check_signing_key(system)), is_welcome(), "A sign-in is not valid on every instance")
+    expect(
+        SessionAcceptance(errors, _check_signing_key(system)),
+        is_accepted_everywhere(),
+        "A sign-in is not valid on every instance",
+    )
 
 
-def is_welcome() -> ComplaintMatcher[Welcome]:
+def is_accepted_everywhere() -> ComplaintMatcher[SessionAcceptance]:
     """Match if every pod recognises the signed-in user, and at least one pod was checked."""
 
-    def complaints(result: Welcome) -> list[str]:
+    def complaints(result: SessionAcceptance) -> list[str]:
         problems = [
-            f"{name} does not recognise the user: {error}" for name, error in result.by_instance.items() if error
+            f"{name} does not recognise the user: {error}" for name, error in result.errors_by_pod.items() if error
         ]
-        if not result.by_instance:
+        if not result.errors_by_pod:
             return ["no pod was checked"]
         return [*result.causes, *problems] if problems else []
 
@@ -96,25 +100,29 @@ def _check_signing_key(system: Shop) -> list[str]:
     return [f"{key} missing: sign-ins are valid on one instance only"]
 
 
-def arrive(world: World, company: str) -> SignedIn:
+def start_browser_session(world: World, company: str) -> BrowserSession:
     """Create a shop, sign its owner in on the website, and start requesting the dashboard from every pod."""
-    demand_common_sign_in(world)
+    assert_token_valid_everywhere(world)
     system = shop_of(world)
     store = system.open_store(company)
     cookie = sign_in(system, store.shop.owner)
     pods = system.parts.ready_pods("application")
     errors = {pod.name: _dashboard_error(system, pod, cookie, store.shop.owner.username) for pod in pods}
-    expect(Welcome(errors, cache_causes(system)), is_welcome(), "A visitor who has just signed in is not recognised")
-    key, content = _stored(system, cookie)
-    traffic = open_dashboards(system, pods, f"{COOKIE}={cookie}", store.shop.owner.username)
+    expect(
+        SessionAcceptance(errors, cache_connection_problems(system)),
+        is_accepted_everywhere(),
+        "A visitor who has just signed in is not recognised",
+    )
+    key, content = _read_stored_session(system, cookie)
+    traffic = start_dashboard_requests(system, pods, f"{COOKIE}={cookie}", store.shop.owner.username)
     start_traffic(world, traffic)
-    return SignedIn(store.shop.owner.username, cookie, key, content)
+    return BrowserSession(store.shop.owner.username, cookie, key, content)
 
 
 def sign_in(system: Shop, person: Person) -> str:
     """Sign in through the HTML form, and return the session cookie's value. Raise Broken if that fails."""
     site = system.profile.site
-    client = Entrance(site.scheme, system.entrance_addresses[0], site.host, system.run)
+    client = RetryingIngressClient(site.scheme, system.ingress_addresses[0], site.host, system.run)
     try:
         form = client.send("GET", _SIGN_IN)
         token = _CSRF_TOKEN.search(form.text)
@@ -122,13 +130,13 @@ def sign_in(system: Shop, person: Person) -> str:
         if token:
             fields["csrfmiddlewaretoken"] = token[1]
         referer = {"Referer": f"{site.scheme}://{site.host}{_SIGN_IN}", "Accept": "text/html"}
-        response = client.send_form(_SIGN_IN, fields, {**referer, "Cookie": _cookies(form)})
+        response = client.send_form(_SIGN_IN, fields, {**referer, "Cookie": _cookie_header(form)})
     finally:
         client.close()
     cookie = re.search(rf"{COOKIE}=([^;,\s]+)", response.headers.get("set-cookie", ""))
     mask_secrets(cookie[1] if cookie else "-no-cookie-")
-    causes = [] if cookie else cache_causes(system)
-    expect(SignInPage(response, bool(cookie), causes), lets_in(), "A visitor cannot sign in")
+    causes = [] if cookie else cache_connection_problems(system)
+    expect(SignInPage(response, bool(cookie), causes), redirects_with_cookie(), "A visitor cannot sign in")
     return cookie[1] if cookie else ""
 
 
@@ -141,7 +149,7 @@ class SignInPage:
     causes: Sequence[str]
 
 
-def lets_in() -> ComplaintMatcher[SignInPage]:
+def redirects_with_cookie() -> ComplaintMatcher[SignInPage]:
     """Match a sign-in response that sets a session cookie and redirects to the dashboard."""
 
     def complaints(page: SignInPage) -> list[str]:
@@ -153,7 +161,7 @@ def lets_in() -> ComplaintMatcher[SignInPage]:
     return without_complaints("a redirect to the dashboard, with a session cookie", complaints)
 
 
-def _cookies(response: HttpResponse) -> str:
+def _cookie_header(response: HttpResponse) -> str:
     """Return the Cookie header that a browser would send after this response."""
     cookies = re.findall(r"(?:^|, )(\w+)=([^;,]+)", response.headers.get("set-cookie", ""))
     return "; ".join(f"{name}={value}" for name, value in cookies)
@@ -162,13 +170,13 @@ def _cookies(response: HttpResponse) -> str:
 def _dashboard_error(system: Shop, pod: Pod, cookie: str, username: str) -> str:
     """Request the dashboard from a pod with a session cookie. Return the error, or "" if it shows the right user."""
     headers = {"Cookie": f"{COOKIE}={cookie}", "Accept": "application/json"}
-    response = system.instance(pod).send("GET", _DASHBOARD, headers=headers, within=_TIMEOUT_S)
+    response = system.pod_client(pod).send("GET", _DASHBOARD, headers=headers, within=_TIMEOUT_S)
     if response.status == 200 and response.json_field("user") == username:
         return ""
     return "it redirects to the sign-in page" if response.status == _REDIRECT else response.describe_error()
 
 
-def _stored(system: Shop, cookie: str) -> tuple[str, str]:
+def _read_stored_session(system: Shop, cookie: str) -> tuple[str, str]:
     """Return the key and the content of the cookie's session on the Redis primary.
 
     Unless exactly one key matches, return an empty key and a text with the number of matches. Raise Unknown if the
@@ -178,14 +186,14 @@ def _stored(system: Shop, cookie: str) -> tuple[str, str]:
     if view.master is None:
         raise Unknown(f"the cache has no primary: {view}")
     try:
-        keys = system.cache.keys_of(view.master.pod, f"*{cookie}*")
-        values = system.cache.ask_server(view.master.pod, *(["GET", key] for key in keys))
+        keys = system.cache.scan_keys(view.master.pod, f"*{cookie}*")
+        values = system.cache.send_to_server(view.master.pod, *(["GET", key] for key in keys))
     except stores.REDIS_ERRORS as error:
         raise Unknown(f"the stored sign-in cannot be read: {error}") from error
     return (keys[0], str(values[0])) if len(keys) == 1 else ("", f"{len(keys)} stored sign-ins")
 
 
-def cache_causes(system: Shop) -> list[str]:
+def cache_connection_problems(system: Shop) -> list[str]:
     """Return a message if the cache has no responsive primary, or application or worker pods are not
     connected to it.
     """
@@ -196,13 +204,13 @@ def cache_causes(system: Shop) -> list[str]:
     for workload in _CACHE_CLIENTS:
         pods.extend(pod for pod in system.parts.pods(workload) if not pod.leaving)
     try:
-        clients = str(system.cache.ask_server(view.master.pod, ["CLIENT", "LIST"])[0])
+        clients = str(system.cache.send_to_server(view.master.pod, ["CLIENT", "LIST"])[0])
     except stores.REDIS_ERRORS as error:
         return [f"the cache primary {view.master.pod.name} does not respond: {error}"]
-    return strangers(view.master.pod.name, pods, clients)
+    return describe_unconnected_pods(view.master.pod.name, pods, clients)
 
 
-def strangers(primary: str, pods: Sequence[Pod], client_list: str) -> list[str]:
+def describe_unconnected_pods(primary: str, pods: Sequence[Pod], client_list: str) -> list[str]:
     """Return a message that names the pods that are missing from the Redis primary's CLIENT LIST output, if any."""
     client_ips = set(re.findall(r"\baddr=([^\s]+):\d+", client_list))
     unconnected = [pod.name for pod in pods if pod.ip not in client_ips]
@@ -213,18 +221,18 @@ def strangers(primary: str, pods: Sequence[Pod], client_list: str) -> list[str]:
 
 
 @dataclass(frozen=True, slots=True)
-class Visits:
+class DashboardVisits:
     """A signed-in user's dashboard requests around a cache fault. All times are on the observer's clock."""
 
     pages: Mapping[str, Sequence[Attempt]]  # by pod name
     fault: float  # just before the fault was injected
     in_effect: float
-    over: float  # the old primary was frozen at least until then
-    before: SignedIn
+    fault_end: float  # the old primary was frozen at least until then
+    before: BrowserSession
     after: tuple[str, str]  # key and content of the stored sign-in
     causes: Sequence[str]
 
-    def figures(self) -> list[tuple[str, str]]:
+    def pod_summaries(self) -> list[tuple[str, str]]:
         """Return (pod name, summary of its dashboard responses) for each pod."""
         return [(name, self._summarize(pages)) for name, pages in self.pages.items()]
 
@@ -235,18 +243,18 @@ class Visits:
         return f"{sum(page.ok for page in pages)} of {len(pages)} pages showed the user's name{last}"
 
     def __str__(self) -> str:
-        return "; ".join(f"{name}: {summary}" for name, summary in self.figures())
+        return "; ".join(f"{name}: {summary}" for name, summary in self.pod_summaries())
 
 
-def visits(world: World) -> Visits:
+def collect_visits(world: World) -> DashboardVisits:
     """Wait for the fault to end, stop the dashboard probes, and return their results with the stored session."""
-    collected = world.things.find(Visits)
+    collected = world.things.find(DashboardVisits)
     if collected:  # an earlier step has already stopped the probes
         return collected
-    incident, signed_in = Incident.of(world), world.things.get(SignedIn)
+    incident, signed_in = Incident.of(world), world.things.get(BrowserSession)
     traffic = world.traffic
     incident.await_end()
-    causes = cache_causes(shop_of(world))
+    causes = cache_connection_problems(shop_of(world))
     journal = traffic.stop()
     if journal.interrupted:
         raise Unknown(f"the dashboard probes were interrupted: {journal.end_reason}")
@@ -254,23 +262,27 @@ def visits(world: World) -> Visits:
     pages = {
         pod: journal.attempts(name) for pod, name in zip(traffic.running_probes.addressed_pods, names, strict=True)
     }
-    fault_end_time = incident.fault + incident.injection.fault.seconds
-    after = _stored(shop_of(world), signed_in.cookie)
-    result = Visits(pages, incident.fault, incident.in_effect, fault_end_time, signed_in, after, causes)
+    fault_end_time = incident.fault_started_at + incident.injection.fault.seconds
+    after = _read_stored_session(shop_of(world), signed_in.cookie)
+    result = DashboardVisits(
+        pages, incident.fault_started_at, incident.injected_at, fault_end_time, signed_in, after, causes
+    )
     attach_table(
-        "Pages of the visitor", ["pod", "result"], [("recovery budget", f"{incident.bar} + 2 s"), *result.figures()]
+        "Pages of the visitor",
+        ["pod", "result"],
+        [("recovery budget", f"{incident.recovery_budget} + 2 s"), *result.pod_summaries()],
     )
     world.things.put(result)
     return result
 
 
-def stay_signed_in(limit: float) -> ComplaintMatcher[Visits]:
+def stay_signed_in(limit: float) -> ComplaintMatcher[DashboardVisits]:
     """Match if every pod recognises the user from `limit` seconds after the fault on, with the old primary down.
 
     Raise Unknown if there were too few requests in that period.
     """
 
-    def complaints(result: Visits) -> list[str]:
+    def complaints(result: DashboardVisits) -> list[str]:
         problems = []
         for name, pages in result.pages.items():
             problems += _check_late_failures(result, name, pages, limit)
@@ -283,7 +295,7 @@ def stay_signed_in(limit: float) -> ComplaintMatcher[Visits]:
     return without_complaints(f"every pod shows the user's name {limit:g} s after the fault", complaints)
 
 
-def _check_late_failures(result: Visits, pod_name: str, pages: Sequence[Attempt], limit: float) -> list[str]:
+def _check_late_failures(result: DashboardVisits, pod_name: str, pages: Sequence[Attempt], limit: float) -> list[str]:
     """Return a message if a pod's dashboard requests still failed `limit` seconds or more after the fault."""
     late = [page for page in pages if page.start >= result.in_effect + limit and not page.ok]
     if not late:
@@ -296,9 +308,9 @@ def _check_late_failures(result: Visits, pod_name: str, pages: Sequence[Attempt]
     return [f"{pod_name} {symptom} {last.start - result.fault:.0f} s after the fault ({len(late)} failed requests)"]
 
 
-def _require_enough_evidence(result: Visits, pod_name: str, pages: Sequence[Attempt], limit: float) -> None:
+def _require_enough_evidence(result: DashboardVisits, pod_name: str, pages: Sequence[Attempt], limit: float) -> None:
     """Raise Unknown if a pod's requests are too few or too far apart to prove recovery within `limit` seconds."""
-    during_outage = [page for page in pages if result.in_effect + limit <= page.start and page.end <= result.over]
+    during_outage = [page for page in pages if result.in_effect + limit <= page.start and page.end <= result.fault_end]
     if len(during_outage) < _MIN_PAGES:
         raise Unknown(
             f"{pod_name}: only {len(during_outage)} pages were requested between the time limit "
@@ -313,10 +325,10 @@ def _require_enough_evidence(result: Visits, pod_name: str, pages: Sequence[Atte
         )
 
 
-def keeps_the_stored_sign_in() -> ComplaintMatcher[Visits]:
+def keeps_the_stored_sign_in() -> ComplaintMatcher[DashboardVisits]:
     """Match if the session has the same Redis key and content as before the fault."""
 
-    def complaints(result: Visits) -> list[str]:
+    def complaints(result: DashboardVisits) -> list[str]:
         key, content = result.after
         if not key:
             return [*result.causes, f"the cache primary has {content} for the visitor's cookie"]
@@ -330,14 +342,14 @@ def keeps_the_stored_sign_in() -> ComplaintMatcher[Visits]:
     return without_complaints("an unchanged session in the cache", complaints)
 
 
-def demand_recognised(world: World, role: str, limit: float) -> None:
+def assert_recognised(world: World, role: str, limit: float) -> None:
     """Raise Broken unless the shop recognises the user with this role within `limit` seconds.
 
     If the scenario has a browser session, check it at every pod after the cache fault. Otherwise check the API sign-in.
     """
-    if world.things.find(SignedIn) is None:
-        people.demand_recognised(world, role, limit)
+    if world.things.find(BrowserSession) is None:
+        people.assert_recognised(world, role, limit)
     elif role != _VISITOR_ROLE:
         raise Unknown(f"the {_VISITOR_ROLE} is signed in on the website, not the {role}")
     else:
-        expect(visits(world), stay_signed_in(limit), "A user who was signed in is no longer recognised")
+        expect(collect_visits(world), stay_signed_in(limit), "A user who was signed in is no longer recognised")

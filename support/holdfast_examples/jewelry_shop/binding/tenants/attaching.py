@@ -7,15 +7,17 @@ from collections.abc import Mapping
 from holdfast_examples.common.binding.rejections import InvalidRequest, InvalidRequests
 from holdfast_examples.common.binding.rows import Row
 from holdfast_examples.jewelry_shop.binding.shop import Shop
-from holdfast_examples.jewelry_shop.binding.store import Store
-from holdfast_examples.jewelry_shop.binding.tenants.row_snapshot import watch
+from holdfast_examples.jewelry_shop.binding.store import TenantShop
+from holdfast_examples.jewelry_shop.binding.tenants.row_snapshot import watch_for_changes
 
 # The tables that the request could change. Background jobs write receipts and daily totals at any time.
 _WATCHED_TABLES = ("inventory_items", "stock_adjustments", "inventory_categories", "branches", "sales_terminals")
 _ITEM_SQL = "SELECT tenant_id, branch_id, category_id FROM inventory_items WHERE sku = %s"
 
 
-def attach(system: Shop, intruder: Store, victim: Store, reference: str, owner: Store) -> InvalidRequests:
+def add_cross_tenant_item(
+    system: Shop, intruder: TenantShop, victim: TenantShop, reference: str, owner: TenantShop
+) -> InvalidRequests:
     """As the `intruder` shop, try to create an item in a branch or category of the `victim` shop.
 
     `reference` is "branch", "category" or "both". The request body names `owner` as the item's tenant.
@@ -25,17 +27,20 @@ def attach(system: Shop, intruder: Store, victim: Store, reference: str, owner: 
     shop = owner.shop.tenant_id
     # Every field from which a careless application might read the tenant.
     tenant_fields = {"tenant_id": shop, "tenant": shop, "shop": shop, "shop_id": shop}
-    sent = intruder.description("RING", "750.00", 1, **foreign_ids, **tenant_fields)
+    sent = intruder.new_item_body("RING", "750.00", 1, **foreign_ids, **tenant_fields)
     watches = [
-        (store.shop.company_name, watch(system.truth, store.shop.tenant_id, "a rejected item", _WATCHED_TABLES))
+        (
+            store.shop.company_name,
+            watch_for_changes(system.stored_data, store.shop.tenant_id, "a rejected item", _WATCHED_TABLES),
+        )
         for store in (intruder, victim)
     ]
     response = intruder.owner.add_item(sent)
 
     def check_item_not_stored() -> list[str]:
         problems = []
-        for row in system.truth.ask(_ITEM_SQL, [sent["sku"]]):
-            problems += stored(row, foreign_ids)
+        for row in system.stored_data.query(_ITEM_SQL, [sent["sku"]]):
+            problems += describe_stored_item(row, foreign_ids)
         return problems
 
     def describe_changes() -> list[str]:
@@ -49,7 +54,7 @@ def attach(system: Shop, intruder: Store, victim: Store, reference: str, owner: 
     return InvalidRequests("Attaching a ring to another shop", [request], describe_changes)
 
 
-def stored(row: Row, foreign_ids: Mapping[str, str]) -> list[str]:
+def describe_stored_item(row: Row, foreign_ids: Mapping[str, str]) -> list[str]:
     """Return messages about an item row that should have been rejected, naming its references to another shop."""
     foreign_fields = [name for name, foreign_id in foreign_ids.items() if str(row[f"{name}_id"]) == foreign_id]
     if not foreign_fields:

@@ -8,27 +8,27 @@ from concurrent.futures import ThreadPoolExecutor
 
 from holdfast import Deadline, HttpResponse, Unknown, World, expect
 from holdfast_examples.common.binding.waiting import REAL_CLOCK, Clock
-from holdfast_examples.jewelry_shop.binding.api import Body, order
-from holdfast_examples.jewelry_shop.binding.settings import Own
+from holdfast_examples.jewelry_shop.binding.api import Body, sale_body
+from holdfast_examples.jewelry_shop.binding.settings import JewelryShopSettings
 from holdfast_examples.jewelry_shop.binding.shop import Shop
-from holdfast_examples.jewelry_shop.binding.store import Piece, Store
+from holdfast_examples.jewelry_shop.binding.store import StockItem, TenantShop
 from holdfast_examples.jewelry_shop.binding.tenants import isolation
-from holdfast_examples.jewelry_shop.binding.tenants.answers import (
-    ID,
-    AnswerForm,
-    Belongings,
-    SideBySide,
-    TenantAnswers,
-    carry_only_their_own,
+from holdfast_examples.jewelry_shop.binding.tenants.leaks import (
+    UUID_PATTERN,
+    AllTenantResponses,
+    ResponseLayout,
+    TenantIdentifiers,
+    TenantResponses,
+    leak_no_tenant_data,
 )
 from holdfast_examples.jewelry_shop.binding.tenants.row_snapshot import RowSnapshot, read_snapshot
 
 _SEARCH = "/api/pos/search/products/"
-_LAYOUT = AnswerForm("shop", "employee", cached=_SEARCH)  # only the till search is served from the cache
+_LAYOUT = ResponseLayout("shop", "employee", cached_prefix=_SEARCH)  # only the till search is served from the cache
 _SEARCH_TERMS = ("RING", "ring band")  # the same for both shops
 _STOCK = 5000  # more units than can be sold in the time
 _DURATION_S = 20.0  # gives each shop about 250 responses
-NEEDED = 200  # successful responses per shop, so that every process of every pod has served both shops
+MIN_RESPONSES = 200  # successful responses per shop, so that every process of every pod has served both shops
 _ROUND_S = 0.8  # about 30 requests a second in total, far too few to trigger the autoscaler
 _BASKET_TTL_S = 120  # longer than the scenario
 _BASKET = "counter-1"  # the same name in both shops
@@ -36,9 +36,9 @@ _BASKET = "counter-1"  # the same name in both shops
 Call = tuple[str, str, Body | None]
 
 
-def work_side_by_side(
-    system: Shop, stores: Sequence[Store], seconds: float = _DURATION_S, clock: Clock = REAL_CLOCK
-) -> SideBySide:
+def run_shops_concurrently(
+    system: Shop, stores: Sequence[TenantShop], seconds: float = _DURATION_S, clock: Clock = REAL_CLOCK
+) -> AllTenantResponses:
     """Send the same mix of requests as all the shops concurrently for `seconds`, and return each shop's responses."""
     baskets = {store.shop.slug: f"basket of {store.shop.slug} {secrets.token_hex(4)}" for store in stores}
     plans = {store.shop.slug: _prepare_requests(store, baskets[store.shop.slug], system.own) for store in stores}
@@ -56,10 +56,10 @@ def work_side_by_side(
             clock.sleep(round_over.left())
     identifiers = {store.shop.slug: _read_identifiers(system, store, baskets[store.shop.slug]) for store in stores}
     _require_shared_pod(system.own, responses)
-    return SideBySide([_tenant_responses(store, responses, identifiers) for store in stores])
+    return AllTenantResponses([_tenant_responses(store, responses, identifiers) for store in stores])
 
 
-def _prepare_requests(store: Store, basket: str, settings: Own) -> list[Call]:
+def _prepare_requests(store: TenantShop, basket: str, settings: JewelryShopSettings) -> list[Call]:
     """Stock an item to sell, and return one round of a shop's requests as (method, path, body)."""
     piece = store.stock("RING-CHAIN", "10.00", _STOCK)
     paths = [f"{_SEARCH}?q={term}" for term in _SEARCH_TERMS]
@@ -80,41 +80,41 @@ def _prepare_requests(store: Store, basket: str, settings: Own) -> list[Call]:
     return requests
 
 
-def _sale_request(store: Store, piece: Piece) -> Call:
+def _sale_request(store: TenantShop, piece: StockItem) -> Call:
     """Return the method, path and body of a request that sells one unit of the item."""
-    body = order(store.shop.terminal_id, [{"inventory_item_id": piece.id, "quantity": 1}])
+    body = sale_body(store.shop.terminal_id, [{"inventory_item_id": piece.id, "quantity": 1}])
     return "POST", "/api/pos/sales/create/", body
 
 
-def _read_identifiers(system: Shop, store: Store, basket: str) -> Belongings:
+def _read_identifiers(system: Shop, store: TenantShop, basket: str) -> TenantIdentifiers:
     """Read the ids and unique strings that identify a shop's data, and add the content of its `basket`."""
-    snapshot: RowSnapshot = read_snapshot(system.truth, store.shop.tenant_id)
+    snapshot: RowSnapshot = read_snapshot(system.stored_data, store.shop.tenant_id)
     users = snapshot.tables.get("users", {})
     if not users:
         raise Unknown(f"the database has no users of {store.shop.company_name}")
     ids = {store.shop.tenant_id}
     for rows in snapshot.tables.values():
-        ids.update(key for key in rows if ID.fullmatch(key))
+        ids.update(key for key in rows if UUID_PATTERN.fullmatch(key))
     strings = {str(row["sku"]) for row in snapshot.tables.get("inventory_items", {}).values()}
     strings |= {str(row["username"]) for row in users.values()} | {store.shop.slug, basket}
-    return Belongings(frozenset(ids), frozenset(int(row["id"]) for row in users.values()), frozenset(strings))
+    return TenantIdentifiers(frozenset(ids), frozenset(int(row["id"]) for row in users.values()), frozenset(strings))
 
 
 def _tenant_responses(
-    store: Store, responses: Mapping[str, list[HttpResponse]], identifiers: Mapping[str, Belongings]
-) -> TenantAnswers:
+    store: TenantShop, responses: Mapping[str, list[HttpResponse]], identifiers: Mapping[str, TenantIdentifiers]
+) -> TenantResponses:
     """Combine a shop's responses with its own identifiers and those of the other shops. Both mappings are by slug."""
     slug = store.shop.slug
     others = [other for name, other in identifiers.items() if name != slug]
-    foreign = Belongings(
+    foreign = TenantIdentifiers(
         frozenset().union(*(other.ids for other in others)),
-        frozenset().union(*(other.people for other in others)),
-        frozenset().union(*(other.words for other in others)),
+        frozenset().union(*(other.user_ids for other in others)),
+        frozenset().union(*(other.unique_strings for other in others)),
     )
-    return TenantAnswers(store.shop.company_name, responses[slug], identifiers[slug], foreign, _LAYOUT)
+    return TenantResponses(store.shop.company_name, responses[slug], identifiers[slug], foreign, _LAYOUT)
 
 
-def _require_shared_pod(settings: Own, responses: Mapping[str, list[HttpResponse]]) -> None:
+def _require_shared_pod(settings: JewelryShopSettings, responses: Mapping[str, list[HttpResponse]]) -> None:
     """Raise Unknown unless at least one pod has served all shops. Skip the check if responses do not name
     their pod.
     """
@@ -127,11 +127,11 @@ def _require_shared_pod(settings: Own, responses: Mapping[str, list[HttpResponse
         raise Unknown("no pod served both shops, so a leak within a pod could not have been detected")
 
 
-def demand_own(world: World) -> None:
+def assert_tenants_isolated(world: World) -> None:
     """Raise Broken if an earlier step's responses showed a shop another shop's data, or hid some of its own."""
-    responses = world.things.find(SideBySide)
+    responses = world.things.find(AllTenantResponses)
     if responses:
-        expect(responses, carry_only_their_own(NEEDED), "A shop received data that is not its own")
+        expect(responses, leak_no_tenant_data(MIN_RESPONSES), "A shop received data that is not its own")
     else:
-        results = world.things.get(isolation.Sights)
-        expect(results, isolation.show_each_its_own(), "A shop does not see exactly its own data")
+        results = world.things.get(isolation.TenantListings)
+        expect(results, isolation.list_only_own_rows(), "A shop does not see exactly its own data")

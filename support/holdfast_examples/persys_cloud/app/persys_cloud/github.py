@@ -9,7 +9,7 @@ from collections import deque
 from pathlib import Path
 from urllib.parse import parse_qsl, urlencode
 
-from ref_common.errors import Refusal
+from ref_common.errors import ServiceError
 from ref_common.pages import application
 from ref_common.web import Service
 from starlette.exceptions import HTTPException
@@ -18,7 +18,7 @@ from starlette.responses import FileResponse, JSONResponse, RedirectResponse, Re
 from starlette.routing import Route
 
 from persys_cloud.settings import GitHub
-from persys_cloud.web import body_of
+from persys_cloud.web import read_body
 
 USER = {"id": 4711, "login": "octo-anna", "name": "Anna Octo"}
 REPOSITORIES = [
@@ -46,7 +46,7 @@ def make_repository(folder: Path) -> None:
     git("update-server-info")
 
 
-class StandIn:
+class GitHubStub:
     """The request handlers of the GitHub stub. It records the requests, so that tests can count them."""
 
     def __init__(self, settings: GitHub, repository: Path) -> None:
@@ -88,7 +88,7 @@ class StandIn:
     async def exchange(self, request: Request) -> Response:
         """Exchange a single-use code for an access token. Like GitHub, report errors with the status 200."""
         self._record_request(request)
-        params = dict(parse_qsl((await body_of(request)).decode()))
+        params = dict(parse_qsl((await read_body(request)).decode()))
         secret = self._settings.github_client_secret.get_secret_value()
         if not hmac.compare_digest(params.get("client_secret", "").encode(), secret.encode()):
             return JSONResponse({"error": "incorrect_client_credentials"})
@@ -103,7 +103,7 @@ class StandIn:
         """Return the token's user, or that user's repositories, depending on the path."""
         self._record_request(request)
         if request.headers.get("authorization", "").removeprefix("Bearer ") not in self._tokens:
-            raise Refusal(401, "bad_credentials", "The token is not known.")
+            raise ServiceError(401, "bad_credentials", "The token is not known.")
         return JSONResponse(REPOSITORIES if request.url.path.endswith("repos") else USER)
 
     async def file(self, request: Request) -> Response:
@@ -142,7 +142,7 @@ def main() -> None:
     with tempfile.TemporaryDirectory() as folder:
         repository = Path(folder).resolve()
         make_repository(repository)
-        app = application(StandIn(settings, repository).routes())
+        app = application(GitHubStub(settings, repository).routes())
         service.run((service.wrap(app), settings.port), host=settings.listen_address)
 
 

@@ -53,7 +53,7 @@ Variables = Annotated[
 ]
 
 
-class Shape(BaseModel):
+class CamelCaseModel(BaseModel):
     """The base of the API's models: field names are in camel case, and unknown fields are rejected."""
 
     model_config = ConfigDict(alias_generator=to_camel, populate_by_name=True, serialize_by_alias=True, extra="forbid")
@@ -67,7 +67,7 @@ class Resources(BaseModel):
     memory_usage: int = Field(default=32, ge=16, le=2**24)  # with less no container starts; no server has more
 
 
-class Order(Shape):
+class Order(CamelCaseModel):
     """A customer's request to run a workload."""
 
     id: Id
@@ -86,7 +86,7 @@ class Order(Shape):
     volumes: list[Volume] = []
     restart_policy: Literal["always", "no"] = "always"
 
-    def mistakes(self) -> dict[str, str]:
+    def field_errors(self) -> dict[str, str]:
         """Check the fields that depend on the workload's type, and return an error message for each invalid field."""
         if self.type == CONTAINER:
             return {} if self.image else {"image": "A single container needs one"}
@@ -96,7 +96,7 @@ class Order(Shape):
             return {"compose": "Either its text or its folder is needed"}
         try:
             if self.compose:
-                services_of(self.compose, self.env_vars)
+                parse_compose_services(self.compose, self.env_vars)
         except ValueError as error:
             return {"compose": str(error)}
         return {}
@@ -107,7 +107,7 @@ class Order(Shape):
         return {port.partition(":")[0] for port in self.ports}
 
 
-class Program(Shape):
+class Program(CamelCaseModel):
     """The specification of one container: a Compose service, or a single-container workload."""
 
     image: Image
@@ -117,7 +117,7 @@ class Program(Shape):
     volumes: list[Volume] = []
 
 
-class _ComposeFile(Shape):
+class _ComposeFile(CamelCaseModel):
     """The subset of the Compose format that the platform supports."""
 
     version: str = ""
@@ -125,7 +125,7 @@ class _ComposeFile(Shape):
     volumes: dict[str, None] = {}
 
 
-def services_of(text: str, variables: Mapping[str, str]) -> dict[str, Program]:
+def parse_compose_services(text: str, variables: Mapping[str, str]) -> dict[str, Program]:
     """Parse a Compose file, replace each ${NAME} with the order's variable, and return the services by name.
 
     Raise ValueError if it is invalid, or uses a setting that a single container cannot have, such as `privileged`.
@@ -153,7 +153,7 @@ def services_of(text: str, variables: Mapping[str, str]) -> dict[str, Program]:
         raise ValueError(f"{first['msg']}: {location}") from None
 
 
-class Command(Shape):
+class Command(CamelCaseModel):
     """A scheduler's command to an agent to run a workload. The request's path determines which fields are used."""
 
     workload_id: Id

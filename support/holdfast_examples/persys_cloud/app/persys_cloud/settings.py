@@ -75,7 +75,7 @@ class Cloud(Settings):
     retry_policy: Literal["backoff", "endless"]
 
     @property
-    def names(self) -> str:
+    def dns_key_prefix(self) -> str:
         """The etcd key prefix under which the DNS server looks up the domain's names."""
         return "/".join(["/skydns", *reversed(self.domain.split("."))])
 

@@ -15,11 +15,11 @@ from typing import Any
 import httpx
 from prometheus_client import Counter
 from ref_common import log
-from ref_common.errors import Refusal
+from ref_common.errors import ServiceError
 from starlette.requests import Request
 
 from persys_cloud.settings import Signing
-from persys_cloud.web import target_of
+from persys_cloud.web import request_target
 
 SCHEDULERS = "prow-scheduler"  # the recipient in the agents' signatures, whichever scheduler pod gets them
 REFUSED = Counter("auth_refused_total", "Requests whose sender was not believed", ["code"])
@@ -38,15 +38,15 @@ _ERROR_MESSAGES = {
 }
 
 
-def refusal(code: str) -> Refusal:
+def record_auth_failure(code: str) -> ServiceError:
     """Count and log a message that failed authentication, and return the HTTP error to raise."""
     REFUSED.labels(code).inc()
     log.event("auth_refused", "a message was not believed", logging.WARNING, code=code)
-    return Refusal(401, code, _ERROR_MESSAGES[code])
+    return ServiceError(401, code, _ERROR_MESSAGES[code])
 
 
 @dataclass(frozen=True)
-class Stamp:
+class SignatureHeaders:
     """The signature headers of a message. `timestamp` is in milliseconds."""
 
     sender: str
@@ -55,13 +55,15 @@ class Stamp:
     signature: str = ""
 
 
-def signature(key: bytes, method: str, target: str, addressee: str, stamp: Stamp, body: bytes) -> str:
+def compute_signature(
+    key: bytes, method: str, target: str, addressee: str, stamp: SignatureHeaders, body: bytes
+) -> str:
     """Compute the x-persys-signature header of a request."""
     parts = (method, target, addressee, stamp.sender, stamp.timestamp, stamp.nonce, hashlib.sha256(body).hexdigest())
     return "v1=" + hmac.new(key, "\n".join(("PERSYS-HMAC-SHA256-V1", *parts)).encode(), "sha256").hexdigest()
 
 
-class Signatures:
+class MessageSigner:
     """Signs a program's outgoing messages, and verifies its incoming ones."""
 
     def __init__(self, settings: Signing, addressee: str) -> None:
@@ -75,29 +77,31 @@ class Signatures:
         """Sign a JSON request for a recipient and send it. Errors from httpx are not caught."""
         body = b"" if payload is None else json.dumps(payload).encode()
         message = client.build_request(method, url, content=body, headers={"content-type": "application/json"})
-        stamp = Stamp(self._settings.pod_name, str(int(time.time() * 1000)), secrets.token_hex(16))  # 32 digits
-        signed = signature(self._key, method, message.url.raw_path.decode(), recipient, stamp, body)
+        stamp = SignatureHeaders(
+            self._settings.pod_name, str(int(time.time() * 1000)), secrets.token_hex(16)
+        )  # 32 digits
+        signed = compute_signature(self._key, method, message.url.raw_path.decode(), recipient, stamp, body)
         headers = vars(stamp) | {"signature": signed}
         message.headers.update({f"x-persys-{name}": value for name, value in headers.items()})
         return await client.send(message)
 
-    def check(self, request: Request, body: bytes, other_routes: Iterable[tuple[str, str]] = ()) -> Stamp:
-        """Verify a request's signature and age, and return its signature headers. Raise `Refusal` if they are invalid.
+    def check(self, request: Request, body: bytes, other_routes: Iterable[tuple[str, str]] = ()) -> SignatureHeaders:
+        """Verify a request's signature and age, and return its signature headers. Raise `ServiceError` if they are invalid.
 
         A signature for a (method, target) pair in `other_routes` is accepted too. The caller must check for replays.
         """
         headers = {name: request.headers.get(f"x-persys-{name}", "") for name in _HEADER_PATTERNS}
         if not all(re.fullmatch(pattern, headers[name], re.ASCII) for name, pattern in _HEADER_PATTERNS.items()):
-            raise refusal("auth_missing")
-        stamp = Stamp(**headers)
+            raise record_auth_failure("auth_missing")
+        stamp = SignatureHeaders(**headers)
         signed_at = int(stamp.timestamp) / 1000  # seconds
         stale = abs(time.time() - signed_at) > self._settings.agent_hmac_window_s or signed_at < self._started
         if stale and self._settings.replay_check:
-            raise refusal("auth_stale")
-        routes = [(request.method, target_of(request)), *other_routes]
+            raise record_auth_failure("auth_stale")
+        routes = [(request.method, request_target(request)), *other_routes]
         valid_signatures = (
-            signature(self._key, method, target, self._addressee, stamp, body) for method, target in routes
+            compute_signature(self._key, method, target, self._addressee, stamp, body) for method, target in routes
         )
         if not any(hmac.compare_digest(expected, stamp.signature) for expected in valid_signatures):
-            raise refusal("auth_signature")
+            raise record_auth_failure("auth_signature")
         return stamp

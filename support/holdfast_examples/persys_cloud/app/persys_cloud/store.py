@@ -10,15 +10,15 @@ from typing import Any
 
 import httpx
 from ref_common import calls, log
-from ref_common.errors import Refusal
+from ref_common.errors import ServiceError
 
 from persys_cloud.settings import Cloud
-from persys_cloud.web import KeptConnections
+from persys_cloud.web import KeepAliveTransport
 
 ABSENT = 0  # the revision of a key that is not there
 
 
-class Away(Refusal):
+class Away(ServiceError):
     """The database did not respond. With `uncertain`, the customer is told that the write may have succeeded."""
 
     def __init__(self, uncertain: bool = False) -> None:
@@ -58,7 +58,7 @@ class Store:
 
     def __init__(self, settings: Cloud) -> None:
         self._client = calls.client(
-            f"http://{settings.etcd_endpoints}/v3", settings.store_timeout_s, transport=KeptConnections()
+            f"http://{settings.etcd_endpoints}/v3", settings.store_timeout_s, transport=KeepAliveTransport()
         )
         self.mode = "starting"  # until the first response; then "normal" or "degraded"
         self.since = time.time()  # when the mode last changed

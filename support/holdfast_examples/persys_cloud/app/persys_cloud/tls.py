@@ -63,7 +63,7 @@ def _create_context(side: ssl._SSLMethod, folder: Path) -> ssl.SSLContext:
     return context
 
 
-def serving(folder: Path, client_certificate: ClientCertificate) -> dict[str, Any]:
+def server_options(folder: Path, client_certificate: ClientCertificate) -> dict[str, Any]:
     """Return uvicorn's options for a mutual TLS port that trusts the platform's CA."""
     context = _create_context(ssl.PROTOCOL_TLS_SERVER, folder)
     context.verify_mode = ssl.CERT_REQUIRED if client_certificate == "required" else ssl.CERT_OPTIONAL
@@ -72,7 +72,7 @@ def serving(folder: Path, client_certificate: ClientCertificate) -> dict[str, An
     return {"ssl_context_factory": lambda *_: context, "http": _PeerNameProtocol}
 
 
-def calling(folder: Path, verify: bool) -> ssl.SSLContext:
+def client_context(folder: Path, verify: bool) -> ssl.SSLContext:
     """Return a TLS client context that presents the certificate in `folder`, and optionally verifies the server."""
     context = _create_context(ssl.PROTOCOL_TLS_CLIENT, folder)
     if not verify:
@@ -80,6 +80,6 @@ def calling(folder: Path, verify: bool) -> ssl.SSLContext:
     return context
 
 
-def peer_of(request: Request) -> str:
+def peer_name(request: Request) -> str:
     """Return the common name in the caller's certificate, or "" if it has none."""
     return str(request.scope["state"]["peer"])

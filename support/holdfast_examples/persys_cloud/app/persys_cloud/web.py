@@ -4,14 +4,14 @@ import ssl
 import time
 
 import httpx
-from ref_common.errors import Refusal
+from ref_common.errors import ServiceError
 from starlette.requests import ClientDisconnect, Request
 
-LONGEST_BODY = 256 * 1024  # bytes
+MAX_BODY_BYTES = 256 * 1024  # bytes
 _MAX_IDLE_S = 3.0  # servers close an idle connection after 5 s, and no request should race with that
 
 
-class KeptConnections(httpx.AsyncBaseTransport):
+class KeepAliveTransport(httpx.AsyncBaseTransport):
     """A connection pool that reuses the most recently idle connection to a server, and reads responses in full.
 
     httpx's own pool scans every connection for each request, and closes idle ones above its limit. After one burst,
@@ -48,24 +48,24 @@ class KeptConnections(httpx.AsyncBaseTransport):
         return httpx.Response(response.status_code, headers=response.headers, stream=httpx.ByteStream(body))
 
 
-async def body_of(request: Request) -> bytes:
-    """Return a request's body, or raise a 413 `Refusal` if it is too large.
+async def read_body(request: Request) -> bytes:
+    """Return a request's body, or raise a 413 `ServiceError` if it is too large.
 
     An oversized body is still read to its end, so that the client receives the error.
     """
     body = b""
     try:
         async for chunk in request.stream():
-            body = (body + chunk)[: LONGEST_BODY + 1]
+            body = (body + chunk)[: MAX_BODY_BYTES + 1]
     except ClientDisconnect as error:
-        raise Refusal(400, "incomplete_request", "The request has not arrived whole.") from error
-    if len(body) > LONGEST_BODY:
-        fields = [{"field": "body", "reason": f"It may have {LONGEST_BODY} bytes at most"}]
-        raise Refusal(413, "too_large", "The request is too long.", fields=fields)
+        raise ServiceError(400, "incomplete_request", "The request has not arrived whole.") from error
+    if len(body) > MAX_BODY_BYTES:
+        fields = [{"field": "body", "reason": f"It may have {MAX_BODY_BYTES} bytes at most"}]
+        raise ServiceError(413, "too_large", "The request is too long.", fields=fields)
     return body
 
 
-def target_of(request: Request) -> str:
+def request_target(request: Request) -> str:
     """Return a request's path and query string exactly as they were sent."""
     path, query = request.scope["raw_path"].decode(), request.scope["query_string"].decode()
     return f"{path}?{query}" if query else str(path)

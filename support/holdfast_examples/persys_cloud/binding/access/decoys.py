@@ -7,17 +7,17 @@ from dataclasses import dataclass
 from typing import Any
 
 from holdfast import Broken, ScenarioFaults, Unknown, World
-from holdfast_examples.persys_cloud.binding.access.certificates import made_up
-from holdfast_examples.persys_cloud.binding.checks import Check
+from holdfast_examples.persys_cloud.binding.access.certificates import generate_untrusted_certificate
+from holdfast_examples.persys_cloud.binding.checks import CloudCheck
 from holdfast_examples.persys_cloud.binding.cloud import Cloud, cloud_of
-from holdfast_examples.persys_cloud.binding.operating.announced import entries_of
+from holdfast_examples.persys_cloud.binding.operating.service_discovery import scheduler_dns_prefix
 from holdfast_examples.persys_cloud.binding.settings import GATEWAY, SCHEDULER
-from holdfast_examples.persys_cloud.binding.tls_requests import ANSWER_S
+from holdfast_examples.persys_cloud.binding.tls_requests import RESPONSE_TIMEOUT_S
 
 # The decoy and its DNS entry expire by themselves, but outlast any scenario that uses them.
 _LISTEN_S = 120
-ANNOUNCED_S = 40
-_NOTHING_RECEIVED = Check("no request data sent to the fake scheduler", "A fake scheduler has received data")
+DNS_ENTRY_TTL_S = 40
+_NOTHING_RECEIVED = CloudCheck("no request data sent to the fake scheduler", "A fake scheduler has received data")
 
 
 @dataclass(frozen=True, slots=True)
@@ -29,61 +29,63 @@ class Decoy:
 
 
 @dataclass(frozen=True, slots=True)
-class Heard:
+class DecoyTraffic:
     """What a decoy server has received: the number of TLS handshakes, and requests (`line`, `headers`, `body`)."""
 
-    greetings: int
+    handshakes: int
     requests: Sequence[Mapping[str, Any]]
 
 
-def listen(world: World, response_body: Any, tls: Mapping[str, str] | None = None) -> Decoy:
+def start_decoy(world: World, response_body: Any, tls: Mapping[str, str] | None = None) -> Decoy:
     """Start a decoy server in the observer that responds to every request with this JSON body."""
     cloud = cloud_of(world)
     query = {"kind": "listen", "seconds": _LISTEN_S, "json": response_body, "tls": tls}
-    (result,) = cloud.observer.ask_several([query | {"towards": cloud.parts.ready_pods(SCHEDULER)[0].ip}], 1, ANSWER_S)
+    (result,) = cloud.observer.ask_several(
+        [query | {"towards": cloud.parts.ready_pods(SCHEDULER)[0].ip}], 1, RESPONSE_TIMEOUT_S
+    )
     decoy = Decoy(result["address"], result["port"])
     world.things.put(decoy)
     return decoy
 
 
-def look(world: World) -> Heard:
+def read_decoy_traffic(world: World) -> DecoyTraffic:
     """Return the TLS handshakes and requests that the scenario's latest decoy server has received."""
     query = {"kind": "heard", "port": world.things.get(Decoy).port}
-    (result,) = world.installation.observer.ask_several([query], 1, ANSWER_S)
-    return Heard(result["greetings"], result["requests"])
+    (result,) = world.installation.observer.ask_several([query], 1, RESPONSE_TIMEOUT_S)
+    return DecoyTraffic(result["greetings"], result["requests"])
 
 
-def of_another_authority(cloud: Cloud) -> Mapping[str, str]:
+def untrusted_ca_certificate(cloud: Cloud) -> Mapping[str, str]:
     """Return a certificate and key with the scheduler's name, signed by a CA that the platform does not trust."""
-    return made_up(cloud, cloud.own.scheduler_name, "another authority")
+    return generate_untrusted_certificate(cloud, cloud.own.scheduler_name, "another authority")
 
 
-def for_another_name(cloud: Cloud) -> Mapping[str, str]:
+def wrong_name_certificate(cloud: Cloud) -> Mapping[str, str]:
     """Return a certificate and key that the platform's CA has signed, but not for the scheduler's name."""
     return cloud.certificate(cloud.own.server_certificate)
 
 
-def announce(world: World, tls: Mapping[str, str]) -> None:
+def register_fake_scheduler(world: World, tls: Mapping[str, str]) -> None:
     """Add a fake scheduler to service discovery, and wait for the gateways to connect. Raise Unknown if
     they do not.
     """
     cloud = cloud_of(world)
     ScenarioFaults(world).prepare()  # raises if faults are not allowed
-    decoy = listen(world, {}, tls)
-    key = f"{entries_of(cloud)}{cloud.prefix}false"
+    decoy = start_decoy(world, {}, tls)
+    key = f"{scheduler_dns_prefix(cloud)}{cloud.prefix}false"
     world.clean_ups.add("remove the fake scheduler from service discovery", lambda: _delete_dns_entry(cloud, key))
-    cloud.records.put(key, {"host": decoy.address, "port": decoy.port, "ttl": 1}, ANNOUNCED_S)
+    cloud.records.put(key, {"host": decoy.address, "port": decoy.port, "ttl": 1}, DNS_ENTRY_TTL_S)
     gateway_count = len(cloud.parts.ready_pods(GATEWAY))
 
     def complaints() -> list[str]:
-        handshakes = look(world).greetings
+        handshakes = read_decoy_traffic(world).handshakes
         if handshakes >= gateway_count:
             return []
         return [f"the fake scheduler got {handshakes} TLS handshakes, but there are {gateway_count} gateways"]
 
-    check = Check("a connection from each gateway", "Not every gateway has connected to the fake scheduler")
+    check = CloudCheck("a connection from each gateway", "Not every gateway has connected to the fake scheduler")
     try:
-        check.soon(world, complaints)
+        check.assert_eventually(world, complaints)
     except Broken as broken:
         raise Unknown(broken.explanation) from broken  # there is no evidence of what the gateways would have sent
 
@@ -92,9 +94,9 @@ def _delete_dns_entry(cloud: Cloud, key: str) -> None:
     cloud.records.delete(key)
 
 
-def demand_nothing_received(world: World) -> None:
+def assert_nothing_received(world: World) -> None:
     """Raise Broken if the fake scheduler has received any part of a request."""
-    requests = look(world).requests
-    _NOTHING_RECEIVED.now(
+    requests = read_decoy_traffic(world).requests
+    _NOTHING_RECEIVED.assert_now(
         f"a request was sent to a scheduler with an invalid certificate: {request['line']}" for request in requests
     )

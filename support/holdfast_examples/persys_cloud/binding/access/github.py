@@ -13,33 +13,33 @@ from urllib.parse import parse_qsl, urlencode, urlsplit
 from holdfast import HttpRequest, HttpResponse, Unknown, World, expect, format_value, mask_secrets
 from holdfast.plugin.checks import HttpResponses
 from holdfast_examples.common.binding import jwt, telemetry
-from holdfast_examples.common.binding.doors import demand_open
-from holdfast_examples.common.binding.former_cells import mistakes_of, reworded
+from holdfast_examples.common.binding.capabilities import require_capabilities
+from holdfast_examples.common.binding.mistake_tables import read_mistakes, with_current_wording
 from holdfast_examples.common.binding.rejections import InvalidRequests
-from holdfast_examples.common.binding.responses import answered
+from holdfast_examples.common.binding.responses import has_http_status
 from holdfast_examples.common.binding.waiting import wait_until
-from holdfast_examples.persys_cloud.binding.access.turned_down import Refuser, attempt
-from holdfast_examples.persys_cloud.binding.checks import Check
+from holdfast_examples.persys_cloud.binding.access.rejected_requests import ExpectedRejections, send_invalid_requests
+from holdfast_examples.persys_cloud.binding.checks import CloudCheck
 from holdfast_examples.persys_cloud.binding.cloud import Cloud, cloud_of
 from holdfast_examples.persys_cloud.binding.settings import GATEWAY, GITHUB, SCHEDULER
-from holdfast_examples.persys_cloud.binding.tls_requests import Request
+from holdfast_examples.persys_cloud.binding.tls_requests import EndpointRequest
 
-REPOSITORIES = "/github/list/repos"
+REPOSITORIES_PATH = "/github/list/repos"
 OTHER_ISSUER = "a sign-in of another issuer"
 _GITHUB_TOKENS = "/gateway/github-tokens/"
 _SIGN_IN_PATHS = ["/login/oauth/authorize", "/login/oauth/access_token", "/user"]  # requested at GitHub, in this order
 _LEASE_MARGIN_S = 2.0  # etcd may expire a key this much too late
 _MIN_SECRET_LENGTH = 12  # a shorter encoding of a secret could appear in a response by chance
-_SAME_REPOSITORIES = Check("the same repositories as on GitHub", "A user does not see the right repositories")
-_CALLED_ONCE = Check(
+_SAME_REPOSITORIES = CloudCheck("the same repositories as on GitHub", "A user does not see the right repositories")
+_CALLED_ONCE = CloudCheck(
     "one authorisation, one token exchange and one user lookup",
     "GitHub was not called exactly once for each step of the sign-in",
 )
-_NO_SECRET = Check("no platform key and no GitHub token in any response", "A response contains a secret")
+_NO_SECRET = CloudCheck("no platform key and no GitHub token in any response", "A response contains a secret")
 
 
 @dataclass(frozen=True, slots=True)
-class SignedIn(HttpResponses):
+class GithubSignIn(HttpResponses):
     """The three responses of a sign-in (link, GitHub's redirect, callback), which share one request ID."""
 
     late_headline: ClassVar[str] = "Signing in took too long"
@@ -61,87 +61,93 @@ def _authorize_at_github(cloud: Cloud, request_id: str = "") -> tuple[dict[str, 
 
     Return the callback's query parameters (`code` and `state`), and the two responses so far.
     """
-    demand_open(cloud.profile, "github_standin")
+    require_capabilities(cloud.profile, "github_standin")
     headers = {"X-Request-ID": request_id or HttpRequest.new_id(cloud.run)}
-    link = cloud.ask(cloud.plain(GATEWAY).to("GET", "/auth/login", headers=headers))
-    expect(link, answered(200), "Users get no link to sign in with GitHub")
+    link = cloud.send_request(cloud.http_endpoint(GATEWAY).build_request("GET", "/auth/login", headers=headers))
+    expect(link, has_http_status(200), "Users get no link to sign in with GitHub")
     url = urlsplit(str(link.json_field("URL")))
-    redirect = cloud.aside(cloud.plain(GITHUB).to("GET", f"{url.path}?{url.query}", headers=headers))
-    expect(redirect, answered(302), "GitHub does not redirect users back after they follow the sign-in link")
+    redirect = cloud.send_unrecorded(
+        cloud.http_endpoint(GITHUB).build_request("GET", f"{url.path}?{url.query}", headers=headers)
+    )
+    expect(redirect, has_http_status(302), "GitHub does not redirect users back after they follow the sign-in link")
     return dict(parse_qsl(urlsplit(redirect.headers["location"]).query)), [link, redirect]
 
 
-def _callback_request(cloud: Cloud, query: Mapping[str, str], request_id: str = "") -> Request:
+def _callback_request(cloud: Cloud, query: Mapping[str, str], request_id: str = "") -> EndpointRequest:
     """Build the OAuth callback request that a browser sends to the gateway when it returns from GitHub."""
     headers = {"X-Request-ID": request_id} if request_id else {}
-    return cloud.plain(GATEWAY).to("GET", f"/auth/?{urlencode(query)}", headers=headers)
+    return cloud.http_endpoint(GATEWAY).build_request("GET", f"/auth/?{urlencode(query)}", headers=headers)
 
 
-def sign_in(cloud: Cloud) -> SignedIn:
+def sign_in(cloud: Cloud) -> GithubSignIn:
     """Go through the GitHub OAuth flow. Raise Broken if the platform issues no token."""
     request_id = HttpRequest.new_id(cloud.run)
     query, responses = _authorize_at_github(cloud, request_id)
-    callback = cloud.ask(_callback_request(cloud, query, request_id))
+    callback = cloud.send_request(_callback_request(cloud, query, request_id))
     problems = []
     if not callback.json_field("token"):
         problems.append(f"the gateway rejected the OAuth callback: {callback.describe_error()}")
-    Check("an access token from the platform", "Users cannot sign in with GitHub").now(problems)
+    CloudCheck("an access token from the platform", "Users cannot sign in with GitHub").assert_now(problems)
     mask_secrets(str(callback.json_field("token")))
-    return SignedIn([*responses, callback])
+    return GithubSignIn([*responses, callback])
 
 
-def _repositories_request(cloud: Cloud, token: str) -> Request:
+def _repositories_request(cloud: Cloud, token: str) -> EndpointRequest:
     """Build a request for the user's repositories. An empty token gives an empty Authorization header."""
-    return cloud.gateway.to("GET", REPOSITORIES, headers={"Authorization": f"Bearer {token}" if token else ""})
+    return cloud.gateway.build_request(
+        "GET", REPOSITORIES_PATH, headers={"Authorization": f"Bearer {token}" if token else ""}
+    )
 
 
-def look_at_lists(world: World) -> tuple[Any, Any]:
+def read_repository_lists(world: World) -> tuple[Any, Any]:
     """Return the user's repositories as listed by the gateway (or its error), and as listed by GitHub.
 
     GitHub is queried with the token that the platform has stored for the user.
     """
-    cloud, signed_in = cloud_of(world), world.things.get(SignedIn)
-    github_token = cloud.records.texts(_GITHUB_TOKENS).get(signed_in.answers[-1].json_field("user.login"), "")
-    from_github = cloud.aside(
-        cloud.plain(GITHUB).to("GET", "/user/repos", headers={"Authorization": f"Bearer {github_token}"})
+    cloud, signed_in = cloud_of(world), world.things.get(GithubSignIn)
+    github_token = cloud.records.read_raw(_GITHUB_TOKENS).get(signed_in.answers[-1].json_field("user.login"), "")
+    from_github = cloud.send_unrecorded(
+        cloud.http_endpoint(GITHUB).build_request(
+            "GET", "/user/repos", headers={"Authorization": f"Bearer {github_token}"}
+        )
     )
     if from_github.status != 200 or not from_github.body:
         raise Unknown(f"GitHub lists no repositories for this user: {format_value(from_github)}")
-    from_gateway = cloud.ask(_repositories_request(cloud, signed_in.token))
+    from_gateway = cloud.send_request(_repositories_request(cloud, signed_in.token))
     return from_gateway.json_field("repos") or from_gateway.describe_error(), from_github.body
 
 
-def demand_repositories(world: World) -> None:
+def assert_repositories_match(world: World) -> None:
     """Raise Broken unless the gateway lists the same repositories as GitHub."""
-    from_gateway, from_github = look_at_lists(world)
+    from_gateway, from_github = read_repository_lists(world)
     problems = []
     if from_gateway != from_github:
         problems.append(f"the gateway lists {format_value(from_gateway)}, but GitHub lists {format_value(from_github)}")
-    _SAME_REPOSITORIES.now(problems)
+    _SAME_REPOSITORIES.assert_now(problems)
 
 
-def look_at_calls(world: World) -> list[str]:
+def read_github_calls(world: World) -> list[str]:
     """Return the paths that were requested from GitHub with the sign-in's request ID."""
-    return cloud_of(world).calls_at_github(world.things.get(SignedIn).answers[0].sent_id)
+    return cloud_of(world).github_requests(world.things.get(GithubSignIn).answers[0].sent_id)
 
 
-def demand_asked_once(world: World) -> None:
+def assert_github_called_once(world: World) -> None:
     """Raise Broken unless GitHub has received each request of the OAuth flow exactly once."""
-    calls = look_at_calls(world)
+    calls = read_github_calls(world)
     paths = ", ".join(calls) or "none"
-    _CALLED_ONCE.now([] if calls == _SIGN_IN_PATHS else [f"GitHub received these requests: {paths}"])
+    _CALLED_ONCE.assert_now([] if calls == _SIGN_IN_PATHS else [f"GitHub received these requests: {paths}"])
 
 
-def secrets_of(cloud: Cloud) -> Mapping[str, str]:
+def collect_secrets(cloud: Cloud) -> Mapping[str, str]:
     """Return a mapping from each secret value of the platform, including GitHub tokens, to its description."""
-    return telemetry.secrets_with(cloud, cloud.records.texts(_GITHUB_TOKENS).values(), "GitHub token")
+    return telemetry.collect_secrets(cloud, cloud.records.read_raw(_GITHUB_TOKENS).values(), "GitHub token")
 
 
 @dataclass(frozen=True, slots=True)
-class Told:
+class SecretScan:
     """A scenario's responses, and the secrets that must not appear in them."""
 
-    answers: Sequence[HttpResponse] = field(repr=False)
+    responses: Sequence[HttpResponse] = field(repr=False)
     secrets: Mapping[str, str] = field(repr=False)
 
     def complaints(self) -> Iterator[str]:
@@ -149,9 +155,9 @@ class Told:
         to check.
         """
         encodings = telemetry.encoded_secrets(self.secrets, _MIN_SECRET_LENGTH)
-        if not (encodings and self.answers):
+        if not (encodings and self.responses):
             raise Unknown("there are no responses to search, or no secrets to search for")
-        for response in self.answers:
+        for response in self.responses:
             text = f"{response.text} {response.headers}"
             yield from {
                 f"the response from {response.path} contains a {label}"
@@ -160,23 +166,23 @@ class Told:
             }
 
 
-def look_at_answers(world: World) -> Told:
+def collect_responses(world: World) -> SecretScan:
     """Collect the secrets and all responses so far. Fetch the status pages first, because they show settings."""
     cloud = cloud_of(world)
     for part in (GATEWAY, SCHEDULER):
         cloud.status_pages(part)
-    return Told(cloud.answers, secrets_of(cloud))
+    return SecretScan(cloud.responses, collect_secrets(cloud))
 
 
-def demand_no_secret(world: World) -> None:
+def assert_no_secret_in_responses(world: World) -> None:
     """Raise Broken if any response of the scenario contains a secret."""
-    _NO_SECRET.now(look_at_answers(world).complaints())
+    _NO_SECRET.assert_now(collect_responses(world).complaints())
 
 
 def _with_used_state(cloud: Cloud, query: Mapping[str, str]) -> Mapping[str, str]:
     """Return the OAuth callback query with its `state` replaced by one that another sign-in has already used."""
     used, _ = _authorize_at_github(cloud)
-    cloud.ask(_callback_request(cloud, used))
+    cloud.send_request(_callback_request(cloud, used))
     return {**query, "state": used["state"]}
 
 
@@ -207,9 +213,9 @@ _FORMER_CELLS = {
 }
 
 
-def come_back_wrongly(world: World, table: Any) -> InvalidRequests:
+def send_invalid_callbacks(world: World, table: Any) -> InvalidRequests:
     """Send one invalid OAuth callback for each mistake in the step's table, and then a valid one."""
-    cloud, names = cloud_of(world), mistakes_of(reworded(table, _FORMER_CELLS), _CALLBACK_MISTAKES)
+    cloud, names = cloud_of(world), read_mistakes(with_current_wording(table, _FORMER_CELLS), _CALLBACK_MISTAKES)
     requests = []
     for name in names:
         make_invalid, _ = _CALLBACK_MISTAKES[name]
@@ -220,13 +226,13 @@ def come_back_wrongly(world: World, table: Any) -> InvalidRequests:
         """Return a problem for each response that contains a token."""
         return ["an invalid sign-in received a token" for response in responses if response.json_field("token")]
 
-    return attempt(
+    return send_invalid_requests(
         world,
         "A forged sign-in",
         requests,
         [],
         valid_requests=[_callback_request(cloud, _authorize_at_github(cloud)[0])],
-        refuser=Refuser(GATEWAY, [_CALLBACK_MISTAKES[name][1] for name in names]),
+        expected_rejections=ExpectedRejections(GATEWAY, [_CALLBACK_MISTAKES[name][1] for name in names]),
         titles=names,
         find_side_effects=find_issued_tokens,
     )
@@ -234,10 +240,10 @@ def come_back_wrongly(world: World, table: Any) -> InvalidRequests:
 
 def _with_other_issuer(token: str, key: str, _now: datetime) -> str:
     """Return a correctly signed copy of the JWT with a different `iss` claim."""
-    return jwt.signed({**jwt.claims_of(token), "iss": "somebody-else"}, key)
+    return jwt.sign_claims({**jwt.claims_of(token), "iss": "somebody-else"}, key)
 
 
-def ask_with(world: World, credentials: str) -> InvalidRequests:
+def request_with_forged_token(world: World, credentials: str) -> InvalidRequests:
     """Request the repositories with the kind of forged token that `credentials` names, then with a genuine token."""
     cloud = cloud_of(world)
     genuine = sign_in(cloud).token
@@ -250,15 +256,15 @@ def ask_with(world: World, credentials: str) -> InvalidRequests:
         """Return a problem for each call to GitHub that the forged request has caused."""
         return [
             f"the invalid request caused a call to GitHub: {path}"
-            for path in cloud.calls_at_github(responses[0].sent_id)
+            for path in cloud.github_requests(responses[0].sent_id)
         ]
 
-    return attempt(
+    return send_invalid_requests(
         world,
         f"A request with {credentials}",
         [_repositories_request(cloud, forged)],
         [],
         valid_requests=[_repositories_request(cloud, genuine)],
-        refuser=Refuser(GATEWAY, ["bad_token"]),
+        expected_rejections=ExpectedRejections(GATEWAY, ["bad_token"]),
         find_side_effects=find_github_calls,
     )

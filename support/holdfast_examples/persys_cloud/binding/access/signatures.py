@@ -17,32 +17,36 @@ from datetime import UTC, datetime
 from typing import Any
 
 from holdfast import Pod, Unknown, World, expect
-from holdfast_examples.common.binding.doors import demand_open
-from holdfast_examples.common.binding.former_cells import mistakes_of, reworded
+from holdfast_examples.common.binding.capabilities import require_capabilities
+from holdfast_examples.common.binding.mistake_tables import read_mistakes, with_current_wording
 from holdfast_examples.common.binding.rejections import InvalidRequests
-from holdfast_examples.common.binding.responses import answered
+from holdfast_examples.common.binding.responses import has_http_status
 from holdfast_examples.common.binding.waiting import wait_until
 from holdfast_examples.persys_cloud.binding.access import decoys
-from holdfast_examples.persys_cloud.binding.access.turned_down import Refuser, TurnedDown, attempt
-from holdfast_examples.persys_cloud.binding.checks import Check, moment_of
-from holdfast_examples.persys_cloud.binding.cloud import STAND_IN, Cloud, Order, cloud_of
+from holdfast_examples.persys_cloud.binding.access.rejected_requests import (
+    ExpectedRejections,
+    RejectionResponses,
+    send_invalid_requests,
+)
+from holdfast_examples.persys_cloud.binding.checks import CloudCheck, parse_timestamp
+from holdfast_examples.persys_cloud.binding.cloud import FAKE_SERVER_PREFIX, Cloud, Order, cloud_of
 from holdfast_examples.persys_cloud.binding.settings import AGENT, SCHEDULER
-from holdfast_examples.persys_cloud.binding.tls_requests import Request, TlsEndpoint
+from holdfast_examples.persys_cloud.binding.tls_requests import EndpointRequest, TlsEndpoint
 from holdfast_examples.persys_cloud.binding.workloads import kinds, ordering
 
-RUN, REGISTER, HEARTBEAT = "/docker/run", "/nodes/register", "/nodes/heartbeat"
+RUN_PATH, REGISTER_PATH, HEARTBEAT_PATH = "/docker/run", "/nodes/register", "/nodes/heartbeat"
 WINDOW_S = 10.0  # the promised time for which a signature is valid
 _MARGIN_S = 0.5  # how far inside or outside that window test messages are dated
 _LEAD_TIME_S = 2.0  # time for a message to reach the observer, which sends it at the scheduled moment
 _SENDER = "acceptance-test"
 _TINY_RESOURCES = {"cpu_usage": 0.01, "memory_usage": 16}  # cores and MB; no ordinary workload fits such a server
 _UNUSED_ADDRESS = ("127.0.0.1", 9)  # for fake servers that get no workloads; nothing listens there
-_SIGNED = Check(
+_SIGNED = CloudCheck(
     "every command signed with the shared key, for this server", "A scheduler's command is not correctly signed"
 )
 
 
-def signature(key: bytes, method: str, target: str, addressee: str, stamp: Sequence[str], body: str) -> str:
+def compute_signature(key: bytes, method: str, target: str, addressee: str, stamp: Sequence[str], body: str) -> str:
     """Compute the X-Persys-Signature header of a request. `stamp` holds the sender, the timestamp and the nonce."""
     parts = ("PERSYS-HMAC-SHA256-V1", method, target, addressee, *stamp, hashlib.sha256(body.encode()).hexdigest())
     digest = hmac.new(key, "\n".join(parts).encode(), hashlib.sha256).hexdigest()
@@ -50,7 +54,7 @@ def signature(key: bytes, method: str, target: str, addressee: str, stamp: Seque
 
 
 @dataclass(frozen=True, slots=True)
-class Message:
+class UnsignedMessage:
     """A POST request between a scheduler and an agent, before it is signed.
 
     `about` is the id of the workload or server that it concerns. `at` is its Unix time on the cluster's clock.
@@ -66,71 +70,85 @@ class Message:
     key: bytes = field(repr=False)
     method: str = "POST"
 
-    def signed(self, **overrides: Any) -> Request:
+    def signed(self, **overrides: Any) -> EndpointRequest:
         """Return the message as a signed request. `overrides` replace fields in the signature headers only."""
         claimed = replace(self, **overrides)
         stamp = (claimed.sender, str(round(claimed.at * 1000)), secrets.token_hex(16))  # milliseconds; 32 digits
-        values = (*stamp, signature(claimed.key, claimed.method, claimed.path, claimed.addressee, stamp, claimed.body))
+        values = (
+            *stamp,
+            compute_signature(claimed.key, claimed.method, claimed.path, claimed.addressee, stamp, claimed.body),
+        )
         names = (f"X-Persys-{name}" for name in ("Sender", "Timestamp", "Nonce", "Signature"))
-        return self.way.to("POST", self.path, self.body, dict(zip(names, values, strict=True)))
+        return self.way.build_request("POST", self.path, self.body, dict(zip(names, values, strict=True)))
 
 
 def _read_shared_key(cloud: Cloud) -> bytes:
     """Return the key with which schedulers and agents sign. Skip the scenario if they do not sign messages."""
-    demand_open(cloud.profile, "signed_messages")
+    require_capabilities(cloud.profile, "signed_messages")
     return base64.b64decode(cloud.secret(cloud.own.agent_secret))
 
 
 def _choose_agent(cloud: Cloud) -> Pod:
     """Return the agent pod of the scenario's current server, or else the one that has been ready longest."""
-    return min(cloud.parts.ready_pods(AGENT), key=lambda pod: (pod.name != cloud.server, pod.ready_since))
+    return min(cloud.parts.ready_pods(AGENT), key=lambda pod: (pod.name != cloud.current_server, pod.ready_since))
 
 
-def _build_run_command(cloud: Cloud) -> Message:
+def _build_run_command(cloud: Cloud) -> UnsignedMessage:
     """Build a command that tells an agent to start a new web server."""
     pod, name = _choose_agent(cloud), cloud.new_id()
     body = json.dumps({"workloadId": name, "image": cloud.own.web_image})
-    return Message(cloud.plain(AGENT, pod), RUN, pod.name, _SENDER, body, name, cloud.now(), _read_shared_key(cloud))
-
-
-def _build_server_message(cloud: Cloud, path: str, name: str, fields: Mapping[str, Any]) -> Message:
-    """Build a message from the server `name` to a scheduler. Fields that are None are left out."""
-    payload = {"nodeId": name, "timestamp": datetime.fromtimestamp(cloud.now(), UTC).isoformat(), **fields}
-    body = json.dumps({key: value for key, value in payload.items() if value is not None})
-    return Message(
-        cloud.plain(SCHEDULER), path, cloud.own.scheduler_name, name, body, name, cloud.now(), _read_shared_key(cloud)
+    return UnsignedMessage(
+        cloud.http_endpoint(AGENT, pod), RUN_PATH, pod.name, _SENDER, body, name, cloud.now(), _read_shared_key(cloud)
     )
 
 
-def _build_registration(cloud: Cloud, address: tuple[str, int] = _UNUSED_ADDRESS, **overrides: Any) -> Message:
+def _build_server_message(cloud: Cloud, path: str, name: str, fields: Mapping[str, Any]) -> UnsignedMessage:
+    """Build a message from the server `name` to a scheduler. Fields that are None are left out."""
+    payload = {"nodeId": name, "timestamp": datetime.fromtimestamp(cloud.now(), UTC).isoformat(), **fields}
+    body = json.dumps({key: value for key, value in payload.items() if value is not None})
+    return UnsignedMessage(
+        cloud.http_endpoint(SCHEDULER),
+        path,
+        cloud.own.scheduler_name,
+        name,
+        body,
+        name,
+        cloud.now(),
+        _read_shared_key(cloud),
+    )
+
+
+def _build_registration(cloud: Cloud, address: tuple[str, int] = _UNUSED_ADDRESS, **overrides: Any) -> UnsignedMessage:
     """Build the registration message of a new fake server. `overrides` replace fields of its body."""
-    name = STAND_IN + cloud.new_id()
-    fields = {"ipAddress": address[0], "agentPort": address[1], "hostname": name, "labels": kinds.only_on(name)}
+    name = FAKE_SERVER_PREFIX + cloud.new_id()
+    fields = {"ipAddress": address[0], "agentPort": address[1], "hostname": name, "labels": kinds.pinning_labels(name)}
     sizes = {"totalCpu": _TINY_RESOURCES["cpu_usage"], "totalMemory": _TINY_RESOURCES["memory_usage"]}
-    return _build_server_message(cloud, REGISTER, name, fields | sizes | overrides)
+    return _build_server_message(cloud, REGISTER_PATH, name, fields | sizes | overrides)
 
 
 def _register_fake_server(cloud: Cloud, address: tuple[str, int] = _UNUSED_ADDRESS) -> str:
     """Register a fake server with the schedulers, and return its name."""
     message = _build_registration(cloud, address)
-    expect(cloud.ask(message.signed()), answered(200), "A server with the shared key cannot register")
+    expect(cloud.send_request(message.signed()), has_http_status(200), "A server with the shared key cannot register")
     return message.about
 
 
-def _prepare_heartbeat(cloud: Cloud) -> Message:
+def _prepare_heartbeat(cloud: Cloud) -> UnsignedMessage:
     """Register a fake server, and build a heartbeat message from it."""
-    return _build_server_message(cloud, HEARTBEAT, _register_fake_server(cloud), {})
+    return _build_server_message(cloud, HEARTBEAT_PATH, _register_fake_server(cloud), {})
 
 
-def _started_once_check(cloud: Cloud, messages: Sequence[Message]) -> Callable[[], Sequence[str]]:
+def _started_once_check(cloud: Cloud, messages: Sequence[UnsignedMessage]) -> Callable[[], Sequence[str]]:
     """Return a function that lists a problem for each run command whose container has not started exactly once."""
 
     def complaints() -> list[str]:
-        starts = [event.workload for event in cloud.engines.events(cloud.started) if event.action == "start"]
+        starts = [
+            event.workload for event in cloud.engines.events(cloud.scenario_started_at) if event.action == "start"
+        ]
         problems = []
         for message in messages:
             start_count = starts.count(message.about)
-            if message.path == RUN and start_count != 1:
+            if message.path == RUN_PATH and start_count != 1:
                 problems.append(f"{message.about} was started {start_count} times instead of once")
         return problems
 
@@ -138,8 +156,8 @@ def _started_once_check(cloud: Cloud, messages: Sequence[Message]) -> Callable[[
 
 
 # Table cell -> (function that turns a message into a forged request, expected rejection reason).
-_FORGERIES: Mapping[str, tuple[Callable[[Message], Request], str]] = {
-    "no signature": (lambda message: message.way.to("POST", message.path, message.body), "auth_missing"),
+_FORGERIES: Mapping[str, tuple[Callable[[UnsignedMessage], EndpointRequest], str]] = {
+    "no signature": (lambda message: message.way.build_request("POST", message.path, message.body), "auth_missing"),
     "a wrong key": (lambda message: message.signed(key=secrets.token_bytes(len(message.key))), "auth_signature"),
     "a signature made for other content": (lambda message: message.signed(body=f"{message.body} "), "auth_signature"),
     "a signature made for another address": (lambda message: message.signed(path="/compose/run"), "auth_signature"),
@@ -157,32 +175,32 @@ _FORMER_CELLS = {
 
 
 def _forgery_sender(
-    description: str, part: str, make_message: Callable[[Cloud], Message]
+    description: str, part: str, make_message: Callable[[Cloud], UnsignedMessage]
 ) -> Callable[[World, Any], InvalidRequests]:
     """Return a step action that sends forged messages of one type to the component `part`."""
 
     def send_forgeries(world: World, table: Any) -> InvalidRequests:
         """Send one forged message for each mistake in the step's table, and then a valid one."""
         cloud = cloud_of(world)
-        mistakes = mistakes_of(reworded(table, _FORMER_CELLS), _FORGERIES)
+        mistakes = read_mistakes(with_current_wording(table, _FORMER_CELLS), _FORGERIES)
         valid = make_message(cloud)
         to_forge = [make_message(cloud) for _ in mistakes]
 
-        def build_forged_requests() -> list[Request]:
+        def build_forged_requests() -> list[EndpointRequest]:
             requests = []
             for mistake, message in zip(mistakes, to_forge, strict=True):
                 forge, _ = _FORGERIES[mistake]
                 requests.append(forge(replace(message, at=cloud.now())))
             return requests
 
-        return attempt(
+        return send_invalid_requests(
             world,
             description,
             build_forged_requests,
             [message.about for message in to_forge],
             valid_requests=lambda: [valid.signed(at=cloud.now())],
             find_missing_effects=_started_once_check(cloud, [valid]),
-            refuser=Refuser(part, [_FORGERIES[mistake][1] for mistake in mistakes]),
+            expected_rejections=ExpectedRejections(part, [_FORGERIES[mistake][1] for mistake in mistakes]),
             titles=mistakes,
         )
 
@@ -196,46 +214,54 @@ _REGISTRATION_MISTAKES: Mapping[str, Mapping[str, Any]] = {
 }
 
 
-def register_wrongly(world: World, table: Any) -> InvalidRequests:
+def send_invalid_registrations(world: World, table: Any) -> InvalidRequests:
     """Send a correctly signed server registration for each mistake in the step's table, and then a valid one."""
-    cloud, names = cloud_of(world), mistakes_of(table, _REGISTRATION_MISTAKES)
+    cloud, names = cloud_of(world), read_mistakes(table, _REGISTRATION_MISTAKES)
     invalid = [_build_registration(cloud, **_REGISTRATION_MISTAKES[name]) for name in names]
     requests, valid = [message.signed() for message in invalid], [_build_registration(cloud).signed()]
-    return attempt(
+    return send_invalid_requests(
         world, "A registration", requests, [message.about for message in invalid], valid_requests=valid, titles=names
     )
 
 
-def unknown_heartbeat(world: World) -> InvalidRequests:
+def send_unregistered_heartbeat(world: World) -> InvalidRequests:
     """Send a correctly signed heartbeat from a server that has never registered, and then a valid heartbeat."""
     cloud = cloud_of(world)
     valid, message = (
         [_prepare_heartbeat(cloud).signed()],
-        _build_server_message(cloud, HEARTBEAT, STAND_IN + cloud.new_id(), {}),
+        _build_server_message(cloud, HEARTBEAT_PATH, FAKE_SERVER_PREFIX + cloud.new_id(), {}),
     )
-    return attempt(
+    return send_invalid_requests(
         world, "The heartbeat of an unknown server", [message.signed()], [message.about], valid_requests=valid
     )
 
 
-def repeat_command(world: World) -> InvalidRequests:
+def replay_command(world: World) -> InvalidRequests:
     """Send an agent a valid command, and then replay the same bytes, which it must reject."""
     cloud = cloud_of(world)
     message = _build_run_command(cloud)
     request = message.signed()
-    first_response = cloud.ask(request)
-    expect(first_response, answered(200), "An agent does not accept a correctly signed command")
-    replayed = attempt(
-        world, "A command that was sent before", [request], [], refuser=Refuser(AGENT, ["auth_replayed"])
+    first_response = cloud.send_request(request)
+    expect(first_response, has_http_status(200), "An agent does not accept a correctly signed command")
+    replayed = send_invalid_requests(
+        world,
+        "A command that was sent before",
+        [request],
+        [],
+        expected_rejections=ExpectedRejections(AGENT, ["auth_replayed"]),
     )
     world.things.put(
-        replace(world.things.get(TurnedDown), beside=[first_response], undone=_started_once_check(cloud, [message]))
+        replace(
+            world.things.get(RejectionResponses),
+            valid_responses=[first_response],
+            undone=_started_once_check(cloud, [message]),
+        )
     )
     world.things.put(replayed)
     return replayed
 
 
-def command_out_of_time(world: World, direction: int) -> InvalidRequests:
+def send_command_outside_window(world: World, direction: int) -> InvalidRequests:
     """Send a command whose timestamp is just outside the validity window, and then one just inside it.
 
     `direction` is 1 for timestamps in the future, and -1 for the past.
@@ -243,41 +269,41 @@ def command_out_of_time(world: World, direction: int) -> InvalidRequests:
     cloud = cloud_of(world)
     invalid, valid = _build_run_command(cloud), _build_run_command(cloud)
     # An agent rejects messages that were signed before it started, so it must have run for a whole window.
-    old_enough_at = time.monotonic() + moment_of(_choose_agent(cloud).ready_since) + WINDOW_S - cloud.now()
+    old_enough_at = time.monotonic() + parse_timestamp(_choose_agent(cloud).ready_since) + WINDOW_S - cloud.now()
     wait_until(world, old_enough_at, "The agent has not been running long enough")
 
-    def sign_with_offset(message: Message, offset_s: float) -> Request:
+    def sign_with_offset(message: UnsignedMessage, offset_s: float) -> EndpointRequest:
         """Schedule the message, and sign it with a timestamp that is `offset_s` away from when it is sent."""
         send_at = cloud.now() + _LEAD_TIME_S
-        return replace(message.signed(at=send_at + direction * offset_s), at=send_at)
+        return replace(message.signed(at=send_at + direction * offset_s), send_at=send_at)
 
-    return attempt(
+    return send_invalid_requests(
         world,
         "A command with a timestamp outside the allowed window",
         lambda: [sign_with_offset(invalid, WINDOW_S + _MARGIN_S)],
         [invalid.about],
         valid_requests=lambda: [sign_with_offset(valid, WINDOW_S - _MARGIN_S)],
         find_missing_effects=_started_once_check(cloud, [valid]),
-        refuser=Refuser(AGENT, ["auth_stale"]),
+        expected_rejections=ExpectedRejections(AGENT, ["auth_stale"]),
     )
 
 
-def command_from_before(world: World) -> InvalidRequests:
+def send_command_from_before_restart(world: World) -> InvalidRequests:
     """Send a command that is dated one second before the agent's restart, and then a valid one.
 
     The agent must reject the first: it has forgotten its nonces, so it cannot rule out a replay.
     """
     cloud = cloud_of(world)
     old, valid = _build_run_command(cloud), _build_run_command(cloud)
-    signed_at = started_at(cloud, cloud.server) - 1
-    invalid_requests = attempt(
+    signed_at = agent_start_time(cloud, cloud.current_server) - 1
+    invalid_requests = send_invalid_requests(
         world,
         "A command from before the agent's restart",
         [old.signed(at=signed_at)],
         [old.about],
         valid_requests=lambda: [valid.signed(at=cloud.now())],
         find_missing_effects=_started_once_check(cloud, [valid]),
-        refuser=Refuser(AGENT, ["auth_stale"]),
+        expected_rejections=ExpectedRejections(AGENT, ["auth_stale"]),
     )
     if cloud.now() - signed_at > WINDOW_S:
         world.remarks.append(
@@ -286,7 +312,7 @@ def command_from_before(world: World) -> InvalidRequests:
     return invalid_requests
 
 
-def started_at(cloud: Cloud, server: str) -> float:
+def agent_start_time(cloud: Cloud, server: str) -> float:
     """Return the Unix time, in whole seconds, at which a server's agent started. Raise Unknown if it is not
     running.
     """
@@ -294,19 +320,22 @@ def started_at(cloud: Cloud, server: str) -> float:
     states = [status["state"] for status in statuses if status["name"] == cloud.profile.entry(AGENT).container]
     if not states or "running" not in states[0]:
         raise Unknown(f"the agent of {server} is not running")
-    return moment_of(states[0]["running"]["startedAt"])
+    return parse_timestamp(states[0]["running"]["startedAt"])
 
 
-def order_on_a_stand_in(world: World) -> None:
+def order_on_decoy_server(world: World) -> None:
     """Register a decoy server that records its requests, and order a workload that can only be placed there."""
-    demand_open(world.installation.profile, "signed_messages")
-    cloud, decoy = cloud_of(world), decoys.listen(world, {"result": [], "tasks": []})
-    cloud.server = _register_fake_server(cloud, (decoy.address, decoy.port))
-    ordering.place(world, [Order(kinds.plain(cloud, labels=kinds.only_on(cloud.server), resources=_TINY_RESOURCES))])
+    require_capabilities(world.installation.profile, "signed_messages")
+    cloud, decoy = cloud_of(world), decoys.start_decoy(world, {"result": [], "tasks": []})
+    cloud.current_server = _register_fake_server(cloud, (decoy.address, decoy.port))
+    ordering.place_orders(
+        world,
+        [Order(kinds.order_body(cloud, labels=kinds.pinning_labels(cloud.current_server), resources=_TINY_RESOURCES))],
+    )
 
 
 @dataclass(frozen=True, slots=True)
-class Commands:
+class ReceivedCommands:
     """The commands that the schedulers have sent to a decoy server, and the key to verify them."""
 
     requests: Sequence[Mapping[str, Any]]
@@ -320,39 +349,39 @@ class Commands:
             method, target, *_ = request["line"].split(" ")
             headers = request["headers"]
             stamp = [headers.get(f"x-persys-{name}", "") for name in ("sender", "timestamp", "nonce")]
-            expected = signature(self.key, method, target, self.server, stamp, request["body"])
+            expected = compute_signature(self.key, method, target, self.server, stamp, request["body"])
             if headers.get("x-persys-signature") != expected:
                 yield f"{method} {target} has no valid signature"
         if len(set(nonces)) != len(nonces):
             yield "two commands have the same nonce"
-        if not any(request["line"].startswith(f"POST {RUN} ") for request in self.requests):
+        if not any(request["line"].startswith(f"POST {RUN_PATH} ") for request in self.requests):
             yield "the server has received no command to run the workload"
 
 
-def look(world: World) -> Commands:
+def read_received_commands(world: World) -> ReceivedCommands:
     """Return the commands that the decoy server has received."""
     cloud = cloud_of(world)
-    return Commands(
-        [request for request in decoys.look(world).requests if request["headers"]],
-        cloud.server,
+    return ReceivedCommands(
+        [request for request in decoys.read_decoy_traffic(world).requests if request["headers"]],
+        cloud.current_server,
         _read_shared_key(cloud),
     )
 
 
-def demand_valid(world: World) -> None:
+def assert_commands_signed(world: World) -> None:
     """Wait until the decoy server has received the order and only correctly signed commands, or raise Broken."""
-    _SIGNED.soon(world, lambda: look(world).complaints())
+    _SIGNED.assert_eventually(world, lambda: read_received_commands(world).complaints())
 
 
-FORGED: Mapping[str, Callable[[World, Any], InvalidRequests]] = {
+FORGERY_ACTIONS: Mapping[str, Callable[[World, Any], InvalidRequests]] = {
     "a caller sends one command to an agent": _forgery_sender("A command", AGENT, _build_run_command),
     "a caller sends one registration to a scheduler": _forgery_sender("A registration", SCHEDULER, _build_registration),
     "a caller sends one heartbeat to a scheduler": _forgery_sender("A heartbeat", SCHEDULER, _prepare_heartbeat),
 }
-SENT: Mapping[str, Callable[[World], InvalidRequests]] = {
-    "a command that was obeyed before": repeat_command,
-    "a command that was signed more than 10 seconds ago": lambda world: command_out_of_time(world, -1),
-    "a command that was signed more than 10 seconds ahead": lambda world: command_out_of_time(world, 1),
-    "a command that was signed before the restart": command_from_before,
-    "the heartbeat of a server that has never registered": unknown_heartbeat,
+INVALID_MESSAGES: Mapping[str, Callable[[World], InvalidRequests]] = {
+    "a command that was obeyed before": replay_command,
+    "a command that was signed more than 10 seconds ago": lambda world: send_command_outside_window(world, -1),
+    "a command that was signed more than 10 seconds ahead": lambda world: send_command_outside_window(world, 1),
+    "a command that was signed before the restart": send_command_from_before_restart,
+    "the heartbeat of a server that has never registered": send_unregistered_heartbeat,
 }

@@ -9,9 +9,9 @@ from itertools import pairwise
 from statistics import median
 
 from holdfast import Unknown, World, attach_table
-from holdfast_examples.persys_cloud.binding.checks import Check, count_from_now
+from holdfast_examples.persys_cloud.binding.checks import CloudCheck, start_limit_timer
 from holdfast_examples.persys_cloud.binding.cloud import RUNNING, Order, cloud_of
-from holdfast_examples.persys_cloud.binding.operating import counts
+from holdfast_examples.persys_cloud.binding.operating import metric_checks
 from holdfast_examples.persys_cloud.binding.records import WORKLOADS, Record
 from holdfast_examples.persys_cloud.binding.settings import DATABASE, PROGRAMS
 from holdfast_examples.persys_cloud.binding.workloads import kinds, ordering
@@ -32,35 +32,35 @@ _MAX_SAMPLE_GAP_S = 10.0  # as promised
 _NEGLIGIBLE_S = 0.05  # a slowdown of this size is always tolerated
 _SAMPLE_INTERVAL_S = 2.0  # scraping all components costs as much as starting a workload
 _MEGABYTE = 2**20
-_BATCH_DONE = Check(
+_BATCH_DONE = CloudCheck(
     "every workload of the batch started, read and removed",
     "A workload could not be run and removed, although no fault was injected",
 )
-_NO_LEAK = Check("the same resource usage as after the warm-up", "The platform's resource usage keeps growing")
+_NO_LEAK = CloudCheck("the same resource usage as after the warm-up", "The platform's resource usage keeps growing")
 
 
 @dataclass(frozen=True, slots=True)
-class Sample:
+class UsageSample:
     """Process metrics (pod -> metric -> value), and the `time.monotonic()` at which they were read."""
 
     at: float
-    figures: Mapping[str, Mapping[str, float]]
+    metrics: Mapping[str, Mapping[str, float]]
 
 
 @dataclass(frozen=True, slots=True)
-class Level:
+class ResourceUsage:
     """The platform's resource usage: process metrics, each engine's disk usage in kB, and the number of records."""
 
-    sample: Sample
+    sample: UsageSample
     disks: Mapping[str, int]
     records: int
 
-    def above(self, baseline: Level) -> Iterator[str]:
+    def find_leaks(self, baseline: ResourceUsage) -> Iterator[str]:
         """Yield a problem for each resource whose usage has not returned to the baseline."""
         # This leaves out etcd, which keeps its history in memory. Its metrics only appear in the report.
-        checked = {pod: values for pod, values in baseline.sample.figures.items() if THREADS in values}
+        checked = {pod: values for pod, values in baseline.sample.metrics.items() if THREADS in values}
         for pod, before in checked.items():
-            now = self.sample.figures.get(pod)
+            now = self.sample.metrics.get(pod)
             if now is None:
                 yield f"{pod} was gone or not ready at the end of the test"
                 continue
@@ -82,30 +82,30 @@ class Level:
 
 
 @dataclass(slots=True)
-class Rounds:
+class LeakMeasurements:
     """The measurements of a leak test: the usage after the warm-up, later samples, and each order's duration."""
 
-    warm: Level
-    samples: list[Sample] = field(default_factory=list)
-    calls: list[float] = field(default_factory=list)
+    baseline: ResourceUsage
+    samples: list[UsageSample] = field(default_factory=list)
+    order_durations: list[float] = field(default_factory=list)
 
 
-def _take_sample(world: World) -> Sample:
+def _take_sample(world: World) -> UsageSample:
     """Scrape the process metrics of the gateways, schedulers, agents and database."""
-    pages = counts.read(cloud_of(world), [*PROGRAMS, DATABASE]).pages
+    pages = metric_checks.scrape_metrics(cloud_of(world), [*PROGRAMS, DATABASE]).by_pod
     by_pod = {}
     for (_, pod), page in pages.items():
         by_pod[pod] = {name: page[name, ""] for name in _SAMPLED_METRICS if (name, "") in page}
-    return Sample(time.monotonic(), by_pod)
+    return UsageSample(time.monotonic(), by_pod)
 
 
-def level(world: World) -> Level:
+def measure_usage(world: World) -> ResourceUsage:
     """Measure the platform's current resource usage."""
     cloud = cloud_of(world)
-    return Level(_take_sample(world), cloud.engines.stored_kilobytes(), len(cloud.records.texts(WORKLOADS)))
+    return ResourceUsage(_take_sample(world), cloud.engines.disk_usage_kb(), len(cloud.records.read_raw(WORKLOADS)))
 
 
-def _run_batch(world: World, samples: list[Sample]) -> list[Order]:
+def _run_batch(world: World, samples: list[UsageSample]) -> list[Order]:
     """Order a batch of jobs, read their output and remove them. Append usage samples to `samples` meanwhile."""
     cloud = cloud_of(world)
     orders = [kinds.job(cloud, PRINT_BYTES=_JOB_OUTPUT_BYTES, RUN_SECONDS=_JOB_DURATION_S) for _ in range(_BATCH_SIZE)]
@@ -119,55 +119,59 @@ def _run_batch(world: World, samples: list[Sample]) -> list[Order]:
             records = cloud.records.read(WORKLOADS + cloud.prefix)
             return [order.id for order in orders if is_pending(records.get(order.id))]
 
-        _BATCH_DONE.soon(world, find_pending_ids, world.suite.limits.at_rest)
+        _BATCH_DONE.assert_eventually(world, find_pending_ids, world.suite.limits.at_rest)
 
-    ordering.place(world, orders, concurrency=1)
+    ordering.place_orders(world, orders, concurrency=1)
     wait_while(lambda record: not record or record["status"] != RUNNING)
-    log_requests = [cloud.gateway.to("GET", f"/workloads/{order.id}/logs?tail={_TAIL_LINES}") for order in orders]
-    outputs = cloud.ask_all(log_requests, _READ_CONCURRENCY)
-    removals = cloud.ask_all([cloud.gateway.to("DELETE", f"/workloads/{order.id}") for order in orders], 1)
-    _BATCH_DONE.now(str(response) for response in (*outputs, *removals) if response.status not in (200, 202))
+    log_requests = [
+        cloud.gateway.build_request("GET", f"/workloads/{order.id}/logs?tail={_TAIL_LINES}") for order in orders
+    ]
+    outputs = cloud.send_all(log_requests, _READ_CONCURRENCY)
+    removals = cloud.send_all([cloud.gateway.build_request("DELETE", f"/workloads/{order.id}") for order in orders], 1)
+    _BATCH_DONE.assert_now(str(response) for response in (*outputs, *removals) if response.status not in (200, 202))
     wait_while(lambda record: record is not None)
-    cloud.answers.clear()  # hundreds of responses with output and metrics, which no step needs
+    cloud.responses.clear()  # hundreds of responses with output and metrics, which no step needs
     return orders
 
 
-def go_through(world: World, count: int) -> Rounds:
+def run_leak_test(world: World, count: int) -> LeakMeasurements:
     """After a warm-up, run and remove at least `count` workloads in batches, and return the measurements."""
     for _ in range(_WARM_UP_WORKLOADS // _BATCH_SIZE):
         _run_batch(world, [])
-    measurements = Rounds(level(world))
-    while len(measurements.calls) < count:
-        measurements.calls += [order.answers[0].seconds for order in _run_batch(world, measurements.samples)]
-    count_from_now(world)
+    measurements = LeakMeasurements(measure_usage(world))
+    while len(measurements.order_durations) < count:
+        measurements.order_durations += [
+            order.responses[0].seconds for order in _run_batch(world, measurements.samples)
+        ]
+    start_limit_timer(world)
     return measurements
 
 
-def _attach_usage_table(measurements: Rounds, last: Sample) -> None:
+def _attach_usage_table(measurements: LeakMeasurements, last: UsageSample) -> None:
     """Attach a table to the report with each pod's resource usage before, at its peak and after the test."""
     rows = []
-    for pod, values in measurements.warm.sample.figures.items():
+    for pod, values in measurements.baseline.sample.metrics.items():
         for metric, before in values.items():
-            peak = max(sample.figures.get(pod, {}).get(metric, 0) for sample in measurements.samples)
-            after = last.figures.get(pod, {}).get(metric, 0)
+            peak = max(sample.metrics.get(pod, {}).get(metric, 0) for sample in measurements.samples)
+            after = last.metrics.get(pod, {}).get(metric, 0)
             rows.append((pod, metric, f"{before:g}", f"{peak:g}", f"{after:g}"))
     attach_table(
         f"Resource usage ({len(measurements.samples)} samples)", ["pod", "metric", "before", "peak", "after"], rows
     )
 
 
-def demand_free(world: World, limit: float) -> None:
+def assert_resources_released(world: World, limit: float) -> None:
     """Raise Broken unless resource usage returns to its baseline in time. Raise Unknown if the samples have a gap."""
-    measurements = world.things.get(Rounds)
-    _attach_usage_table(measurements, level(world).sample)
-    _NO_LEAK.within(world, limit, lambda: level(world).above(measurements.warm))
+    measurements = world.things.get(LeakMeasurements)
+    _attach_usage_table(measurements, measure_usage(world).sample)
+    _NO_LEAK.assert_within(world, limit, lambda: measure_usage(world).find_leaks(measurements.baseline))
     gaps = [later.at - earlier.at for earlier, later in pairwise(measurements.samples)]
     longest_gap = max(gaps, default=float("inf"))
     if longest_gap > _MAX_SAMPLE_GAP_S:
         raise Unknown(f"resource usage was not sampled for {longest_gap:.0f} s; the limit is {_MAX_SAMPLE_GAP_S:g} s")
 
 
-def slower(durations: Sequence[float], percent: float) -> list[str]:
+def slowdown_problems(durations: Sequence[float], percent: float) -> list[str]:
     """Return a problem if the median of the last durations exceeds that of the first by more than `percent`."""
     first = median(durations[:_COMPARED_ORDERS])
     last = median(durations[-_COMPARED_ORDERS:])
@@ -176,7 +180,7 @@ def slower(durations: Sequence[float], percent: float) -> list[str]:
     return []
 
 
-def demand_as_quick(world: World, percent: float) -> None:
+def assert_no_slowdown(world: World, percent: float) -> None:
     """Raise Broken if the last orders of the leak test took more than `percent` longer than the first."""
-    check = Check(f"at most {percent:g} % slower", "The platform becomes slower with every workload")
-    check.now(slower(world.things.get(Rounds).calls, percent))
+    check = CloudCheck(f"at most {percent:g} % slower", "The platform becomes slower with every workload")
+    check.assert_now(slowdown_problems(world.things.get(LeakMeasurements).order_durations, percent))

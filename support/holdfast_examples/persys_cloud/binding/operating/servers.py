@@ -9,38 +9,38 @@ from typing import ClassVar
 
 from holdfast import ScenarioFaults, Unknown, World, format_value
 from holdfast.plugin.checks import Inspection
-from holdfast_examples.common.binding.doors import demand_open
+from holdfast_examples.common.binding.capabilities import require_capabilities
 from holdfast_examples.persys_cloud.binding import dns
-from holdfast_examples.persys_cloud.binding.access.signatures import started_at
-from holdfast_examples.persys_cloud.binding.checks import Check, moment_of
-from holdfast_examples.persys_cloud.binding.cloud import RUNNING, STAND_IN, Cloud, cloud_of
-from holdfast_examples.persys_cloud.binding.operating import announced
+from holdfast_examples.persys_cloud.binding.access.signatures import agent_start_time
+from holdfast_examples.persys_cloud.binding.checks import CloudCheck, parse_timestamp
+from holdfast_examples.persys_cloud.binding.cloud import FAKE_SERVER_PREFIX, RUNNING, Cloud, cloud_of
+from holdfast_examples.persys_cloud.binding.operating import service_discovery
 from holdfast_examples.persys_cloud.binding.records import WORKLOADS, Record
 from holdfast_examples.persys_cloud.binding.settings import AGENT, SCHEDULER
-from holdfast_examples.persys_cloud.binding.workloads import kinds, ordering, sights
-from holdfast_examples.persys_cloud.binding.workloads.sights import Sight
+from holdfast_examples.persys_cloud.binding.workloads import kinds, ordering, workload_state
+from holdfast_examples.persys_cloud.binding.workloads.workload_state import WorkloadState
 
 _MAX_HEARTBEAT_AGE_S = 6.0  # three heartbeats
 _SETTINGS = ("NODE_CPU", "NODE_MEMORY_MB", "NODE_LABELS")
 _WORKLOADS_PER_SERVER = 2  # enough for every server to get some when nothing else runs
 _BUSY_RUNNING, _BUSY_PENDING = 3, 11  # workloads on a busy server
 _CLONE_S = 4
-_INACTIVE = Check(
+_INACTIVE = CloudCheck(
     "the server shown as inactive, and its workloads as unknown", "An unreachable server is not shown as inactive"
 )
-_MOVED = Check(
+_MOVED = CloudCheck(
     "each workload running on another server, or waiting with a reason", "The workloads of a lost server were not moved"
 )
 
 
 @dataclass(frozen=True, slots=True)
-class Servers(Inspection):
+class ServerListing(Inspection):
     """The platform's server list, with each agent's actual settings and its address in DNS."""
 
     mismatch_headline: ClassVar[str] = "The server list does not match the real servers"
     listed: Sequence[Record]
-    told: Mapping[str, Record]  # server -> fields that the list must have
-    found: Mapping[str, str]  # server -> address in DNS
+    expected: Mapping[str, Record]  # server -> fields that the list must have
+    dns_addresses: Mapping[str, str]  # server -> address in DNS
     now: float
 
     def differences(self) -> Sequence[str]:
@@ -48,16 +48,16 @@ class Servers(Inspection):
         problems = []
         for entry in self.listed:
             name = entry["nodeId"]
-            if name not in self.told and entry["status"] == "active" and not name.startswith(STAND_IN):
+            if name not in self.expected and entry["status"] == "active" and not name.startswith(FAKE_SERVER_PREFIX):
                 problems.append(f"{name} is listed as active, but has no ready agent")
-        for name in self.told:
-            problems += [f"{name}: {problem}" for problem in self.against(name)]
+        for name in self.expected:
+            problems += [f"{name}: {problem}" for problem in self.server_problems(name)]
         return problems
 
-    def against(self, name: str) -> Iterator[str]:
+    def server_problems(self, name: str) -> Iterator[str]:
         """Yield the problems with one server's list entry, heartbeat and DNS address."""
         entries = [entry for entry in self.listed if entry["nodeId"] == name]
-        expected = self.told[name]
+        expected = self.expected[name]
         if len(entries) != 1:
             yield f"the server is listed {len(entries)} times instead of once"
             return
@@ -65,15 +65,15 @@ class Servers(Inspection):
         for key, value in expected.items():
             if entry.get(key) != value:
                 yield f"{key} is listed as {entry.get(key)} instead of {value}"
-        age = self.now - moment_of(entry["lastHeartbeat"])
+        age = self.now - parse_timestamp(entry["lastHeartbeat"])
         if age > _MAX_HEARTBEAT_AGE_S:
             yield f"the server's last heartbeat is {age:.0f} s old"
-        if self.found[name] != expected["ipAddress"]:
-            resolved = self.found[name] or "no address"
+        if self.dns_addresses[name] != expected["ipAddress"]:
+            resolved = self.dns_addresses[name] or "no address"
             yield f"the server's name resolves to {resolved} instead of {expected['ipAddress']}"
 
     def __str__(self) -> str:
-        return "\n".join(f"{name}: {format_value(expected)}" for name, expected in self.told.items())
+        return "\n".join(f"{name}: {format_value(expected)}" for name, expected in self.expected.items())
 
 
 def _read_expected_entry(cloud: Cloud, name: str, address: str) -> Record:
@@ -85,7 +85,7 @@ def _read_expected_entry(cloud: Cloud, name: str, address: str) -> Record:
         raise Unknown(f"the agent of {name} lacks one of the settings {', '.join(_SETTINGS)}")
     cpu, memory, labels_json = result.stdout.split("\n", len(_SETTINGS) - 1)
     labels_by_server = json.loads(labels_json)
-    labels = labels_by_server.get(name, labels_by_server.get("*", {})) | kinds.only_on(name)
+    labels = labels_by_server.get(name, labels_by_server.get("*", {})) | kinds.pinning_labels(name)
     return {
         "status": "active",
         "ipAddress": address,
@@ -95,41 +95,45 @@ def _read_expected_entry(cloud: Cloud, name: str, address: str) -> Record:
     }
 
 
-def look_up(world: World) -> Servers:
+def read_server_listing(world: World) -> ServerListing:
     """Read the platform's server list, and the settings and DNS address of every ready agent."""
-    demand_open(world.installation.profile, "example_servers")
+    require_capabilities(world.installation.profile, "example_servers")
     cloud = cloud_of(world)
     expected = {pod.name: _read_expected_entry(cloud, pod.name, pod.ip) for pod in cloud.parts.ready_pods(AGENT)}
-    addresses = {name: "".join(announced.ask(cloud, name, dns.ADDRESS).addresses.values()) for name in expected}
-    return Servers(cloud.shown("/nodes", "nodes"), expected, addresses, cloud.now())
+    addresses = {
+        name: "".join(service_discovery.query_dns(cloud, name, dns.TYPE_A).addresses.values()) for name in expected
+    }
+    return ServerListing(cloud.get_json_field("/nodes", "nodes"), expected, addresses, cloud.now())
 
 
 @dataclass(frozen=True, slots=True)
-class Joined:
+class NewServerTimings:
     """A new server's listing problems, and the seconds from its start to its registration and its first workload.
 
     A time is None if the event has not happened yet.
     """
 
-    wrong: Sequence[str]
+    listing_problems: Sequence[str]
     registered_s: float | None
-    working_s: float | None
+    first_workload_s: float | None
 
 
-def look_at_new(world: World) -> Joined:
+def read_new_server_timings(world: World) -> NewServerTimings:
     """Measure how quickly the new server registered and ran a workload. Raise Unknown while it is not ready."""
-    cloud, servers = cloud_of(world), look_up(world)
-    name = cloud.server
-    if name not in servers.told:
+    cloud, servers = cloud_of(world), read_server_listing(world)
+    name = cloud.current_server
+    if name not in servers.expected:
         raise Unknown(f"{name} is not ready")
-    agent_start = started_at(cloud, name)
+    agent_start = agent_start_time(cloud, name)
     container_ids = {container.id for container in cloud.engines.containers(cloud.prefix) if container.server == name}
-    registrations = [moment_of(line["ts"]) for line in cloud.lines(SCHEDULER, event="node_registered", node_id=name)]
-    events = cloud.engines.events(cloud.started)
+    registrations = [
+        parse_timestamp(line["ts"]) for line in cloud.read_log_events(SCHEDULER, event="node_registered", node_id=name)
+    ]
+    events = cloud.engines.events(cloud.scenario_started_at)
     starts = [event.at for event in events if event.container in container_ids and event.action == "start"]
     registered_s = min(registrations) - agent_start if registrations else None
     working_s = min(starts) - agent_start if starts else None
-    return Joined(list(servers.against(name)), registered_s, working_s)
+    return NewServerTimings(list(servers.server_problems(name)), registered_s, working_s)
 
 
 def _check_delay(milestone: str, seconds: float | None, limit: float) -> list[str]:
@@ -141,23 +145,25 @@ def _check_delay(milestone: str, seconds: float | None, limit: float) -> list[st
     return []
 
 
-def demand_registered(world: World, limit: float) -> None:
+def assert_new_server_registered(world: World, limit: float) -> None:
     """Raise Broken unless the new server is listed correctly, and registered within `limit` seconds of its start."""
 
     def complaints() -> list[str]:
-        server = look_at_new(world)
-        return [*server.wrong, *_check_delay("registered", server.registered_s, limit)]
+        server = read_new_server_timings(world)
+        return [*server.listing_problems, *_check_delay("registered", server.registered_s, limit)]
 
-    check = Check(
+    check = CloudCheck(
         f"the server listed correctly within {limit:g} s of its start", "A new server has not registered in time"
     )
-    check.soon(world, complaints, limit)
+    check.assert_eventually(world, complaints, limit)
 
 
-def demand_working(world: World, limit: float) -> None:
+def assert_new_server_used(world: World, limit: float) -> None:
     """Raise Broken unless the new server starts a workload within `limit` seconds of its own start."""
-    check = Check(f"a workload on the server within {limit:g} s of its start", "A new server gets no workloads")
-    check.soon(world, lambda: _check_delay("started a workload", look_at_new(world).working_s, limit), limit)
+    check = CloudCheck(f"a workload on the server within {limit:g} s of its start", "A new server gets no workloads")
+    check.assert_eventually(
+        world, lambda: _check_delay("started a workload", read_new_server_timings(world).first_workload_s, limit), limit
+    )
 
 
 def fill_every_server(world: World) -> None:
@@ -168,50 +174,50 @@ def fill_every_server(world: World) -> None:
     cloud = cloud_of(world)
     servers = cloud.engines.servers()
     movable = [kinds.web_server(cloud) for _ in range(_WORKLOADS_PER_SERVER * len(servers))]
-    pinned = [kinds.web_server(cloud, labels=kinds.only_on(name)) for name in reversed(servers)]
-    ordering.have(world, [*pinned, *movable], concurrency=1)
+    pinned = [kinds.web_server(cloud, labels=kinds.pinning_labels(name)) for name in reversed(servers)]
+    ordering.place_and_wait(world, [*pinned, *movable], concurrency=1)
 
 
 def keep_busy(world: World) -> None:
     """Pin more workloads to the current server. Most are still cloning their repository when this returns."""
     cloud = cloud_of(world)
     for order in cloud.orders:
-        order.hit = order.server == cloud.server
+        order.disrupted = order.server == cloud.current_server
     running = [kinds.web_server(cloud) for _ in range(_BUSY_RUNNING)]
     pending = [kinds.repository(cloud, seconds=_CLONE_S) for _ in range(_BUSY_PENDING)]
     for order in (*running, *pending):
-        order.body["labels"], order.hit = kinds.only_on(cloud.server), True
-    ordering.have(world, running)
+        order.body["labels"], order.disrupted = kinds.pinning_labels(cloud.current_server), True
+    ordering.place_and_wait(world, running)
     ScenarioFaults(world).prepare()  # done now, because the clones would finish while its checks run
-    ordering.place(world, pending)
+    ordering.place_orders(world, pending)
 
 
-def look_at_silent(world: World) -> tuple[str, list[str]]:
+def read_lost_server_status(world: World) -> tuple[str, list[str]]:
     """Return the current server's status, and the ids of its workloads that never had the status Unknown."""
     cloud = cloud_of(world)
-    status = cloud.servers()[cloud.server]["status"]
+    status = cloud.servers()[cloud.current_server]["status"]
     never_unknown = []
     for order in cloud.orders:
-        if order.server == cloud.server:
+        if order.server == cloud.current_server:
             history = cloud.records.history(WORKLOADS + order.id)
             if all(record["status"] != "Unknown" for record in history):
                 never_unknown.append(order.id)
     return status, never_unknown
 
 
-def demand_inactive(world: World, limit: float) -> None:
+def assert_server_inactive(world: World, limit: float) -> None:
     """Raise Broken unless the current server is shown as Inactive in time, and its workloads as Unknown."""
 
     def complaints() -> list[str]:
-        status, never_unknown = look_at_silent(world)
+        status, never_unknown = read_lost_server_status(world)
         if status != "Inactive":
             return [f"the server's status is still {status}"]
         return [f"the workload {name} was never shown as Unknown" for name in never_unknown]
 
-    _INACTIVE.within(world, limit, complaints)
+    _INACTIVE.assert_within(world, limit, complaints)
 
 
-def unmoved(state: Sight) -> list[str]:
+def rescheduling_problems(state: WorkloadState) -> list[str]:
     """Return the problems of a lost server's workload, which must run elsewhere or, if pinned, be shown as waiting.
 
     Containers on the lost server are ignored, because the platform cannot stop them.
@@ -219,30 +225,30 @@ def unmoved(state: Sight) -> list[str]:
     lost_server = state.order.server
     record = state.record or {}
     still_assigned = record.get("nodeId") == lost_server
-    if state.order.body.get("labels") == kinds.only_on(lost_server):
+    if state.order.body.get("labels") == kinds.pinning_labels(lost_server):
         if record.get("status") == "Unknown" and still_assigned and "no other" in record["statusReason"]:
             return []
         return [f"a workload that is pinned to the lost server is not shown as waiting ({state.order.id})"]
     if still_assigned:
         return [f"the workload is still assigned to the lost server ({state.order.id})"]
     elsewhere = [container for container in state.containers if container.server != lost_server]
-    return sights.against(replace(state, containers=elsewhere), RUNNING)
+    return workload_state.status_problems(replace(state, containers=elsewhere), RUNNING)
 
 
-def look_at_lost(world: World) -> list[Sight]:
+def read_lost_server_workloads(world: World) -> list[WorkloadState]:
     """Return the state of the workloads first placed on the lost server. Raise Unknown if all are pinned to it."""
     cloud = cloud_of(world)
-    placed = [order for order in cloud.orders if order.server == cloud.server]
+    placed = [order for order in cloud.orders if order.server == cloud.current_server]
     if all("labels" in order.body for order in placed):
-        raise Unknown(f"{cloud.server} has no workload that could move to another server")
-    return sights.read(cloud, placed)
+        raise Unknown(f"{cloud.current_server} has no workload that could move to another server")
+    return workload_state.read_states(cloud, placed)
 
 
-def demand_moved(world: World, limit: float) -> None:
+def assert_workloads_moved(world: World, limit: float) -> None:
     """Raise Broken unless each workload of the lost server runs elsewhere in time, or shows why it cannot."""
 
     def complaints() -> Iterator[str]:
-        for state in look_at_lost(world):
-            yield from unmoved(state)
+        for state in read_lost_server_workloads(world):
+            yield from rescheduling_problems(state)
 
-    _MOVED.within(world, limit, complaints)
+    _MOVED.assert_within(world, limit, complaints)

@@ -7,20 +7,20 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 
 from holdfast import ScenarioFaults, Unknown, World
-from holdfast_examples.persys_cloud.binding.checks import Check
+from holdfast_examples.persys_cloud.binding.checks import CloudCheck
 from holdfast_examples.persys_cloud.binding.cloud import GONE, RUNNING, STOPPED, Order, cloud_of
-from holdfast_examples.persys_cloud.binding.engines import Container, Event
+from holdfast_examples.persys_cloud.binding.engines import Container, ContainerEvent
 from holdfast_examples.persys_cloud.binding.records import WORKLOADS, Record
-from holdfast_examples.persys_cloud.binding.workloads import kinds, ordering, sights
+from holdfast_examples.persys_cloud.binding.workloads import kinds, ordering, workload_state
 
-_UNTOUCHED = Check(
+_UNTOUCHED = CloudCheck(
     "each workload in its original container, started once and never repaired",
     "A workload that needed no repair was disturbed",
 )
 
 
 @dataclass(frozen=True, slots=True)
-class Foreign:
+class UnmanagedContainer:
     """A container that was started directly on a server, and that the platform does not manage."""
 
     name: str
@@ -34,17 +34,17 @@ class Bystanders:
 
     orders: Sequence[Order]
     containers: Sequence[Container]
-    events: Sequence[Event]
+    events: Sequence[ContainerEvent]
     records: Mapping[str, Record] | None
-    wrong_pages: Mapping[str, Sequence[str]]
-    foreign: str = ""
+    page_errors: Mapping[str, Sequence[str]]
+    unmanaged_name: str = ""
 
     def complaints(self) -> Iterator[str]:
         """Yield a problem for each workload or unmanaged container that has been disturbed."""
-        if self.foreign and not any(
-            container.name == self.foreign and container.running for container in self.containers
+        if self.unmanaged_name and not any(
+            container.name == self.unmanaged_name and container.running for container in self.containers
         ):
-            yield f"a container that the platform does not manage was stopped or removed ({self.foreign})"
+            yield f"a container that the platform does not manage was stopped or removed ({self.unmanaged_name})"
         for order in self.orders:
             yield from (f"{problem} ({order.id})" for problem in self._find_disturbances(order))
 
@@ -52,13 +52,17 @@ class Bystanders:
         """Yield the signs that a workload was restarted, moved or repaired, or no longer responds."""
         containers = [container for container in self.containers if container.workload == order.id]
         starts = sum((event.workload, event.action) == (order.id, "start") for event in self.events)
-        if starts > order.services:
-            yield "a healthy workload was started again" if order.goal == RUNNING else sights.STARTED_AGAIN
+        if starts > order.service_count:
+            yield (
+                "a healthy workload was started again"
+                if order.expected_status == RUNNING
+                else workload_state.STARTED_AGAIN
+            )
         actual = [(container.server, container.running) for container in containers]
-        expected = [(order.server, order.goal == RUNNING)] * order.services
+        expected = [(order.server, order.expected_status == RUNNING)] * order.service_count
         if actual != expected:
-            yield f"the workload's containers have changed; it should be {order.goal}, and only on {order.server}"
-        yield from self.wrong_pages.get(order.id, ())
+            yield f"the workload's containers have changed; it should be {order.expected_status}, and only on {order.server}"
+        yield from self.page_errors.get(order.id, ())
         if self.records is not None:
             record = self.records.get(order.id, {"repairCount": "unknown"})
             if record.get("repairCount") or record.get("lastActionSuccess") is False:
@@ -66,31 +70,31 @@ class Bystanders:
                 yield f"the workload's record shows a repair ({action})"
 
 
-def gather(world: World) -> None:
+def create_bystanders(world: World) -> None:
     """Create a running, a stopped and a finished workload on the scenario's current server."""
     cloud = cloud_of(world)
     healthy, stopped, finished = kinds.web_server(cloud), kinds.web_server(cloud), kinds.job(cloud)
     for order in (healthy, stopped, finished):
-        order.body["labels"] = kinds.only_on(cloud.server)
-    ordering.have(world, [healthy, stopped, finished], meant=False)
-    ordering.wish(world, stopped, STOPPED)
-    sights.await_goals(world, [stopped])
+        order.body["labels"] = kinds.pinning_labels(cloud.current_server)
+    ordering.place_and_wait(world, [healthy, stopped, finished], meant=False)
+    ordering.request_state_change(world, stopped, STOPPED)
+    workload_state.wait_for_expected_status(world, [stopped])
 
 
-def start_foreign(world: World) -> None:
+def start_unmanaged_container(world: World) -> None:
     """Start an unmanaged container on the current server, with a name that begins with the current workload's id."""
     cloud = cloud_of(world)
-    foreign = Foreign(f"{cloud.it.id}-backup")
+    foreign = UnmanagedContainer(f"{cloud.current_order.id}-backup")
     world.things.put(foreign)
-    cloud.engines.run_foreign(cloud.server, foreign.name)
+    cloud.engines.run_unmanaged(cloud.current_server, foreign.name)
 
 
-def look(world: World) -> Bystanders:
+def read_bystanders(world: World) -> Bystanders:
     """Read the state of the workloads that the scenario has not disrupted or removed. Raise Unknown if
     there are none.
     """
-    cloud, foreign = cloud_of(world), world.things.find(Foreign)
-    orders = [order for order in cloud.orders if not (order.hit or order.goal == GONE)]
+    cloud, foreign = cloud_of(world), world.things.find(UnmanagedContainer)
+    orders = [order for order in cloud.orders if not (order.disrupted or order.expected_status == GONE)]
     if not orders:
         raise Unknown("there is no other workload to check: the scenario has disrupted or removed them all")
     records = None
@@ -99,13 +103,15 @@ def look(world: World) -> Bystanders:
     return Bystanders(
         orders,
         cloud.engines.containers(cloud.prefix),
-        cloud.engines.events(cloud.started),
+        cloud.engines.events(cloud.scenario_started_at),
         records,
-        sights.wrong_pages(cloud, [(order, order.server) for order in orders if order.goal == RUNNING]),
+        workload_state.find_page_errors(
+            cloud, [(order, order.server) for order in orders if order.expected_status == RUNNING]
+        ),
         foreign.name if foreign else "",
     )
 
 
-def demand_left_alone(world: World, span: float) -> None:
+def assert_undisturbed(world: World, span: float) -> None:
     """Raise Broken if a workload that needs no repair has been disturbed, or is within the next `span` seconds."""
-    _UNTOUCHED.during(span, lambda: look(world).complaints())
+    _UNTOUCHED.assert_throughout(span, lambda: read_bystanders(world).complaints())

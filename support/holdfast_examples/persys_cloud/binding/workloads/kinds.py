@@ -8,12 +8,12 @@ from collections.abc import Callable, Mapping
 from functools import partial
 from typing import Any
 
-from holdfast_examples.common.binding.doors import demand_open
+from holdfast_examples.common.binding.capabilities import require_capabilities
 from holdfast_examples.persys_cloud.binding.cloud import COMPLETED, FAILED, Cloud, Order
 
-Kind = Callable[[Cloud], Order]
+OrderFactory = Callable[[Cloud], Order]
 CONTAINER, COMPOSE, REPOSITORY = "docker-container", "docker-compose", "git-compose"
-VARIABLES, VOLUME = "/cgi-bin/env", "/cgi-bin/volume"  # pages of the web server
+ENV_PAGE, VOLUME_PAGE = "/cgi-bin/env", "/cgi-bin/volume"  # pages of the web server
 _PAGE_TEXT_BY_BRANCH = {"main": "persys-web 1", "blue": "persys-web 2"}
 _OOM_EXIT_CODE = 137  # 128 + SIGKILL
 _ERROR_EXIT_CODE = 3  # any code but 0
@@ -21,7 +21,7 @@ _LARGE_OUTPUT_BYTES = 5_000_000
 _LARGE_MEMORY_SHARE = 0.6  # two such workloads do not fit on one server
 
 
-def plain(cloud: Cloud, **overrides: Any) -> dict[str, Any]:
+def order_body(cloud: Cloud, **overrides: Any) -> dict[str, Any]:
     """Return the JSON body of an order for a web server without published ports. Fields set to None are left out."""
     body = {
         "id": cloud.new_id(),
@@ -33,7 +33,7 @@ def plain(cloud: Cloud, **overrides: Any) -> dict[str, Any]:
     return {name: value for name, value in body.items() if value is not None}
 
 
-def only_on(server: str) -> dict[str, str]:
+def pinning_labels(server: str) -> dict[str, str]:
     """Return the labels that pin a workload to this server."""
     return {"node": server}
 
@@ -41,7 +41,9 @@ def only_on(server: str) -> dict[str, str]:
 def web_server(cloud: Cloud, port: int = 0, **overrides: Any) -> Order:
     """Build an order for a web server that is published on `port`, or on a random port if that is 0."""
     port = port or cloud.new_port()
-    return Order(plain(cloud, ports=[f"{port}:80"], **overrides), pages=[(port, "/", _PAGE_TEXT_BY_BRANCH["main"])])
+    return Order(
+        order_body(cloud, ports=[f"{port}:80"], **overrides), pages=[(port, "/", _PAGE_TEXT_BY_BRANCH["main"])]
+    )
 
 
 def with_every_setting(cloud: Cloud) -> Order:
@@ -52,18 +54,20 @@ def with_every_setting(cloud: Cloud) -> Order:
         command=["/bin/web", "--as-ordered"],
         envVars={"GREETING": "good morning, a=b", "API_KEY": secret},
         volumes=["data:/data"],
-        labels=only_on(server),
+        labels=pinning_labels(server),
         resources={"cpu_usage": 0.25, "memory_usage": 48},  # different from the defaults
     )
-    order.pages = [*order.pages, (order.pages[0][0], VARIABLES, f"API_KEY={secret}")]
+    order.pages = [*order.pages, (order.pages[0][0], ENV_PAGE, f"API_KEY={secret}")]
     return order
 
 
 def job(cloud: Cloud, code: int = 0, **variables: int) -> Order:
     """Build an order for a job that exits with `code`. The environment `variables` set its output and duration."""
     environment = {name: str(value) for name, value in (variables | {"EXIT_CODE": code}).items()}
-    body = plain(cloud, image=cloud.own.job_image, envVars=environment, restartPolicy="no")
-    return Order(body, FAILED if code else COMPLETED, exit_code=code, cause=f"exit code {code}" if code else "")
+    body = order_body(cloud, image=cloud.own.job_image, envVars=environment, restartPolicy="no")
+    return Order(
+        body, FAILED if code else COMPLETED, exit_code=code, expected_reason=f"exit code {code}" if code else ""
+    )
 
 
 def compose_folder(cloud: Cloud) -> Order:
@@ -71,22 +75,24 @@ def compose_folder(cloud: Cloud) -> Order:
     ports = {"WEB_PORT": cloud.new_port(), "WORKER_PORT": cloud.new_port()}
     checked_variables = {"DB_HOST": "db.example.org", "API_KEY": secrets.token_hex(8)}
     variables = checked_variables | {name: str(port) for name, port in ports.items()}
-    body = plain(cloud, type=COMPOSE, image=None, composeDir=cloud.own.compose_folder, envVars=variables)
+    body = order_body(cloud, type=COMPOSE, image=None, composeDir=cloud.own.compose_folder, envVars=variables)
     pages = []
     for port in ports.values():
-        pages += [(port, VARIABLES, f"{name}={value}") for name, value in checked_variables.items()]
-    return Order(body, services=len(ports), pages=pages)
+        pages += [(port, ENV_PAGE, f"{name}={value}") for name, value in checked_variables.items()]
+    return Order(body, service_count=len(ports), pages=pages)
 
 
 def repository(cloud: Cloud, branch: str = "main", seconds: int = 0) -> Order:
     """Build an order for a Git branch that takes `seconds` to clone. An unknown branch is expected to fail."""
-    demand_open(cloud.profile, "repositories")
-    port, body = cloud.new_port(), plain(cloud, type=REPOSITORY, image=None, branch=branch)
+    require_capabilities(cloud.profile, "repositories")
+    port, body = cloud.new_port(), order_body(cloud, type=REPOSITORY, image=None, branch=branch)
     clone_marker = f"slow-{seconds * 1000}-{body['id']}"  # milliseconds
     body |= {"gitRepo": f"{cloud.own.github}/git/{clone_marker}/test/repo.git", "envVars": {"WEB_PORT": str(port)}}
     if branch not in _PAGE_TEXT_BY_BRANCH:
-        return Order(body, FAILED, cause=branch)
-    return Order(body, pages=[(port, "/", _PAGE_TEXT_BY_BRANCH[branch])], fetched_by=clone_marker, slow=seconds > 0)
+        return Order(body, FAILED, expected_reason=branch)
+    return Order(
+        body, pages=[(port, "/", _PAGE_TEXT_BY_BRANCH[branch])], clone_marker=clone_marker, starts_slowly=seconds > 0
+    )
 
 
 def _out_of_memory_job(cloud: Cloud) -> Order:
@@ -101,7 +107,7 @@ def _large_web_server(cloud: Cloud) -> Order:
     name, server = min(cloud.servers().items())
     return web_server(
         cloud,
-        labels=only_on(name),
+        labels=pinning_labels(name),
         volumes=["data:/data"],
         resources={"memory_usage": int(_LARGE_MEMORY_SHARE * server["totalMemory"])},
     )
@@ -110,8 +116,8 @@ def _large_web_server(cloud: Cloud) -> Order:
 def _partly_broken_compose(cloud: Cloud) -> Order:
     """Build an order for two Compose services, one of which has an image that does not exist."""
     services = {"first": {"image": cloud.own.web_image}, "second": {"image": cloud.own.missing_image}}
-    body = plain(cloud, type=COMPOSE, image=None, compose=json.dumps({"services": services}))
-    return Order(body, FAILED, services=len(services), cause=cloud.own.missing_image)
+    body = order_body(cloud, type=COMPOSE, image=None, compose=json.dumps({"services": services}))
+    return Order(body, FAILED, service_count=len(services), expected_reason=cloud.own.missing_image)
 
 
 def _crash_looping_job(cloud: Cloud) -> Order:
@@ -123,10 +129,10 @@ def _crash_looping_job(cloud: Cloud) -> Order:
 
 def _unknown_image(cloud: Cloud) -> Order:
     """Build an order that must fail because its image does not exist."""
-    return Order(plain(cloud, image=cloud.own.missing_image), FAILED, cause=cloud.own.missing_image)
+    return Order(order_body(cloud, image=cloud.own.missing_image), FAILED, expected_reason=cloud.own.missing_image)
 
 
-KINDS: Mapping[str, Kind] = {
+KINDS: Mapping[str, OrderFactory] = {
     "a web server": web_server,
     "a web server with settings of every kind": with_every_setting,
     "a web server that takes most of a server": _large_web_server,
@@ -142,9 +148,9 @@ KINDS: Mapping[str, Kind] = {
     "an image that does not exist": _unknown_image,
     "a program that ends at once": _crash_looping_job,
 }
-EVERY_KIND: tuple[Kind, ...] = (web_server, compose_folder, repository)
+EVERY_KIND: tuple[OrderFactory, ...] = (web_server, compose_folder, repository)
 # Step text -> the kinds of workload that a batch of orders cycles through.
-SEVERAL: Mapping[str, tuple[Kind, ...]] = {
+BATCH_KINDS: Mapping[str, tuple[OrderFactory, ...]] = {
     "web servers": (web_server,),
     "workloads of all kinds": EVERY_KIND,
     "slow repositories": (partial(repository, seconds=20),),

@@ -7,37 +7,41 @@ from dataclasses import dataclass
 from itertools import pairwise
 
 from holdfast import World
-from holdfast_examples.persys_cloud.binding.checks import Check, moment_of
+from holdfast_examples.persys_cloud.binding.checks import CloudCheck, parse_timestamp
 from holdfast_examples.persys_cloud.binding.cloud import cloud_of
 from holdfast_examples.persys_cloud.binding.settings import AGENT
-from holdfast_examples.persys_cloud.binding.workloads.sights import REPAIRS
+from holdfast_examples.persys_cloud.binding.workloads.workload_state import MAX_REPAIRS
 
 _CYCLE_S = 2.0  # repairs run in cycles, so two equal pauses can appear to differ by this much
-_NOT_RETRIED = Check("no further attempt", "A failed workload was retried without its customer's request")
-_RETRIED = Check("one more attempt", "A failed workload was not retried at its customer's request")
+_NOT_RETRIED = CloudCheck("no further attempt", "A failed workload was retried without its customer's request")
+_RETRIED = CloudCheck("one more attempt", "A failed workload was not retried at its customer's request")
 
 
 @dataclass(frozen=True, slots=True)
-class GivenUp:
+class FinalAttemptCount:
     """The number of start attempts after which the platform gave up on a workload."""
 
     attempts: int
 
 
-def look(world: World) -> list[float]:
+def read_start_attempts(world: World) -> list[float]:
     """Return the Unix time of each attempt to start the current workload.
 
     The times come from the engine's events, or from the agent's log if no container ever started.
     """
     cloud = cloud_of(world)
-    name = cloud.it.id
+    name = cloud.current_order.id
     starts = [
-        event.at for event in cloud.engines.events(cloud.started) if (event.workload, event.action) == (name, "start")
+        event.at
+        for event in cloud.engines.events(cloud.scenario_started_at)
+        if (event.workload, event.action) == (name, "start")
     ]
-    return starts or [moment_of(line["ts"]) for line in cloud.lines(AGENT, event="task_failed", workload_id=name)]
+    return starts or [
+        parse_timestamp(line["ts"]) for line in cloud.read_log_events(AGENT, event="task_failed", workload_id=name)
+    ]
 
 
-def against(attempt_times: Sequence[float], expected_count: int) -> Iterator[str]:
+def backoff_problems(attempt_times: Sequence[float], expected_count: int) -> Iterator[str]:
     """Yield a problem unless there were `expected_count` start attempts with growing pauses between them.
 
     Growth is only checked for a full series of retries, because the first pauses are shorter than a repair cycle.
@@ -45,25 +49,31 @@ def against(attempt_times: Sequence[float], expected_count: int) -> Iterator[str
     pauses = [later - earlier for earlier, later in pairwise(attempt_times)]
     if len(attempt_times) != expected_count:
         yield f"the platform tried to start the workload {len(attempt_times)} times instead of {expected_count}"
-    elif expected_count > REPAIRS and pauses[-1] <= min(pauses) + _CYCLE_S:  # a busy server can stretch any pause
+    elif expected_count > MAX_REPAIRS and pauses[-1] <= min(pauses) + _CYCLE_S:  # a busy server can stretch any pause
         lengths = ", ".join(f"{pause:.1f} s" for pause in pauses)
         yield f"the pauses between attempts do not grow: {lengths}"
 
 
-def demand_tried(world: World, attempts: int) -> None:
+def assert_attempt_count(world: World, attempts: int) -> None:
     """Raise Broken unless the platform made exactly this many attempts to start the workload, with backoff."""
-    check = Check(f"{attempts} attempts, with growing pauses", "A workload that cannot run was not retried as promised")
-    check.now(against(look(world), attempts))
-    world.things.put(GivenUp(attempts))
+    check = CloudCheck(
+        f"{attempts} attempts, with growing pauses", "A workload that cannot run was not retried as promised"
+    )
+    check.assert_now(backoff_problems(read_start_attempts(world), attempts))
+    world.things.put(FinalAttemptCount(attempts))
 
 
-def demand_left_alone(world: World, span: float) -> None:
+def assert_not_retried(world: World, span: float) -> None:
     """Raise Broken if the platform retries the failed workload during the next `span` seconds."""
-    before = world.things.get(GivenUp).attempts
-    _NOT_RETRIED.during(span, lambda: [] if len(look(world)) == before else ["the workload was retried"])
+    before = world.things.get(FinalAttemptCount).attempts
+    _NOT_RETRIED.assert_throughout(
+        span, lambda: [] if len(read_start_attempts(world)) == before else ["the workload was retried"]
+    )
 
 
-def demand_tried_again(world: World, limit: float) -> None:
+def assert_retried(world: World, limit: float) -> None:
     """Raise Broken unless the platform retries the failed workload within `limit` seconds."""
-    before = world.things.get(GivenUp).attempts
-    _RETRIED.within(world, limit, lambda: [] if len(look(world)) > before else ["the workload was not retried"])
+    before = world.things.get(FinalAttemptCount).attempts
+    _RETRIED.assert_within(
+        world, limit, lambda: [] if len(read_start_attempts(world)) > before else ["the workload was not retried"]
+    )

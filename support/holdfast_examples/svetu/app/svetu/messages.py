@@ -7,12 +7,22 @@ from psycopg.rows import DictRow
 
 from svetu import listings_pb2 as rpc
 
-NAME = "listings.v1.ListingsService"
+GRPC_SERVICE_NAME = "listings.v1.ListingsService"
 METHODS = rpc.DESCRIPTOR.services_by_name["ListingsService"].methods
-SAME = ("id", "user_id", "storefront_id", "title", "description", "currency", "category_id", "status", "quantity")
+UNCONVERTED_FIELDS = (
+    "id",
+    "user_id",
+    "storefront_id",
+    "title",
+    "description",
+    "currency",
+    "category_id",
+    "status",
+    "quantity",
+)
 
 
-def given(message: Message) -> dict[str, Any]:
+def present_fields(message: Message) -> dict[str, Any]:
     """Return the fields of a protobuf message as a dictionary, without the optional fields that are unset."""
     return {
         field.name: getattr(message, field.name)
@@ -21,11 +31,11 @@ def given(message: Message) -> dict[str, Any]:
     }
 
 
-def listing(row: DictRow) -> rpc.Listing:
+def listing_from_row(row: DictRow) -> rpc.Listing:
     """Convert a listing's database row, with its pictures and attributes, into a protobuf message."""
     times = {name: row[name].isoformat() if row[name] else None for name in ("created_at", "updated_at", "deleted_at")}
     return rpc.Listing(
-        **{name: row[name] for name in (*SAME, "is_deleted")},
+        **{name: row[name] for name in (*UNCONVERTED_FIELDS, "is_deleted")},
         **times,
         uuid=str(row["uuid"]),
         price=float(row["price"]),
@@ -35,6 +45,6 @@ def listing(row: DictRow) -> rpc.Listing:
     )
 
 
-def versions(*rows: DictRow) -> dict[str, str]:
+def version_metadata(*rows: DictRow) -> dict[str, str]:
     """Return gRPC metadata with the listings' versions. The real service's message has no field for them."""
     return {"x-listing-version": ",".join(str(row["version"]) for row in rows)}

@@ -7,12 +7,12 @@ from psycopg.conninfo import make_conninfo
 from pydantic import SecretStr
 from ref_common import log, migrations
 
-from svetu.settings import Market, place
+from svetu.settings import CommonSettings, connection_params
 
 FOLDER = Path(__file__).parent / "migrations"
 
 
-class Settings(Market):
+class Settings(CommonSettings):
     """The settings of the migration program."""
 
     service_name: str = "migrate"
@@ -26,7 +26,9 @@ def main() -> None:
     settings = Settings.load()
     log.start(settings)
     url = {"monolith": settings.monolith_database, "listings": settings.listings_database}[sys.argv[1]]
-    with migrations.connected(make_conninfo(**place(url, settings.database_password))) as connection:
+    with migrations.connect_with_retries(
+        make_conninfo(**connection_params(url, settings.database_password))
+    ) as connection:
         files = [*(FOLDER / "both").glob("*.sql"), *(FOLDER / connection.info.dbname).glob("*.sql")]
         migrations.apply(connection, files, settings.migrate_upto)
 

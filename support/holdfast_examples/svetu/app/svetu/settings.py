@@ -10,24 +10,24 @@ from ref_common.settings import Settings
 from svetu.sabotages import WORDS
 
 # The error messages for customers while a database is down, by error code.
-AWAY = {
+OUTAGE_MESSAGES = {
     "temporarily_unavailable": "This cannot be done at the moment. Please try again.",
     "outcome_unknown": "Nobody knows yet whether this was done. Please try again with the same key.",
 }
 UNITS = {"ms": 0.001, "s": 1.0}
 
 
-def seconds(text: str) -> float:
+def parse_duration(text: str) -> float:
     """Parse a duration such as "500ms" or "5s" into seconds. Raises ValueError for any other format."""
     if not (match := re.fullmatch(r"([0-9]+)(ms|s)", text)):
         raise ValueError("a duration is written 500ms or 5s")
     return int(match[1]) * UNITS[match[2]]
 
 
-Duration = Annotated[float, BeforeValidator(seconds)]
+Duration = Annotated[float, BeforeValidator(parse_duration)]
 
 
-class Market(Settings):
+class CommonSettings(Settings):
     """The settings that every program receives, whether it needs them or not, from the ConfigMap svetu-common."""
 
     words: ClassVar[frozenset[str]] = WORDS
@@ -38,14 +38,14 @@ class Market(Settings):
     listings_database: str
 
 
-class Owner(Market):
+class DatabaseOwnerSettings(CommonSettings):
     """Additional settings for the two programs that own a database: the monolith and the listings service."""
 
     database_password: SecretStr
     jwt_public_key: SecretStr  # not a secret, but it should stay out of the log
 
 
-class Rollout(Market):
+class RolloutSettings(CommonSettings):
     """The settings for routing and replication, from the ConfigMap svetu-rollout.
 
     The routing values are strings that the router parses, so that a typo routes nobody to the listings service.
@@ -63,7 +63,7 @@ class Rollout(Market):
         return self.use_marketplace_microservice == "true"
 
 
-class Monolith(Rollout, Owner):
+class MonolithSettings(RolloutSettings, DatabaseOwnerSettings):
     """The monolith's settings, from the ConfigMap svetu-monolith."""
 
     service_name: str = "monolith"
@@ -80,6 +80,6 @@ class Monolith(Rollout, Owner):
     coverage: bool
 
 
-def place(url: str, password: SecretStr, user: str = "") -> dict[str, Any]:
+def connection_params(url: str, password: SecretStr, user: str = "") -> dict[str, Any]:
     """Return the libpq connection parameters for a database URL. `user`, if given, overrides the URL's user."""
     return conninfo_to_dict(url, password=password.get_secret_value(), user=user or None)

@@ -4,20 +4,20 @@ from dataclasses import dataclass
 
 import jwt
 from pydantic import BaseModel, Field, ValidationError
-from ref_common.errors import Refusal
+from ref_common.errors import ServiceError
 
 
 @dataclass(frozen=True)
 class Customer:
     """The user who makes a request. A visitor who is not signed in has user id 0."""
 
-    number: int = 0
+    user_id: int = 0
     staff: bool = False
     authorization: str = ""  # the original Authorization header, to forward to the listings service
 
     def may_change(self, owner: int) -> bool:
         """Return whether this customer may change the listings of the user with the id `owner`."""
-        return self.staff or self.number == owner
+        return self.staff or self.user_id == owner
 
 
 class _Claims(BaseModel):
@@ -27,13 +27,13 @@ class _Claims(BaseModel):
     roles: list[str] = []
 
 
-class Tokens:
+class TokenVerifier:
     """Verifies the signature, issuer and expiry of JWTs."""
 
     def __init__(self, public_key: str) -> None:
         self._key = public_key
 
-    def customer(self, authorization: str | None, verify_signature: bool = True) -> Customer:
+    def authenticate(self, authorization: str | None, verify_signature: bool = True) -> Customer:
         """Return the customer that an Authorization header identifies, or a visitor if there is no header.
 
         Raises Refusal 401 if the token is invalid. Without `verify_signature`, forged tokens are accepted.
@@ -58,18 +58,18 @@ class Tokens:
             )
             identity = _Claims.model_validate(claims)
         except (jwt.InvalidTokenError, ValidationError):
-            raise Refusal(401, "unauthorized", "The sign-in is not valid.") from None
+            raise ServiceError(401, "unauthorized", "The sign-in is not valid.") from None
         return Customer(identity.user_id, "admin" in identity.roles, authorization)
 
 
-def signed_in(customer: Customer) -> Customer:
+def require_signed_in(customer: Customer) -> Customer:
     """Return the customer, or raise Refusal 401 if it is a visitor who is not signed in."""
-    if not customer.number:
-        raise Refusal(401, "unauthorized", "Please sign in.")
+    if not customer.user_id:
+        raise ServiceError(401, "unauthorized", "Please sign in.")
     return customer
 
 
-def admit(customer: Customer, owner: int) -> None:
+def require_owner_or_staff(customer: Customer, owner: int) -> None:
     """Raise Refusal 403 unless the customer may change the listings of the user with the id `owner`."""
     if not customer.may_change(owner):
-        raise Refusal(403, "permission_denied", "Only the seller may change this.")
+        raise ServiceError(403, "permission_denied", "Only the seller may change this.")

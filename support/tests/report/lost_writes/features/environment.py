@@ -6,4 +6,4 @@ def before_scenario(context, scenario):
 
 
 def after_scenario(context, scenario):
-    publish(context.incident.traffic, struck=True)
+    publish(context.incident.traffic, fault_injected=True)

@@ -3,7 +3,7 @@
 import base64
 
 from holdfast.plugin.store import (
-    LONGEST_S,
+    MAX_PROBE_RUN_S,
     AtLeastOnce,
     BaseStore,
     Converged,
@@ -51,7 +51,7 @@ class Peers(BaseStore):
         return errors
 
     def risks(self, deadline):
-        return self.not_persistent()
+        return self.ephemeral_data_risks()
 
     def write(self):
         """Start a consumer, and a writer on each member. Downtime is measured on the last, which no fault hits."""
@@ -65,7 +65,9 @@ class Peers(BaseStore):
             return StoreProbe("toy_log.probe", name, rate, ledger, settings | {"consumes": consumes})
 
         writers = [probe(f"to-{pod.name}", pod, 5 if number else 20) for number, pod in enumerate(pods)]
-        run = self.system.observer.start(ProbePlan([*writers, probe("reader", pods[0], 1, consumes=True)], LONGEST_S))
+        run = self.system.observer.start(
+            ProbePlan([*writers, probe("reader", pods[0], 1, consumes=True)], MAX_PROBE_RUN_S)
+        )
         first, *others = (writer.name for writer in writers)
         return Writers(run, ledger, first, members=self, more_writers=others, consumers=["reader"], most=0)
 

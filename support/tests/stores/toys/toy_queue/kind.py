@@ -4,7 +4,7 @@ from redis import Redis
 
 from holdfast.plugin.probe import read_note
 from holdfast.plugin.store import (
-    LONGEST_S,
+    MAX_PROBE_RUN_S,
     AtLeastOnce,
     BaseStore,
     InOrder,
@@ -46,7 +46,7 @@ class Stream(BaseStore):
         with self.server() as server:
             server.xgroup_create(ledger, "group", "0", mkstream=True)
         probes = [StoreProbe("toy_queue.probe", name, 20, ledger, settings) for name in ("producer", "consumer")]
-        run = self.system.observer.start(ProbePlan(probes, LONGEST_S))
+        run = self.system.observer.start(ProbePlan(probes, MAX_PROBE_RUN_S))
         return Writers(run, ledger, "producer", consumers=["consumer"])
 
     def read_places(self, traffic):

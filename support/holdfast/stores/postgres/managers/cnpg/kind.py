@@ -7,11 +7,11 @@ from dataclasses import replace
 from typing import Any
 
 from holdfast.discovery.namespace import Namespace
-from holdfast.discovery.workload import DeclaredWorkload, Found
+from holdfast.discovery.workload import DeclaredWorkload, DiscoveredComponent
 from holdfast.kube import Json
 from holdfast.profiles.stores import Rules
 from holdfast.profiles.values import Name
-from holdfast.profiles.workload import Operated
+from holdfast.profiles.workload import OperatorResource
 from holdfast.stores.postgres import discovery, rules
 from holdfast.stores.postgres.manager import ManagerKind
 from holdfast.stores.postgres.managers.cnpg.manager import CloudNativePG
@@ -39,9 +39,9 @@ class CloudNativePGSection(ManagerSection):
         return _ROLES
 
     @property
-    def operated(self) -> Operated:
+    def operated(self) -> OperatorResource:
         """The Cluster object that owns the pods, with their selector and container."""
-        return Operated(
+        return OperatorResource(
             "Cluster", self.cluster, f"{_CLUSTER_LABEL}={self.cluster},cnpg.io/podRole=instance", "postgres"
         )
 
@@ -54,7 +54,7 @@ class CloudNativePGSection(ManagerSection):
         return {"look": {"get": ["clusters"]}, "faults": {"patch": ["clusters/status"]}}
 
 
-def _draft_entry(namespace: Namespace, body: Json) -> Found:
+def _draft_entry(namespace: Namespace, body: Json) -> DiscoveredComponent:
     """Draft the profile entry for a CloudNativePG Cluster object.
 
     The operator creates the pods directly. The Cluster is wrapped as a workload so that the usual checks apply.
@@ -83,16 +83,16 @@ def _draft_entry(namespace: Namespace, body: Json) -> Found:
         comment += f"; {database} is published, so it needs CREATE DATABASE {_SEPARATE_DATABASE} OWNER {user}"
         database = _SEPARATE_DATABASE
     else:
-        comment += f"; {discovery.UNPUBLISHED}"
+        comment += f"; {discovery.NO_PUBLICATION_NOTE}"
     entry = {
         "cnpg": {"cluster": name},
         "replicas": workload.size,
         "service": body.get("status", {}).get("writeService") or f"{name}-rw",
-        **discovery.read_service(workload),
+        **discovery.draft_replica_service(workload),
         "account": {"secret": f"{secret}/password", "user": user, "database": database},
     }
     risks += check_cluster(workload, body)
-    draft = discovery.described(workload, server, "with failover by CloudNativePG", entry, risks, account=comment)
+    draft = discovery.build_draft(workload, server, "with failover by CloudNativePG", entry, risks, account=comment)
     return replace(draft, changes=fixes_for(workload, server or {"name": "postgres"}, body))
 
 

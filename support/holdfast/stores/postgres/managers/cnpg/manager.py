@@ -10,12 +10,12 @@ from typing import Any
 from holdfast.failover.store import Store
 from holdfast.faults.base import Fault
 from holdfast.kube import Json, control_plane
-from holdfast.scenario.platform.installation import Clients
+from holdfast.scenario.platform.installation import ClientTimeouts
 from holdfast.scenario.platform.workloads import Pod
 from holdfast.stores.postgres import budgets
 from holdfast.stores.postgres.by_sql import BySql
 from holdfast.stores.postgres.managers.cnpg.switchover import CnpgSwitchover
-from holdfast.stores.postgres.settings import MODE, MODE_CALLED, FailoverSettings, Figure
+from holdfast.stores.postgres.settings import SYNCHRONOUS_MODE, SYNCHRONOUS_MODE_NAME, FailoverSettings, Figure
 from holdfast.verdicts.recovery_budget import RecoveryBudget
 
 _DEFAULT_LEASE_S = 15
@@ -50,11 +50,11 @@ class OperatorSettings(FailoverSettings):
 
     def _budget_after(self, *waits: tuple[str, float]) -> RecoveryBudget:
         """Return the expected time of a failover that starts after these delays, each a name and its seconds."""
-        return budgets.operated_takeover(self.ttl, self.loop_wait, *waits, ("delay", self.delay))
+        return budgets.operator_takeover(self.ttl, self.loop_wait, *waits, ("delay", self.delay))
 
     def blame(self, limit: float) -> list[str]:
         """Return a message if failover is paused, or if the settings let it take more than `limit` seconds."""
-        cause = self.takeover().cause(limit)
+        cause = self.takeover().describe_excess(limit)
         if self.paused:
             return FailoverSettings.blame(self, limit)
         return [cause] if cause else []
@@ -83,7 +83,9 @@ def settings_of(body: Json, pods: Sequence[Json]) -> Mapping[str, Any]:
     has_lease = bool(lease) or max(operator_versions, default=_FIRST_VERSION_WITH_LEASE) >= _FIRST_VERSION_WITH_LEASE
     postgresql = spec.get("postgresql") or {}
     return {
-        MODE: bool(postgresql.get("synchronous") or spec.get("maxSyncReplicas") or spec.get("minSyncReplicas")),
+        SYNCHRONOUS_MODE: bool(
+            postgresql.get("synchronous") or spec.get("maxSyncReplicas") or spec.get("minSyncReplicas")
+        ),
         "pause": reconciliation == "disabled" or "*" in fenced,
         "lease": lease.get("leaseDurationSeconds", _DEFAULT_LEASE_S) if has_lease else 0,
         "retry": lease.get("retryPeriodSeconds", _DEFAULT_RETRY_S) if has_lease else 0,
@@ -92,12 +94,12 @@ def settings_of(body: Json, pods: Sequence[Json]) -> Mapping[str, Any]:
     }
 
 
-def timing_of(settings: Mapping[str, Any], clients: Clients) -> OperatorSettings:
+def timing_of(settings: Mapping[str, Any], clients: ClientTimeouts) -> OperatorSettings:
     """Combine the operator's settings and the clients' timeouts into an `OperatorSettings`."""
     lease, retry = float(settings["lease"]), float(settings["retry"])
     waits = {name: float(settings.get(name, 0)) for name in ("checks", "machine", "delay")}
     return OperatorSettings(
-        lease, retry, clients.deadline, clients.pool_wait, settings[MODE], settings["pause"], **waits
+        lease, retry, clients.deadline, clients.pool_wait, settings[SYNCHRONOUS_MODE], settings["pause"], **waits
     )
 
 
@@ -124,11 +126,11 @@ class CloudNativePG(BySql):
 
     def settings(self) -> Mapping[str, Any]:
         """Return the Cluster's failover settings, and the time that Kubernetes takes to mark a node NotReady."""
-        settings = settings_of(self._read_cluster_object(), self._system.parts.bodies(self._database.name))
+        settings = settings_of(self._read_cluster_object(), self._system.parts.pod_objects(self._database.name))
         not_ready_s = control_plane.not_ready_after(self._system.cluster)
-        return {**settings, "machine": not_ready_s, MODE_CALLED: "spec.postgresql.synchronous"}
+        return {**settings, "machine": not_ready_s, SYNCHRONOUS_MODE_NAME: "spec.postgresql.synchronous"}
 
-    def timing(self, settings: Mapping[str, Any], clients: Clients) -> FailoverSettings:
+    def timing(self, settings: Mapping[str, Any], clients: ClientTimeouts) -> FailoverSettings:
         """Return the timeouts from which the expected failover times are computed."""
         return timing_of(settings, clients)
 

@@ -13,11 +13,11 @@ from holdfast.findings.fixer import in_profile
 from holdfast.findings.keepers import change_at_source
 from holdfast.findings.values import setting_names
 from holdfast.kube import Json
-from holdfast.scenario.platform.installation import Clients
+from holdfast.scenario.platform.installation import ClientTimeouts
 from holdfast.stores.postgres import rules
-from holdfast.stores.postgres.changes import Changes
+from holdfast.stores.postgres.changes import FixesByRule
 from holdfast.stores.postgres.managers.cnpg.manager import settings_of, timing_of
-from holdfast.stores.postgres.settings import MODE
+from holdfast.stores.postgres.settings import SYNCHRONOUS_MODE
 
 _FAST_READINESS_PROBE = {"periodSeconds": 2, "timeoutSeconds": 2, "failureThreshold": 3}
 
@@ -27,17 +27,17 @@ def check_cluster(workload: DeclaredWorkload, cluster: Json) -> Iterator[Finding
     settings = settings_of(cluster, workload.pods)
     if workload.size > 1:
         postgresql = cluster["spec"].get("postgresql") or {}
-        yield from rules.detect_weak_replication(postgresql, synchronous=bool(settings[MODE]))
-    timing = timing_of(settings, Clients())
+        yield from rules.detect_weak_replication(postgresql, synchronous=bool(settings[SYNCHRONOUS_MODE]))
+    timing = timing_of(settings, ClientTimeouts())
     if timing.paused:
         yield rules.PAUSED_FINDING
-    elif cause := timing.restart().cause(rules.TAKEOVER_S):
+    elif cause := timing.restart().describe_excess(rules.TAKEOVER_S):
         yield general.SLOW_FAILOVER.found(cause, ("PG-102", "PG-103"))
-    elif cause := timing.takeover().cause(rules.TAKEOVER_S):
+    elif cause := timing.takeover().describe_excess(rules.TAKEOVER_S):
         yield general.SLOW_FAILOVER.found(cause, ("PG-103",))
 
 
-def fixes_for(workload: DeclaredWorkload, server: Json, body: Json) -> Changes:
+def fixes_for(workload: DeclaredWorkload, server: Json, body: Json) -> FixesByRule:
     """Return the fixes of the database whose Cluster object is `body`."""
 
     def patch_cluster(rule: Rule, text: str, spec: Json) -> Change:

@@ -8,7 +8,7 @@ from dataclasses import dataclass, field
 from hamcrest import equal_to
 
 from holdfast.faults.base import NothingToRevert
-from holdfast.faults.proof import FaultFailed, seen
+from holdfast.faults.proof import FaultFailed, wait_for_evidence
 from holdfast.kube.client import Cluster
 from holdfast.kube.rbac import Permission
 
@@ -58,7 +58,9 @@ class CnpgSwitchover(NothingToRevert):
             return f"the operator was asked to replace {self.leader} by {self.candidate}"
 
         reason = "Another database member must become the primary"
-        primary = seen(lambda _: self._read_current_primary(cluster), equal_to(self.candidate), within, reason)
+        primary = wait_for_evidence(
+            lambda _: self._read_current_primary(cluster), equal_to(self.candidate), within, reason
+        )
         return f"{primary} has replaced {self.leader} as the primary"
 
     def _read_current_primary(self, cluster: Cluster) -> str:

@@ -8,9 +8,9 @@ from collections.abc import Iterator, Mapping
 from dataclasses import replace
 from typing import Any
 
-from holdfast.discovery.hints import is_role, pattern
+from holdfast.discovery.hints import is_role_label, pattern
 from holdfast.discovery.namespace import Namespace
-from holdfast.discovery.workload import DeclaredWorkload, Found, merged
+from holdfast.discovery.workload import DeclaredWorkload, DiscoveredComponent, merge_workloads
 from holdfast.faults.scripts import Processes
 from holdfast.kube import Json
 from holdfast.stores.postgres import discovery, rules
@@ -40,7 +40,9 @@ _LISTEN_PORT = re.compile(r"PATRONI_RESTAPI_LISTEN=\S*:(\d+)|restapi:\s*\{?[^}]{
 _SCOPE = re.compile(r"^(?:PATRONI_)?SCOPE=([\w.-]+)$|^\s*scope: *[\"']?([\w.-]+)", re.MULTILINE)
 
 
-def _draft_entry(workload: DeclaredWorkload, server: Json, scope: str, config_object: Json | None) -> Found:
+def _draft_entry(
+    workload: DeclaredWorkload, server: Json, scope: str, config_object: Json | None
+) -> DiscoveredComponent:
     """Draft the profile entry for a Patroni cluster. `config_object` is None if its DCS is not Kubernetes."""
     role = _find_role_label(workload)
     port = _find_api_port(workload, server)
@@ -50,8 +52,8 @@ def _draft_entry(workload: DeclaredWorkload, server: Json, scope: str, config_ob
     write_services = list(workload.services_for("leading"))
     if scope_service and not scope_service["spec"].get("selector"):
         write_services.insert(0, scope_service)
-    entry = discovery.entry_of(workload, server, write_services or workload.balanced)
-    entry |= discovery.read_service(workload, port=entry.get("port", 5432))
+    entry = discovery.entry_of(workload, server, write_services or workload.cluster_ip_services)
+    entry |= discovery.draft_replica_service(workload, port=entry.get("port", 5432))
     fields = PatroniSection.model_fields
     entry["patroni"] = {key: value for key, value in detected.items() if value != fields[key].default}
     risks = list(workload.risks(server, rules.WITH_FAILOVER))
@@ -66,7 +68,7 @@ def _draft_entry(workload: DeclaredWorkload, server: Json, scope: str, config_ob
         )
     elif not role:
         undetected.append("the role label of its primary: there is no primary at the moment, so try again in a minute")
-    draft = discovery.described(workload, server, "with failover by Patroni", entry, risks, undetected, ports=[port])
+    draft = discovery.build_draft(workload, server, "with failover by Patroni", entry, risks, undetected, ports=[port])
     name = scope if workload.others else draft.name
     return replace(draft, name=name, changes=fixes_for(workload, server, scope, role))
 
@@ -107,12 +109,12 @@ def _find_role_label(workload: DeclaredWorkload) -> dict[str, str]:
     label_sets += [service["spec"]["selector"] for service in workload.services]
     for labels in label_sets:
         for key, value in labels.items():
-            if pattern("any.leading").fullmatch(value) and is_role(key):
+            if pattern("any.leading").fullmatch(value) and is_role_label(key):
                 return {"role_label": key, "leader": value}
     return {}
 
 
-def _discover(_: Namespace, servers: Mapping[DeclaredWorkload, Json]) -> Iterator[Found]:
+def _discover(_: Namespace, servers: Mapping[DeclaredWorkload, Json]) -> Iterator[DiscoveredComponent]:
     """Yield a draft profile entry for each Patroni cluster. Workloads with the same Patroni scope form one."""
     members: dict[str, list[DeclaredWorkload]] = {}
     for workload, server in servers.items():
@@ -123,7 +125,7 @@ def _discover(_: Namespace, servers: Mapping[DeclaredWorkload, Json]) -> Iterato
             scope = (match[1] or match[2]) if match else workload.name
             members.setdefault(scope, []).append(workload)
     for scope, group in members.items():
-        yield _draft_entry(merged(group), servers[group[0]], scope, _find_config_object(group[0]))
+        yield _draft_entry(merge_workloads(group), servers[group[0]], scope, _find_config_object(group[0]))
 
 
 KIND = ManagerKind(PatroniSection, Patroni, _discover, processes=[SUPERVISOR])

@@ -14,7 +14,7 @@ from holdfast.failover.access import Access, access_denied
 from holdfast.failover.store import Store
 from holdfast.faults.base import Fault
 from holdfast.kube import Json, NotFound
-from holdfast.scenario.platform.installation import Clients
+from holdfast.scenario.platform.installation import ClientTimeouts
 from holdfast.scenario.platform.workloads import Pod
 from holdfast.stores.postgres.managers.patroni.section import PatroniSection
 from holdfast.stores.postgres.managers.patroni.switchover import PatroniSwitchover, PatroniSwitchoverRequest
@@ -88,7 +88,7 @@ class Patroni:
 
     def demand_access(self, pods: Sequence[Pod], errors: Mapping[str, str]) -> None:
         """Raise AccessDenied if the pods' errors mean that holdfast is blocked from Patroni's REST API."""
-        self._access.judge(pods, errors, running=len(pods) >= self._database.entry.least)
+        self._access.raise_if_blocked(pods, errors, running=len(pods) >= self._database.entry.min_pods)
 
     def settings(self) -> Mapping[str, Any]:
         """Return Patroni's dynamic configuration, or an empty mapping if it cannot be read."""
@@ -97,7 +97,7 @@ class Patroni:
         )
         return settings
 
-    def timing(self, settings: Mapping[str, Any], clients: Clients) -> FailoverSettings:
+    def timing(self, settings: Mapping[str, Any], clients: ClientTimeouts) -> FailoverSettings:
         """Return the timeouts from which the expected failover times are computed."""
         return failover_settings(settings, clients)
 
@@ -117,7 +117,7 @@ class Patroni:
 
         read_primary()  # this detects whether the API uses HTTP or HTTPS
         place, scheme = self._database.place(leader), self._scheme or "http"
-        return fault_class(place, leader.name, candidate, self._entry.port, scheme=scheme, leads=read_primary)
+        return fault_class(place, leader.name, candidate, self._entry.port, scheme=scheme, read_primary=read_primary)
 
     def drops_slot(self, name: str) -> bool:
         """Return whether Patroni drops this replication slot when its member leaves the DCS. Permanent slots stay."""

@@ -17,9 +17,9 @@ from holdfast.findings.commands import kubectl, patch
 from holdfast.findings.finding import Finding, Rule
 from holdfast.findings.keepers import change_at_source
 from holdfast.kube import Json
-from holdfast.scenario.platform.installation import Clients
+from holdfast.scenario.platform.installation import ClientTimeouts
 from holdfast.stores.postgres import rules
-from holdfast.stores.postgres.changes import Changes
+from holdfast.stores.postgres.changes import FixesByRule
 from holdfast.stores.postgres.settings import failover_settings
 
 _SYNCHRONOUS = "Set Patroni's `synchronous_mode`: a commit then waits for one replica, as long as there is one."
@@ -36,7 +36,7 @@ def check_configuration(size: int, config: Mapping[str, Any]) -> Iterator[Findin
         yield rules.PAUSED_FINDING
     if size <= 1:
         return
-    settings = failover_settings(config, Clients())
+    settings = failover_settings(config, ClientTimeouts())
     postgresql = config.get("postgresql") or {}
     standby_names = (postgresql.get("parameters") or {}).get("synchronous_standby_names")
     yield from rules.detect_weak_replication(postgresql, synchronous=bool(settings.synchronous_mode or standby_names))
@@ -45,7 +45,7 @@ def check_configuration(size: int, config: Mapping[str, Any]) -> Iterator[Findin
             yield general.SLOW_FAILOVER.found(cause, ("PG-103", "PG-108"))
 
 
-def fixes_for(workload: DeclaredWorkload, server: Json, scope: str, role: Mapping[str, str]) -> Changes:
+def fixes_for(workload: DeclaredWorkload, server: Json, scope: str, role: Mapping[str, str]) -> FixesByRule:
     """Return the fixes of one database. `role` is the label of its primary, as a profile names it."""
     fixes = _Fixes(workload, server, scope, role)
     parameter_fixes = rules.fixes_for(workload, server, fixes.set_parameters)

@@ -10,8 +10,8 @@ from hamcrest import equal_to, not_
 
 from holdfast.base.waiting import Deadline
 from holdfast.faults.base import NothingToRevert
-from holdfast.faults.processes import ExecFault, Place
-from holdfast.faults.proof import FaultFailed, seen
+from holdfast.faults.processes import ContainerRef, ExecFault
+from holdfast.faults.proof import FaultFailed, wait_for_evidence
 from holdfast.kube.client import Cluster
 
 _COMMAND_TIMEOUT_S = 30.0  # Patroni responds only when the switchover has finished
@@ -40,12 +40,12 @@ class _SwitchoverRejected(FaultFailed):
 class PatroniSwitchover(ExecFault, NothingToRevert):
     """A fault that requests a switchover from the container `place`. Without `candidate`, Patroni picks a replica."""
 
-    place: Place
+    place: ContainerRef
     leader: str
     candidate: str = ""
     port: int = 8008  # of Patroni's REST API
     scheme: str = field(default="http", kw_only=True)
-    leads: Callable[[], str] = field(kw_only=True)  # returns the name of the current primary
+    read_primary: Callable[[], str] = field(kw_only=True)  # returns the name of the current primary
     kind: str = field(default="database-switchover", init=False)
     why: str = field(default="any member may be the primary", init=False)
 
@@ -56,7 +56,7 @@ class PatroniSwitchover(ExecFault, NothingToRevert):
     def precheck(self, cluster: Cluster) -> str:
         """Raise FaultFailed unless the expected member is the primary. Return a description of the state."""
         del cluster
-        primary = self.leads()
+        primary = self.read_primary()
         if primary != self.leader:
             raise FaultFailed(f"expected {self.leader} to be the primary, but {primary or 'no member'} is")
         return f"{primary} is the primary"
@@ -80,10 +80,10 @@ class PatroniSwitchover(ExecFault, NothingToRevert):
         del cluster
 
         def read_primary(_: Deadline) -> str:
-            return self.leads() or self.leader  # while there is no primary, the switchover has not finished
+            return self.read_primary() or self.leader  # while there is no primary, the switchover has not finished
 
         matcher = equal_to(self.candidate) if self.candidate else not_(equal_to(self.leader))
-        primary = seen(read_primary, matcher, within, "Another database member must become the primary")
+        primary = wait_for_evidence(read_primary, matcher, within, "Another database member must become the primary")
         return f"{primary} has replaced {self.leader} as the primary"
 
 

@@ -8,13 +8,13 @@ from typing import ClassVar
 from uuid import UUID
 
 from pydantic import field_validator
-from ref_common.errors import Refusal
+from ref_common.errors import ServiceError
 
 from bud_stack import kinds
-from bud_stack.app import orders, rules, tables, workflows
-from bud_stack.app.means import Caller, Form, Means, Visit, broken, page
-from bud_stack.app.projects import OfProject
-from bud_stack.store import Rows
+from bud_stack.app import job_requests, rules, tables, workflows
+from bud_stack.app.clients import Caller, Clients, Form, RequestContext, broken_rules, handles
+from bud_stack.app.projects import ProjectQuery
+from bud_stack.store import Transaction
 from bud_stack.web import Json
 
 NAME = re.compile(r"[a-z0-9-]{1,100}")
@@ -26,19 +26,19 @@ RANGES = {
     "per_session_tokens_per_sec": (0, 1000),
     "e2e_latency": (0, 600),
 }
-LISTED = """SELECT endpoint.id, endpoint.name, endpoint.status, endpoint.reason, project_id, created_at,
+SELECT_ENDPOINTS = """SELECT endpoint.id, endpoint.name, endpoint.status, endpoint.reason, project_id, created_at,
   jsonb_build_object('id', model.id, 'name', model.name, 'uri', uri) AS model,
   jsonb_build_object('id', cluster.id, 'cluster_id', cluster.cluster_id, 'name', cluster.name) AS cluster,
   jsonb_build_object('namespace', namespace, 'replicas', replicas, 'concurrency', concurrency, 'url', url)
     AS deployment_config
   FROM endpoint JOIN model ON model.id = model_id JOIN cluster ON cluster.id = endpoint.cluster_id
   WHERE endpoint.status <> 'deleted' AND (project_id = %s OR endpoint.id = %s) ORDER BY created_at"""
-NEW = """INSERT INTO endpoint (workflow_id, name, project_id, model_id, cluster_id, replicas, concurrency)
+INSERT_ENDPOINT = """INSERT INTO endpoint (workflow_id, name, project_id, model_id, cluster_id, replicas, concurrency)
   VALUES (%s, %s, %s, %s, %s, %s, %s) RETURNING id::text"""
 MILLION = 1_000_000  # the simulator's prices are per million tokens
 
 
-class Wishes(Form):
+class DeployConfig(Form):
     """A deployment's concurrent users and performance targets. Each pair is a minimum and a maximum."""
 
     concurrent_requests: int
@@ -48,9 +48,9 @@ class Wishes(Form):
     per_session_tokens_per_sec: tuple[float, float] | None = None
     e2e_latency: tuple[float, float] | None = None
 
-    def mistakes(self) -> dict[str, str]:
+    def validation_errors(self) -> dict[str, str]:
         """Return the allowed range of each setting that is outside it, by field."""
-        errors = broken(concurrent_requests=(self.concurrent_requests > 0, "at least 1"))
+        errors = broken_rules(concurrent_requests=(self.concurrent_requests > 0, "at least 1"))
         for name, (minimum, maximum) in RANGES.items():
             value = getattr(self, name)
             first, last = value if isinstance(value, tuple) else (value, value)
@@ -68,7 +68,7 @@ class Deployment(workflows.Step):
     model_id: UUID | None = None
     project_id: UUID | None = None
     endpoint_name: str | None = None
-    deploy_config: Wishes | None = None
+    deploy_config: DeployConfig | None = None
     cluster_id: UUID | None = None  # budcluster's id, not that of this service's table
 
     @field_validator("endpoint_name")
@@ -77,34 +77,34 @@ class Deployment(workflows.Step):
         """Convert an endpoint's name to lower case, with hyphens for spaces."""
         return name and name.replace(" ", "-").lower()
 
-    def mistakes(self) -> dict[str, str]:
+    def validation_errors(self) -> dict[str, str]:
         """Return the validation errors of the step number, the name and the deployment's settings, by field."""
         is_valid_name = self.endpoint_name is None or NAME.fullmatch(self.endpoint_name)
-        errors = broken(endpoint_name=(is_valid_name, "1 to 100 letters, digits, hyphens and blanks"))
+        errors = broken_rules(endpoint_name=(is_valid_name, "1 to 100 letters, digits, hyphens and blanks"))
         if self.deploy_config:
-            errors |= self.deploy_config.mistakes()
-        return super().mistakes() | errors
+            errors |= self.deploy_config.validation_errors()
+        return super().validation_errors() | errors
 
 
-async def _simulate(clients: Means, inputs: Json) -> Json:
+async def _simulate(clients: Clients, inputs: Json) -> Json:
     """Query the simulator for the clusters that can run the deployment that the form's inputs describe."""
-    workflows.demand_inputs(inputs, "model", "deploy_config")
+    workflows.require_inputs(inputs, "model", "deploy_config")
     config = inputs["deploy_config"]
     body = {"pretrained_model_uri": inputs["model"], "concurrency": config["concurrent_requests"], "debug": True}
     body |= {"input_tokens": config["avg_context_length"], "output_tokens": config["avg_sequence_length"]}
     body |= {f"target_{name}": config[name][1] for name in ("ttft", "e2e_latency") if name in config}
     body["target_throughput_per_user"] = config.get("per_session_tokens_per_sec", [0])[0]
-    return await clients.others.ask("budsim", "POST /simulator/run", json=body)
+    return await clients.services.call("budsim", "POST /simulator/run", json=body)
 
 
-@page("GET /clusters/recommended/{id:uuid}")
-async def suggestions(context: Visit) -> Json:
+@handles("GET /clusters/recommended/{id:uuid}")
+async def suggestions(context: RequestContext) -> Json:
     """List the available clusters that currently have capacity for this workflow's deployment."""
     caller = await context.caller()
-    async with context.means.store.rows() as rows:
-        workflow = await workflows.own(rows, caller, context.id, kinds.DEPLOYMENT)
+    async with context.clients.store.rows() as rows:
+        workflow = await workflows.load_workflow(rows, caller, context.id, kinds.DEPLOYMENT)
         available = await rows.all("SELECT id, cluster_id::text, name FROM cluster WHERE status = 'available'")
-    simulation = await _simulate(context.means, workflow["inputs"])
+    simulation = await _simulate(context.clients, workflow["inputs"])
     available_by_id = {cluster["cluster_id"]: cluster for cluster in available}
     clusters = []
     for recommendation in simulation["recommendations"]:
@@ -125,7 +125,7 @@ def _format_recommendation(recommendation: Json) -> Json:
     }
 
 
-async def _validate_and_lock(rows: Rows, caller: Caller, inputs: Json) -> Json:
+async def _validate_and_lock(rows: Transaction, caller: Caller, inputs: Json) -> Json:
     """Check the form's project, model, name and cluster, and lock them until the transaction ends.
 
     Return the inputs that follow from them: the model's URI and the cluster's row id.
@@ -135,20 +135,20 @@ async def _validate_and_lock(rows: Rows, caller: Caller, inputs: Json) -> Json:
         await caller.project(rows, inputs["project_id"])
     if "model_id" in inputs:
         lock_model = "SELECT uri AS model FROM model WHERE id = %s AND status = 'active' FOR KEY SHARE"
-        derived |= await rows.the("model", lock_model, inputs["model_id"])
+        derived |= await rows.first_or_404("model", lock_model, inputs["model_id"])
     if "endpoint_name" in inputs:
-        await rules.claim(rows, "endpoint", inputs["endpoint_name"])
+        await rules.reserve_name(rows, "endpoint", inputs["endpoint_name"])
     if "cluster_id" in inputs:
         lock_cluster = (
             "SELECT id::text AS cluster FROM cluster WHERE cluster_id = %s AND status = 'available' FOR KEY SHARE"
         )
         if (row := await rows.first(lock_cluster, inputs["cluster_id"])) is None:
-            raise Refusal(400, "cluster_unavailable", "This cluster is not available.")
+            raise ServiceError(400, "cluster_unavailable", "This cluster is not available.")
         derived |= row
     return derived
 
 
-async def _recommended_replicas(clients: Means, inputs: Json) -> int:
+async def _recommended_replicas(clients: Clients, inputs: Json) -> int:
     """Return the number of replicas that the simulator recommends.
 
     Raise Refusal if the chosen cluster does not fit.
@@ -156,13 +156,13 @@ async def _recommended_replicas(clients: Means, inputs: Json) -> int:
     for recommendation in (await _simulate(clients, inputs))["recommendations"]:
         if recommendation["cluster_id"] == inputs["cluster_id"]:
             return int(recommendation["metrics"]["replica"])
-    raise Refusal(400, "cluster_not_suggested", "This cluster cannot carry the model for so many users.")
+    raise ServiceError(400, "cluster_not_suggested", "This cluster cannot carry the model for so many users.")
 
 
-@page("POST /models/deploy-workflow")
-async def deploy(context: Visit) -> Json:
+@handles("POST /models/deploy-workflow")
+async def deploy(context: RequestContext) -> Json:
     """Handle one step of the deployment form. Submitting it stores the endpoint, which reserves its name."""
-    caller, form, clients = await context.caller(), await context.read(Deployment), context.means
+    caller, form, clients = await context.caller(), await context.read(Deployment), context.clients
     async with clients.store.rows() as rows:
         draft = await form.workflow(rows, caller)
         inputs = draft["inputs"]
@@ -171,54 +171,54 @@ async def deploy(context: Visit) -> Json:
             inputs["replicas"] = await _recommended_replicas(clients, inputs)
         if form.trigger_workflow:
             names = ("endpoint_name", "project_id", "model_id", "cluster", "replicas")
-            workflows.demand_inputs(inputs, *names)
+            workflows.require_inputs(inputs, *names)
             values = [*(inputs[name] for name in names), inputs["deploy_config"]["concurrent_requests"]]
-            inputs["endpoint"] = await rows.the("deployment", NEW, draft["id"], *values)
+            inputs["endpoint"] = await rows.first_or_404("deployment", INSERT_ENDPOINT, draft["id"], *values)
         workflow = await form.store(rows, draft)
     if form.trigger_workflow:
-        await orders.start(clients, workflow, draft["current_step"])
-    return workflows.shown(workflow)
+        await job_requests.start(clients, workflow, draft["current_step"])
+    return workflows.workflow_response(workflow)
 
 
-@page("POST /models/cancel-deployment")
-async def cancel(context: Visit) -> Json:
+@handles("POST /models/cancel-deployment")
+async def cancel(context: RequestContext) -> Json:
     """Cancel a running workflow that deploys a model."""
     return await workflows.cancel(context, kinds.DEPLOYMENT, "/deployment")
 
 
-@page("GET /endpoints/")
-async def listed(context: Visit) -> Json:
+@handles("GET /endpoints/")
+async def list_endpoints(context: RequestContext) -> Json:
     """List the deployed models of one project."""
-    caller, query = await context.caller(), context.query(OfProject)
-    async with context.means.store.rows() as rows:
+    caller, query = await context.caller(), context.query(ProjectQuery)
+    async with context.clients.store.rows() as rows:
         await caller.project(rows, query.project_id)
-        return query.of("endpoints", await rows.all(LISTED, query.project_id, None))
+        return query.paginate("endpoints", await rows.all(SELECT_ENDPOINTS, query.project_id, None))
 
 
-@page("GET /endpoints/{id:uuid}/model-cluster-detail")
-async def read(context: Visit) -> Json:
+@handles("GET /endpoints/{id:uuid}/model-cluster-detail")
+async def read(context: RequestContext) -> Json:
     """Return the details of a deployed model to a member of its project."""
     caller = await context.caller()
-    async with context.means.store.rows() as rows:
-        endpoint = await rows.the("deployment", LISTED, None, context.id)
+    async with context.clients.store.rows() as rows:
+        endpoint = await rows.first_or_404("deployment", SELECT_ENDPOINTS, None, context.id)
         await caller.project(rows, endpoint["project_id"])
     return {"object": "endpoint.detail", "result": endpoint}
 
 
-@page("POST /endpoints/{id:uuid}/delete-workflow")
-async def delete(context: Visit) -> Json:
+@handles("POST /endpoints/{id:uuid}/delete-workflow")
+async def delete(context: RequestContext) -> Json:
     """Start the removal of a deployed model. Its gateway route is removed at once, and its pods afterwards."""
     caller = await context.caller()
     lock_endpoint = """SELECT endpoint.*, cluster.cluster_id::text AS there FROM endpoint
       JOIN cluster ON cluster.id = endpoint.cluster_id WHERE endpoint.id = %s FOR UPDATE OF endpoint"""
-    async with context.means.store.rows() as rows:
-        endpoint = await rows.the("deployment", lock_endpoint, context.id)
+    async with context.clients.store.rows() as rows:
+        endpoint = await rows.first_or_404("deployment", lock_endpoint, context.id)
         if not caller.sees_all:
             await caller.project(rows, endpoint["project_id"])
         if endpoint["status"] == "deploying":
-            raise Refusal(400, "in_use", "This model is still being deployed, and can be cancelled.")
+            raise ServiceError(400, "in_use", "This model is still being deployed, and can be cancelled.")
         inputs = {"cluster_id": endpoint["there"], "deployed_by": str(endpoint["workflow_id"])}
         workflow = await workflows.begin_removal(rows, caller, kinds.ENDPOINT_DELETION, "endpoint", endpoint, inputs)
-        await tables.write(context.means, rows)
-    await orders.insist(context.means, workflow)
-    return workflows.shown(workflow)
+        await tables.write(context.clients, rows)
+    await job_requests.send_or_defer(context.clients, workflow)
+    return workflows.workflow_response(workflow)

@@ -6,22 +6,22 @@ from uuid import UUID
 
 from pydantic import BaseModel
 from ref_common import log
-from ref_common.errors import Refusal
+from ref_common.errors import ServiceError
 
 from bud_stack import kinds, messages, sidecar, web
 from bud_stack.app import rules, tables
-from bud_stack.app.means import Form, Means, Visit, page
+from bud_stack.app.clients import Clients, Form, RequestContext, handles
 from bud_stack.kinds import COMPLETED, FAILED, STARTED, TERMINATED
-from bud_stack.store import Rows
+from bud_stack.store import Transaction
 from bud_stack.web import Json
 
 RANKS = {STARTED: 1, "RUNNING": 2, COMPLETED: 3, FAILED: 3, TERMINATED: 3}  # a step's rank may only increase
 # Events that follow the end of a workflow -> the table to update, and the statuses that may be overwritten.
-WATCHED = {
+STATUS_EVENTS = {
     kinds.CLUSTER_STATUS: ("cluster", ["available", "not_available"]),
     kinds.DEPLOYMENT_STATUS: ("endpoint", ["running", "unhealthy"]),
 }
-CLUSTER = """INSERT INTO cluster (cluster_id, workflow_id, name, cpu_count, total_nodes, available_nodes)
+INSERT_CLUSTER = """INSERT INTO cluster (cluster_id, workflow_id, name, cpu_count, total_nodes, available_nodes)
   VALUES (%s, %s, %s, %s, %s, %s) RETURNING id::text AS cluster_id"""
 
 
@@ -51,7 +51,7 @@ class Event(Form):
     data: Any = None
 
 
-async def handle(clients: Means, message_id: str, data: Any) -> None:
+async def handle(clients: Clients, message_id: str, data: Any) -> None:
     """Apply a message in one transaction, unless it is a duplicate.
 
     Raise ValueError or LookupError if it is malformed.
@@ -61,12 +61,12 @@ async def handle(clients: Means, message_id: str, data: Any) -> None:
     insert_event = "INSERT INTO workflow_event VALUES (%s, %s, %s, %s) ON CONFLICT DO NOTHING RETURNING 1"
     async with clients.store.rows() as rows:
         is_new = await rows.first(insert_event, message_id, payload.workflow_id, payload.event, payload.content.status)
-        if payload.content.status == FAILED and not rules.failures_count():
+        if payload.content.status == FAILED and not rules.reports_failures():
             log.event("step_failed", payload.content.message, logging.ERROR, **log_fields)
             return
         if not is_new:
             applied = False
-        elif payload.event in WATCHED:
+        elif payload.event in STATUS_EVENTS:
             applied = await _apply_status_change(clients, rows, payload)
         else:
             applied = await _apply_progress(clients, rows, payload)
@@ -74,9 +74,9 @@ async def handle(clients: Means, message_id: str, data: Any) -> None:
     log.event(log_event, f"{payload.event} is {payload.content.status}", **log_fields)
 
 
-async def _apply_status_change(clients: Means, rows: Rows, payload: Payload) -> bool:
+async def _apply_status_change(clients: Clients, rows: Transaction, payload: Payload) -> bool:
     """Update the status of a cluster or a deployed model. Return False if the message is outdated."""
-    table, from_statuses = WATCHED[payload.event]
+    table, from_statuses = STATUS_EVENTS[payload.event]
     content = payload.content
     update = f"""UPDATE {table} SET status = %s, reason = nullif(%s, ''), status_at = %s WHERE workflow_id = %s
       AND status = ANY(%s) AND coalesce(status_at < %s, true) RETURNING id"""  # noqa: S608
@@ -88,12 +88,12 @@ async def _apply_status_change(clients: Means, rows: Rows, payload: Payload) -> 
     return bool(changed)
 
 
-async def _apply_progress(clients: Means, rows: Rows, payload: Payload) -> bool:
+async def _apply_progress(clients: Clients, rows: Transaction, payload: Payload) -> bool:
     """Update a workflow's steps, and end the workflow on its final message. Return whether anything changed."""
     lock_workflow = "SELECT * FROM workflow WHERE id = %s AND triggered_at IS NOT NULL FOR UPDATE"
     workflow = await rows.first(lock_workflow, payload.workflow_id)
     content = payload.content
-    if workflow is None or (rules.guarded() and workflow["status"] != "in_progress"):
+    if workflow is None or (rules.state_guards_enabled() and workflow["status"] != "in_progress"):
         return False
     is_final = payload.event == kinds.RESULTS
     if is_final:
@@ -105,7 +105,7 @@ async def _apply_progress(clients: Means, rows: Rows, payload: Payload) -> bool:
     for name, step in reported.items():
         if name not in kinds.STEPS[workflow["type"]]:
             continue
-        if rules.guarded() and name in steps and RANKS[step["status"]] <= RANKS[steps[name]["status"]]:
+        if rules.state_guards_enabled() and name in steps and RANKS[step["status"]] <= RANKS[steps[name]["status"]]:
             continue
         advanced[name] = {"title": name, **step}
     await rows.all("UPDATE workflow SET steps = %s WHERE id = %s", steps | advanced, workflow["id"])
@@ -115,7 +115,7 @@ async def _apply_progress(clients: Means, rows: Rows, payload: Payload) -> bool:
     return is_final or bool(advanced)
 
 
-async def _finish_workflow(rows: Rows, workflow: Json, content: Content) -> None:
+async def _finish_workflow(rows: Transaction, workflow: Json, content: Content) -> None:
     """Mark the workflow as completed or failed, and update the cluster or deployed model that it was about."""
     kind = workflow["type"]
     workflow_id = workflow["id"]
@@ -130,7 +130,9 @@ async def _finish_workflow(rows: Rows, workflow: Json, content: Content) -> None
         await rows.all(statement, "running" if succeeded else "deleted", content.message, *location, workflow_id)
     elif kind == kinds.ONBOARDING and succeeded:
         size = (result[name] for name in ("cpu_count", "total_nodes", "available_nodes"))
-        outputs = await rows.the("cluster", CLUSTER, result["id"], workflow_id, workflow["inputs"]["name"], *size)
+        outputs = await rows.first_or_404(
+            "cluster", INSERT_CLUSTER, result["id"], workflow_id, workflow["inputs"]["name"], *size
+        )
     elif succeeded:
         table = "cluster" if kind == kinds.CLUSTER_DELETION else "endpoint"
         await rows.all(f"UPDATE {table} SET status = 'deleted' WHERE id = %s", workflow["inputs"]["id"])  # noqa: S608
@@ -138,22 +140,22 @@ async def _finish_workflow(rows: Rows, workflow: Json, content: Content) -> None
     await rows.all(statement, "completed" if succeeded else "failed", content.message, outputs, workflow_id)
 
 
-@page("GET /dapr/subscribe")
-async def subscriptions(_context: Visit) -> list[Json]:
+@handles("GET /dapr/subscribe")
+async def subscriptions(_context: RequestContext) -> list[Json]:
     """Return the topics that the Dapr sidecar should deliver, and to which route."""
-    return [{"pubsubname": sidecar.MESSAGES, "topic": sidecar.PROGRESS, "route": "/notifications"}]
+    return [{"pubsubname": sidecar.PUBSUB_NAME, "topic": sidecar.PROGRESS, "route": "/notifications"}]
 
 
-@page("POST /notifications")
-async def notified(context: Visit) -> Json:
+@handles("POST /notifications")
+async def accept_notification(context: RequestContext) -> Json:
     """Accept a message that the Dapr sidecar delivers."""
-    web.demand_service(context.request, context.means.settings)
+    web.require_service_token(context.request, context.clients.settings)
     event = await context.read(Event)
-    await receive(context.means, event.id, event.data)
+    await receive(context.clients, event.id, event.data)
     return {"object": "notification", "status": "SUCCESS"}
 
 
-async def receive(clients: Means, message_id: str, data: Any) -> None:
+async def receive(clients: Clients, message_id: str, data: Any) -> None:
     """Handle a message. Raise Refusal to have it delivered again.
 
     A malformed message goes to the dead-letter topic from here. Dapr's own dead-lettering would also take valid
@@ -161,11 +163,11 @@ async def receive(clients: Means, message_id: str, data: Any) -> None:
     """
     try:
         await handle(clients, message_id, data)
-    except Refusal:
-        if not messages.confirms_at_once():
+    except ServiceError:
+        if not messages.acknowledges_early():
             raise
     except (LookupError, TypeError, ValueError) as error:
         log.event("message_set_aside", "a message cannot be read", logging.WARNING, entry=message_id)
         await clients.send(
-            sidecar.SET_ASIDE, message_id, {"id": message_id, "data": data, "error": type(error).__name__}
+            sidecar.DEAD_LETTERS, message_id, {"id": message_id, "data": data, "error": type(error).__name__}
         )

@@ -4,14 +4,14 @@ import asyncio
 from collections.abc import Awaitable, Callable
 from typing import Any
 
-from ref_common.background import later
-from ref_common.errors import Refusal
+from ref_common.background import run_later
+from ref_common.errors import ServiceError
 from ref_common.sabotage import sabotaged
 
-from bud_stack.store import Rows
+from bud_stack.store import Transaction
 
 # Kind of name -> the error code, the noun in the error message, and the FROM clause that finds a duplicate.
-TAKEN = {
+UNIQUE_NAMES = {
     "account": ("email_taken", "address", "account WHERE lower(email) = %s AND status = 'active'"),
     "project": ("name_taken", "name", "project WHERE lower(name) = %s AND created_by = %s AND status = 'active'"),
     "model": ("name_taken", "name", "model WHERE lower(name) = %s AND status = 'active'"),
@@ -27,35 +27,35 @@ TAKEN = {
 }
 
 
-async def claim(rows: Rows, kind: str, name: str, *scope: Any) -> None:
+async def reserve_name(rows: Transaction, kind: str, name: str, *scope: Any) -> None:
     """Reserve a unique name until the transaction ends. Raise Refusal 400 if it is taken.
 
     `scope` holds further values for the query, such as the owner of a project.
     """
-    code, noun, from_clause = TAKEN[kind]
+    code, noun, from_clause = UNIQUE_NAMES[kind]
     skips_lock = sabotaged("uniqueness-by-lookup")
     if not skips_lock:
         await rows.all("SELECT pg_advisory_xact_lock(hashtext(%s), hashtext(%s))", kind, name.lower())
     if await rows.first(f"SELECT 1 FROM {from_clause}", name.lower(), *scope):  # noqa: S608
-        raise Refusal(400, code, f"This {noun} is taken already.")
+        raise ServiceError(400, code, f"This {noun} is taken already.")
     if skips_lock:
         await asyncio.sleep(0.3)  # widens the race between the check and the insert, as heavy load would
 
 
-async def keep(store: Callable[[], Awaitable[object]]) -> None:
+async def store_before_confirming(store: Callable[[], Awaitable[object]]) -> None:
     """Run a write before the request is confirmed. The sabotage "announced-before-stored" delays it instead."""
     if sabotaged("announced-before-stored"):
-        later(store, 20)  # seconds: longer than any promise allows
+        run_later(store, 20)  # seconds: longer than any promise allows
     else:
         await store()
 
 
-def guarded() -> bool:
+def state_guards_enabled() -> bool:
     """Return whether finished workflows and resources in use are protected from changes. False only if sabotaged."""
     return not sabotaged("state-guards-off")
 
 
-def failures_count() -> bool:
+def reports_failures() -> bool:
     """Return whether failed steps and calls are reported in their workflow. False only if sabotaged."""
     return not sabotaged("failures-swallowed")
 
@@ -65,12 +65,12 @@ def codes_work_once() -> bool:
     return not sabotaged("one-time-codes-reusable")
 
 
-async def demand_unused(rows: Rows, kind: str, resource_id: Any, *, ignore_deleting: bool = False) -> None:
+async def require_unused(rows: Transaction, kind: str, resource_id: Any, *, ignore_deleting: bool = False) -> None:
     """Raise Refusal 400 if a deployment uses this project, model or cluster.
 
     With `ignore_deleting`, deployments that are being removed do not count.
     """
     query = f"SELECT 1 FROM endpoint WHERE {kind}_id = %s AND status <> ALL(%s)"  # noqa: S608
     ignored_statuses = ["deleted", "deleting"] if ignore_deleting else ["deleted"]
-    if guarded() and await rows.first(query, resource_id, ignored_statuses):
-        raise Refusal(400, "in_use", f"This {kind} is still in use.")
+    if state_guards_enabled() and await rows.first(query, resource_id, ignored_statuses):
+        raise ServiceError(400, "in_use", f"This {kind} is still in use.")

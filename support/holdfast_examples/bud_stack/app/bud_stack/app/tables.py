@@ -7,24 +7,24 @@ from pydantic_core import to_json
 from redis.exceptions import RedisError
 from ref_common import log
 
-from bud_stack.app.means import Means
-from bud_stack.store import Rows
+from bud_stack.app.clients import Clients
+from bud_stack.store import Transaction
 from bud_stack.web import Json
 
 CHANGES = Counter("bud_reconcile_changes_total", "Keys and routes that were written or removed")
-WRITING = 7001  # id of the advisory lock
+SYNC_LOCK = 7001  # id of the advisory lock
 ENDPOINTS = "SELECT * FROM endpoint WHERE status IN ('running', 'unhealthy') ORDER BY name"
 KEYS = """SELECT credential.* FROM credential JOIN project ON project.id = project_id
   WHERE deleted_at IS NULL AND coalesce(expires_at > now(), true) AND project.status = 'active'"""
 
 
-async def write(clients: Means, rows: Rows) -> None:
+async def write(clients: Clients, rows: Transaction) -> None:
     """Sync the gateway's API keys and routes in Redis with the database. Call this last in a transaction.
 
     A lock admits one writer until its transaction ends, so an old state never replaces a newer one. If Redis is down
     nothing is written, and the next sync catches up.
     """
-    await rows.all("SELECT pg_advisory_xact_lock(%s)", WRITING)
+    await rows.all("SELECT pg_advisory_xact_lock(%s)", SYNC_LOCK)
     endpoints, keys = await rows.all(ENDPOINTS), await rows.all(KEYS)
     desired = {f"model_table:{endpoint['id']}": _route_entry(endpoint) for endpoint in endpoints}
     desired |= {f"api_key:{key['hashed_key']}": _api_key_entry(key, endpoints) for key in keys}

@@ -20,7 +20,7 @@ class Tokens:
         self._private: Any = load_pem_private_key(private_key.encode(), None)
         self._public: Any = self._private.public_key()
 
-    def of(self, session: Json, access_s: int) -> Json:
+    def issue(self, session: Json, access_s: int) -> Json:
         """Return a login response with new tokens.
 
         The access token lasts `access_s` seconds, but never outlasts the session.
@@ -39,7 +39,7 @@ class Tokens:
             "token": signed | expiry_fields | {"token_type": "Bearer", "session_state": claims["sid"]},
         }
 
-    def read(self, token: str, kind: str) -> Json | None:
+    def verify(self, token: str, kind: str) -> Json | None:
         """Return the claims of a valid, unexpired token of this kind ("access" or "refresh"), or else None."""
         options: Any = {"verify_signature": not sabotaged("token-only-decoded"), "require": ["exp", "sid", "jti"]}
         try:

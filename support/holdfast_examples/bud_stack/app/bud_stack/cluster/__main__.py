@@ -10,8 +10,8 @@ from uuid import NAMESPACE_URL, UUID, uuid5
 from psycopg import OperationalError
 from pydantic import BaseModel, Field
 from ref_common import pages
-from ref_common.background import again_and_again
-from ref_common.errors import Refusal
+from ref_common.background import run_periodically
+from ref_common.errors import ServiceError
 from ref_common.sabotage import sabotaged
 from ref_common.web import Service
 from starlette.datastructures import UploadFile
@@ -20,10 +20,10 @@ from starlette.routing import Route
 
 from bud_stack import kinds, web
 from bud_stack.cluster import watch
-from bud_stack.cluster.kubernetes import Failed
-from bud_stack.cluster.means import ClusterService, Means
+from bud_stack.cluster.clients import Clients, ClusterSettings
+from bud_stack.cluster.kubernetes import ClusterError
 from bud_stack.cluster.workflows import Workflows
-from bud_stack.store import AWAY
+from bud_stack.store import UNAVAILABLE_ERROR
 from bud_stack.web import Json
 
 
@@ -33,25 +33,25 @@ class Origin(BaseModel):
     workflow_id: UUID
 
 
-class Order(BaseModel):
+class JobRequest(BaseModel):
     """The fields of every job request."""
 
     notification_metadata: Origin
 
 
-class NewCluster(Order):
+class NewCluster(JobRequest):
     """A request to add a cluster. Its kubeconfig is uploaded as a separate file."""
 
     name: str
 
 
-class InCluster(Order):
+class ClusterJobRequest(JobRequest):
     """A job request for an existing cluster. With no further fields, it is the request to remove that cluster."""
 
     cluster_id: UUID
 
 
-class NewDeployment(InCluster):
+class NewDeployment(ClusterJobRequest):
     """A request to deploy the model whose URI is `model`."""
 
     endpoint_name: str
@@ -59,7 +59,7 @@ class NewDeployment(InCluster):
     replicas: int = Field(ge=1)
 
 
-class Removal(InCluster):
+class Removal(ClusterJobRequest):
     """A request to remove the model that the budapp workflow `deployed_by` has deployed."""
 
     deployed_by: UUID
@@ -70,22 +70,22 @@ async def _run_in_thread(function: Callable[..., Json], *arguments: Any) -> Json
     try:
         return await asyncio.to_thread(function, *arguments)
     except OperationalError as error:  # not 503, which would tell the caller that nothing was done
-        raise Refusal(502, *next(iter(AWAY.items()))) from error
+        raise ServiceError(502, *next(iter(UNAVAILABLE_ERROR.items()))) from error
 
 
-class Desk:
+class Handlers:
     """budcluster's HTTP handlers, which accept jobs and describe clusters."""
 
-    def __init__(self, clients: Means, workflows: Workflows) -> None:
+    def __init__(self, clients: Clients, workflows: Workflows) -> None:
         self._clients, self._workflows = clients, workflows
 
     def routes(self) -> list[Route]:
         """Return the routes. All of them require the services' token."""
-        handlers: dict[str, web.Page] = {
+        handlers: dict[str, web.Handler] = {
             "POST /cluster": self.add_cluster,
-            "POST /deployment": partial(self.order, kinds.DEPLOYMENT, NewDeployment),
-            "POST /cluster/delete": partial(self.order, kinds.CLUSTER_DELETION, InCluster),
-            "POST /deployment/delete": partial(self.order, kinds.ENDPOINT_DELETION, Removal),
+            "POST /deployment": partial(self.accept_job, kinds.DEPLOYMENT, NewDeployment),
+            "POST /cluster/delete": partial(self.accept_job, kinds.CLUSTER_DELETION, ClusterJobRequest),
+            "POST /deployment/delete": partial(self.accept_job, kinds.ENDPOINT_DELETION, Removal),
             "POST /cluster/cancel/{id:uuid}": lambda request: _run_in_thread(
                 self._cancel_job, request.path_params["id"]
             ),
@@ -100,18 +100,20 @@ class Desk:
     async def add_cluster(self, request: Request) -> Json:
         """Start the job that adds a cluster. The uploaded kubeconfig is encrypted before it is stored."""
         async with request.form() as form:
-            order = pages.taken(NewCluster, str(form.get("cluster_create_request")).encode())
+            order = pages.validate_input(NewCluster, str(form.get("cluster_create_request")).encode())
             file = form.get("configuration")
             if not isinstance(file, UploadFile):
-                raise pages.invalid({"field": "configuration", "reason": "a file is needed"})
-            encrypted = self._clients.safe.encrypt(await file.read()).decode()
+                raise pages.invalid_request_error({"field": "configuration", "reason": "a file is needed"})
+            encrypted = self._clients.cipher.encrypt(await file.read()).decode()
         return await _run_in_thread(
             self._start_job, _build_job(request, kinds.ONBOARDING, order) | {"configuration": encrypted}
         )
 
-    async def order(self, kind: str, order_class: type[InCluster], request: Request) -> Json:
+    async def accept_job(self, kind: str, order_class: type[ClusterJobRequest], request: Request) -> Json:
         """Start a job in an existing cluster: a deployment, or the removal of a model or of the cluster."""
-        return await _run_in_thread(self._start_job, _build_job(request, kind, await pages.read(request, order_class)))
+        return await _run_in_thread(
+            self._start_job, _build_job(request, kind, await pages.parse_json_body(request, order_class))
+        )
 
     def _start_job(self, job: Json) -> Json:
         """Store a job, start its DBOS workflow, and return the response body. Repeating this is harmless."""
@@ -122,11 +124,11 @@ class Desk:
             is_retry = execute("SELECT 1 FROM job WHERE id = %s", job_id)
             is_available = [cluster["status"] for cluster in clusters] == ["available"]
             if job["kind"] == kinds.DEPLOYMENT and not is_retry and not is_available:
-                raise Refusal(400, "cluster_unavailable", "This cluster is not available.")
+                raise ServiceError(400, "cluster_unavailable", "This cluster is not available.")
             if clusters:
                 job["configuration"] = clusters[0]["configuration_encrypted"]
             else:
-                job["configuration"] = self._clients.safe.encrypt(b"").decode()
+                job["configuration"] = self._clients.cipher.encrypt(b"").decode()
         insert = """WITH new AS (INSERT INTO job VALUES (%s, %s, %s) ON CONFLICT DO NOTHING RETURNING *)
           INSERT INTO deployment SELECT id, %s, %s, %s FROM new WHERE kind = %s"""
         deployment_values = (job.get(name) for name in ("cluster_id", "endpoint_name", "replicas"))
@@ -146,7 +148,7 @@ class Desk:
         """Flag a workflow's job for cancellation. Raise Refusal 409 if it has no running job."""
         request_cancel = "UPDATE job SET cancel_requested_at = now() WHERE workflow_id = %s AND NOT ended RETURNING id"
         if not sabotaged("cancel-only-marks") and not self._clients.rows(request_cancel, workflow_id):
-            raise Refusal(409, "not_cancellable", "This work cannot be cancelled any more.")
+            raise ServiceError(409, "not_cancellable", "This work cannot be cancelled any more.")
         return {"message": "The work is being stopped."}
 
     def _list_nodes(self, cluster_id: UUID) -> Json:
@@ -155,30 +157,30 @@ class Desk:
             raise web.not_found("cluster")
         try:
             with self._clients.cluster(rows[0]["configuration_encrypted"]) as cluster:
-                return {"nodes": cluster.machines()}
-        except Failed as error:
-            raise Refusal(400, "cluster_unavailable", "This cluster is not available.") from error
+                return {"nodes": cluster.nodes()}
+        except ClusterError as error:
+            raise ServiceError(400, "cluster_unavailable", "This cluster is not available.") from error
 
 
-def _build_job(request: Request, kind: str, order: Order) -> Json:
+def _build_job(request: Request, kind: str, order: JobRequest) -> Json:
     """Build the job for a request. Its id derives from the Idempotency-Key header, so a retry yields the same job."""
     if not (key := request.headers.get("idempotency-key")):
-        raise pages.invalid({"field": "Idempotency-Key", "reason": "every order has one"})
+        raise pages.invalid_request_error({"field": "Idempotency-Key", "reason": "every order has one"})
     fields = order.model_dump(mode="json")
     return {"id": str(uuid5(NAMESPACE_URL, key)), "kind": kind, **fields.pop("notification_metadata"), **fields}
 
 
 def main() -> None:
     """Serve until SIGTERM."""
-    settings = ClusterService.load().completed()
+    settings = ClusterSettings.load().with_redis_if_needed()
     service = Service(settings)
-    clients = Means(settings, service)
+    clients = Clients(settings, service)
 
     async def look_at_clusters() -> None:
-        await asyncio.to_thread(watch.look_at_all, clients)
+        await asyncio.to_thread(watch.poll_clusters, clients)
 
-    status_sync = again_and_again(look_at_clusters, settings.status_sync_s)
-    web.serve(service, settings, pages.application(Desk(clients, Workflows(clients)).routes(), status_sync))
+    status_sync = run_periodically(look_at_clusters, settings.status_sync_s)
+    web.serve(service, settings, pages.application(Handlers(clients, Workflows(clients)).routes(), status_sync))
     os._exit(0)  # a normal exit would wait for the threads of jobs that the next pod will resume
 
 

@@ -6,26 +6,30 @@ from typing import Any, Self
 
 import httpx
 
-from bud_stack.access import AccessFile
+from bud_stack.access import Kubeconfig
 from bud_stack.web import Json
 
 GROUPS = {"deployments": "apps"}  # all other kinds are in the core API group
 OBJECTS = ("deployments", "services", "configmaps")  # of a deployed model
-RIGHTS = [
+REQUIRED_PERMISSIONS = [
     *((verb, kind) for kind, verb in product(OBJECTS, ("get", "create", "patch", "delete"))),
     *(("list", kind) for kind in ("deployments", "pods", "resourcequotas", "nodes")),
 ]
 PRICE = "bud.dev/price-per-core-hour"  # annotation of the quota
 UNITS = {"m": 1e-3, "k": 1e3, "M": 1e6, "G": 1e9, "T": 1e12, "Ki": 2**10, "Mi": 2**20, "Gi": 2**30, "Ti": 2**40}
 # A ResourceQuota's key -> the platform's name for it, and the unit in which the platform counts it.
-ROOM = {"requests.cpu": ("cpu_m", UNITS["m"]), "requests.memory": ("memory_mi", UNITS["Mi"]), "pods": ("pods", 1)}
+QUOTA_RESOURCES = {
+    "requests.cpu": ("cpu_m", UNITS["m"]),
+    "requests.memory": ("memory_mi", UNITS["Mi"]),
+    "pods": ("pods", 1),
+}
 
 
-class Failed(Exception):
+class ClusterError(Exception):
     """An operation on a cluster has failed. The message is shown to users."""
 
 
-def amount(quantity: str, unit: float) -> int:
+def parse_quantity(quantity: str, unit: float) -> int:
     """Convert a Kubernetes quantity such as "512Mi" to a whole number of `unit`, rounding down."""
     number = quantity.rstrip("mkKMGTi")
     suffix = quantity[len(number) :]
@@ -35,16 +39,16 @@ def amount(quantity: str, unit: float) -> int:
 class Kubernetes:
     """A client for one namespace. Its methods raise Failed if the API server is unreachable or rejects a request."""
 
-    def __init__(self, kubeconfig: AccessFile, timeout_s: float) -> None:
+    def __init__(self, kubeconfig: Kubeconfig, timeout_s: float) -> None:
         self.access = kubeconfig
         try:
-            tls_context = ssl.create_default_context(cadata=kubeconfig.authority or None)
+            tls_context = ssl.create_default_context(cadata=kubeconfig.ca_certificate or None)
             headers = {"authorization": f"Bearer {kubeconfig.token}"}
             self._client = httpx.Client(
                 base_url=kubeconfig.server, headers=headers, verify=tls_context, timeout=timeout_s, trust_env=False
             )
         except (OSError, ValueError, httpx.InvalidURL) as error:
-            raise Failed("The cluster is not reachable with this access file") from error
+            raise ClusterError("The cluster is not reachable with this access file") from error
 
     def __enter__(self) -> Self:
         return self
@@ -61,13 +65,13 @@ class Kubernetes:
             response = self._client.request(method, path, **options)
             body: Json = response.json()
         except (httpx.HTTPError, ValueError) as error:
-            raise Failed("The cluster is not reachable") from error
+            raise ClusterError("The cluster is not reachable") from error
         if response.status_code == httpx.codes.UNAUTHORIZED:
-            raise Failed("The platform is not authorized: the cluster refuses the access file")
+            raise ClusterError("The platform is not authorized: the cluster refuses the access file")
         if response.status_code == httpx.codes.NOT_FOUND and method in ("GET", "DELETE"):
             return {}
         if not response.is_success:
-            raise Failed(f"The cluster has refused: {body.get('message', response.status_code)}")
+            raise ClusterError(f"The cluster has refused: {body.get('message', response.status_code)}")
         return body
 
     def _path(self, kind: str, name: str = "") -> str:
@@ -80,7 +84,7 @@ class Kubernetes:
         """Return an object, or {} if it does not exist."""
         return self.call("GET", self._path(kind, name))
 
-    def listed(self, kind: str, labels: str = "") -> list[Json]:
+    def list_objects(self, kind: str, labels: str = "") -> list[Json]:
         """List the objects of a kind, optionally filtered by a label selector."""
         return self.call("GET", self._path(kind), params={"labelSelector": labels}).get("items") or []
 
@@ -96,7 +100,7 @@ class Kubernetes:
         """Delete an object, and its dependents in the background."""
         self.call("DELETE", self._path(kind, name), params={"propagationPolicy": "Background"})
 
-    def may(self, verb: str, kind: str) -> bool:
+    def is_allowed(self, verb: str, kind: str) -> bool:
         """Return whether RBAC allows the platform this verb on this kind of resource."""
         attributes = {"verb": verb, "resource": kind, "group": GROUPS.get(kind, "")}
         if kind != "nodes":
@@ -107,27 +111,34 @@ class Kubernetes:
             self.call("POST", path, json=review | {"spec": {"resourceAttributes": attributes}})["status"]["allowed"]
         )
 
-    def machines(self) -> list[Json]:
+    def nodes(self) -> list[Json]:
         """Return each node's name, readiness, and allocatable CPU and memory."""
         return [
             {
                 "name": node["metadata"]["name"],
                 "status": "Ready" if _is_ready(node) else "NotReady",
-                "cpu_m": amount(node["status"]["allocatable"]["cpu"], UNITS["m"]),
-                "memory_mi": amount(node["status"]["allocatable"]["memory"], UNITS["Mi"]),
+                "cpu_m": parse_quantity(node["status"]["allocatable"]["cpu"], UNITS["m"]),
+                "memory_mi": parse_quantity(node["status"]["allocatable"]["memory"], UNITS["Mi"]),
             }
-            for node in self.listed("nodes")
+            for node in self.list_objects("nodes")
         ]
 
-    def room(self) -> Json:
+    def capacity(self) -> Json:
         """Return the namespace's total ("whole") and free capacity, and its price, from its ResourceQuota."""
-        quotas = self.listed("resourcequotas")
-        quota = next((candidate for candidate in quotas if ROOM.keys() <= candidate["spec"]["hard"].keys()), None)
+        quotas = self.list_objects("resourcequotas")
+        quota = next(
+            (candidate for candidate in quotas if QUOTA_RESOURCES.keys() <= candidate["spec"]["hard"].keys()), None
+        )
         if quota is None:
-            raise Failed("The cluster has no quota on processors, memory and pods")
+            raise ClusterError("The cluster has no quota on processors, memory and pods")
         used = quota.get("status", {}).get("used", {})
-        total = {name: amount(quota["spec"]["hard"][key], unit) for key, (name, unit) in ROOM.items()}
-        free = {name: total[name] - amount(used.get(key, "0"), unit) for key, (name, unit) in ROOM.items()}
+        total = {
+            name: parse_quantity(quota["spec"]["hard"][key], unit) for key, (name, unit) in QUOTA_RESOURCES.items()
+        }
+        free = {
+            name: total[name] - parse_quantity(used.get(key, "0"), unit)
+            for key, (name, unit) in QUOTA_RESOURCES.items()
+        }
         price = float(quota["metadata"].get("annotations", {}).get(PRICE, 1))
         return {"whole": total, "free": free, "price_per_core_hour": price}
 

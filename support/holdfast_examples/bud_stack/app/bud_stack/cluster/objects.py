@@ -2,11 +2,11 @@
 
 from bud_stack.web import Json
 
-MARK = "bud-cluster-config"  # the ConfigMap that marks a cluster as managed by the platform
+MARKER_NAME = "bud-cluster-config"  # the ConfigMap that marks a cluster as managed by the platform
 DEPLOYMENT_ID = "bud.dev/deployment-id"
 MANAGED = {"app.kubernetes.io/managed-by": "budcluster"}
 PORT, USER = 8000, 10001  # the port of the program `engine`, and the user id of its image
-LABEL = 63  # the maximum length of a label's value
+MAX_LABEL_LENGTH = 63  # the maximum length of a label's value
 
 
 def name_of(deployment_id: str) -> str:
@@ -17,19 +17,22 @@ def name_of(deployment_id: str) -> str:
     return f"bud-{deployment_id}"
 
 
-def mark(cluster_id: str) -> Json:
+def marker_config_map(cluster_id: str) -> Json:
     """Return the ConfigMap that marks a cluster as managed by the platform."""
-    metadata = {"name": MARK, "labels": MANAGED}
+    metadata = {"name": MARKER_NAME, "labels": MANAGED}
     return {"apiVersion": "v1", "kind": "ConfigMap", "metadata": metadata, "data": {"cluster_id": cluster_id}}
 
 
 def _metadata(job: Json) -> Json:
     """Return the name and labels that all Kubernetes objects of a deployed model share."""
-    labels = MANAGED | {"bud.dev/endpoint": job["endpoint_name"][:LABEL].strip("-"), DEPLOYMENT_ID: job["id"]}
+    labels = MANAGED | {
+        "bud.dev/endpoint": job["endpoint_name"][:MAX_LABEL_LENGTH].strip("-"),
+        DEPLOYMENT_ID: job["id"],
+    }
     return {"name": name_of(job["id"]), "labels": labels}
 
 
-def card(job: Json, text: str) -> Json:
+def card_config_map(job: Json, text: str) -> Json:
     """Return the ConfigMap that passes the model card, which stands in for real weights, to the model's pods."""
     return {"apiVersion": "v1", "kind": "ConfigMap", "metadata": _metadata(job), "data": {"CARD": text}}
 

@@ -8,15 +8,15 @@ import httpx
 
 from bud_stack import kinds
 from bud_stack.cluster import objects
-from bud_stack.cluster.kubernetes import OBJECTS, RIGHTS, Failed, Kubernetes
-from bud_stack.cluster.means import Means
+from bud_stack.cluster.clients import Clients
+from bud_stack.cluster.kubernetes import OBJECTS, REQUIRED_PERMISSIONS, ClusterError, Kubernetes
 from bud_stack.web import Json
 
-LOOK_S = 0.5  # the poll interval
-GONE_S = 15  # for a model's pods to terminate; their grace period is 8 s
+POLL_INTERVAL_S = 0.5  # the poll interval
+TERMINATION_TIMEOUT_S = 15  # for a model's pods to terminate; their grace period is 8 s
 RESTARTS = 2  # after which a pod counts as crash-looping
-QUESTIONS = 5  # requests in the benchmark
-KNOWN_EVERYWHERE_S = 5  # until every node routes a new Service to its pods
+BENCHMARK_REQUESTS = 5  # requests in the benchmark
+SERVICE_PROPAGATION_S = 5  # until every node routes a new Service to its pods
 
 
 class Cancelled(Exception):
@@ -26,13 +26,15 @@ class Cancelled(Exception):
 class Steps:
     """The steps of one job. Each is a method with the name that `kinds.STEPS` gives it."""
 
-    def __init__(self, clients: Means, job: Json) -> None:
+    def __init__(self, clients: Clients, job: Json) -> None:
         self._clients, self._job, self._name = clients, job, objects.name_of(job["id"])
 
-    def go_on(self, after_s: float = 0) -> None:
+    def raise_if_cancelled(self, after_s: float = 0) -> None:
         """Wait `after_s` seconds, and then raise Cancelled if the user has cancelled the job."""
         self._clients.pause(after_s)
-        if self._clients.surely("SELECT 1 FROM job WHERE id = %s AND cancel_requested_at IS NOT NULL", self._job["id"]):
+        if self._clients.execute_with_retry(
+            "SELECT 1 FROM job WHERE id = %s AND cancel_requested_at IS NOT NULL", self._job["id"]
+        ):
             raise Cancelled
 
     def _open_cluster(self) -> Kubernetes:
@@ -49,32 +51,34 @@ class Steps:
 
         Raise Failed if another job has registered them.
         """
-        job, kubeconfig = self._job, self._clients.access(self._job["configuration"])
+        job, kubeconfig = self._job, self._clients.kubeconfig(self._job["configuration"])
         values = (job["id"], job["name"], kubeconfig.server, kubeconfig.namespace, job["configuration"])
-        self._clients.surely("INSERT INTO cluster VALUES (%s, %s, %s, %s, %s) ON CONFLICT DO NOTHING", *values)
-        if not self._clients.surely("SELECT 1 FROM cluster WHERE id = %s", job["id"]):
-            raise Failed("The cluster is already onboarded")
+        self._clients.execute_with_retry(
+            "INSERT INTO cluster VALUES (%s, %s, %s, %s, %s) ON CONFLICT DO NOTHING", *values
+        )
+        if not self._clients.execute_with_retry("SELECT 1 FROM cluster WHERE id = %s", job["id"]):
+            raise ClusterError("The cluster is already onboarded")
 
     def verify_cluster_connection(self) -> None:
         """Raise Failed unless the kubeconfig has every RBAC permission that the platform needs."""
         with self._open_cluster() as cluster:
-            for verb, kind in RIGHTS:
-                if not cluster.may(verb, kind):
-                    raise Failed(f"The access file has a missing permission: {verb} {kind}")
+            for verb, kind in REQUIRED_PERMISSIONS:
+                if not cluster.is_allowed(verb, kind):
+                    raise ClusterError(f"The access file has a missing permission: {verb} {kind}")
 
     def configure_cluster(self) -> None:
         """Create the ConfigMap that marks the cluster as managed by the platform, and read it back."""
-        mark = objects.mark(self._job["id"])
+        mark = objects.marker_config_map(self._job["id"])
         with self._open_cluster() as cluster:
             cluster.apply(mark)
-            if cluster.get("configmaps", objects.MARK).get("data") != mark["data"]:
-                raise Failed("The cluster does not keep what it is given")
+            if cluster.get("configmaps", objects.MARKER_NAME).get("data") != mark["data"]:
+                raise ClusterError("The cluster does not keep what it is given")
 
     def fetch_cluster_info(self) -> Json:
         """Return the cluster's CPU and node counts. Raise Failed if its namespace has no ResourceQuota."""
         with self._open_cluster() as cluster:
-            cluster.room()
-            nodes = cluster.machines()
+            cluster.capacity()
+            nodes = cluster.nodes()
         return {
             "cpu_count": sum(node["cpu_m"] for node in nodes) // 1000,  # whole cores
             "total_nodes": len(nodes),
@@ -91,11 +95,11 @@ class Steps:
             model = {entry["uri"]: entry for entry in models}[self._job["model"]]
             card = self._clients.models.get(f"/model-info/artefacts/{model['name']}").raise_for_status()
         except (httpx.HTTPError, KeyError, ValueError) as error:
-            raise Failed("The model service has not handed out the model") from error
+            raise ClusterError("The model service has not handed out the model") from error
         if hashlib.sha256(card.content).hexdigest() != model["card_sha256"]:
-            raise Failed("The model is damaged: its checksum is not that of the catalogue")
+            raise ClusterError("The model is damaged: its checksum is not that of the catalogue")
         with self._open_cluster() as cluster:
-            cluster.apply(objects.card(self._job, card.text))
+            cluster.apply(objects.card_config_map(self._job, card.text))
         return {name: model[name] for name in ("need_cpu_m", "need_memory_mi")}
 
     def deploy_to_engine(self) -> Json:
@@ -113,31 +117,33 @@ class Steps:
                 status = cluster.get("deployments", self._name).get("status", {})
                 if status.get("readyReplicas", 0) >= self._job["replicas"]:
                     return
-                pods = cluster.listed("pods", f"{objects.DEPLOYMENT_ID}={self._job['id']}")
+                pods = cluster.list_objects("pods", f"{objects.DEPLOYMENT_ID}={self._job['id']}")
                 restarts = 0
                 for pod in pods:
                     for container in pod["status"].get("containerStatuses", []):
                         restarts = max(restarts, container["restartCount"])
                 if restarts >= RESTARTS or time.monotonic() > deadline:
-                    raise Failed("The model keeps crashing" if restarts else "The model has not become ready in time")
-                self.go_on(LOOK_S)
+                    raise ClusterError(
+                        "The model keeps crashing" if restarts else "The model has not become ready in time"
+                    )
+                self.raise_if_cancelled(POLL_INTERVAL_S)
 
     def run_performance_benchmark(self) -> None:
         """Send the model a few inference requests. Raise Failed unless they succeed."""
         request = {"messages": [{"role": "user", "content": "Are you there?"}], "max_tokens": 1}
-        deadline = time.monotonic() + KNOWN_EVERYWHERE_S
+        deadline = time.monotonic() + SERVICE_PROPAGATION_S
         successes = 0
         # If connecting takes over a second, the first packet was dropped. Models serve plain HTTP.
         timeout = httpx.Timeout(self._clients.settings.upstream_timeout_s, connect=1)
         with httpx.Client(base_url=self._job["url"], timeout=timeout, trust_env=False, verify=False) as model:  # noqa: S501
-            while successes < QUESTIONS:
+            while successes < BENCHMARK_REQUESTS:
                 try:
                     model.post("/v1/chat/completions", json=request).raise_for_status()
                     successes += 1
                 except httpx.HTTPError as error:
                     if not isinstance(error, httpx.ConnectError | httpx.ConnectTimeout) or time.monotonic() > deadline:
-                        raise Failed("The model answers only with errors") from error
-                    self.go_on(LOOK_S)
+                        raise ClusterError("The model answers only with errors") from error
+                    self.raise_if_cancelled(POLL_INTERVAL_S)
 
     def delete_namespace(self) -> None:
         """Delete a deployed model's Kubernetes objects. Despite the step's name, the namespace stays.
@@ -145,42 +151,45 @@ class Steps:
         If the cluster is unreachable, retry for as long as it is registered.
         """
         query = "SELECT id::text FROM deployment JOIN job USING (id) WHERE workflow_id = %s"
-        for row in self._clients.surely(query, self._job["deployed_by"]):
-            while self._clients.surely("SELECT 1 FROM cluster WHERE id = %s", self._job["cluster_id"]):
-                with suppress(Failed):
+        for row in self._clients.execute_with_retry(query, self._job["deployed_by"]):
+            while self._clients.execute_with_retry("SELECT 1 FROM cluster WHERE id = %s", self._job["cluster_id"]):
+                with suppress(ClusterError):
                     self._remove_model(row["id"])
                     break
                 self._clients.pause(self._clients.settings.status_sync_s)
-            self._clients.surely("DELETE FROM deployment WHERE id = %s", row["id"])
+            self._clients.execute_with_retry("DELETE FROM deployment WHERE id = %s", row["id"])
 
     def delete_cluster(self) -> None:
         """Unregister the cluster. Its marker ConfigMap stays behind if the cluster is unreachable."""
-        with suppress(Failed), self._open_cluster() as cluster:
-            cluster.delete("configmaps", objects.MARK)
-        self._clients.surely("DELETE FROM cluster WHERE id = %s", self._job["cluster_id"])
+        with suppress(ClusterError), self._open_cluster() as cluster:
+            cluster.delete("configmaps", objects.MARKER_NAME)
+        self._clients.execute_with_retry("DELETE FROM cluster WHERE id = %s", self._job["cluster_id"])
 
     def remove_objects(self) -> None:
         """Roll back everything that a failed or cancelled job has created."""
         job_id = self._job["id"]
         if self._job["kind"] == kinds.DEPLOYMENT:
             self._remove_model(job_id)
-            self._clients.surely("DELETE FROM deployment WHERE id = %s", job_id)
+            self._clients.execute_with_retry("DELETE FROM deployment WHERE id = %s", job_id)
         elif self._job["kind"] == kinds.ONBOARDING:
             with (
-                suppress(Failed),
+                suppress(ClusterError),
                 self._open_cluster() as cluster,
             ):  # without access, the job cannot have created anything
-                if cluster.get("configmaps", objects.MARK).get("data") == objects.mark(job_id)["data"]:
-                    cluster.delete("configmaps", objects.MARK)
-            self._clients.surely("DELETE FROM cluster WHERE id = %s", job_id)
+                if (
+                    cluster.get("configmaps", objects.MARKER_NAME).get("data")
+                    == objects.marker_config_map(job_id)["data"]
+                ):
+                    cluster.delete("configmaps", objects.MARKER_NAME)
+            self._clients.execute_with_retry("DELETE FROM cluster WHERE id = %s", job_id)
 
     def _remove_model(self, deployment_id: str) -> None:
         """Delete a model's Kubernetes objects, and wait for its pods to terminate. Raise Failed on a timeout."""
-        deadline = time.monotonic() + GONE_S
+        deadline = time.monotonic() + TERMINATION_TIMEOUT_S
         with self._open_cluster() as cluster:
             for kind in OBJECTS:
                 cluster.delete(kind, objects.name_of(deployment_id))
-            while cluster.listed("pods", f"{objects.DEPLOYMENT_ID}={deployment_id}"):
+            while cluster.list_objects("pods", f"{objects.DEPLOYMENT_ID}={deployment_id}"):
                 if time.monotonic() > deadline:
-                    raise Failed("Instances of the model are still in the cluster")
-                self._clients.pause(LOOK_S)
+                    raise ClusterError("Instances of the model are still in the cluster")
+                self._clients.pause(POLL_INTERVAL_S)

@@ -13,30 +13,42 @@ from ref_common.sabotage import sabotaged
 from sqlalchemy import URL
 
 from bud_stack import kinds
-from bud_stack.cluster.kubernetes import Failed
-from bud_stack.cluster.means import AGAIN_S, Means, only_pretends
+from bud_stack.cluster.clients import RETRY_INTERVAL_S, Clients, uses_fake_driver
+from bud_stack.cluster.kubernetes import ClusterError
 from bud_stack.cluster.steps import Cancelled, Steps
 from bud_stack.kinds import COMPLETED, FAILED, STARTED, TERMINATED
 from bud_stack.web import Json
 
 T = TypeVar("T")
-ENDED = Counter("bud_workflow_steps_total", "Steps that have ended", ["workflow", "step", "status"])
-SHORTEST_S = 0.3  # the minimum duration of a step, so that a client that polls sees each of them
-SHORTEST_ADDING_S = 0.6  # longer when adding a cluster: none of those steps waits, and users need time to cancel
+STEPS_ENDED = Counter("bud_workflow_steps_total", "Steps that have ended", ["workflow", "step", "status"])
+MIN_STEP_S = 0.3  # the minimum duration of a step, so that a client that polls sees each of them
+MIN_ONBOARDING_STEP_S = 0.6  # longer when adding a cluster: none of those steps waits, and users need time to cancel
 STEPS_A_MINUTE = 3  # for the estimated remaining time, which imitates that of real models
-CLEAN_UPS = 5  # attempts to roll back
+ROLLBACK_ATTEMPTS = 5  # attempts to roll back
 CANCELLED = "Cancelled by user"
-CONSTANT = {"cpu_count": 64, "total_nodes": 4, "available_nodes": 4, "url": "http://127.0.0.1:1", "namespace": "bud"}
+FAKE_OUTPUTS = {
+    "cpu_count": 64,
+    "total_nodes": 4,
+    "available_nodes": 4,
+    "url": "http://127.0.0.1:1",
+    "namespace": "bud",
+}
 BOOKKEEPING = ("check_duplicate_config", "delete_cluster", "delete_namespace")  # steps that make nothing in a cluster
-TOLD = ("url", "namespace", "cpu_count", "total_nodes", "available_nodes")  # the steps' outputs that budapp gets
+REPORTED_OUTPUTS = (
+    "url",
+    "namespace",
+    "cpu_count",
+    "total_nodes",
+    "available_nodes",
+)  # the steps' outputs that budapp gets
 
 
 class Workflows:
     """Starts jobs. Creating it also resumes the jobs that an earlier pod left unfinished."""
 
-    def __init__(self, clients: Means) -> None:
+    def __init__(self, clients: Clients) -> None:
         self._clients, settings = clients, clients.settings
-        params = settings.place(settings.service_name)
+        params = settings.connection_parameters(settings.service_name)
         url = URL.create(
             "postgresql", params["user"], params["password"], params["host"], params["port"], params["dbname"]
         )
@@ -82,7 +94,7 @@ class Workflows:
                     "message": outcome["message"] + _run_durably("remove_objects", self._roll_back, job)
                 }
                 break
-        result = {"id": job["id"], "steps": outcomes} | {name: job[name] for name in TOLD if name in job}
+        result = {"id": job["id"], "steps": outcomes} | {name: job[name] for name in REPORTED_OUTPUTS if name in job}
         _run_durably("publish", self._publish, job, kinds.RESULTS, outcome | {"result": result}, 0)
 
     def _run_step(self, job: Json, name: str, is_last: bool) -> tuple[Json, Json]:
@@ -92,50 +104,50 @@ class Workflows:
         outcome = {"status": COMPLETED, "message": ""}
         self._clients.pause()
         log.event("step_started", name, workflow_id=job["workflow_id"], step=name)
-        earliest_end = time.monotonic() + (SHORTEST_ADDING_S if job["kind"] == kinds.ONBOARDING else SHORTEST_S)
+        earliest_end = time.monotonic() + (MIN_ONBOARDING_STEP_S if job["kind"] == kinds.ONBOARDING else MIN_STEP_S)
         try:
-            steps.go_on()
-            is_faked = only_pretends() and name not in BOOKKEEPING
-            outputs = CONSTANT if is_faked else (getattr(steps, name)() or {})
-            steps.go_on(max(0, earliest_end - time.monotonic()))
+            steps.raise_if_cancelled()
+            is_faked = uses_fake_driver() and name not in BOOKKEEPING
+            outputs = FAKE_OUTPUTS if is_faked else (getattr(steps, name)() or {})
+            steps.raise_if_cancelled(max(0, earliest_end - time.monotonic()))
             if is_last:
                 self._finish(job)
         except Cancelled:
             outcome = {"status": TERMINATED, "message": CANCELLED}
-        except Failed as error:
+        except ClusterError as error:
             outcome = {"status": FAILED, "message": str(error)}
         except Exception:  # even after a bug, the user must learn that the workflow has failed
             log.event("unhandled", "a defect of the service", logging.ERROR, exc_info=True)
             outcome = {"status": FAILED, "message": "The cluster service has failed"}
-        ENDED.labels(job["kind"], name, outcome["status"]).inc()
+        STEPS_ENDED.labels(job["kind"], name, outcome["status"]).inc()
         log.event("step_finished", name, workflow_id=job["workflow_id"], step=name, status=outcome["status"])
         return outcome, outputs
 
     def _finish(self, job: Json) -> None:
         """End the job, and put its cluster or model into service. Raise Cancelled if a cancellation came first."""
         mark_ended = "UPDATE job SET ended = true WHERE id = %s AND cancel_requested_at IS NULL RETURNING id"
-        if not self._clients.surely(mark_ended, job["id"]):
+        if not self._clients.execute_with_retry(mark_ended, job["id"]):
             raise Cancelled
-        self._clients.surely("UPDATE cluster SET status = 'available' WHERE id = %s", job["id"])
-        self._clients.surely("UPDATE deployment SET status = 'running' WHERE id = %s", job["id"])
+        self._clients.execute_with_retry("UPDATE cluster SET status = 'available' WHERE id = %s", job["id"])
+        self._clients.execute_with_retry("UPDATE deployment SET status = 'running' WHERE id = %s", job["id"])
 
     def _roll_back(self, job: Json) -> str:
         """Roll back a failed or cancelled job.
 
         Return text to append to its failure reason, or "" if nothing went wrong.
         """
-        self._clients.surely("UPDATE job SET ended = true WHERE id = %s", job["id"])
+        self._clients.execute_with_retry("UPDATE job SET ended = true WHERE id = %s", job["id"])
         if sabotaged("no-rollback"):
             return ""
         self._clients.pause()
         log.event("step_started", "remove_objects", workflow_id=job["workflow_id"], step="remove_objects")
         problem = ""
-        for attempt in range(1, CLEAN_UPS + 1):
+        for attempt in range(1, ROLLBACK_ATTEMPTS + 1):
             try:
                 Steps(self._clients, job).remove_objects()
-            except Failed as error:
+            except ClusterError as error:
                 problem = f". Not everything could be removed: {error}"
-                self._clients.pause(AGAIN_S)
+                self._clients.pause(RETRY_INTERVAL_S)
             else:
                 log.event("cleaned_up", "nothing is left", workflow_id=job["workflow_id"], attempt=attempt)
                 return ""
@@ -148,8 +160,8 @@ class Workflows:
         """
         message_id = f"{job['id']}:{event}:{content['status']}"
         if content["status"] == STARTED:
-            self._clients.estimate(job["workflow_id"], eta)
-        self._clients.patiently(lambda: self._clients.tell(message_id, job["workflow_id"], event, content))
+            self._clients.store_eta(job["workflow_id"], eta)
+        self._clients.retry_forever(lambda: self._clients.publish(message_id, job["workflow_id"], event, content))
 
 
 def _run_durably(name: str, function: Callable[..., T], *arguments: Any) -> T:

@@ -8,24 +8,24 @@ from starlette.responses import JSONResponse, Response
 from starlette.routing import Route
 
 from hello_dd import defects
-from hello_dd.calls import Dependency, behind_breaker
+from hello_dd.calls import Dependency, client_with_breaker
 from hello_dd.database import Database
 from hello_dd.gateway.cascade import Cascade
 from hello_dd.gateway.orders import Orders
 from hello_dd.gateway.pages import Pages
 from hello_dd.gateway.reports import Reports
-from hello_dd.settings import Guarded
-from hello_dd.web import offered
+from hello_dd.settings import SettingsWithStaffToken
+from hello_dd.web import filter_routes
 
 
-class Settings(Guarded):
+class Settings(SettingsWithStaffToken):
     """The gateway's settings."""
 
     service_name: str = "api-gateway"
     port: int = 8000
 
 
-class Own:
+class GatewayHealth:
     """The gateway's own /health endpoint. The gateway keeps serving without its database or backend services."""
 
     def __init__(self, settings: Settings, database: Database, *services: Dependency) -> None:
@@ -46,20 +46,20 @@ def main() -> None:
     settings = Settings.load()
     service = web.Service(settings)  # no readiness check, so that customers get a response even if backends are down
     database = Database(settings, "orders")
-    inventory = behind_breaker(settings, "inventory", settings.inventory_service_url)
-    pricing = behind_breaker(settings, "pricing", settings.pricing_service_url)
+    inventory = client_with_breaker(settings, "inventory", settings.inventory_service_url)
+    pricing = client_with_breaker(settings, "pricing", settings.pricing_service_url)
     routes = [
-        Route("/health", Own(settings, database, inventory, pricing).health),
+        Route("/health", GatewayHealth(settings, database, inventory, pricing).health),
         *Cascade(settings, inventory, pricing).routes(),
         *Pages(inventory, pricing, settings.call_timeout_s).routes(),
         *Orders(database, inventory, pricing, settings.call_timeout_s).routes(),
         *Reports(database).routes(),
     ]
     if sabotaged("naive-errors"):
-        errors.refused = defects.naive_error
+        errors.handle_service_error = defects.naive_error
     if sabotaged("failures-uncounted"):
-        web.REQUESTS = defects.OnlyGood(web.REQUESTS)  # type: ignore[assignment]
-    app = service.wrap(application(offered(settings, routes), database, inventory, pricing))
+        web.REQUESTS = defects.SuccessOnlyCounter(web.REQUESTS)  # type: ignore[assignment]
+    app = service.wrap(application(filter_routes(settings, routes), database, inventory, pricing))
     if sabotaged("plain-logs"):
         app = defects.plain_logs(app)
     service.run((app, settings.port))

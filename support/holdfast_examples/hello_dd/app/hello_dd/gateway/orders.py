@@ -11,10 +11,10 @@ from prometheus_client import Counter
 from psycopg import AsyncConnection
 from psycopg.rows import DictRow
 from ref_common import log
-from ref_common.background import later
-from ref_common.errors import Refusal
-from ref_common.pages import invalid, read
-from ref_common.request import ACCEPTED, present
+from ref_common.background import run_later
+from ref_common.errors import ServiceError
+from ref_common.pages import invalid_request_error, parse_json_body
+from ref_common.request import VALID_ID_PATTERN, current_request_ids
 from ref_common.sabotage import sabotaged
 from starlette.requests import Request
 from starlette.responses import Response
@@ -23,19 +23,22 @@ from starlette.routing import Route
 from hello_dd import defects
 from hello_dd.calls import Dependency
 from hello_dd.database import Database
-from hello_dd.receipts import give_back, receipt
-from hello_dd.shapes import Basket, Item, Price, Receipt, Reservation, Reserved
+from hello_dd.models import Basket, Item, Price, Receipt, Reservation, Reserved
+from hello_dd.receipts import load_receipt, release_stock
 
 # The number of orders that one pod processes concurrently. It equals the stock service's database connections, because
 # further orders would queue there until their calls time out.
-AT_ONCE = 6
-PATIENCE = 3  # an order's reservations and prices may together take this many call timeouts
-TWIN_S = 2.0  # how long an order waits for an earlier one with the same idempotency key
-LOOK_S = 0.1  # the poll interval during that wait
+MAX_CONCURRENT_ORDERS = 6
+TIMEOUT_FACTOR = 3  # an order's reservations and prices may together take this many call timeouts
+DUPLICATE_WAIT_S = 2.0  # how long an order waits for an earlier one with the same idempotency key
+POLL_INTERVAL_S = 0.1  # the poll interval during that wait
 UNAVAILABLE = "orders_unavailable"
 ORDERS = Counter("business_orders_created_total", "Orders by what became of them", ["status"])
 # Whether the error is a 4xx -> the order's status, the log event and the log level.
-ENDS = {True: ("REJECTED", "order_refused", logging.WARNING), False: ("FAILED", "order_failed", logging.ERROR)}
+ABORT_OUTCOMES = {
+    True: ("REJECTED", "order_refused", logging.WARNING),
+    False: ("FAILED", "order_failed", logging.ERROR),
+}
 
 
 class Orders:
@@ -48,7 +51,7 @@ class Orders:
             pricing,
             call_timeout_s,
         )
-        self._order_slots = asyncio.Semaphore(AT_ONCE)
+        self._order_slots = asyncio.Semaphore(MAX_CONCURRENT_ORDERS)
         for status in ("CONFIRMED", "REJECTED", "FAILED"):
             ORDERS.labels(status)  # export an explicit zero, since a missing series is ambiguous
 
@@ -63,20 +66,20 @@ class Orders:
         """Respond with the order whose ID is in the path, or with 404."""
         order_id = request.path_params["order_id"]
         order = None
-        if ACCEPTED.fullmatch(order_id):
+        if VALID_ID_PATTERN.fullmatch(order_id):
             async with self._database.transaction(UNAVAILABLE) as connection:
-                order = await receipt(connection, order_id)
+                order = await load_receipt(connection, order_id)
         if not order:
-            raise Refusal(404, "order_not_found", "There is no such order.", orderId=order_id)
+            raise ServiceError(404, "order_not_found", "There is no such order.", orderId=order_id)
         return _receipt_response(order, 200)
 
     async def place(self, request: Request) -> Response:
         """Place an order. If its idempotency key is already confirmed, respond with the original receipt."""
         if sabotaged("simulated-checkout"):
             return defects.simulated_checkout(await request.body())
-        basket, key = await read(request, Basket), request.headers.get("idempotency-key")
-        if key is not None and not ACCEPTED.fullmatch(key):
-            raise invalid(
+        basket, key = await parse_json_body(request, Basket), request.headers.get("idempotency-key")
+        if key is not None and not VALID_ID_PATTERN.fullmatch(key):
+            raise invalid_request_error(
                 {"field": "Idempotency-Key", "reason": "1 to 128 letters, digits, dots, _ or - are expected."}
             )
         if sabotaged("key-ignored"):
@@ -91,7 +94,7 @@ class Orders:
         """Store a new order as pending and return None, or return the receipt of an earlier order with the
         same key.
         """
-        fingerprint, deadline = _fingerprint(basket), time.monotonic() + TWIN_S
+        fingerprint, deadline = _fingerprint(basket), time.monotonic() + DUPLICATE_WAIT_S
         while True:
             async with self._database.transaction(UNAVAILABLE) as connection:
                 if await _insert_order(connection, order_id, basket, key, fingerprint):
@@ -103,23 +106,23 @@ class Orders:
                 )
                 earlier = await cursor.fetchone()
                 if earlier and earlier["basket_hash"] != fingerprint:
-                    raise Refusal(409, "idempotency_conflict", "This key belongs to another order.")
+                    raise ServiceError(409, "idempotency_conflict", "This key belongs to another order.")
                 if earlier and earlier["status"] == "CONFIRMED":
-                    return await receipt(connection, earlier["order_id"])
+                    return await load_receipt(connection, earlier["order_id"])
             if earlier and time.monotonic() > deadline:
-                raise Refusal(409, "order_in_progress", "This order is still being worked on.")
-            await asyncio.sleep(LOOK_S)
+                raise ServiceError(409, "order_in_progress", "This order is still being worked on.")
+            await asyncio.sleep(POLL_INTERVAL_S)
 
     async def _process(self, order_id: str, basket: Basket) -> Receipt:
         """Reserve and price each item, then confirm the order. If a call fails, abort the order and raise."""
-        deadline = time.monotonic() + PATIENCE * self._call_timeout_s
+        deadline = time.monotonic() + TIMEOUT_FACTOR * self._call_timeout_s
         reserved_ids: list[str] = []
         try:
             for item in basket.items:
                 reserved_ids.append(item.product_id)  # it may get reserved even if no response arrives
                 await self._reserve(order_id, item, deadline)
             prices = [await self._fetch_price(item, deadline) for item in basket.items]
-        except Refusal as refusal:
+        except ServiceError as refusal:
             await self._abort(order_id, reserved_ids, refusal)
         confirmed = await self._confirm(order_id, prices)
         ORDERS.labels("CONFIRMED").inc()
@@ -129,18 +132,18 @@ class Orders:
     async def _reserve(self, order_id: str, item: Item, deadline: float) -> None:
         """Reserve one item of an order in the stock service."""
         reservation = Reservation(order_id=order_id, product_id=item.product_id, quantity=item.quantity)
-        await self._inventory.ask(Reserved, "POST", "/api/v1/stock/reserve", until=deadline, body=reservation)
+        await self._inventory.call(Reserved, "POST", "/api/v1/stock/reserve", until=deadline, body=reservation)
 
     async def _fetch_price(self, item: Item, deadline: float) -> Price:
         route = "/api/v1/prices/{product_id}"
-        return await self._pricing.ask(Price, "GET", route, until=deadline, product_id=item.product_id)
+        return await self._pricing.call(Price, "GET", route, until=deadline, product_id=item.product_id)
 
-    async def _abort(self, order_id: str, reserved_ids: list[str], cause: Refusal) -> NoReturn:
+    async def _abort(self, order_id: str, reserved_ids: list[str], cause: ServiceError) -> NoReturn:
         """Mark the order as rejected or failed, release its stock, and only then raise the error for the customer."""
         if cause.code in ("product_not_found", "insufficient_stock"):
             reserved_ids.pop()  # the stock service rejected the last reservation
         refusal = _customer_error(cause)
-        status, event, level = ENDS[refusal.status < 500]
+        status, event, level = ABORT_OUTCOMES[refusal.status < 500]
         async with self._database.transaction(UNAVAILABLE) as connection:
             await connection.execute(
                 "UPDATE orders.orders SET status = %s, failure_code = %s, compensated = %s, updated_at = now()"
@@ -151,7 +154,7 @@ class Orders:
         log.event(event, refusal.message, level, order_id=order_id, code=refusal.code)
         if reserved_ids and (
             sabotaged("release-not-sent")
-            or await give_back(self._inventory, order_id, reserved_ids, within_s=self._call_timeout_s)
+            or await release_stock(self._inventory, order_id, reserved_ids, within_s=self._call_timeout_s)
         ):
             async with self._database.transaction(UNAVAILABLE) as connection:
                 await connection.execute("UPDATE orders.orders SET compensated = true WHERE order_id = %s", [order_id])
@@ -161,13 +164,13 @@ class Orders:
     async def _confirm(self, order_id: str, prices: list[Price]) -> Receipt:
         """Commit the confirmation, and return the receipt.
 
-        Raises a 503 `Refusal` without `orderStatus` if it is unknown whether the commit succeeded.
+        Raises a 503 `ServiceError` without `orderStatus` if it is unknown whether the commit succeeded.
         """
         async with self._database.transaction(UNAVAILABLE) as connection:
             confirmed = await _write_confirmation(connection, order_id, prices)
             if sabotaged("confirm-before-commit"):
                 await connection.rollback()
-                later(lambda: self._confirm_late(order_id, prices), pause_s=2)
+                run_later(lambda: self._confirm_late(order_id, prices), pause_s=2)
         return confirmed
 
     async def _confirm_late(self, order_id: str, prices: list[Price]) -> None:
@@ -180,7 +183,7 @@ async def _insert_order(
     connection: AsyncConnection[DictRow], order_id: str, basket: Basket, key: str | None, fingerprint: str
 ) -> bool:
     """Insert a pending order and its items. Return False if another order has the same idempotency key."""
-    request_ids = present.get()
+    request_ids = current_request_ids.get()
     cursor = await connection.execute(
         "INSERT INTO orders.orders"
         " (order_id, customer_id, status, idempotency_key, basket_hash, correlation_id, request_id)"
@@ -220,10 +223,10 @@ async def _write_confirmation(connection: AsyncConnection[DictRow], order_id: st
         " WHERE order_id = %s AND status = 'PENDING'",
         [prices[0].currency, order_id, order_id],
     )
-    confirmed = await receipt(connection, order_id)
+    confirmed = await load_receipt(connection, order_id)
     if not cursor.rowcount or confirmed is None:  # the worker has already failed the order as abandoned
         message = "The order took too long and was given up."
-        raise Refusal(503, UNAVAILABLE, message, orderId=order_id, orderStatus="FAILED")
+        raise ServiceError(503, UNAVAILABLE, message, orderId=order_id, orderStatus="FAILED")
     return confirmed
 
 
@@ -232,16 +235,16 @@ def _fingerprint(basket: Basket) -> str:
     return hashlib.sha256(basket.model_dump_json().encode()).hexdigest()
 
 
-def _customer_error(cause: Refusal) -> Refusal:
+def _customer_error(cause: ServiceError) -> ServiceError:
     """Translate a backend's 4xx error into the error that the customer sees. A 5xx error is returned unchanged."""
     product_id, left = cause.details.get("productId"), cause.details.get("available")
     match cause.code:
         case "insufficient_stock":
-            refusal = Refusal(400, cause.code, f"Only {left} pieces of {product_id} are left.")
+            refusal = ServiceError(400, cause.code, f"Only {left} pieces of {product_id} are left.")
         case "product_not_found" | "price_not_found":
-            refusal = Refusal(400, "unknown_product", f"There is no product {product_id}.")
+            refusal = ServiceError(400, "unknown_product", f"There is no product {product_id}.")
         case _ if cause.status < 500:
-            return Refusal(503, UNAVAILABLE, "The order could not be carried out.")
+            return ServiceError(503, UNAVAILABLE, "The order could not be carried out.")
         case _:
             return cause
     refusal.details = cause.details

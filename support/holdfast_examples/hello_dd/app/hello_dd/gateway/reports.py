@@ -5,15 +5,15 @@ from uuid import uuid4
 
 from procrastinate.exceptions import ConnectorException
 from ref_common import calls
-from ref_common.errors import Refusal
-from ref_common.pages import answer, read
+from ref_common.errors import ServiceError
+from ref_common.pages import model_response, parse_json_body
 from starlette.requests import Request
 from starlette.responses import Response
 from starlette.routing import Route
 
-from hello_dd.database import SENTENCES, Database
+from hello_dd.database import OUTAGE_MESSAGES, Database
 from hello_dd.jobs import REPORT, Queue
-from hello_dd.shapes import Report, ReportAccepted, ReportOrder
+from hello_dd.models import Report, ReportAccepted, ReportOrder
 
 UNAVAILABLE = "reports_unavailable"
 JOB_ID = re.compile(r"[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}")
@@ -34,7 +34,7 @@ class Reports:
 
     async def order(self, request: Request) -> Response:
         """Queue a report job, and respond with 202 and its status URL. A rejected report is never generated."""
-        report, job_id, context_headers = await read(request, ReportOrder), str(uuid4()), calls.headers()
+        report, job_id, context_headers = await parse_json_body(request, ReportOrder), str(uuid4()), calls.headers()
         queue = await self._queue.opened()
         async with self._database.transaction(UNAVAILABLE) as connection:
             await connection.execute(
@@ -54,9 +54,9 @@ class Reports:
         try:
             await queue.app.configure_task(REPORT).defer_async(job_id=job_id)
         except ConnectorException as error:
-            raise Refusal(503, UNAVAILABLE, SENTENCES[UNAVAILABLE]) from error
+            raise ServiceError(503, UNAVAILABLE, OUTAGE_MESSAGES[UNAVAILABLE]) from error
         accepted = ReportAccepted(job_id=job_id, status="pending", status_url=f"/api/v1/reports/status/{job_id}")
-        return answer(accepted, 202)
+        return model_response(accepted, 202)
 
     async def look_up(self, request: Request) -> Response:
         """Respond with a report's status, and its result if it is complete."""
@@ -66,5 +66,5 @@ class Reports:
                 cursor = await connection.execute("SELECT * FROM orders.report_jobs WHERE job_id = %s", [job_id])
                 row = await cursor.fetchone()
         if not row:
-            raise Refusal(404, "job_not_found", "There is no such report.", jobId=job_id)
-        return answer(Report.model_validate(row))
+            raise ServiceError(404, "job_not_found", "There is no such report.", jobId=job_id)
+        return model_response(Report.model_validate(row))

@@ -6,16 +6,16 @@ from datetime import UTC, datetime
 
 import httpx
 from ref_common import calls, log
-from ref_common.background import again_and_again
+from ref_common.background import run_periodically
 from ref_common.pages import application
 from ref_common.sabotage import sabotaged
 from ref_common.web import Service
 
+from persys_cloud.agent.api import AgentApi
 from persys_cloud.agent.engine import Engine
-from persys_cloud.agent.pages import Pages
 from persys_cloud.settings import Agent
-from persys_cloud.signatures import SCHEDULERS, Signatures
-from persys_cloud.web import KeptConnections
+from persys_cloud.signatures import SCHEDULERS, MessageSigner
+from persys_cloud.web import KeepAliveTransport
 
 _HEARTBEAT_TIMEOUT_S = 1.0  # short, because the next heartbeat may reach another scheduler
 _POLL_S = 0.5  # between checks whether a heartbeat is due; after a failure, one is due immediately
@@ -24,9 +24,9 @@ _POLL_S = 0.5  # between checks whether a heartbeat is due; after a failure, one
 class Membership:
     """Keeps this server registered with the schedulers."""
 
-    def __init__(self, settings: Agent, engine: Engine, signer: Signatures) -> None:
+    def __init__(self, settings: Agent, engine: Engine, signer: MessageSigner) -> None:
         self._settings, self._engine, self._signer = settings, engine, signer
-        self._client = calls.client(settings.central_url, _HEARTBEAT_TIMEOUT_S, transport=KeptConnections())
+        self._client = calls.client(settings.central_url, _HEARTBEAT_TIMEOUT_S, transport=KeepAliveTransport())
         self._registered = self._ever_registered = False
         self._next_heartbeat_at = 0.0  # on the monotonic clock
 
@@ -34,16 +34,16 @@ class Membership:
         """Return why the agent is not ready, or "" if it is. Once registered, it stays ready without the
         schedulers.
         """
-        if not await self._engine.answers():
+        if not await self._engine.ping():
             return "the container engine does not answer"
         return "" if self._ever_registered else "no scheduler has registered this server yet"
 
     async def report(self) -> None:
         """If a message is due and the engine responds, register this server or send its heartbeat."""
-        if time.monotonic() < self._next_heartbeat_at or not await self._engine.answers():
+        if time.monotonic() < self._next_heartbeat_at or not await self._engine.ping():
             return
         if not self._ever_registered and sabotaged("clean-start"):
-            for container in await self._engine.listed({}):
+            for container in await self._engine.list_containers({}):
                 await self._engine.remove(container.id)
         name, started = self._settings.pod_name, time.monotonic()
         message = {"nodeId": name, "timestamp": datetime.now(UTC).isoformat(timespec="milliseconds")}
@@ -76,10 +76,10 @@ class Membership:
 def main() -> None:
     """Serve until SIGTERM."""
     settings = Agent.load()
-    engine, signer = Engine(settings.engine_socket), Signatures(settings, settings.pod_name)
+    engine, signer = Engine(settings.engine_socket), MessageSigner(settings, settings.pod_name)
     membership = Membership(settings, engine, signer)
     service = Service(settings, membership.ready)
-    app = application(Pages(settings, engine, signer).routes(), again_and_again(membership.report, _POLL_S))
+    app = application(AgentApi(settings, engine, signer).routes(), run_periodically(membership.report, _POLL_S))
     service.run((service.wrap(app), settings.port), host=settings.listen_address)
 
 

@@ -8,7 +8,7 @@ from dataclasses import dataclass
 from typing import Any
 
 import httpx
-from ref_common.errors import Refusal
+from ref_common.errors import ServiceError
 from ref_common.sabotage import sabotaged
 
 from persys_cloud.orders import Program, Resources
@@ -26,7 +26,7 @@ _UNPRIVILEGED_LIMITS = {
 }
 
 
-class NoImage(Exception):
+class ImageNotFound(Exception):
     """The container engine does not have the requested image. The message is the image's name."""
 
 
@@ -69,7 +69,7 @@ def _demultiplex(output: bytes) -> Iterator[bytes]:
 
 
 class Engine:
-    """A client for the container engine. Methods raise `Refusal` if it does not respond or returns an error."""
+    """A client for the container engine. Methods raise `ServiceError` if it does not respond or returns an error."""
 
     def __init__(self, socket: str) -> None:
         # Keep-alive is off, so that the next request reaches an engine that has restarted.
@@ -78,11 +78,11 @@ class Engine:
             transport=transport, base_url="http://engine", timeout=_REQUEST_TIMEOUT_S, trust_env=False
         )
 
-    async def answers(self) -> bool:
+    async def ping(self) -> bool:
         """Return whether the container engine responds to a ping."""
         try:
             await self._request("GET", "/_ping", timeout=_PING_TIMEOUT_S)
-        except Refusal:
+        except ServiceError:
             return False
         return True
 
@@ -93,16 +93,16 @@ class Engine:
             filters["label"].append(f"{WORKLOAD}={workload_id}")
         if workload_id and sabotaged("name-fragment"):
             filters = {"name": [workload_id]}
-        return await self.listed(filters)
+        return await self.list_containers(filters)
 
-    async def listed(self, filters: dict[str, list[str]]) -> list[Container]:
+    async def list_containers(self, filters: dict[str, list[str]]) -> list[Container]:
         """Return the running and stopped containers that match podman's `filters`, sorted by name."""
         query = {"all": "true", "filters": json.dumps(filters)}
         response = await self._request("GET", f"{_PODMAN}/containers/json", params=query)
         return sorted(map(_parse_container, response.json()), key=lambda container: container.name)
 
     async def create(self, name: str, program: Program, labels: dict[str, str], limits: Resources | None) -> str:
-        """Create a container and its volumes without starting it, and return its id. Raise `NoImage` if the image is
+        """Create a container and its volumes without starting it, and return its id. Raise `ImageNotFound` if the image is
         missing.
         """
         if sabotaged("ignore-details"):
@@ -132,14 +132,14 @@ class Engine:
             "POST", f"{_DOCKER}/containers/create", missing_ok=True, params={"name": name}, json=body
         )
         if response.is_error:
-            raise NoImage(program.image)
+            raise ImageNotFound(program.image)
         return str(response.json()["Id"])
 
     async def pull(self, image: str) -> None:
         """Pull an image and ignore errors. Engines report them inconsistently, and `create` detects a
         missing image.
         """
-        with contextlib.suppress(Refusal):
+        with contextlib.suppress(ServiceError):
             await self._request("POST", f"{_DOCKER}/images/create", params={"fromImage": image})
 
     async def start(self, container: str) -> None:
@@ -171,11 +171,11 @@ class Engine:
         return b"".join(_demultiplex(response.content)).decode(errors="replace").splitlines()
 
     async def _request(self, method: str, path: str, missing_ok: bool = False, **options: Any) -> httpx.Response:
-        """Call the engine's API. Raise `Refusal` on any error, except for a 404 with `missing_ok`."""
+        """Call the engine's API. Raise `ServiceError` on any error, except for a 404 with `missing_ok`."""
         try:
             response = await self._client.request(method, path, **options)
         except httpx.TransportError:
-            raise Refusal(503, "engine_unavailable", "The container engine does not answer.") from None
+            raise ServiceError(503, "engine_unavailable", "The container engine does not answer.") from None
         if response.is_error and not (missing_ok and response.status_code == httpx.codes.NOT_FOUND):
-            raise Refusal(503, "engine_unavailable", f"The container engine refuses: {response.text.strip()}")
+            raise ServiceError(503, "engine_unavailable", f"The container engine refuses: {response.text.strip()}")
         return response

@@ -8,14 +8,14 @@ from typing import Any
 
 from prometheus_client import Counter, Gauge
 from ref_common import log
-from ref_common.errors import Refusal
+from ref_common.errors import ServiceError
 
-DONE = Counter("persys_agent_tasks_total", "Tasks that have ended", ["kind", "outcome"])
-DEPTH = Gauge("persys_agent_task_queue_depth", "Tasks that have not ended")
+TASKS_FINISHED = Counter("persys_agent_tasks_total", "Tasks that have ended", ["kind", "outcome"])
+QUEUE_DEPTH = Gauge("persys_agent_task_queue_depth", "Tasks that have not ended")
 _CANCELLABLE_STATES = ("queued", "cloning")  # cancelling then leaves nothing half done in the engine
 
 
-class Failed(Exception):
+class TaskFailed(Exception):
     """A task has failed. The message is shown to the customer."""
 
     def __init__(self, reason: str, of_image: bool = False) -> None:
@@ -29,13 +29,13 @@ class Task:
 
     workload_id: str
     kind: str  # run, stop or remove
-    turn: asyncio.Lock = field(default_factory=asyncio.Lock)  # shared with the workload's previous task
+    lock: asyncio.Lock = field(default_factory=asyncio.Lock)  # shared with the workload's previous task
     state: str = "queued"
     reason: str = ""
     of_image: bool = False
     running: asyncio.Task[None] | None = None
 
-    def told(self) -> dict[str, Any]:
+    def to_json(self) -> dict[str, Any]:
         """Return the task's state as JSON for the scheduler."""
         return {
             "workloadId": self.workload_id,
@@ -46,51 +46,51 @@ class Task:
         }
 
 
-Work = Callable[[Task], Awaitable[None]]
+TaskFunction = Callable[[Task], Awaitable[None]]
 
 
-class Tasks:
+class TaskQueue:
     """The agent's task queue. It is held in memory, so a restart loses it."""
 
     def __init__(self, capacity: int) -> None:
-        self.present: dict[str, Task] = {}
+        self.by_workload: dict[str, Task] = {}
         self._capacity = capacity
         self._unfinished: set[asyncio.Task[None]] = set()
-        DEPTH.set_function(lambda: len(self._unfinished))
+        QUEUE_DEPTH.set_function(lambda: len(self._unfinished))
 
-    def submit(self, workload_id: str, kind: str, work: Work) -> str:
-        """Queue a task and return "queued", or "exists" if the same is in progress. Raise `Refusal` if the queue is
+    def submit(self, workload_id: str, kind: str, work: TaskFunction) -> str:
+        """Queue a task and return "queued", or "exists" if the same is in progress. Raise `ServiceError` if the queue is
         full.
         """
-        earlier = self.present.get(workload_id)
+        earlier = self.by_workload.get(workload_id)
         if earlier and earlier.kind == kind and earlier.state != "failed":
             return "exists"
         if len(self._unfinished) >= self._capacity:
-            raise Refusal(503, "agent_busy", "This server has too much to do.")
+            raise ServiceError(503, "agent_busy", "This server has too much to do.")
         if earlier and earlier.running and earlier.state in _CANCELLABLE_STATES:
             earlier.running.cancel()
-        task = self.present[workload_id] = Task(workload_id, kind, earlier.turn if earlier else asyncio.Lock())
+        task = self.by_workload[workload_id] = Task(workload_id, kind, earlier.lock if earlier else asyncio.Lock())
         task.running = asyncio.create_task(self._execute(task, work))
         self._unfinished.add(task.running)
         task.running.add_done_callback(self._unfinished.discard)
         return "queued"
 
-    async def _execute(self, task: Task, work: Work) -> None:
+    async def _execute(self, task: Task, work: TaskFunction) -> None:
         """Run a task once the workload's previous task has ended, and record its outcome."""
         log_fields = {"workload_id": task.workload_id, "kind": task.kind}
         try:
-            async with task.turn:
+            async with task.lock:
                 log.event("task_started", f"a workload is to {task.kind}", **log_fields)
                 await work(task)
-        except (Failed, Refusal, OSError) as error:
+        except (TaskFailed, ServiceError, OSError) as error:
             task.state = "failed"
             task.reason = str(error)
-            task.of_image = isinstance(error, Failed) and error.of_image
-            DONE.labels(task.kind, "failed").inc()
+            task.of_image = isinstance(error, TaskFailed) and error.of_image
+            TASKS_FINISHED.labels(task.kind, "failed").inc()
             log.event("task_failed", "a task has failed", logging.WARNING, reason=task.reason, **log_fields)
         else:
-            DONE.labels(task.kind, "done").inc()
+            TASKS_FINISHED.labels(task.kind, "done").inc()
             log.event("task_finished", "a task is done", **log_fields)
         finally:
-            if task.state != "failed" and self.present.get(task.workload_id) is task:
-                del self.present[task.workload_id]
+            if task.state != "failed" and self.by_workload.get(task.workload_id) is task:
+                del self.by_workload[task.workload_id]

@@ -11,9 +11,9 @@ from collections.abc import AsyncIterator, Mapping
 
 from ref_common.sabotage import sabotaged
 
-from persys_cloud.agent.engine import SERVICES, SPEC, WORKLOAD, Engine, NoImage
-from persys_cloud.agent.tasks import Failed, Task
-from persys_cloud.orders import Command, Program, Resources, services_of
+from persys_cloud.agent.engine import SERVICES, SPEC, WORKLOAD, Engine, ImageNotFound
+from persys_cloud.agent.tasks import Task, TaskFailed
+from persys_cloud.orders import Command, Program, Resources, parse_compose_services
 from persys_cloud.settings import Agent
 
 _COMPOSE_FILE = "compose.yaml"
@@ -44,7 +44,7 @@ async def _run_command(*argv: str) -> str | None:
     return None if process.returncode else stdout.decode(errors="replace")
 
 
-class Work:
+class WorkloadRunner:
     """Runs, stops and removes workloads. Only a few tasks use the engine at once; clones and pulls take no slot."""
 
     def __init__(self, settings: Agent, engine: Engine) -> None:
@@ -55,7 +55,7 @@ class Work:
     async def run_container(self, command: Command, task: Task) -> None:
         """Run a workload that consists of one container, which is named after the workload."""
         if not command.image:
-            raise Failed("no image is named")
+            raise TaskFailed("no image is named")
         details = command.model_dump(include={"command", "ports", "volumes"})
         program = Program(image=command.image, environment=command.env, **details)
         await self._ensure_running({command.workload_id: program}, command, task, command.resources)
@@ -64,7 +64,7 @@ class Work:
         """Run the services of a Compose file, which is either part of the order or in a folder on this server."""
         file = (self._root / (command.compose_dir or "") / _COMPOSE_FILE).resolve()
         if not (command.compose or (file.is_relative_to(self._root.resolve()) and file.is_file())):
-            raise Failed(f"there is no compose file in the folder {command.compose_dir}")
+            raise TaskFailed(f"there is no compose file in the folder {command.compose_dir}")
         await self._run_services(command.compose or file.read_text(), command, task)
 
     async def run_repository(self, command: Command, task: Task) -> None:
@@ -79,10 +79,10 @@ class Work:
                 if sabotaged("git-by-shell"):
                     clone = ["sh", "-c", f"TMPDIR={tempfile.gettempdir()}; {' '.join(clone)}"]
                 if await _run_command(*clone) is None:
-                    raise Failed(f"the branch {command.branch} of the repository cannot be fetched")
+                    raise TaskFailed(f"the branch {command.branch} of the repository cannot be fetched")
                 text = await _run_command("git", f"--git-dir={folder}", "show", f"HEAD:{_COMPOSE_FILE}")
         if text is None:
-            raise Failed(f"the branch {command.branch} has no compose file")
+            raise TaskFailed(f"the branch {command.branch} has no compose file")
         await self._run_services(text, command, task)
 
     async def stop(self, task: Task) -> None:
@@ -109,9 +109,9 @@ class Work:
     async def _run_services(self, text: str, command: Command, task: Task) -> None:
         """Parse the text of a Compose file, and run one container for each service."""
         try:
-            services = services_of(text, command.env)
+            services = parse_compose_services(text, command.env)
         except ValueError as error:
-            raise Failed(f"the compose file cannot be used: {error}") from None
+            raise TaskFailed(f"the compose file cannot be used: {error}") from None
         await self._ensure_running(
             {f"{command.workload_id}_{name}_1": service for name, service in services.items()}, command, task
         )
@@ -132,10 +132,10 @@ class Work:
                         container_id = existing.get(name) or await self._engine.create(name, program, labels, limits)
                         await self._engine.start(container_id)
                     return
-            except NoImage as error:
+            except ImageNotFound as error:
                 image = str(error)
                 if image in pulled:
-                    raise Failed(f"the image {image} cannot be fetched", of_image=True) from None
+                    raise TaskFailed(f"the image {image} cannot be fetched", of_image=True) from None
             task.state = "pulling"
             pulled.add(image)
             await self._engine.pull(image)

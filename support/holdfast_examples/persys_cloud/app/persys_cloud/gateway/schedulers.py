@@ -17,14 +17,14 @@ import httpx
 from dns.rdatatype import SRV, A
 from prometheus_client import Counter, Gauge
 from ref_common import calls, log
-from ref_common.errors import Refusal
+from ref_common.errors import ServiceError
 from ref_common.sabotage import sabotaged
 
 from persys_cloud import tls
 from persys_cloud.settings import Gateway
-from persys_cloud.web import KeptConnections
+from persys_cloud.web import KeepAliveTransport
 
-KNOWN = Gauge("api_gateway_schedulers", "Schedulers in use", ["source"])
+SCHEDULERS_IN_USE = Gauge("api_gateway_schedulers", "Schedulers in use", ["source"])
 ATTEMPTS = Counter("api_gateway_scheduler_attempts_total", "Calls to schedulers", ["outcome"])
 _CONNECT_S = 1.0  # timeout for a connection or a DNS query; both normally take milliseconds
 _ATTEMPT_SHARE = 0.45  # of the deadline, so that two hanging schedulers leave some time for the fallback address
@@ -47,17 +47,17 @@ class Scheduler:
         return time.monotonic() >= self.cooling_until
 
 
-class Schedulers:
+class SchedulerPool:
     """Discovers the schedulers, and spreads requests over them with failover."""
 
     def __init__(self, settings: Gateway) -> None:
-        self._settings, self._tls = settings, tls.calling(settings.certificates, settings.prow_tls_verify)
-        self._client = calls.client("", settings.prow_deadline_s, transport=KeptConnections(self._tls))
+        self._settings, self._tls = settings, tls.client_context(settings.certificates, settings.prow_tls_verify)
+        self._client = calls.client("", settings.prow_deadline_s, transport=KeepAliveTransport(self._tls))
         self._configured = [Scheduler(settings.prow_scheduler_addr)] if settings.prow_scheduler_addr else []
         self._discovered: dict[str, Scheduler] = {}
         self._pinned: list[Scheduler] = []  # for the sabotage first-address-only
         self._turns, self._discovered_at, self._error = itertools.count(), 0.0, ""
-        self.found = False  # whether a scheduler has ever been reached
+        self.ever_reached = False  # whether a scheduler has ever been reached
 
     @property
     def source(self) -> str:
@@ -66,7 +66,7 @@ class Schedulers:
             return "last-known" if self._error else "discovery"
         return "fallback" if self._configured else "none"
 
-    def told(self) -> dict[str, Any]:
+    def status_json(self) -> dict[str, Any]:
         """Return the state of service discovery as JSON for the status page."""
         return {
             "status": "healthy" if self.source == "discovery" else "degraded",
@@ -111,11 +111,11 @@ class Schedulers:
         if set(self._discovered) != before:
             log.event("discovery_changed", "other schedulers are in use", addresses=sorted(self._discovered))
         if self._discovered:
-            self.found = True
-        elif not self.found:
-            self.found = any([await self._verify_certificate(scheduler) for scheduler in self._configured])
-        KNOWN.clear()
-        KNOWN.labels(self.source).set(len(self._discovered or self._configured))
+            self.ever_reached = True
+        elif not self.ever_reached:
+            self.ever_reached = any([await self._verify_certificate(scheduler) for scheduler in self._configured])
+        SCHEDULERS_IN_USE.clear()
+        SCHEDULERS_IN_USE.labels(self.source).set(len(self._discovered or self._configured))
 
     async def _query_dns(self) -> list[Scheduler]:
         """Return the schedulers in the DNS SRV records. Raise LookupError if the DNS server returns an error."""
@@ -161,13 +161,15 @@ class Schedulers:
         first = turn % max(1, len(known))
         return [*sorted(known[first:] + known[:first], key=lambda scheduler: not scheduler.healthy), *self._configured]
 
-    async def ask(self, method: str, target: str, body: bytes, headers: Mapping[str, str]) -> httpx.Response:
+    async def send_with_failover(
+        self, method: str, target: str, body: bytes, headers: Mapping[str, str]
+    ) -> httpx.Response:
         """Try the schedulers in turn, and return the first response.
 
-        Raise `Refusal` if there is none: 504 if a scheduler may have received the request, and 503 otherwise.
+        Raise `ServiceError` if there is none: 504 if a scheduler may have received the request, and 503 otherwise.
         """
-        if not self.found:
-            raise Refusal(503, "starting", "The platform is starting. Please try again.")
+        if not self.ever_reached:
+            raise ServiceError(503, "starting", "The platform is starting. Please try again.")
         candidates = self._rank_candidates(next(self._turns))
         if sabotaged("first-address-only"):
             candidates = self._pinned = self._pinned or candidates[:1]
@@ -191,8 +193,8 @@ class Schedulers:
                 break
             return response
         if maybe_delivered:
-            raise Refusal(504, "scheduler_timeout", "Nobody knows yet whether this was done. Please try again.")
-        raise Refusal(503, "scheduler_unavailable", "No scheduler can be reached. Please try again.")
+            raise ServiceError(504, "scheduler_timeout", "Nobody knows yet whether this was done. Please try again.")
+        raise ServiceError(503, "scheduler_unavailable", "No scheduler can be reached. Please try again.")
 
     async def _send_to(
         self, scheduler: Scheduler, timeout_s: float, method: str, target: str, **options: Any

@@ -11,7 +11,7 @@ from urllib.parse import urlencode
 import httpx
 import jwt
 from ref_common import calls, log
-from ref_common.errors import Refusal
+from ref_common.errors import ServiceError
 from ref_common.sabotage import sabotaged
 from starlette.requests import Request
 from starlette.responses import JSONResponse, Response
@@ -19,7 +19,7 @@ from starlette.responses import JSONResponse, Response
 from persys_cloud.settings import Gateway
 from persys_cloud.signatures import REFUSED
 from persys_cloud.store import Store
-from persys_cloud.web import KeptConnections
+from persys_cloud.web import KeepAliveTransport
 
 ISSUER = "persys-gateway"
 _STATES, _TOKENS = "/gateway/oauth-states/", "/gateway/github-tokens/"
@@ -31,12 +31,12 @@ _ERRORS = {
 }
 
 
-def _record_auth_failure(code: str) -> Refusal:
+def _record_auth_failure(code: str) -> ServiceError:
     """Count and log a failed authentication, and return the HTTP error to raise."""
     REFUSED.labels(code).inc()
     log.event("signin_refused", "somebody was not believed", logging.WARNING, code=code)
     status, message = _ERRORS[code]
-    return Refusal(status, code, message)
+    return ServiceError(status, code, message)
 
 
 def _state_key(state: str) -> str:
@@ -50,7 +50,10 @@ class SignIn:
     def __init__(self, settings: Gateway, store: Store) -> None:
         self._settings, self._store, self._key = settings, store, settings.jwt_key.get_secret_value()
         self._github = calls.client(
-            settings.github_url, _GITHUB_TIMEOUT_S, transport=KeptConnections(), headers={"accept": "application/json"}
+            settings.github_url,
+            _GITHUB_TIMEOUT_S,
+            transport=KeepAliveTransport(),
+            headers={"accept": "application/json"},
         )
         self._verify_callers = not sabotaged("trust-anyone")
 
@@ -117,11 +120,13 @@ class SignIn:
         return JSONResponse({"repos": summaries})
 
     async def _call_github(self, method: str, path: str, **request_options: Any) -> Any:
-        """Call GitHub and return its JSON response. Raise `Refusal` if the call fails or the token is rejected."""
+        """Call GitHub and return its JSON response. Raise `ServiceError` if the call fails or the token is rejected."""
         try:
             response = await self._github.request(method, path, **request_options)
             if response.status_code == httpx.codes.UNAUTHORIZED:  # the user has revoked the access
                 raise _record_auth_failure("bad_token")
             return response.raise_for_status().json()
         except (httpx.HTTPError, ValueError):
-            raise Refusal(502, "github_unreachable", "The sign-in service does not answer. Please try again.") from None
+            raise ServiceError(
+                502, "github_unreachable", "The sign-in service does not answer. Please try again."
+            ) from None

@@ -2,7 +2,7 @@
 plain port.
 """
 
-from ref_common.background import again_and_again
+from ref_common.background import run_periodically
 from ref_common.pages import application
 from ref_common.web import Service
 from starlette.requests import Request
@@ -10,15 +10,15 @@ from starlette.responses import JSONResponse, Response
 from starlette.routing import Route
 
 from persys_cloud import tls
-from persys_cloud.scheduler import figures
-from persys_cloud.scheduler.agents import Agents
-from persys_cloud.scheduler.pages import Pages
+from persys_cloud.scheduler import metrics
+from persys_cloud.scheduler.agents import AgentClient
+from persys_cloud.scheduler.api import SchedulerApi
 from persys_cloud.scheduler.records import Records
-from persys_cloud.scheduler.repairs import Repairs
-from persys_cloud.scheduler.roles import Announcement, Leadership
-from persys_cloud.scheduler.servers import Servers
+from persys_cloud.scheduler.repairs import Reconciler
+from persys_cloud.scheduler.roles import DnsRegistration, Leadership
+from persys_cloud.scheduler.servers import ServerRegistry
 from persys_cloud.settings import Scheduler
-from persys_cloud.signatures import SCHEDULERS, Signatures
+from persys_cloud.signatures import SCHEDULERS, MessageSigner
 from persys_cloud.store import Store
 
 _NO_DATABASE = "the database cannot be reached"
@@ -30,7 +30,7 @@ _SHUTDOWN_POLL_S = 0.1  # how quickly the DNS entry and the leadership are given
 def main() -> None:
     """Serve until SIGTERM."""
     settings = Scheduler.load()
-    store, signer = Store(settings), Signatures(settings, SCHEDULERS)
+    store, signer = Store(settings), MessageSigner(settings, SCHEDULERS)
 
     async def ready() -> str:
         """Return why the scheduler is not ready, or "" if it is.
@@ -40,10 +40,10 @@ def main() -> None:
         return _NO_DATABASE if store.mode == "starting" else ""
 
     service = Service(settings, ready)
-    figures.begin()
-    records, agents = Records(store, settings.coordination), Agents(settings, signer)
-    leader, announcement = Leadership(settings, store), Announcement(settings, store)
-    servers = Servers(settings, records, signer, leader)
+    metrics.initialise_series()
+    records, agents = Records(store, settings.coordination), AgentClient(settings, signer)
+    leader, announcement = Leadership(settings, store), DnsRegistration(settings, store)
+    servers = ServerRegistry(settings, records, signer, leader)
 
     async def health(_request: Request) -> Response:
         """Report the database connection's state, whether this scheduler is the leader, and its settings."""
@@ -54,14 +54,14 @@ def main() -> None:
             "reason": "" if healthy else _NO_DATABASE,
         }
         return JSONResponse(
-            state | {"instance": settings.pod_name, "leader": leader.leads, "settings": settings.told()}
+            state | {"instance": settings.pod_name, "leader": leader.is_leader, "settings": settings.masked_values()}
         )
 
     async def take_leave() -> None:
         """Withdraw from service discovery and give up the leadership once the shutdown has begun."""
         if service.draining:
             await announcement.withdraw()
-            await leader.give_up()
+            await leader.resign()
 
     plain = application(
         [
@@ -69,15 +69,19 @@ def main() -> None:
             Route("/nodes/register", servers.register, methods=["POST"]),
             Route("/nodes/heartbeat", servers.heartbeat, methods=["POST"]),
         ],
-        again_and_again(announcement.renew, _RENEWAL_SHARE * settings.announce_lease_s),
-        again_and_again(leader.campaign, _CAMPAIGN_S),
-        again_and_again(servers.check, settings.node_check_interval_s),
-        again_and_again(Repairs(settings, records, agents, leader).round, settings.monitor_interval_s),
-        again_and_again(take_leave, _SHUTDOWN_POLL_S),
+        run_periodically(announcement.renew, _RENEWAL_SHARE * settings.announce_lease_s),
+        run_periodically(leader.campaign, _CAMPAIGN_S),
+        run_periodically(servers.check, settings.node_check_interval_s),
+        run_periodically(Reconciler(settings, records, agents, leader).round, settings.monitor_interval_s),
+        run_periodically(take_leave, _SHUTDOWN_POLL_S),
     )
-    secure = application(Pages(settings, records, agents).routes())
+    secure = application(SchedulerApi(settings, records, agents).routes())
     service.run(
-        (service.wrap(secure), settings.secure_port, tls.serving(settings.certificates, settings.prow_client_cert)),
+        (
+            service.wrap(secure),
+            settings.secure_port,
+            tls.server_options(settings.certificates, settings.prow_client_cert),
+        ),
         (service.wrap(plain), settings.port),
         host=settings.listen_address,
     )

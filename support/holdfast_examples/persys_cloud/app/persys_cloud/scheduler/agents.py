@@ -11,8 +11,8 @@ from ref_common import calls, log
 from persys_cloud.orders import COMPOSE, CONTAINER, REPOSITORY, Command
 from persys_cloud.scheduler.records import Node, Workload
 from persys_cloud.settings import Scheduler
-from persys_cloud.signatures import Signatures
-from persys_cloud.web import KeptConnections
+from persys_cloud.signatures import MessageSigner
+from persys_cloud.web import KeepAliveTransport
 
 _RUN_PATHS = {CONTAINER: "/docker/run", COMPOSE: "/compose/run", REPOSITORY: "/compose/clone"}
 _FORWARDED_FIELDS = {
@@ -29,31 +29,31 @@ _FORWARDED_FIELDS = {
 
 
 @dataclass
-class Seen:
+class WorkloadReport:
     """An agent's report on one workload: its containers and its current task."""
 
     containers: list[Any] = field(default_factory=list)
     task: dict[str, Any] = field(default_factory=dict)
 
     @property
-    def doing(self) -> str:
+    def active_task_kind(self) -> str:
         """The kind of the task in progress ("run", "stop" or "remove"), or "" if there is none."""
         return "" if self.task.get("state", "failed") == "failed" else str(self.task["kind"])
 
     @property
-    def running(self) -> int:
+    def running_count(self) -> int:
         """The number of running containers."""
         return sum(container["status"] == "running" for container in self.containers)
 
     @property
-    def ending(self) -> bool:
+    def is_stopping(self) -> bool:
         """Whether the engine is stopping or removing a container."""
         return any(container["status"] in ("stopping", "removing") for container in self.containers)
 
     @property
-    def whole(self) -> bool:
+    def all_running(self) -> bool:
         """Whether all of the workload's services are running."""
-        return bool(self.containers) and self.running == self.containers[0]["services"]
+        return bool(self.containers) and self.running_count == self.containers[0]["services"]
 
     @property
     def exit_code(self) -> int | None:
@@ -64,35 +64,37 @@ class Seen:
         )
 
 
-class Agents:
+class AgentClient:
     """A client for the agents. Failures do not raise, because the next reconciliation round retries anyway."""
 
-    def __init__(self, settings: Scheduler, signer: Signatures) -> None:
-        self._client, self._signer = calls.client("", settings.agent_timeout_s, transport=KeptConnections()), signer
+    def __init__(self, settings: Scheduler, signer: MessageSigner) -> None:
+        self._client, self._signer = calls.client("", settings.agent_timeout_s, transport=KeepAliveTransport()), signer
 
-    async def look(self, node: Node) -> dict[str, Seen] | None:
+    async def list_workloads(self, node: Node) -> dict[str, WorkloadReport] | None:
         """Return an agent's report on each workload by id, or None if the request fails."""
         body = await self._request(node, "GET", "/docker/list?all=true")
         if body is None:
             return None
-        reports: dict[str, Seen] = defaultdict(Seen)
+        reports: dict[str, WorkloadReport] = defaultdict(WorkloadReport)
         for container in body["result"]:
             reports[container["workloadId"]].containers.append(container)
         for task in body["tasks"]:
             reports[task["workloadId"]].task = task
         return dict(reports)
 
-    async def hand_over(self, node: Node, workload: Workload) -> bool:
+    async def send_desired_state(self, node: Node, workload: Workload) -> bool:
         """Tell an agent to bring a workload into its desired state. Return whether it accepted the command."""
         if workload.desired_state != "Running":
-            return await self.end(node, workload.id, "stop" if workload.desired_state == "Stopped" else "remove")
+            return await self.stop_or_remove(
+                node, workload.id, "stop" if workload.desired_state == "Stopped" else "remove"
+            )
         details = workload.model_dump(include=_FORWARDED_FIELDS)
         command = Command(workload_id=workload.id, env=workload.env_vars, repo_url=workload.git_repo, **details)
         return await self._send_command(
             node, workload.id, _RUN_PATHS[workload.type], command.model_dump(exclude_none=True)
         )
 
-    async def end(self, node: Node, workload_id: str, action: str) -> bool:
+    async def stop_or_remove(self, node: Node, workload_id: str, action: str) -> bool:
         """Tell an agent to "stop" or "remove" a workload. Return whether it accepted the command."""
         return await self._send_command(node, workload_id, f"/docker/{action}/{workload_id}")
 

@@ -3,16 +3,16 @@
 from collections.abc import Iterable
 from dataclasses import dataclass
 
-from ref_common.errors import Refusal
+from ref_common.errors import ServiceError
 
 from persys_cloud.orders import Order
-from persys_cloud.scheduler.records import ACTIVE, Everything, Node, Workload
+from persys_cloud.scheduler.records import ACTIVE, Node, Snapshot, Workload
 
 _ROUNDING_DIGITS = 6  # sums of fractional cores are not exact
 
 
 @dataclass(frozen=True)
-class Taken:
+class Reservations:
     """The resources that are reserved on a server, including those of workloads that are not running."""
 
     cpu: float
@@ -21,17 +21,17 @@ class Taken:
     workloads: int
 
 
-def taken_on(node: Node, workloads: Iterable[Workload]) -> Taken:
+def sum_reservations(node: Node, workloads: Iterable[Workload]) -> Reservations:
     """Add up the resources of all workloads that are assigned to a server."""
     assigned = [workload for workload in workloads if workload.node_id == node.node_id]
     cpu = round(sum(workload.resources.cpu_usage for workload in assigned), _ROUNDING_DIGITS)
     ports: set[str] = set()
     for workload in assigned:
         ports |= workload.host_ports
-    return Taken(cpu, sum(workload.resources.memory_usage for workload in assigned), ports, len(assigned))
+    return Reservations(cpu, sum(workload.resources.memory_usage for workload in assigned), ports, len(assigned))
 
 
-def _rejection_reasons(order: Order, node: Node, reserved: Taken) -> list[str]:
+def _rejection_reasons(order: Order, node: Node, reserved: Reservations) -> list[str]:
     """Return the reasons why a server cannot take an order. The list is empty if it can."""
     reasons = {
         "inactive": node.status != ACTIVE,
@@ -43,16 +43,16 @@ def _rejection_reasons(order: Order, node: Node, reserved: Taken) -> list[str]:
     return [reason for reason, applies in reasons.items() if applies]
 
 
-def choose(order: Order, snapshot: Everything, strategy: str) -> tuple[Node, dict[str, list[str]]]:
-    """Return the least loaded suitable server, and each server's rejection reasons. Raise `Refusal` if none fits."""
+def choose_server(order: Order, snapshot: Snapshot, strategy: str) -> tuple[Node, dict[str, list[str]]]:
+    """Return the least loaded suitable server, and each server's rejection reasons. Raise `ServiceError` if none fits."""
     if not snapshot.nodes:
-        raise Refusal(503, "no_nodes", "No server has registered yet. Please try again.")
-    reserved = {name: taken_on(node, snapshot.workloads.values()) for name, node in snapshot.nodes.items()}
+        raise ServiceError(503, "no_nodes", "No server has registered yet. Please try again.")
+    reserved = {name: sum_reservations(node, snapshot.workloads.values()) for name, node in snapshot.nodes.items()}
     reasons = {name: _rejection_reasons(order, node, reserved[name]) for name, node in sorted(snapshot.nodes.items())}
     active = [name for name, server_reasons in reasons.items() if "inactive" not in server_reasons]
     fitting = active[:1] if strategy == "first" else [name for name in active if not reasons[name]]
     if not fitting:
-        raise Refusal(409, "no_suitable_node", "No server offers what this workload needs.", reasons=reasons)
+        raise ServiceError(409, "no_suitable_node", "No server offers what this workload needs.", reasons=reasons)
 
     def utilisation(name: str) -> tuple[float, int]:
         """Return a server's sort key: its reserved share of CPU plus memory, and then its number of workloads."""

@@ -9,9 +9,9 @@ from typing import Any, Literal, Self
 
 from pydantic import Field, IPvAnyAddress
 from ref_common import log
-from ref_common.errors import Refusal
+from ref_common.errors import ServiceError
 
-from persys_cloud.orders import Id, Order, Shape
+from persys_cloud.orders import CamelCaseModel, Id, Order
 from persys_cloud.store import ABSENT, Entry, Store
 
 NODES, WORKLOADS, TOMBSTONES, PLACEMENT = "/nodes/", "/workloads/", "/tombstones/", "/prow/placement"
@@ -30,13 +30,13 @@ def age(moment: datetime) -> float:
     return (now() - moment).total_seconds()
 
 
-class Record(Shape):
+class Record(CamelCaseModel):
     """An object in the database, with the etcd revision at which it was last changed."""
 
     revision: int = Field(default=ABSENT, exclude=True)
 
     @classmethod
-    def of(cls, entry: Entry) -> Self:
+    def from_entry(cls, entry: Entry) -> Self:
         """Parse a record from an etcd entry, and keep the entry's revision."""
         return cls.model_validate_json(entry.value).model_copy(update={"revision": entry.revision})
 
@@ -46,7 +46,7 @@ class Record(Shape):
         raise NotImplementedError
 
 
-class Heartbeat(Shape):
+class Heartbeat(CamelCaseModel):
     """The message with which an agent periodically reports that it is alive."""
 
     node_id: Id
@@ -114,24 +114,24 @@ class Workload(Order, Record):
         """The etcd key of the workload's record."""
         return WORKLOADS + self.id
 
-    def changed(self, **fields: Any) -> Self:
+    def with_fields(self, **fields: Any) -> Self:
         """Return a copy of the record with these fields replaced."""
         return self.model_copy(update=fields)
 
-    def shown_as(self, status: str, reason: str, **fields: Any) -> Self:
+    def with_status(self, status: str, reason: str, **fields: Any) -> Self:
         """Return a copy of the record with this status. Its timestamp is updated only if the status differs."""
         moment = self.status_updated_at if status == self.status else now()
-        return self.changed(status=status, status_reason=reason, status_updated_at=moment, **fields)
+        return self.with_fields(status=status, status_reason=reason, status_updated_at=moment, **fields)
 
 
-def hash_of(order: Order) -> str:
+def hash_order(order: Order) -> str:
     """Return a hash of an order's content, without its id."""
     content = json.dumps(order.model_dump(mode="json", exclude={"id"}), sort_keys=True)
     return hashlib.sha256(content.encode()).hexdigest()[:16]  # 64 bits
 
 
 @dataclass(frozen=True)
-class Everything:
+class Snapshot:
     """A consistent snapshot of all records. `placement` is a revision that changes whenever a workload is placed."""
 
     nodes: dict[str, Node]
@@ -145,30 +145,30 @@ class Records:
     def __init__(self, store: Store, coordinated: bool) -> None:
         self.store, self.coordinated = store, coordinated
 
-    async def everything(self) -> Everything:
+    async def read_snapshot(self) -> Snapshot:
         """Read a consistent snapshot of all servers and workloads."""
         nodes, workloads, placement = await self.store.read(NODES, WORKLOADS, PLACEMENT)
-        return Everything(
-            {name: Node.of(entry) for name, entry in nodes.items()},
-            {name: Workload.of(entry) for name, entry in workloads.items()},
+        return Snapshot(
+            {name: Node.from_entry(entry) for name, entry in nodes.items()},
+            {name: Workload.from_entry(entry) for name, entry in workloads.items()},
             next((entry.revision for entry in placement.values()), ABSENT),
         )
 
     async def node(self, node_id: str) -> Node | None:
         """Return a server's record, or None if there is none."""
         entry = await self.store.get(NODES + node_id) if node_id else None
-        return Node.of(entry) if entry else None
+        return Node.from_entry(entry) if entry else None
 
     async def find(self, workload_id: str) -> Workload | None:
         """Return a workload's record, or None if there is none."""
         entry = await self.store.get(WORKLOADS + workload_id)
-        return Workload.of(entry) if entry else None
+        return Workload.from_entry(entry) if entry else None
 
     async def workload(self, workload_id: str) -> Workload:
-        """Return a workload's record. Raise a 404 `Refusal` if there is none."""
+        """Return a workload's record. Raise a 404 `ServiceError` if there is none."""
         if workload := await self.find(workload_id):
             return workload
-        raise Refusal(404, "not_found", "There is no such workload.")
+        raise ServiceError(404, "not_found", "There is no such workload.")
 
     async def save(self, record: Record, conditions: Conditions | None = None, placed: bool = False) -> bool:
         """Write a record and update its revision. Return False if it, or a key in `conditions`, has changed meanwhile.
@@ -185,7 +185,7 @@ class Records:
         record.revision = revision or record.revision
         return bool(revision)
 
-    async def change(
+    async def save_if_changed(
         self, old: Workload, new: Workload, conditions: Conditions | None = None, placed: bool = False
     ) -> bool:
         """Save a workload if it differs from `old`, and log any change of status. Return False on a write conflict."""

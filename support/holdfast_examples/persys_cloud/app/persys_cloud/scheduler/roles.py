@@ -14,7 +14,7 @@ from persys_cloud.settings import Scheduler
 from persys_cloud.store import ABSENT, Store
 
 LEADER = "/prow/leader"
-LEADS = Gauge("prow_scheduler_leader", "Whether this scheduler repairs")
+IS_LEADER = Gauge("prow_scheduler_leader", "Whether this scheduler repairs")
 _MARGIN_S = 0.5  # a leader steps down this long before its lease can expire
 
 
@@ -28,10 +28,10 @@ class Leadership:
         self._leader_until = 0.0
         self._resigned = False
         self._leader_since = time.time()
-        LEADS.set_function(lambda: self.leads)
+        IS_LEADER.set_function(lambda: self.is_leader)
 
     @property
-    def leads(self) -> bool:
+    def is_leader(self) -> bool:
         """Whether this scheduler is the leader. It uses the local clock, so after a freeze it knows that its lease
         ended.
         """
@@ -60,11 +60,11 @@ class Leadership:
                 self._step_down()
                 if entry or not await self._try_acquire():
                     return
-            if not self.leads:
+            if not self.is_leader:
                 self._leader_since = time.time()
             self._leader_until = started + self._settings.leader_lease_s - _MARGIN_S
 
-    async def give_up(self) -> None:
+    async def resign(self) -> None:
         """Resign permanently, so that another scheduler can take over without waiting for the lease to expire."""
         async with self._lock:
             self._resigned, held = True, self._revision
@@ -88,12 +88,12 @@ class Leadership:
         self._revision, self._leader_until = ABSENT, 0.0
 
 
-class Announcement:
+class DnsRegistration:
     """Maintains the DNS entry through which gateways discover this scheduler."""
 
     def __init__(self, settings: Scheduler, store: Store) -> None:
         self._settings, self._store, self._lock = settings, store, asyncio.Lock()
-        self._prefix = f"{settings.names}/_prow-scheduler/_tcp/"
+        self._prefix = f"{settings.dns_key_prefix}/_prow-scheduler/_tcp/"
         self._entry = json.dumps(
             {"host": settings.pod_ip, "port": settings.secure_port, "ttl": settings.announce_ttl_s}
         )

@@ -5,8 +5,8 @@ import logging
 from typing import Any
 
 from ref_common import log
-from ref_common.errors import Refusal
-from ref_common.pages import taken
+from ref_common.errors import ServiceError
+from ref_common.pages import validate_input
 from starlette.requests import Request
 from starlette.responses import JSONResponse, Response
 
@@ -15,14 +15,14 @@ from persys_cloud.scheduler.records import ACTIVE, INACTIVE, Heartbeat, Node, Re
 from persys_cloud.scheduler.roles import Leadership
 from persys_cloud.settings import Scheduler
 from persys_cloud.store import ABSENT
-from persys_cloud.web import body_of
+from persys_cloud.web import read_body
 
 
-class Servers:
+class ServerRegistry:
     """Handles the agents' registrations and heartbeats, and detects the servers whose heartbeats have stopped."""
 
     def __init__(
-        self, settings: Scheduler, records: Records, signer: signatures.Signatures, leader: Leadership
+        self, settings: Scheduler, records: Records, signer: signatures.MessageSigner, leader: Leadership
     ) -> None:
         self._settings, self._records, self._signer, self._leader = settings, records, signer, leader
 
@@ -40,21 +40,21 @@ class Servers:
         fields, signed_at = await self._authenticate(request, Heartbeat)
         stored = await self._records.node(fields["nodeId"])
         if not stored:
-            raise Refusal(404, "unknown_node", "This server has not registered.")
+            raise ServiceError(404, "unknown_node", "This server has not registered.")
         return await self._mark_alive(stored, stored, signed_at)
 
     async def _authenticate(self, request: Request, model: type[Heartbeat]) -> tuple[dict[str, Any], int | None]:
-        """Verify and parse an agent's message, or raise `Refusal`.
+        """Verify and parse an agent's message, or raise `ServiceError`.
 
         Return the fields to store, and the signature's timestamp in milliseconds (None if the checks are off).
         """
-        body = await body_of(request)
+        body = await read_body(request)
         if not self._settings.registration_checks:
             return {name: value for name, value in json.loads(body).items() if name != "timestamp"}, None
         stamp = self._signer.check(request, body)
-        message = taken(model, body)
+        message = validate_input(model, body)
         if message.node_id != stamp.sender:
-            raise signatures.refusal("auth_sender")
+            raise signatures.record_auth_failure("auth_sender")
         return message.model_dump(mode="json", exclude={"timestamp"}), int(stamp.timestamp)
 
     async def _mark_alive(self, node: Node, stored: Node | None, signed_at: int | None) -> Response:
@@ -64,10 +64,10 @@ class Servers:
         schedulers.
         """
         if stored and signed_at and signed_at <= stored.last_timestamp and self._settings.replay_check:
-            raise signatures.refusal("auth_replayed")
+            raise signatures.record_auth_failure("auth_replayed")
         alive = {"status": ACTIVE, "inactive_since": None, "last_heartbeat": now(), "last_timestamp": signed_at or 0}
         if not await self._records.save(node.model_copy(update=alive)):
-            raise Refusal(409, "changed_meanwhile", "Somebody else was quicker. Please try again.")
+            raise ServiceError(409, "changed_meanwhile", "Somebody else was quicker. Please try again.")
         interval = self._settings.heartbeat_interval_s
         return JSONResponse({"nodeId": node.node_id, "status": ACTIVE, "heartbeatIntervalSeconds": interval})
 
@@ -75,9 +75,9 @@ class Servers:
         """As the leader, mark servers without heartbeats as inactive, delete long-inactive empty ones, and
         update DNS.
         """
-        if not self._leader.leads:
+        if not self._leader.is_leader:
             return
-        snapshot, settings, store = await self._records.everything(), self._settings, self._records.store
+        snapshot, settings, store = await self._records.read_snapshot(), self._settings, self._records.store
         used = {workload.node_id for workload in snapshot.workloads.values()}
         for node in snapshot.nodes.values():
             silent_s = min(age(node.last_heartbeat), self._leader.watching_s)
@@ -97,7 +97,7 @@ class Servers:
         """Make the servers' DNS entries match the active servers. Entries with a port belong to schedulers,
         and stay.
         """
-        prefix, ttl = f"{self._settings.names}/", self._settings.announce_ttl_s
+        prefix, ttl = f"{self._settings.dns_key_prefix}/", self._settings.announce_ttl_s
         (entries,) = await self._records.store.read(prefix)
         current = {
             prefix + name: entry.value for name, entry in entries.items() if "port" not in json.loads(entry.value)

@@ -3,8 +3,10 @@
 from ref_common.database import Database
 from ref_common.sabotage import sabotaged
 
-AT_ONCE = 100  # listings in one transaction
-SOURCE = "SELECT id, category_id, price, created_at, to_tsvector('simple', title || ' ' || description) FROM listings"
+BATCH_SIZE = 100  # listings in one transaction
+SELECT_DOCUMENTS = (
+    "SELECT id, category_id, price, created_at, to_tsvector('simple', title || ' ' || description) FROM listings"
+)
 
 
 class Indexer:
@@ -15,11 +17,11 @@ class Indexer:
         self._enabled = enabled
         self._initialised = False
 
-    async def work(self) -> None:
+    async def drain_queue(self) -> None:
         """Process the indexing queue until it is empty."""
         if not self._initialised:
             await self._initialise()
-        while self._enabled and await self._index_batch() == AT_ONCE:
+        while self._enabled and await self._index_batch() == BATCH_SIZE:
             pass
 
     async def _initialise(self) -> None:
@@ -35,7 +37,7 @@ class Indexer:
         self._initialised = True
 
     async def _index_batch(self) -> int:
-        """Index up to `AT_ONCE` queued listings in one transaction, and return how many there were.
+        """Index up to `BATCH_SIZE` queued listings in one transaction, and return how many there were.
 
         A concurrent change to one of them waits for the commit, and then queues the listing again.
         """
@@ -44,7 +46,7 @@ class Indexer:
                 "DELETE FROM indexing_queue WHERE listing_id IN"
                 " (SELECT listing_id FROM indexing_queue ORDER BY queued_at LIMIT %s FOR UPDATE SKIP LOCKED)"
                 " RETURNING listing_id, operation",
-                [AT_ONCE],
+                [BATCH_SIZE],
             )
             queue = await cursor.fetchall()
             to_index = [row["listing_id"] for row in queue if row["operation"] == "index"]
@@ -52,7 +54,7 @@ class Indexer:
             if not sabotaged("index-keeps-removed"):
                 await connection.execute("DELETE FROM search_documents WHERE listing_id = ANY(%s)", [to_delete])
             await connection.execute(
-                f"INSERT INTO search_documents {SOURCE} WHERE id = ANY(%s)"
+                f"INSERT INTO search_documents {SELECT_DOCUMENTS} WHERE id = ANY(%s)"
                 " ON CONFLICT (listing_id) DO UPDATE SET category_id = excluded.category_id, price = excluded.price,"
                 " document = excluded.document",
                 [to_index],

@@ -11,26 +11,26 @@ from uuid import uuid4
 import grpc
 from google.protobuf.message_factory import GetMessageClass
 from psycopg.errors import QueryCanceled
-from ref_common.background import later
+from ref_common.background import run_later
 from ref_common.database import Database
-from ref_common.errors import Refusal
+from ref_common.errors import ServiceError
 from ref_common.sabotage import sabotaged
 
 from svetu import defects
 from svetu import listings_pb2 as rpc
-from svetu.listings.auth import Callers
-from svetu.messages import METHODS, listing, versions
-from svetu.side import Connection, Reply, Side
+from svetu.listings.auth import CallerAuthenticator
+from svetu.messages import METHODS, listing_from_row, version_metadata
+from svetu.repository import Connection, ListingRepository, Reply
 from svetu.tokens import Customer
 
-CHANGES = ("CreateListing", "UpdateListing", "DeleteListing")
-LONGEST_S = 1.0  # the longest statement timeout, even if the caller's deadline is later
+WRITE_METHODS = ("CreateListing", "UpdateListing", "DeleteListing")
+MAX_STATEMENT_TIMEOUT_S = 1.0  # the longest statement timeout, even if the caller's deadline is later
 
 
-class Listings:
+class ListingsHandlers:
     """Implements ListingsService. Handlers reject a call by raising Refusal, which becomes a gRPC status."""
 
-    def __init__(self, database: Database, callers: Callers, side: Side) -> None:
+    def __init__(self, database: Database, callers: CallerAuthenticator, side: ListingRepository) -> None:
         self._database, self._callers, self._side = database, callers, side
 
     def methods(self) -> dict[str, grpc.RpcMethodHandler[Any, Any]]:
@@ -50,21 +50,21 @@ class Listings:
 
         async def handle(message: Any, context: Any) -> Any:
             try:
-                await defects.trouble(is_read=method not in CHANGES)
-                if method in CHANGES:
-                    customer = self._callers.seller(context, message.user_id)
+                await defects.apply_call_sabotages(is_read=method not in WRITE_METHODS)
+                if method in WRITE_METHODS:
+                    customer = self._callers.authorise_write(context, message.user_id)
                 else:
-                    customer = self._callers.customer(context)
+                    customer = self._callers.authenticate(context)
                 if method == "GetListing" and sabotaged("shared-answer"):
-                    message.id = await defects.shared(message.id)
+                    message.id = await defects.race_on_listing_id(message.id)
                 async with self._transaction(context) as connection:
                     if method == "CreateListing":
                         key = dict(context.invocation_metadata()).get("x-idempotency-key")
                         reply, metadata = await self._publish(connection, customer, message, key or str(uuid4()))
                     else:
                         reply, metadata = await operation(connection, customer, message)
-            except Refusal:
-                if method not in CHANGES and sabotaged("failures-as-empty"):
+            except ServiceError:
+                if method not in WRITE_METHODS and sabotaged("failures-as-empty"):
                     context.set_trailing_metadata((("x-listing-version", "0"),))
                     return response_type()
                 raise
@@ -77,15 +77,15 @@ class Listings:
     async def _transaction(self, context: Any) -> AsyncIterator[Connection]:
         """Open a transaction whose statements time out by the caller's deadline. Raises Refusal 504 if one does."""
         remaining_s = context.time_remaining()
-        limit_s = LONGEST_S if remaining_s is None else min(remaining_s, LONGEST_S)
+        limit_s = MAX_STATEMENT_TIMEOUT_S if remaining_s is None else min(remaining_s, MAX_STATEMENT_TIMEOUT_S)
         limit_ms = max(1, int(limit_s * 1000))  # 0 would be no limit
         try:
             async with self._database.transaction() as connection:
                 await connection.execute("SELECT set_config('statement_timeout', %s, true)", [str(limit_ms)])
                 yield connection
-        except Refusal as refusal:
+        except ServiceError as refusal:
             if isinstance(refusal.__cause__, QueryCanceled):
-                raise Refusal(504, "too_late", "The database was too slow.") from refusal
+                raise ServiceError(504, "too_late", "The database was too slow.") from refusal
             raise
 
     async def _publish(
@@ -105,14 +105,16 @@ class Listings:
             reply, metadata = await self._side.CreateListing(connection, customer, message, new_key["listing_id"])
             if sabotaged("ack-before-commit"):
                 await connection.rollback()
-                later(lambda: self._publish_late(customer, message, new_key["listing_id"]), pause_s=3)
+                run_later(lambda: self._publish_late(customer, message, new_key["listing_id"]), pause_s=3)
             return reply, metadata
         cursor = await connection.execute("SELECT * FROM idempotency_keys WHERE key = %s", [key])
         (existing_key,) = await cursor.fetchall()
         if existing_key["content_digest"] != digest:
-            raise Refusal(409, "key_conflict", "This key was used for another listing.")
-        (row,) = await self._side.several(connection, [existing_key["listing_id"]])
-        return rpc.CreateListingResponse(listing=listing(row)), versions(row) | {"x-idempotent-replay": "true"}
+            raise ServiceError(409, "key_conflict", "This key was used for another listing.")
+        (row,) = await self._side.fetch_listings(connection, [existing_key["listing_id"]])
+        return rpc.CreateListingResponse(listing=listing_from_row(row)), version_metadata(row) | {
+            "x-idempotent-replay": "true"
+        }
 
     async def _publish_late(self, customer: Customer, message: rpc.CreateListingRequest, listing_id: int) -> None:
         """Store a listing that has already been confirmed. Only the sabotage ack-before-commit does this."""

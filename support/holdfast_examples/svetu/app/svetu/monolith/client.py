@@ -13,31 +13,31 @@ from google.protobuf.message import Message
 from google.protobuf.message_factory import GetMessageClass
 from pybreaker import CircuitBreaker, CircuitBreakerError
 from ref_common import calls
-from ref_common.errors import Refusal
-from ref_common.pages import invalid
+from ref_common.errors import ServiceError
+from ref_common.pages import invalid_request_error
 from ref_common.sabotage import sabotaged
 
-from svetu.messages import METHODS, NAME
+from svetu.messages import GRPC_SERVICE_NAME, METHODS
 from svetu.monolith import metrics
-from svetu.settings import Monolith
+from svetu.settings import MonolithSettings
 from svetu.tokens import Customer
 
-CONNECTED_S = 0.1  # how long a request to publish waits for a connection; without one, it is not sent
-PING_MS = 5000  # the interval between keepalive pings on an idle connection
-ANSWER_MS = 2000  # the timeout of each ping
+CONNECT_TIMEOUT_S = 0.1  # how long a request to publish waits for a connection; without one, it is not sent
+PING_INTERVAL_MS = 5000  # the interval between keepalive pings on an idle connection
+PING_TIMEOUT_MS = 2000  # the timeout of each ping
 READS = ("GetListing", "ListListings", "SearchListings")
 # The HTTP status and error code for each way in which the service rejects a request. None of these is a failure.
-REFUSED = {
+REJECTIONS = {
     grpc.StatusCode.INVALID_ARGUMENT: (400, "invalid_request"),
     grpc.StatusCode.UNAUTHENTICATED: (401, "unauthorized"),
     grpc.StatusCode.PERMISSION_DENIED: (403, "permission_denied"),
     grpc.StatusCode.NOT_FOUND: (404, "listing_not_found"),
     grpc.StatusCode.ALREADY_EXISTS: (409, "key_conflict"),
 }
-REASONS = {grpc.StatusCode.UNAVAILABLE: "unavailable", grpc.StatusCode.DEADLINE_EXCEEDED: "timeout"}
+FALLBACK_REASONS = {grpc.StatusCode.UNAVAILABLE: "unavailable", grpc.StatusCode.DEADLINE_EXCEEDED: "timeout"}
 
 
-class Unanswered(Exception):
+class ServiceCallFailed(Exception):
     """A call to the listings service failed. `sent` is true if the service may still have carried it out."""
 
     def __init__(self, reason: str, sent: bool) -> None:
@@ -45,17 +45,17 @@ class Unanswered(Exception):
         self.reason, self.sent = reason, sent
 
 
-class Listings:
+class ListingsClient:
     """A client for the listings service. `async with` opens the channel, and `watch` keeps it connected."""
 
-    def __init__(self, settings: Monolith) -> None:
+    def __init__(self, settings: MonolithSettings) -> None:
         self._settings = settings
         self._breaker = CircuitBreaker(
             fail_max=settings.marketplace_cb_failure_threshold,
             reset_timeout=settings.marketplace_cb_timeout,
             success_threshold=settings.marketplace_cb_success_threshold,
             exclude=[_counts_as_success],
-            listeners=[metrics.Watch()],
+            listeners=[metrics.BreakerListener()],
             throw_new_error_on_trip=False,  # report the failure that opens the breaker like any other
         )
 
@@ -66,15 +66,15 @@ class Listings:
             "grpc.initial_reconnect_backoff_ms": backoff_ms,
             "grpc.min_reconnect_backoff_ms": backoff_ms,
             "grpc.max_reconnect_backoff_ms": backoff_ms,  # else it grows to two minutes
-            "grpc.keepalive_time_ms": PING_MS,
-            "grpc.keepalive_timeout_ms": ANSWER_MS,
+            "grpc.keepalive_time_ms": PING_INTERVAL_MS,
+            "grpc.keepalive_timeout_ms": PING_TIMEOUT_MS,
             "grpc.keepalive_permit_without_calls": 1,
             "grpc.http2.max_pings_without_data": 0,  # no limit
         }
         self._channel = grpc.aio.insecure_channel(self._settings.listings_grpc_url, options=list(options.items()))
         self._methods = {
             method.name: self._channel.unary_unary(
-                f"/{NAME}/{method.name}",
+                f"/{GRPC_SERVICE_NAME}/{method.name}",
                 GetMessageClass(method.input_type).SerializeToString,
                 GetMessageClass(method.output_type).FromString,
             )
@@ -91,7 +91,7 @@ class Listings:
         metrics.CONNECTED.set(state is grpc.ChannelConnectivity.READY)
         await self._channel.wait_for_state_change(state)
 
-    async def ask(
+    async def call_method(
         self,
         method: str,
         message: Message,
@@ -119,26 +119,26 @@ class Listings:
                 return await call, {name: str(value) for name, value in await call.trailing_metadata()}
         except CircuitBreakerError:
             metrics.REJECTED.inc()
-            raise Unanswered("breaker_open", sent=False) from None
+            raise ServiceCallFailed("breaker_open", sent=False) from None
         except grpc.aio.AioRpcError as error:
-            if error.code() in REFUSED:
+            if error.code() in REJECTIONS:
                 raise _to_http_error(error) from error
-            raise Unanswered(REASONS.get(error.code(), "error"), sent=True) from error
+            raise ServiceCallFailed(FALLBACK_REASONS.get(error.code(), "error"), sent=True) from error
 
     async def _wait_for_connection(self) -> None:
         """Wait briefly for the channel to connect. Raises Unanswered if it does not."""
         try:
-            async with asyncio.timeout(CONNECTED_S):
+            async with asyncio.timeout(CONNECT_TIMEOUT_S):
                 await self._channel.channel_ready()
         except TimeoutError:
-            raise Unanswered("unavailable", sent=False) from None
+            raise ServiceCallFailed("unavailable", sent=False) from None
 
 
-def _retry_config(settings: Monolith) -> dict[str, Any]:
+def _retry_config(settings: MonolithSettings) -> dict[str, Any]:
     """Return the gRPC service config that enables retries. All attempts share the request's deadline."""
     if settings.marketplace_retry_max_attempts == 1:
         return {}
-    service = {"service": NAME}
+    service = {"service": GRPC_SERVICE_NAME}
     retry_all_methods = settings.marketplace_retry_methods == "all"
     policy = {
         "maxAttempts": settings.marketplace_retry_max_attempts,
@@ -160,15 +160,15 @@ def _counts_as_success(error: BaseException) -> bool:
     That is so if the service rejected the request, or if the error arose in the monolith itself.
     """
     if isinstance(error, grpc.aio.AioRpcError):
-        return error.code() in REFUSED and not sabotaged("breaker-counts-refusals")
-    return not isinstance(error, Unanswered)
+        return error.code() in REJECTIONS and not sabotaged("breaker-counts-refusals")
+    return not isinstance(error, ServiceCallFailed)
 
 
-def _to_http_error(error: grpc.aio.AioRpcError) -> Refusal:
+def _to_http_error(error: grpc.aio.AioRpcError) -> ServiceError:
     """Convert the service's gRPC rejection into the HTTP error for the customer."""
-    status, code = REFUSED[error.code()]
+    status, code = REJECTIONS[error.code()]
     details = error.details() or ""
     if status != 400:
-        return Refusal(status, code, details)
+        return ServiceError(status, code, details)
     pairs = [part.partition(": ") for part in details.split("; ")]
-    return invalid(*({"field": field, "reason": reason} for field, _, reason in pairs), status=status)
+    return invalid_request_error(*({"field": field, "reason": reason} for field, _, reason in pairs), status=status)

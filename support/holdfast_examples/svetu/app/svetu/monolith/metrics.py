@@ -6,7 +6,9 @@ from ref_common import log
 
 ROUTES = Counter("marketplace_route_total", "Requests by where they were sent first", ["destination", "user_type"])
 REASONS = Counter("marketplace_route_reason_total", "Requests by the rule that decided", ["reason"])
-SECONDS = Histogram("marketplace_route_duration_seconds", "Time to the whole answer", ["destination", "operation"])
+REQUEST_DURATION = Histogram(
+    "marketplace_route_duration_seconds", "Time to the whole answer", ["destination", "operation"]
+)
 FALLBACKS = Counter("marketplace_fallback_total", "Answers in place of the service", ["reason"])
 STATE = Gauge("marketplace_circuit_breaker_state", "0 closed, 1 half-open, 2 open")
 TRIPS = Counter("marketplace_circuit_breaker_trips_total", "Times that it has opened")
@@ -19,7 +21,7 @@ SWITCHED_ON = Gauge("marketplace_feature_flag_enabled", "1 while the main switch
 STATES = {"closed": 0, "half-open": 1, "open": 2}
 
 
-class Watch(CircuitBreakerListener):
+class BreakerListener(CircuitBreakerListener):
     """Reports the circuit breaker's state changes in the metrics and the log."""
 
     def state_change(

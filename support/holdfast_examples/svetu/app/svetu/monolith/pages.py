@@ -12,23 +12,23 @@ from google.protobuf.message import Message
 from ref_common import errors
 from ref_common import request as request_context
 from ref_common.database import Database
-from ref_common.errors import Refusal
-from ref_common.pages import invalid
+from ref_common.errors import ServiceError
+from ref_common.pages import invalid_request_error
 from starlette.requests import Request
 from starlette.responses import Response
 from starlette.routing import Route
 
 from svetu import listings_pb2 as rpc
 from svetu.monolith import metrics
-from svetu.monolith.client import Listings, Unanswered
+from svetu.monolith.client import ListingsClient, ServiceCallFailed
 from svetu.monolith.publishing import Publishing
+from svetu.monolith.request_routing import RequestRouting, unavailable
 from svetu.monolith.router import Router
-from svetu.monolith.way import Way, unavailable
-from svetu.side import Missing, Side
-from svetu.tokens import Tokens, signed_in
+from svetu.repository import ListingNotFound, ListingRepository
+from svetu.tokens import TokenVerifier, require_signed_in
 
 M = TypeVar("M", bound=Message)
-Page = Callable[[Request, Way], Awaitable[Response]]
+Handler = Callable[[Request, RequestRouting], Awaitable[Response]]
 PATH = "/api/v1/marketplace"
 UUID_FORM = re.compile(r"[0-9a-fA-F]{8}(-[0-9a-fA-F]{4}){3}-[0-9a-fA-F]{12}")
 PRICE = re.compile(r'"price":"([0-9.]+)"')
@@ -38,7 +38,13 @@ class Marketplace:
     """The HTTP handlers. Each serves a request locally or through the listings service, as the router decides."""
 
     def __init__(
-        self, tokens: Tokens, router: Router, service: Listings, database: Database, side: Side, may_fall_back: bool
+        self,
+        tokens: TokenVerifier,
+        router: Router,
+        service: ListingsClient,
+        database: Database,
+        side: ListingRepository,
+        may_fall_back: bool,
     ) -> None:
         self._tokens, self._router, self._service = tokens, router, service
         self._database, self._side, self._may_fall_back = database, side, may_fall_back
@@ -55,43 +61,43 @@ class Marketplace:
             Route(f"{PATH}/search", self._wrap_handler("search", self._search)),
         ]
 
-    def _wrap_handler(self, operation: str, handler: Page) -> Callable[[Request], Awaitable[Response]]:
+    def _wrap_handler(self, operation: str, handler: Handler) -> Callable[[Request], Awaitable[Response]]:
         """Wrap a handler so that it authenticates the customer, and reports the routing in headers, logs
         and metrics.
         """
 
         async def page(request: Request) -> Response:
             started = time.monotonic()
-            routing = Way(may_fall_back=self._may_fall_back)
+            routing = RequestRouting(may_fall_back=self._may_fall_back)
             try:
-                routing.customer = self._tokens.customer(request.headers.get("authorization"))
+                routing.customer = self._tokens.authenticate(request.headers.get("authorization"))
                 response = await handler(request, routing)
-            except Refusal as refusal:
-                response = await errors.refused(request, refusal)
-            response.headers["x-served-side"] = routing.served
+            except ServiceError as refusal:
+                response = await errors.handle_service_error(request, refusal)
+            response.headers["x-served-side"] = routing.served_by
             if routing.fallback:
                 response.headers["x-fallback"] = routing.fallback
             if response.status_code == 503:
                 response.headers["retry-after"] = "1"
-            metrics.SECONDS.labels(routing.decision.side, operation).observe(time.monotonic() - started)
-            request_context.note(
-                user_id=routing.customer.number,
+            metrics.REQUEST_DURATION.labels(routing.decision.side, operation).observe(time.monotonic() - started)
+            request_context.add_log_fields(
+                user_id=routing.customer.user_id,
                 side=routing.decision.side,
                 reason=routing.decision.reason,
-                served_side=routing.served,
+                served_side=routing.served_by,
                 fallback=routing.fallback,
             )
             return response
 
         return page
 
-    async def _get(self, request: Request, routing: Way) -> Response:
+    async def _get(self, request: Request, routing: RequestRouting) -> Response:
         """Handle GET /listings/{id}: return one listing."""
         message = _fill_message(rpc.GetListingRequest(), request.path_params)
         reply, metadata = await self._call_backend(routing, "GetListing", message, _source_type(request.query_params))
         return _json_response({"success": True, "data": _listing_to_json(reply.listing, metadata["x-listing-version"])})
 
-    async def _search(self, request: Request, routing: Way) -> Response:
+    async def _search(self, request: Request, routing: RequestRouting) -> Response:
         """Handle GET /search: return one page of the matching listings."""
         source = _source_type(request.query_params, "all")
         message = _fill_message(rpc.SearchListingsRequest(limit=20), request.query_params)
@@ -103,31 +109,35 @@ class Marketplace:
             {"success": True, "data": listings, "total": reply.total, "limit": message.limit, "offset": message.offset}
         )
 
-    async def _update(self, request: Request, routing: Way) -> Response:
+    async def _update(self, request: Request, routing: RequestRouting) -> Response:
         """Handle PUT /listings/{id}: change a listing."""
-        customer, values = signed_in(routing.customer), await _read_parameters(request)
-        message = _fill_message(rpc.UpdateListingRequest(), values | request.path_params | {"user_id": customer.number})
+        customer, values = require_signed_in(routing.customer), await _read_parameters(request)
+        message = _fill_message(
+            rpc.UpdateListingRequest(), values | request.path_params | {"user_id": customer.user_id}
+        )
         await self._call_backend(routing, "UpdateListing", message, _source_type(values))
         return _json_response({"success": True})
 
-    async def _delete(self, request: Request, routing: Way) -> Response:
+    async def _delete(self, request: Request, routing: RequestRouting) -> Response:
         """Handle DELETE /listings/{id}: remove a listing."""
-        customer, values = signed_in(routing.customer), await _read_parameters(request)
-        message = _fill_message(rpc.DeleteListingRequest(), request.path_params | {"user_id": customer.number})
+        customer, values = require_signed_in(routing.customer), await _read_parameters(request)
+        message = _fill_message(rpc.DeleteListingRequest(), request.path_params | {"user_id": customer.user_id})
         await self._call_backend(routing, "DeleteListing", message, _source_type(values))
         return _json_response({"success": True})
 
-    async def _create(self, request: Request, routing: Way) -> Response:
+    async def _create(self, request: Request, routing: RequestRouting) -> Response:
         """Handle POST /listings: publish a listing, at most once for each Idempotency-Key."""
-        customer, values = signed_in(routing.customer), await _read_parameters(request)
+        customer, values = require_signed_in(routing.customer), await _read_parameters(request)
         source, key = _source_type(values), request.headers.get("idempotency-key")
         shop = {"storefront_id": values.get("storefront_id") if source == "b2c" else None}
         if source == "b2c" and not shop["storefront_id"]:
-            raise invalid({"field": "storefront_id", "reason": "A shop's listing needs its number."}, status=400)
+            raise invalid_request_error(
+                {"field": "storefront_id", "reason": "A shop's listing needs its number."}, status=400
+            )
         if key and not UUID_FORM.fullmatch(key):
-            raise invalid({"field": "Idempotency-Key", "reason": "A UUID is expected."}, status=400)
+            raise invalid_request_error({"field": "Idempotency-Key", "reason": "A UUID is expected."}, status=400)
         message = _fill_message(
-            rpc.CreateListingRequest(currency="RSD", quantity=1), values | shop | {"user_id": customer.number}
+            rpc.CreateListingRequest(currency="RSD", quantity=1), values | shop | {"user_id": customer.user_id}
         )
         routing.decision = self._router.decide(customer, private=source == "c2c")
         listing_id, is_replay = await self._publishing.publish(routing, message, key or str(uuid4()))
@@ -135,18 +145,18 @@ class Marketplace:
         return _json_response({"success": True, "id": listing_id, "source_type": source}, 201, headers)
 
     async def _call_backend(
-        self, routing: Way, method: str, message: Message, source: str | None
+        self, routing: RequestRouting, method: str, message: Message, source: str | None
     ) -> tuple[Any, Mapping[str, str]]:
         """Run a method in the backend that the router chooses, and return the reply and its metadata.
 
         If the call to the listings service fails, fall back to the monolith's own database.
         """
         routing.decision = self._router.decide(routing.customer, private=source == "c2c")
-        routing.go()
+        routing.record_dispatch()
         if routing.decision.moved:
             try:
-                return await self._service.ask(method, message, routing.customer)
-            except Unanswered as failure:
+                return await self._service.call_method(method, message, routing.customer)
+            except ServiceCallFailed as failure:
                 routing.fall_back(failure)
         try:
             async with self._database.transaction() as connection:
@@ -154,7 +164,7 @@ class Marketplace:
                     connection, routing.customer, message, source
                 )
                 return result
-        except Missing as missing:
+        except ListingNotFound as missing:
             if routing.fallback and not missing.removed:  # it may exist in the listings service, which is down
                 raise unavailable() from missing
             raise
@@ -166,7 +176,7 @@ def _source_type(values: Mapping[str, Any], default: str = "c2c") -> str:
     """
     source = values.get("source_type", default)
     if source not in ("c2c", "b2c", default):
-        raise invalid({"field": "source_type", "reason": "It is c2c or b2c."}, status=400)
+        raise invalid_request_error({"field": "source_type", "reason": "It is c2c or b2c."}, status=400)
     return str(source)
 
 
@@ -177,7 +187,7 @@ async def _read_parameters(request: Request) -> dict[str, Any]:
     except ValueError:
         values = None
     if not isinstance(values, dict):
-        raise invalid({"field": "body", "reason": "A JSON object is expected."}, status=400)
+        raise invalid_request_error({"field": "body", "reason": "A JSON object is expected."}, status=400)
     return dict(request.query_params) | values
 
 
@@ -190,7 +200,9 @@ def _fill_message(message: M, values: Mapping[str, Any]) -> M:
         return ParseDict(dict(values), message, ignore_unknown_fields=True)
     except ParseError as error:
         match = re.search(r"parse (\w+) field", str(error))
-        raise invalid({"field": match[1] if match else "body", "reason": str(error)}, status=400) from None
+        raise invalid_request_error(
+            {"field": match[1] if match else "body", "reason": str(error)}, status=400
+        ) from None
 
 
 def _listing_to_json(listing: rpc.Listing, version: str) -> dict[str, Any]:

@@ -8,14 +8,14 @@ from uuid import uuid4
 from psycopg.rows import DictRow
 from psycopg_pool import PoolTimeout
 from ref_common.database import Database
-from ref_common.errors import Refusal
+from ref_common.errors import ServiceError
 from ref_common.sabotage import sabotaged
 
 from svetu import listings_pb2 as rpc
-from svetu.monolith.client import Listings, Unanswered
+from svetu.monolith.client import ListingsClient, ServiceCallFailed
+from svetu.monolith.request_routing import RequestRouting, unavailable
 from svetu.monolith.router import MICROSERVICE
-from svetu.monolith.way import Way, unavailable
-from svetu.side import Connection, Side
+from svetu.repository import Connection, ListingRepository
 
 
 class Publishing:
@@ -24,10 +24,10 @@ class Publishing:
     An intent's state goes from `open`, through `sent` if it goes to the listings service, to `done`.
     """
 
-    def __init__(self, database: Database, side: Side, service: Listings) -> None:
+    def __init__(self, database: Database, side: ListingRepository, service: ListingsClient) -> None:
         self._database, self._side, self._service = database, side, service
 
-    async def publish(self, routing: Way, message: rpc.CreateListingRequest, key: str) -> tuple[int, bool]:
+    async def publish(self, routing: RequestRouting, message: rpc.CreateListingRequest, key: str) -> tuple[int, bool]:
         """Publish a listing. Return its id, and whether this idempotency key had already created it.
 
         A request that was ever sent to the listings service never falls back to the monolith, as that could create a
@@ -38,33 +38,33 @@ class Publishing:
             if intent["state"] == "done":
                 return intent["listing_id"], True
             if not routing.fallback:
-                routing.go()
+                routing.record_dispatch()
             if intent["state"] == "open" and (routing.fallback or not routing.decision.moved):
                 reply, _ = await self._side.CreateListing(connection, routing.customer, message)
                 await self._mark_done(connection, key, reply.listing.id)
                 return reply.listing.id, False
         sent_before = intent["state"] == "sent"
         try:
-            reply, metadata = await self._service.ask(
+            reply, metadata = await self._service.call_method(
                 "CreateListing",
                 message,
                 routing.customer,
                 before_send=None if sent_before else lambda: self._mark_sent(key),
                 x_idempotency_key=key,
             )
-        except Unanswered as failure:
+        except ServiceCallFailed as failure:
             if sent_before or failure.sent:
                 if not sabotaged("fallback-on-unknown"):
                     raise unavailable("outcome_unknown") from failure
                 key = str(uuid4())
             routing.fall_back(failure)
             return await self.publish(routing, message, key)
-        except Refusal as refusal:
+        except ServiceError as refusal:
             if refusal.status < 500:  # a 5xx means that the monolith's own database is down
                 async with self._transaction() as connection:
                     await connection.execute("DELETE FROM create_intents WHERE key = %s", [key])
             raise
-        routing.served = MICROSERVICE
+        routing.served_by = MICROSERVICE
         async with self._database.transaction("outcome_unknown") as connection:
             await self._mark_done(connection, key, reply.listing.id)
         return reply.listing.id, "x-idempotent-replay" in metadata
@@ -79,7 +79,7 @@ class Publishing:
         try:
             async with self._database.transaction("outcome_unknown") as connection:
                 yield connection
-        except Refusal as refusal:
+        except ServiceError as refusal:
             if isinstance(refusal.__cause__, PoolTimeout):
                 raise unavailable() from refusal
             raise
@@ -98,7 +98,7 @@ class Publishing:
         cursor = await connection.execute("SELECT * FROM create_intents WHERE key = %s FOR UPDATE", [key])
         (intent,) = await cursor.fetchall()
         if intent["content_digest"] != digest:
-            raise Refusal(409, "key_conflict", "This key was used for another listing.")
+            raise ServiceError(409, "key_conflict", "This key was used for another listing.")
         return intent
 
     async def _mark_sent(self, key: str) -> None:

@@ -10,11 +10,11 @@ from ref_common import log
 from ref_common.sabotage import sabotaged
 
 from svetu.monolith import metrics
-from svetu.settings import Rollout
+from svetu.settings import RolloutSettings
 from svetu.tokens import Customer
 
 MONOLITH, MICROSERVICE = "monolith", "microservice"
-NUMBER = re.compile(r"[0-9]{1,18}")  # a user id that fits into a bigint column
+USER_ID_PATTERN = re.compile(r"[0-9]{1,18}")  # a user id that fits into a bigint column
 _SALT = secrets.token_hex()  # differs in each process; only for the sabotage salted-hash
 
 
@@ -31,7 +31,7 @@ class Decision:
 class Router:
     """Routes requests by the rollout settings. An invalid value is logged, and routes nobody to the service."""
 
-    def __init__(self, settings: Rollout, admin_override: bool) -> None:
+    def __init__(self, settings: RolloutSettings, admin_override: bool) -> None:
         self._switched_on, self._admin_override = settings.switched_on, admin_override
         self._percent = _parse_percent(settings.marketplace_rollout_percent)
         self._canary_ids = _parse_canary_ids(settings.marketplace_canary_user_ids)
@@ -57,20 +57,20 @@ class Router:
             return False, "feature_flag_disabled"
         if customer.staff and self._admin_override:
             return True, "admin_override"
-        if customer.number in self._canary_ids:
+        if customer.user_id in self._canary_ids:
             return True, "canary_user"
         if self._percent == 0:
             return False, "rollout_zero_percent"
         if self._percent == 100:
             return True, "rollout_full"
-        use_service = bucket(customer.number) < self._percent
+        use_service = bucket(customer.user_id) < self._percent
         return use_service, "rollout_percent" if use_service else "rollout_percent_monolith"
 
     def _user_type(self, customer: Customer) -> str:
         """Return the customer's `user_type` label for the metrics: "admin", "canary" or "regular"."""
         if customer.staff:
             return "admin"
-        return "canary" if customer.number in self._canary_ids else "regular"
+        return "canary" if customer.user_id in self._canary_ids else "regular"
 
 
 def bucket(user_id: int) -> int:
@@ -93,8 +93,8 @@ def _parse_percent(text: str) -> float:
 def _parse_canary_ids(text: str) -> frozenset[int]:
     """Parse the comma-separated user ids of the canary customers. Invalid entries are logged and dropped."""
     entries = [entry.strip() for entry in text.split(",")] if text.strip() else []
-    user_ids = frozenset(int(entry) for entry in entries if NUMBER.fullmatch(entry))
-    if invalid_entries := [entry for entry in entries if not NUMBER.fullmatch(entry)]:
+    user_ids = frozenset(int(entry) for entry in entries if USER_ID_PATTERN.fullmatch(entry))
+    if invalid_entries := [entry for entry in entries if not USER_ID_PATTERN.fullmatch(entry)]:
         _log_invalid_setting("MARKETPLACE_CANARY_USER_IDS", ",".join(invalid_entries), sorted(user_ids))
     return user_ids
 

@@ -9,9 +9,9 @@ from ref_common import log
 from ref_common.database import Database
 from ref_common.sabotage import sabotaged
 
-from svetu.side import Connection, Side
+from svetu.repository import Connection, ListingRepository
 
-AT_ONCE = 100  # changes in one transaction
+BATCH_SIZE = 100  # changes in one transaction
 PENDING = Gauge("listings_sync_pending", "Changes that are still to be copied", ["direction"])
 COLUMNS = (
     *("id", "uuid", "user_id", "storefront_id", "source_type", "title", "description", "price", "currency"),
@@ -20,7 +20,7 @@ COLUMNS = (
 _COLUMN_LIST = ", ".join(COLUMNS)
 _PLACEHOLDERS = ", ".join(f"%({name})s" for name in COLUMNS)
 _ASSIGNMENTS = ", ".join(f"{name} = excluded.{name}" for name in COLUMNS)
-WRITE = (  # inserts or updates a listing, unless the target has a newer version
+UPSERT_LISTING = (  # inserts or updates a listing, unless the target has a newer version
     f"INSERT INTO {{listings}} AS known ({_COLUMN_LIST})"  # noqa: S608, the names are constants
     f" VALUES ({_PLACEHOLDERS})"
     f" ON CONFLICT (id) DO UPDATE SET {_ASSIGNMENTS}"
@@ -34,13 +34,13 @@ class Copier:
 
     direction: str
     source: Database
-    source_side: Side
+    source_side: ListingRepository
     target: Database
-    target_side: Side
+    target_side: ListingRepository
 
     async def copy(self) -> None:
         """Copy changes until the outbox is empty. After a crash a batch may be copied again, which is harmless."""
-        while await self._copy_batch() == AT_ONCE:
+        while await self._copy_batch() == BATCH_SIZE:
             pass
 
     async def _copy_batch(self) -> int:
@@ -55,13 +55,13 @@ class Copier:
             cursor = await source.execute(
                 "DELETE FROM sync_outbox WHERE seq IN"
                 " (SELECT seq FROM sync_outbox ORDER BY seq LIMIT %s FOR UPDATE SKIP LOCKED) RETURNING listing_id",
-                [AT_ONCE],
+                [BATCH_SIZE],
             )
             changes = await cursor.fetchall()
             if sabotaged("sync-ack-first"):
                 await source.commit()
             if changes:
-                listings = await self.source_side.several(source, [change["listing_id"] for change in changes])
+                listings = await self.source_side.fetch_listings(source, [change["listing_id"] for change in changes])
                 async with self.target.transaction() as target:
                     await target.execute("SET LOCAL svetu.copying = 'on'")
                     for listing in listings:
@@ -81,7 +81,7 @@ class Copier:
                 picture | {"display_order": position}
                 for picture, position in zip(listing["images"], positions, strict=True)
             ]
-        statement = WRITE + " AND false" if sabotaged("sync-insert-only") else WRITE
+        statement = UPSERT_LISTING + " AND false" if sabotaged("sync-insert-only") else UPSERT_LISTING
         written = await self.target_side.execute(target, statement, listing)
         if not written.rowcount:
             return

@@ -4,7 +4,7 @@ from behave import given, then, when
 
 from holdfast.base.errors import Broken
 from holdfast.base.expect import expect
-from holdfast.checks import turned_away
+from holdfast.checks import failed_requests
 from holdfast.scenario.judging.judgement import keeps_the_promise
 from holdfast.scenario.world import World
 from holdfast_examples.jewelry_shop.binding.customers import SALES
@@ -21,7 +21,7 @@ def customers_come(context, seconds):
 
 @when("the database crashes")
 def database_crashes(context):
-    assert context.incident.fault == FAULT
+    assert context.incident.fault_started_at == FAULT
 
 
 @then("they are served again within {limit:d} seconds")
@@ -32,12 +32,12 @@ def served_again(context, limit):
 
 @then("at most {percent:d} % are turned away")
 def few_are_turned_away(context, percent):
-    turned_away.demand_at_most(context.world, Decimal(percent))
+    failed_requests.assert_error_rate(context.world, Decimal(percent))
 
 
 @then("the website was never away for longer than {seconds:d} seconds")
 def never_away(context, seconds):
-    turned_away.demand_never_away(context.world, "website", seconds)
+    failed_requests.assert_no_long_outage(context.world, "website", seconds)
 
 
 @then("the writes of the first {seconds:d} seconds are there")

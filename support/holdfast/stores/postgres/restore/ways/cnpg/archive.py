@@ -5,7 +5,7 @@ from __future__ import annotations
 import copy
 from dataclasses import dataclass, field
 
-from holdfast.faults.copies.refusals import refuse
+from holdfast.faults.copies.refusals import reject_restore
 from holdfast.kube import Cluster, Json
 from holdfast.kube.lookups import find
 from holdfast.stores.postgres.restore.ways.cnpg.section import OBJECT_STORES
@@ -31,7 +31,7 @@ class Archive:
             references.extend(value for value in values if isinstance(value, dict))
         return references
 
-    def read_as(self, credentials_secret: str, ca_secret: str, url: str) -> Archive:
+    def for_other_namespace(self, credentials_secret: str, ca_secret: str, url: str) -> Archive:
         """Return this archive's configuration for another namespace, with different Secret names and `endpointURL`."""
         archive = copy.deepcopy(self)
         for reference in archive.secrets():
@@ -65,5 +65,7 @@ def archive_of(cluster: Cluster, live: Json) -> Archive | None:
         )
     if archiver or backup.get("volumeSnapshot"):
         tool = archiver or "volume snapshots"
-        refuse(f"the Cluster {name} is backed up by {tool}, not by Barman Cloud", "Use `restore.manifest` instead.")
+        reject_restore(
+            f"the Cluster {name} is backed up by {tool}, not by Barman Cloud", "Use `restore.manifest` instead."
+        )
     return None

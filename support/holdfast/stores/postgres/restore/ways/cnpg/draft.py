@@ -8,7 +8,7 @@ from __future__ import annotations
 import re
 from collections.abc import Sequence
 
-from holdfast.clients.sql import Account
+from holdfast.clients.sql import SqlAccount
 from holdfast.faults.copies import COPY
 from holdfast.kube import Json
 from holdfast.stores.postgres.restore.ways.cnpg.archive import PLUGIN, Archive
@@ -28,7 +28,7 @@ _PLACEHOLDER_OWNER = "holdfast_copy"  # the operator makes an owner and a databa
 
 
 def objects_for(
-    live: Json, archive: Archive, section: RecoverySection, name: str, account: Account | None
+    live: Json, archive: Archive, section: RecoverySection, name: str, account: SqlAccount | None
 ) -> list[Json]:
     """Return the manifests of a single-instance Cluster that recovers `archive`, modelled on the Cluster `live`.
 
@@ -86,7 +86,7 @@ def _without_credentials(env: Sequence[Json]) -> list[Json]:
     return [variable for variable in env if "valueFrom" not in variable and not _SECRET.search(variable["name"])]
 
 
-def _bootstrap_fields(name: str, account: Account | None) -> tuple[Json, list[Json]]:
+def _bootstrap_fields(name: str, account: SqlAccount | None) -> tuple[Json, list[Json]]:
     """Return the Cluster's fields for a recovery bootstrap, and the Secret with the account's password, if any."""
     recovery: Json = {"source": _SOURCE, "database": _PLACEHOLDER_OWNER, "owner": _PLACEHOLDER_OWNER}
     spec: Json = {"bootstrap": {"recovery": recovery}}

@@ -10,7 +10,7 @@ from pydantic import Field, field_validator, model_validator
 from holdfast.profiles.section import Section
 from holdfast.profiles.stores import Rules
 from holdfast.profiles.values import NameOrEmpty
-from holdfast.stores.postgres.restore.section import WaySection
+from holdfast.stores.postgres.restore.section import RestoreMethodSection
 
 API = "postgresql.cnpg.io/v1"
 CLUSTERS, CATALOGS = f"{API}/clusters", f"{API}/imagecatalogs"
@@ -18,7 +18,7 @@ PLUGIN_API = "barmancloud.cnpg.io/v1"
 OBJECT_STORES = f"{PLUGIN_API}/objectstores"
 
 
-class Network(Section):
+class AllowedNetwork(Section):
     """Addresses that the copy may reach."""
 
     cidr: str
@@ -32,7 +32,7 @@ class Network(Section):
         return str(ip_network(cidr))
 
 
-class RecoverySection(WaySection):
+class RecoverySection(RestoreMethodSection):
     """A Cluster with `bootstrap.recovery`, drafted from the live one."""
 
     credentials: NameOrEmpty = ""
@@ -43,9 +43,9 @@ class RecoverySection(WaySection):
     """an existing ServiceAccount in the copy's namespace that may read the archive; needs CloudNativePG 1.29"""
     storage_class: NameOrEmpty = ""
     """for the copy's volumes; empty: as the live ones"""
-    archive: list[Network] = []
+    archive: list[AllowedNetwork] = []
     """the networks of the archive and its authentication service; needed unless `endpointURL` names a Service"""
-    api_server: list[Network] = []
+    api_server: list[AllowedNetwork] = []
     """the API server's endpoints; needed if the account may not read the EndpointSlice default/kubernetes"""
 
     @model_validator(mode="after")

@@ -16,23 +16,23 @@ from pydantic import Field, model_validator
 from holdfast.base.errors import ExitCode, Refusal, Unknown
 from holdfast.base.explanation import Explanation
 from holdfast.base.paths import workspace_dir
-from holdfast.clients.sql import Account
+from holdfast.clients.sql import SqlAccount
 from holdfast.faults.copies.objects import pod_in
 from holdfast.findings.finding import Finding
 from holdfast.kube import Json
 from holdfast.profiles.stores import Rules
 from holdfast.profiles.values import NameOrEmpty
 from holdfast.report.redaction import REDACTOR
-from holdfast.stores.postgres.accounts import AnyPostgres
+from holdfast.stores.postgres.accounts import PostgresBase
 from holdfast.stores.postgres.restore import rules, schedule, wal
-from holdfast.stores.postgres.restore.section import WaySection
-from holdfast.stores.postgres.restore.way import CopyPlan, Cycle, Pin, WayKind
-from holdfast.verdicts.restore import span
+from holdfast.stores.postgres.restore.restore_method import ArchiveState, CopyPlan, LossWindow, RestoreMethodKind
+from holdfast.stores.postgres.restore.section import RestoreMethodSection
+from holdfast.verdicts.restore import format_time_span
 
 _TIME_FORMAT = "%Y-%m-%dT%H:%M:%SZ"
 
 
-class ManifestSection(WaySection):
+class ManifestSection(RestoreMethodSection):
     """The team's own restore. Without `cronjob` and `every_s`, the backup is the WAL that the server archives."""
 
     outside = True
@@ -74,40 +74,42 @@ class ManifestSection(WaySection):
 
 
 @dataclass(frozen=True, slots=True)
-class ByManifest:
+class ManifestRestore:
     """The `RestoreMethod` that applies the team's manifests.
 
     They may restore data that was archived after the drill's cut-off. That data still counts as lost.
     """
 
-    database: AnyPostgres
+    database: PostgresBase
     section: ManifestSection
 
-    def cycle(self) -> Cycle:
+    def cycle(self) -> LossWindow:
         """Return how long a write can stay out of the backups, from `every_s`, the CronJob or `archive_timeout`."""
         if every := self.section.every_s:
-            return Cycle(every, rules.RARE_BACKUP.found(f"`every_s` is {span(every)}"))
+            return LossWindow(every, rules.RARE_BACKUP.found(f"`every_s` is {format_time_span(every)}"))
         if self.section.cronjob:
-            return schedule.cycle_of(self.database.system, self.section.cronjob)
-        return wal.cycle_of(self.database)
+            return schedule.read_loss_window(self.database.system, self.section.cronjob)
+        return wal.read_loss_window(self.database)
 
-    def pin(self) -> Pin:
+    def pin(self) -> ArchiveState:
         """Return the latest backup, according to `every_s`, the CronJob or the WAL archive."""
         if every := self.section.every_s:
             taken = self.database.system.cluster.now() - timedelta(seconds=every)
-            return Pin(f"the backup as of {taken:%Y-%m-%d %H:%M:%S} UTC", taken=taken, exact=False, claimed=True)
+            return ArchiveState(
+                f"the backup as of {taken:%Y-%m-%d %H:%M:%S} UTC", taken=taken, exact=False, claimed=True
+            )
         if self.section.cronjob:
-            return schedule.pin_of(self.database.system, self.section.cronjob, exact=False)
-        return wal.pin_of(self.database, exact=False)
+            return schedule.read_latest_backup(self.database.system, self.section.cronjob, exact=False)
+        return wal.read_archive_state(self.database, exact=False)
 
-    def copy(self, pin: Pin, name: str) -> CopyPlan:
+    def copy(self, pin: ArchiveState, name: str) -> CopyPlan:
         """Return the plan with the team's manifests, with the HOLDFAST_* variables filled in."""
         database, section = self.database, self.section
         values = {
             "HOLDFAST_MOMENT": f"{database.system.cluster.now():{_TIME_FORMAT}}",
             "HOLDFAST_BACKUP_BEGAN": f"{pin.taken:{_TIME_FORMAT}}" if pin.taken else "",
             "HOLDFAST_LAST_WAL": pin.wal,
-            "HOLDFAST_END_LSN": wal.lsn(wal.end_of(pin.wal, wal.segment_size(database))) if pin.wal else "",
+            "HOLDFAST_END_LSN": wal.lsn(wal.segment_end(pin.wal, wal.segment_size(database))) if pin.wal else "",
             "HOLDFAST_DATABASE": database.account.database,
         }
         variables: list[Json] = [{"name": key, "value": value} for key, value in values.items()]
@@ -116,13 +118,13 @@ class ByManifest:
         if section.user:
             password = secrets.token_hex(16)
             REDACTOR.register(password)
-            account = Account(section.user, password, database.account.database)
+            account = SqlAccount(section.user, password, database.account.database)
             password_secrets = [
                 {"apiVersion": "v1", "kind": "Secret", "metadata": {"name": name}, "stringData": {"it": password}}
             ]
             source = {"secretKeyRef": {"name": name, "key": "it"}}
             variables.append({"name": "HOLDFAST_PASSWORD", "valueFrom": source})
-        objects = [_with_variables(_substitute(body, values), variables) for body in objects_in(section.file)]
+        objects = [_with_variables(_substitute(body, values), variables) for body in load_manifests(section.file)]
         return CopyPlan([*password_secrets, *objects], section.server, section.port, account)
 
     def why(self, log: str) -> Sequence[Finding]:
@@ -140,7 +142,7 @@ class ByManifest:
         return ()
 
 
-def objects_in(path: str) -> list[Json]:
+def load_manifests(path: str) -> list[Json]:
     """Return the Kubernetes objects in a YAML file of the workspace, expanding Lists. Raise Refusal if it
     is invalid.
     """
@@ -193,4 +195,4 @@ def _with_variables(body: Json, variables: Sequence[Json]) -> Json:
     return body
 
 
-KIND = WayKind(ManifestSection, ByManifest)
+KIND = RestoreMethodKind(ManifestSection, ManifestRestore)

@@ -27,8 +27,13 @@ from http.server import BaseHTTPRequestHandler, HTTPServer
 from pathlib import Path
 from typing import IO, Any
 
-MARK = "holdfast-dump"
-MISSING, EMPTY, CUT, UNKNOWN = "missing", "empty", "cut", "unknown"  # error kinds; UNKNOWN is not the backup's fault
+ERROR_PREFIX = "holdfast-dump"
+MISSING, EMPTY, TRUNCATED, UNKNOWN = (
+    "missing",
+    "empty",
+    "cut",
+    "unknown",
+)  # error kinds; UNKNOWN is not the backup's fault
 _CHUNK_BYTES = 1 << 20
 _HEAD_BYTES = 2048
 _EARLY_S = 60  # a file server has its own clock
@@ -45,11 +50,11 @@ _OPENING_LINE = re.compile(rb"^-- PostgreSQL database (cluster )?dump\r?$", re.M
 _CLOSING_LINE = re.compile(rb"^-- PostgreSQL database (cluster )?dump complete\r?$", re.MULTILINE)
 
 
-class Trouble(Exception):
+class DumpError(Exception):
     """An error in finding or transferring a dump. holdfast parses its message from the pod's log."""
 
     def __init__(self, kind: str, text: str) -> None:
-        super().__init__(f"{MARK} {kind}: {text}")
+        super().__init__(f"{ERROR_PREFIX} {kind}: {text}")
 
 
 def format_of(head: bytes) -> str:
@@ -76,8 +81,8 @@ def _may_be_dump(file: Path) -> bool:
             return True
 
 
-def choose(config: Mapping[str, Any]) -> Path:
-    """Return the dump file that the backup Job wrote. Raise `Trouble` if there is none, or if it is ambiguous.
+def find_dump(config: Mapping[str, Any]) -> Path:
+    """Return the dump file that the backup Job wrote. Raise `DumpError` if there is none, or if it is ambiguous.
 
     It must have been modified between the times `taken` and `finished` in `config`. A failed Job may have overwritten
     it, so a file from before `until` is the fallback.
@@ -90,31 +95,31 @@ def choose(config: Mapping[str, Any]) -> Path:
         if candidates := [file for file in dumps if mtimes[file] <= end + _LATE_S]:
             return _select_for_database(candidates, folder, config["database"])
     if dumps:
-        raise Trouble(UNKNOWN, f"a later backup has replaced the dump ({dumps[-1].name}); run the drill again")
+        raise DumpError(UNKNOWN, f"a later backup has replaced the dump ({dumps[-1].name}); run the drill again")
     if recent and mtimes[recent[-1]] <= config["finished"] + _LATE_S and recent[-1].stat().st_size > _HEAD_BYTES:
-        raise Trouble(UNKNOWN, f"{recent[-1].name} has an unsupported format; use `restore.manifest` instead")
+        raise DumpError(UNKNOWN, f"{recent[-1].name} has an unsupported format; use `restore.manifest` instead")
     for path in (folder, *folder.glob("**/*")):  # raise for an unreadable folder, which glob silently skips
         if path.is_dir() and path.name != "lost+found":
             next(path.iterdir(), None)
     newest = f"{datetime.fromtimestamp(max(mtimes.values(), default=0), UTC):%Y-%m-%d %H:%M} UTC"
     detail = f"the newest file is from {newest}" if mtimes else "there is no file"
-    raise Trouble(MISSING, f"the Job has succeeded, but left no dump that matches {config['files']} ({detail})")
+    raise DumpError(MISSING, f"the Job has succeeded, but left no dump that matches {config['files']} ({detail})")
 
 
 def _select_for_database(files: list[Path], folder: Path, database: str) -> Path:
-    """Return the newest dump of `database` among `files`, which are sorted oldest first. Raise `Trouble` if ambiguous.
+    """Return the newest dump of `database` among `files`, which are sorted oldest first. Raise `DumpError` if ambiguous.
 
     Files whose names differ only in digits are versions of the same dump.
     """
     if any(file.name == "toc.dat" for file in files):
-        raise Trouble(UNKNOWN, "the directory format is not supported; use `restore.manifest` instead")
+        raise DumpError(UNKNOWN, "the directory format is not supported; use `restore.manifest` instead")
     series = {re.sub(r"\d{2,}", "", str(file.relative_to(folder))): file for file in files}
     matching = [file for name, file in series.items() if database in re.split(r"[-./]", name)]
     matching = matching or [file for name, file in series.items() if database in name]
     candidates = matching or list(series.values())
     if len(candidates) > 1:
         names = ", ".join(sorted(str(file.relative_to(folder)) for file in candidates)[:4])
-        raise Trouble(UNKNOWN, f"the Job has left several dumps ({names}); select one with `restore.pg_dump.files`")
+        raise DumpError(UNKNOWN, f"the Job has left several dumps ({names}); select one with `restore.pg_dump.files`")
     return candidates[0]
 
 
@@ -131,11 +136,11 @@ def serve(config: Mapping[str, Any], token: str, address: tuple[str, int]) -> No
                 return self.send_error(403)
             handled.append(True)
             try:
-                file = choose(config)
+                file = find_dump(config)
                 stream = file.open("rb")
-            except (Trouble, OSError, ValueError) as error:
+            except (DumpError, OSError, ValueError) as error:
                 reason = f"user {os.getuid()} cannot read the dumps ({error}); give the CronJob's pod a `runAsUser`"
-                message = str(error if isinstance(error, Trouble) else Trouble(UNKNOWN, reason)).encode(
+                message = str(error if isinstance(error, DumpError) else DumpError(UNKNOWN, reason)).encode(
                     errors="replace"
                 )
                 self._send_headers(409, len(message), "")
@@ -170,7 +175,7 @@ def serve(config: Mapping[str, Any], token: str, address: tuple[str, int]) -> No
 
 
 class _CheckedBody(io.RawIOBase):
-    """A response body that raises `Trouble` if it ends early, so that this is not mistaken for a truncated dump."""
+    """A response body that raises `DumpError` if it ends early, so that this is not mistaken for a truncated dump."""
 
     def __init__(self, response: Any) -> None:
         self._response, self._remaining = response, int(response.headers["Content-Length"])
@@ -181,48 +186,50 @@ class _CheckedBody(io.RawIOBase):
     def readinto(self, buffer: Any) -> int:
         count: int = self._response.readinto(buffer)
         if not count and self._remaining:
-            raise Trouble(UNKNOWN, "the dump has changed while it was read, or the pod that serves it has stopped")
+            raise DumpError(UNKNOWN, "the dump has changed while it was read, or the pod that serves it has stopped")
         self._remaining -= count
         return count
 
 
 def _request_dump(url: str, token: str, timeout_s: float) -> Any:
-    """Request the dump and return the response, retrying connection errors for `timeout_s`. Raises `Trouble`."""
+    """Request the dump and return the response, retrying connection errors for `timeout_s`. Raises `DumpError`."""
     opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
     deadline = time.monotonic() + timeout_s
     while True:
         try:
             return opener.open(urllib.request.Request(url, headers={"Authorization": token}), timeout=_IO_TIMEOUT_S)  # noqa: S310
         except urllib.error.HTTPError as error:
-            kind, _, text = error.read().decode().removeprefix(f"{MARK} ").partition(": ")
-            raise (Trouble(kind, text) if error.code == 409 else Trouble(UNKNOWN, str(error))) from error
+            kind, _, text = error.read().decode().removeprefix(f"{ERROR_PREFIX} ").partition(": ")
+            raise (DumpError(kind, text) if error.code == 409 else DumpError(UNKNOWN, str(error))) from error
         except OSError as error:
             if time.monotonic() > deadline:
-                raise Trouble(UNKNOWN, f"the pod that reads the dump does not respond at {url} ({error})") from error
+                raise DumpError(UNKNOWN, f"the pod that reads the dump does not respond at {url} ({error})") from error
             time.sleep(0.5)
 
 
 def fetch(url: str, token: str, folder: Path, timeout_s: float) -> Path:
-    """Download and decompress the dump as dump.sql or dump.archive, and return its path. Raises `Trouble`."""
+    """Download and decompress the dump as dump.sql or dump.archive, and return its path. Raises `DumpError`."""
     with _request_dump(url, token, timeout_s) as response:
         description = f"{json.loads(response.headers['Name'])} ({response.headers['Content-Length']} bytes)"
         try:
             return _save_dump(_decompress(io.BufferedReader(_CheckedBody(response), _CHUNK_BYTES)), folder, description)
         except _DECOMPRESSION_ERRORS as error:
-            raise Trouble(CUT, f"the dump {description} is cut off or damaged: it cannot be unpacked") from error
+            raise DumpError(
+                TRUNCATED, f"the dump {description} is cut off or damaged: it cannot be unpacked"
+            ) from error
         except (OSError, HTTPException) as error:
             message = f"the dump {description} could not be transferred ({error}); check `restore.pg_dump.size`"
-            raise Trouble(UNKNOWN, message) from error
+            raise DumpError(UNKNOWN, message) from error
 
 
 def _save_dump(stream: IO[bytes], folder: Path, description: str) -> Path:
-    """Write the dump into `folder`, and return its path. Raise `Trouble` if it is empty, truncated or unsupported."""
+    """Write the dump into `folder`, and return its path. Raise `DumpError` if it is empty, truncated or unsupported."""
     chunk = head = stream.read(_HEAD_BYTES)
     if not (suffix := format_of(head)):
         if len(head) < _HEAD_BYTES:
             problem = "not a PostgreSQL dump" if head else "empty"
-            raise Trouble(EMPTY, f"the dump {description} is {problem}")
-        raise Trouble(UNKNOWN, f"{description} has an unsupported format; use `restore.manifest` instead")
+            raise DumpError(EMPTY, f"the dump {description} is {problem}")
+        raise DumpError(UNKNOWN, f"{description} has an unsupported format; use `restore.manifest` instead")
     # pg_dumpall writes a closing line after each database, so look for the one that closes the whole cluster.
     unfinished = b"database cluster dump" in head
     tail = b""
@@ -234,7 +241,7 @@ def _save_dump(stream: IO[bytes], folder: Path, description: str) -> Path:
             unfinished = unfinished and b"\n-- PostgreSQL database cluster dump complete" not in tail
             chunk = stream.read(_CHUNK_BYTES)
     if suffix == "sql" and (unfinished or not _CLOSING_LINE.search(tail[-256:])):
-        raise Trouble(CUT, f"the dump {description} is cut off: it lacks its closing line")
+        raise DumpError(TRUNCATED, f"the dump {description} is cut off: it lacks its closing line")
     return file
 
 
@@ -246,7 +253,7 @@ def main(command: str) -> None:
             serve(config, token, (os.environ["POD_IP"], config["port"]))
         else:
             fetch(config["url"], token, Path(config["folder"]), config["patience"])
-    except Trouble as error:
+    except DumpError as error:
         sys.exit(str(error))
 
 

@@ -10,7 +10,7 @@ from pathlib import Path
 
 from holdfast.kube import Json
 from holdfast.observer.own_pods import PROBES, outside_mesh
-from holdfast.profiles.observer import OWN_IMAGE, Source
+from holdfast.profiles.observer import OWN_IMAGE, ObserverSection
 
 USER = "holdfast_restore"  # the copy's superuser; no dump alters or drops it
 PORT, READER_PORT = 5432, 8080
@@ -22,11 +22,11 @@ _PLACEMENT = ("nodeSelector", "tolerations")
 
 
 @dataclass(frozen=True, slots=True)
-class Objects:
+class DumpManifests:
     """Builds the manifests for one restore of a dump."""
 
     name: str
-    source: Source
+    source: ObserverSection
     token: str  # for the reader, and as the superuser's password
     pull_secrets: Sequence[Json]
 
@@ -103,7 +103,7 @@ class Objects:
             {"name": "sockets", "emptyDir": {}},
             {"name": "shm", "emptyDir": {"medium": "Memory"}},
         ]
-        security = self.source.security(volumes=True) | {"fsGroupChangePolicy": "OnRootMismatch"}
+        security = self.source.security_context(volumes=True) | {"fsGroupChangePolicy": "OnRootMismatch"}
         pod = self._build_pod(name, self.server_labels, model_spec, spec | {"securityContext": security}, volumes)
         return [*self._config_objects(name), _build_manifest("PersistentVolumeClaim", name, spec=claim), pod]
 
@@ -120,7 +120,7 @@ class Objects:
         if "fsGroup" in job_context:
             groups.append(job_context["fsGroup"])
         return (
-            self.source.security()
+            self.source.security_context()
             | inherited
             | {"supplementalGroups": groups, "runAsNonRoot": inherited.get("runAsUser") != 0}
         )

@@ -8,10 +8,10 @@ from pydantic import Field
 
 from holdfast.profiles.stores import Rules
 from holdfast.profiles.values import Name, NameOrEmpty, Quantity
-from holdfast.stores.postgres.restore.section import WaySection
+from holdfast.stores.postgres.restore.section import RestoreMethodSection
 
 
-class DumpSection(WaySection):
+class DumpSection(RestoreMethodSection):
     """A CronJob that runs `pg_dump` or `pg_dumpall` into a claim."""
 
     outside: ClassVar[bool] = True

@@ -17,12 +17,12 @@ _UNREADABLE = 99  # the status "other" of `info`
 _OPEN_FOLDERS = 2  # the newest WAL folders may still grow, so their listings are not cached
 
 
-class Unreadable(Unknown):
+class RepositoryUnreadable(Unknown):
     """pgBackRest ran, but could not read the repository."""
 
 
 @dataclass(frozen=True, slots=True)
-class Held:
+class RepositoryContents:
     """The newest backup in a pgBackRest repository, and the WAL files that follow it."""
 
     backup: str  # its label
@@ -64,13 +64,13 @@ class Held:
 
 @dataclass
 class Repository:
-    """Reads a pgBackRest repository. `ask` runs pgBackRest with the given arguments, and returns its output."""
+    """Reads a pgBackRest repository. `run_pgbackrest` runs pgBackRest with the given arguments, and returns its output."""
 
     stanza: str
-    ask: Callable[..., str]
+    run_pgbackrest: Callable[..., str]
     _listings: dict[str, list[str]] = field(default_factory=dict)
 
-    def held(self) -> Held | str:
+    def read_contents(self) -> RepositoryContents | str:
         """Return the newest backup and its WAL, or a message that says why nothing can be restored. Raises Unknown.
 
         The output of `pgbackrest info` sets the cut-off: WAL that arrives during the listing is left out.
@@ -78,7 +78,7 @@ class Repository:
         info = self._read_info()
         if info["status"]["code"] == _UNREADABLE:
             errors = [repo["status"]["message"] for repo in info.get("repo", [])] or [info["status"]["message"]]
-            raise Unreadable(f"pgBackRest cannot read its repository: {errors[0].splitlines()[0]}")
+            raise RepositoryUnreadable(f"pgBackRest cannot read its repository: {errors[0].splitlines()[0]}")
         current = max((database["id"] for database in info["db"]), default=0)  # older ones were upgraded or replaced
         backups = [entry for entry in info["backup"] if entry["database"]["id"] == current]
         if not backups:
@@ -90,15 +90,15 @@ class Repository:
         if not start:
             return f"the backup {backup['label']} was made offline, so no WAL follows it"
         path, newest = f"archive/{self.stanza}/{archive['id']}", archive["max"] or ""
-        names = self.ask("repo-ls", path).split()
+        names = self.run_pgbackrest("repo-ls", path).split()
         folders = sorted(name for name in filter(_FOLDER.fullmatch, names) if start[:16] <= name <= newest[:16])
         segments = sorted({name for name in self._list_segments(path, folders) if start <= name <= newest})
         histories = sorted(filter(_HISTORY.fullmatch, names))
-        return Held(backup["label"], backup["info"]["size"], start, stop, segments, histories)
+        return RepositoryContents(backup["label"], backup["info"]["size"], start, stop, segments, histories)
 
     def _read_info(self) -> Json:
         """Return the stanza's entry in the output of `pgbackrest info`. Raise Unknown if it cannot be parsed."""
-        output = self.ask("info", "--output=json")
+        output = self.run_pgbackrest("info", "--output=json")
         try:
             (info,) = json.loads(output[output.find("[{") :])  # warnings come first
         except ValueError as error:
@@ -109,5 +109,5 @@ class Repository:
         """Yield the names of the WAL segments in these folders. The listings of older folders are cached."""
         for folder in folders:
             if (folder_path := f"{path}/{folder}") not in self._listings or folder in folders[-_OPEN_FOLDERS:]:
-                self._listings[folder_path] = self.ask("repo-ls", folder_path).split()
+                self._listings[folder_path] = self.run_pgbackrest("repo-ls", folder_path).split()
             yield from (match[1] for match in map(_SEGMENT.fullmatch, self._listings[folder_path]) if match)

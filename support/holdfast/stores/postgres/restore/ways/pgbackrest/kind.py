@@ -13,16 +13,20 @@ from decimal import Decimal
 
 from holdfast.base.errors import Unknown
 from holdfast.base.explanation import Explanation
-from holdfast.faults.copies.fence import namespace_named
+from holdfast.faults.copies.isolation import namespace_peer
 from holdfast.findings.finding import Finding, Rule
 from holdfast.kube import Json
 from holdfast.kube.lookups import find
 from holdfast.kube.quantities import amounts
 from holdfast.stores.postgres.cluster import Postgres
 from holdfast.stores.postgres.restore import rules, wal
-from holdfast.stores.postgres.restore.way import CopyPlan, Cycle, Pin, WayKind
-from holdfast.stores.postgres.restore.ways.pgbackrest.archive import Held, Repository, Unreadable
-from holdfast.stores.postgres.restore.ways.pgbackrest.objects import PORT, Restoring
+from holdfast.stores.postgres.restore.restore_method import ArchiveState, CopyPlan, LossWindow, RestoreMethodKind
+from holdfast.stores.postgres.restore.ways.pgbackrest.archive import (
+    Repository,
+    RepositoryContents,
+    RepositoryUnreadable,
+)
+from holdfast.stores.postgres.restore.ways.pgbackrest.objects import PORT, PgBackRestManifests
 from holdfast.stores.postgres.restore.ways.pgbackrest.section import PgBackRestSection
 
 NO_BACKUP = Rule(
@@ -48,28 +52,28 @@ class PgBackRest:
         self._primary_pod: Json = {}  # set by `pin`
         self._backup_wal_gaps: list[Finding] = []  # gaps in the WAL that the backup itself needs; set by `pin`
 
-    def cycle(self) -> Cycle:
+    def cycle(self) -> LossWindow:
         """Return how long `archive_timeout` can keep a write out of the archive."""
-        return wal.cycle_of(self._database)
+        return wal.read_loss_window(self._database)
 
-    def pin(self) -> Pin:
+    def pin(self) -> ArchiveState:
         """List the repository on the live primary, and return its newest backup and WAL."""
-        archiver = wal.pin_of(self._database)
+        archiver = wal.read_archive_state(self._database)
         if archiver.missing:
             return archiver
         self._primary_pod = self._system.cluster.get("pods", self._database.leading_pod().name, self._system.namespace)
         try:
-            contents = self._repository.held()
-        except Unreadable as error:
+            contents = self._repository.read_contents()
+        except RepositoryUnreadable as error:
             if not archiver.behind:  # archiving works, so holdfast's command may be what is wrong
                 raise
             contents = str(error)
         if isinstance(contents, str):
-            return Pin("no backup", missing=[NO_BACKUP.found(contents), *archiver.behind])
+            return ArchiveState("no backup", missing=[NO_BACKUP.found(contents), *archiver.behind])
         return self._to_pin(contents, archiver.behind)
 
-    def _to_pin(self, contents: Held, lag_findings: Sequence[Finding]) -> Pin:
-        """Convert a repository listing into a `Pin`, with a finding if a WAL segment is missing."""
+    def _to_pin(self, contents: RepositoryContents, lag_findings: Sequence[Finding]) -> ArchiveState:
+        """Convert a repository listing into a `ArchiveState`, with a finding if a WAL segment is missing."""
         gap = contents.first_gap(wal.segment_size(self._database))
         backup_needs_it = gap[8:] <= contents.stop[8:]
         effect = (
@@ -81,19 +85,21 @@ class PgBackRest:
         self._backup_wal_gaps = gaps if backup_needs_it else []
         last = contents.segments[-1] if contents.segments else contents.stop
         facts = {"backup": contents.backup, "pinned": contents.as_lines(), "size": str(contents.size)}
-        return Pin(
+        return ArchiveState(
             f"the backup {contents.backup} and the WAL up to {last}", last, facts=facts, behind=[*gaps, *lag_findings]
         )
 
-    def copy(self, pin: Pin, name: str) -> CopyPlan:
+    def copy(self, pin: ArchiveState, name: str) -> CopyPlan:
         """Return the plan for a pod that restores exactly the backup and the WAL that `pin` lists."""
         system = self._system
-        live_login = self._database.login(self._database.account)
+        live_login = self._database.credentials_for(self._database.account)
         # The copy has no TLS, so it cannot accept a client certificate.
         login = replace(live_login, tls=None) if (live_login.tls or {}).get("certificate") else None
         credentials = {option: system.secret(reference) for option, reference in self._section.secrets.items()}
         facts = pin.facts
-        manifests = Restoring(name, self._section, system.namespace, facts["backup"], facts["pinned"], credentials)
+        manifests = PgBackRestManifests(
+            name, self._section, system.namespace, facts["backup"], facts["pinned"], credentials
+        )
         uid, gid = map(int, self._exec_on_primary("sh", "-c", _PRINT_UID_AND_GID).split())
         size = self._section.size or self._volume_size(int(facts["size"]))
         objects = manifests.objects(self._primary_pod["spec"], self._server_container, (uid, gid), size)
@@ -176,8 +182,8 @@ class PgBackRest:
                     ],
                 )
             )
-        pods = namespace_named(namespace) | {"podSelector": {"matchLabels": spec["selector"]}}
+        pods = namespace_peer(namespace) | {"podSelector": {"matchLabels": spec["selector"]}}
         return {"ports": ports if headless else [{"port": targets[0] or section.port}], "to": [pods]}
 
 
-KIND = WayKind(PgBackRestSection, PgBackRest)
+KIND = RestoreMethodKind(PgBackRestSection, PgBackRest)

@@ -31,12 +31,12 @@ _FORCED_SETTINGS = {
 
 
 @dataclass(frozen=True, slots=True)
-class Restoring:
+class PgBackRestManifests:
     """Builds the manifests for one pgBackRest restore."""
 
     name: str
     section: PgBackRestSection
-    home: str  # the live namespace
+    live_namespace: str  # the live namespace
     backup: str
     pinned: str  # see Held.as_lines
     credentials: Mapping[str, str] = field(repr=False)  # the values of the section's `secrets`
@@ -81,7 +81,7 @@ class Restoring:
         """Return the container's environment variables, with pgBackRest's options and credentials."""
         in_files = [key for key in self.credentials if key == "config" or key.endswith(("-file", "-gcs-key"))]
         options = {
-            **self.section.options_from_outside(self.home),
+            **self.section.options_from_outside(self.live_namespace),
             **{key: f"{CREDENTIALS}/{key}" for key in in_files},
             "stanza": self.section.stanza,
             "repo": str(self.section.repo),

@@ -10,7 +10,7 @@ from urllib.parse import urlsplit
 from pydantic import AfterValidator, Field, StringConstraints, model_validator
 
 from holdfast.profiles.values import NameOrEmpty, Quantity, SecretKey
-from holdfast.stores.postgres.restore.section import WaySection
+from holdfast.stores.postgres.restore.section import RestoreMethodSection
 
 # These decide what is restored, and where to.
 _RESERVED_OPTIONS = re.compile(
@@ -39,7 +39,7 @@ _Option = Annotated[str, AfterValidator(_validate_option)]
 _Setting = Annotated[str, StringConstraints(pattern=r"^[a-z][\w.]*$")]
 
 
-class PgBackRestSection(WaySection):
+class PgBackRestSection(RestoreMethodSection):
     """A repository of pgBackRest, as the copy reads it."""
 
     stanza: str = Field(pattern=r"^\w[\w.-]*$")

@@ -1,0 +1,62 @@
+"""The promises about failed requests. Each is judged again when confirmed writes turn out to be lost."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from decimal import Decimal
+
+from holdfast.base.expect import expect
+from holdfast.base.matchers import ComplaintMatcher
+from holdfast.checks import served
+from holdfast.checks.served import RequestStatistics
+from holdfast.scenario.judging.lost_writes import judge_again_after_a_loss
+from holdfast.scenario.world import World
+
+
+def assert_no_failures(world: World) -> None:
+    """Raise Broken if any request has failed."""
+
+    def reason(statistics: RequestStatistics) -> str:
+        return f"{statistics.all_requests.failed} of {statistics.all_requests.requests} customers were turned away"
+
+    _assert_statistics(world, served.has_error_rate_at_most(0), reason, 0.0, only_none_failed=world.ending)
+
+
+def assert_error_rate(world: World, percent: Decimal) -> None:
+    """Raise Broken if more than `percent` of the requests have failed."""
+    matcher = served.has_error_rate_at_most(float(percent))
+    _assert_statistics(world, matcher, lambda _: f"More than {percent} % of customers were turned away", float(percent))
+
+
+def assert_no_long_outage(world: World, site: str, seconds: float) -> None:
+    """Raise Broken if, at any endpoint, no request has succeeded for longer than `seconds`."""
+    matcher = served.has_no_gap_longer_than(seconds)
+
+    def reason(statistics: RequestStatistics) -> str:
+        headline = f"The {site} served nobody for longer than {seconds}"
+        complaints = matcher.complaints(statistics)
+        return f"{headline}: {complaints[0]}" if complaints else headline
+
+    if traffic := world.find_traffic():
+        traffic.step_results.gap_limit_s = float(seconds)
+    _assert_statistics(world, matcher, reason)
+
+
+def _assert_statistics(
+    world: World,
+    matcher: ComplaintMatcher[RequestStatistics],
+    reason: Callable[[RequestStatistics], str],
+    percent: float = served.DEFAULT_ERROR_PERCENT,
+    *,
+    only_none_failed: bool = False,
+) -> None:
+    """Apply the matcher to the request statistics now, and again if confirmed writes later turn out to be lost."""
+
+    def check() -> None:
+        statistics = served.collect_statistics(world, only_none_failed=only_none_failed, percent=percent)
+        expect(statistics, matcher, reason(statistics))
+
+    if traffic := world.find_traffic():
+        judge_again_after_a_loss(traffic, check)
+    else:
+        check()

@@ -1,0 +1,116 @@
+"""Matches discovered workloads and their findings to the entries of an existing profile."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Sequence
+from dataclasses import replace
+
+from holdfast.discovery.applications import assess_applications
+from holdfast.discovery.changes import with_fixes, with_health_page
+from holdfast.discovery.discover import classify_workloads, with_pod_data
+from holdfast.discovery.endpoints import unmeasured_endpoint_findings
+from holdfast.discovery.kinds import KINDS
+from holdfast.discovery.namespace import Namespace
+from holdfast.discovery.workload import DeclaredWorkload, DiscoveredComponent, workloads
+from holdfast.findings import rules
+from holdfast.findings.finding import Finding
+from holdfast.profiles import Profile
+from holdfast.profiles.stores import StoreSection
+
+
+def findings_by_entry(namespace: Namespace, profile: Profile) -> dict[str, list[Finding]]:
+    """Return the findings in the manifests of each workload, store and website of the profile, by entry name."""
+    components = classify_workloads(namespace, workloads(namespace))
+    by_entry = components_by_entry(namespace, profile, components)
+    by_url: dict[tuple[str, str], list[Finding]] = {}
+    for component in components:
+        if component.section == "web":
+            by_url[component.entry["url"], component.entry.get("page", "/")] = component.findings
+    findings = {name: _findings_for_entry(by_entry.get(name), entry) for name, entry in profile.entries.items()}
+    for name, site in profile.web.items():
+        findings.setdefault(name, []).extend(by_url.get((site.url, site.page), []))
+    for name, store in profile.stores.items():
+        for companion in store.companions(name):  # its findings are reported for its store
+            findings.pop(companion, None)
+    return findings
+
+
+def components_by_entry(
+    namespace: Namespace, profile: Profile, components: Sequence[DiscoveredComponent]
+) -> dict[str, DiscoveredComponent]:
+    """Return the discovered component for each profile entry, by entry name.
+
+    This adds the profile's workloads that discovery has missed, such as a website's workload behind a proxy.
+    """
+    by_workload = _index_by_workload(components)
+    unrouted_containers: dict[tuple[str, str], str] = {}
+    for site in profile.web.values():
+        for server in map(profile.entry, site.workloads):
+            if server.name not in by_workload:
+                unrouted_containers[server.kind, server.name] = server.container
+    if unrouted_containers:
+        for workload in workloads(namespace):
+            key = (workload.kind, workload.name)
+            if key in unrouted_containers:
+                by_workload[workload.name] = _describe_application(workload, unrouted_containers[key])
+    unrecognised = {(entry.kind, entry.name) for entry in profile.workloads.values() if entry.name not in by_workload}
+    if unrecognised:
+        for workload in workloads(namespace):
+            if (workload.kind, workload.name) in unrecognised:
+                by_workload[workload.name] = DiscoveredComponent("", workload.name, "", {}, covers=[workload])
+    entries = {name: by_workload[entry.name] for name, entry in profile.entries.items() if entry.name in by_workload}
+    applications = {
+        name: with_health_page(entry, profile.workloads[name])
+        for name, entry in entries.items()
+        if name in profile.workloads
+    }
+    assess_applications(namespace, applications, profile)
+    return entries | {name: with_pod_data(entry) for name, entry in applications.items()}
+
+
+def store_findings(namespace: Namespace, kind: str, store: StoreSection) -> list[Finding]:
+    """Return the findings in one store's manifests, with their fixes."""
+    component = discover_store(namespace, kind, store)
+    return with_fixes(component, _findings_for_entry(component, store))
+
+
+def discover_store(namespace: Namespace, kind: str, store: StoreSection) -> DiscoveredComponent | None:
+    """Return what discovery finds about a profile's store, or None. The results are cached for each kind of store."""
+    if kind not in namespace.discovered:
+        namespace.discovered[kind] = _index_by_workload(KINDS[kind].discover(namespace, workloads(namespace)))
+    return namespace.discovered[kind].get(store.name)
+
+
+def _index_by_workload(components: Iterable[DiscoveredComponent]) -> dict[str, DiscoveredComponent]:
+    """Return the components, keyed by the Kubernetes names of their main workloads."""
+    by_name: dict[str, DiscoveredComponent] = {}
+    for component in components:
+        if component.covers:
+            by_name.update(dict.fromkeys(component.covers[0].names, component))
+    return by_name
+
+
+def _describe_application(workload: DeclaredWorkload, container_name: str) -> DiscoveredComponent:
+    """Describe a workload as an application, with the findings of the named container or else of its first."""
+    matching = (container for container in workload.containers if container["name"] == container_name)
+    container = next(matching, workload.containers[0])
+    application = DiscoveredComponent(
+        "workloads", workload.name, "", {"container": container["name"]}, covers=[workload]
+    )
+    return replace(application, risks=with_fixes(application, rules.check_application(workload, container)))
+
+
+def _findings_for_entry(component: DiscoveredComponent | None, entry: object) -> list[Finding]:
+    """Return a discovered component's findings, adjusted to its entry in the profile.
+
+    The entry may name a failover manager that discovery does not recognise, which cancels the no-failover finding.
+    It may also omit an endpoint, which adds a finding.
+    """
+    if component is None:
+        return []
+    findings = [
+        finding
+        for finding in component.findings
+        if not (finding.rule is rules.NO_FAILOVER and getattr(entry, "failover", None))
+    ]
+    return [*findings, *unmeasured_endpoint_findings(component, entry)]

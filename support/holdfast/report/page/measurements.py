@@ -1,0 +1,56 @@
+"""Renders the tables of response times, backup restores, and CPU and memory usage."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from holdfast.report.metrics import LatencyStats, RunUsage, WorkloadUsage
+from holdfast.report.model import RunReport, restore_rows
+from holdfast.report.page.markup import escape_text, small, table
+
+_LATENCY_NOTE = """Measured inside the cluster, each request from the moment at which it was to begin. Customers come at
+a pace of their own: the number a second is no limit of the system, unless some requests fail."""
+_MIB = 2**20  # bytes
+
+
+def render_latencies(answers: Sequence[LatencyStats]) -> str:
+    """Render a table of latency, throughput and error rate for each kind of traffic and phase."""
+    if not answers:
+        return "<p>Not measured: nobody came often enough in this run to tell.</p>"
+    headings = ("", "Requests", "Answered a second", "On average", "95 % within", "99 % within", "Failed")
+    return f'{table("numbers", headings, map(_latency_cells, answers))}<p class="soft">{_LATENCY_NOTE}</p>'
+
+
+def _latency_cells(stats: LatencyStats) -> Sequence[str]:
+    """Return the HTML cells of one row of the latency table."""
+    total = stats.served + stats.failed
+    throughput = f"{stats.served / stats.seconds:.1f}" if stats.seconds else ""
+    cells = [escape_text(stats.who) + small(escape_text(stats.when)), str(total), throughput]
+    for latency in (stats.average, stats.percentile_ms(95), stats.percentile_ms(99)):
+        cells.append(f"{latency:.0f} ms" if stats.served else "no answer")
+    cells.append(f"{100 * stats.failed / total:.2f} %")
+    return cells
+
+
+def render_restores(run: RunReport) -> str:
+    """Render a table of the backup restore measurements, or return "" if no restore was tested."""
+    rows = [list(map(escape_text, row)) for row in restore_rows(run)]
+    return table("numbers", ("", "Result", "Promised", "Verdict"), rows) if rows else ""
+
+
+def render_usage(usage: RunUsage) -> str:
+    """Render a table of CPU and memory usage, or the reason why it was not measured."""
+    if not usage.parts:
+        reason = usage.missing
+        if "(404)" in reason:
+            reason = "the cluster has no metrics API, which metrics-server provides"
+        return f"<p>Not measured: {escape_text(reason)}.</p>" if reason else ""
+    headings = ("", "Processor cores, on average", "Cores at most", "Memory, on average", "Memory at most")
+    source = f"{usage.samples} samples, one every 15 seconds, from the metrics API of the cluster."
+    return f'{table("numbers", headings, map(_usage_cells, usage.parts))}<p class="soft">{source}</p>'
+
+
+def _usage_cells(usage: WorkloadUsage) -> Sequence[str]:
+    """Return the HTML cells for one workload: its name, and its average and peak CPU and memory."""
+    memory = [f"{size / _MIB:.0f} MiB" for size in (usage.memory, usage.most_memory)]
+    return (escape_text(usage.part), f"{usage.cores:.2f}", f"{usage.most_cores:.2f}", *memory)

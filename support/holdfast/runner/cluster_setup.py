@@ -1,0 +1,165 @@
+"""Sets up what a run needs in the cluster, on first use: the observer, the janitor and the run's Lease."""
+
+from __future__ import annotations
+
+import contextlib
+import os
+from collections.abc import Callable, Collection, Iterable
+from dataclasses import dataclass
+
+from holdfast.base.errors import ExitCode, Refusal
+from holdfast.base.explanation import RunStop
+from holdfast.base.limits import Limits
+from holdfast.base.stops import StopMarker
+from holdfast.base.terminal import activity
+from holdfast.clusters.base import ClusterProvider
+from holdfast.clusters.existing import EXISTING
+from holdfast.faults import history, janitor
+from holdfast.faults.base import FaultRunner
+from holdfast.faults.guards import Guards
+from holdfast.faults.lease import RunLease
+from holdfast.faults.stop import StopMonitor
+from holdfast.kube import ApiError, Cluster
+from holdfast.kube.admission import skip_if_denied
+from holdfast.kube.rollouts import why_cannot_roll_out
+from holdfast.observer.install import NAMESPACE
+from holdfast.observer.observer import Observer
+from holdfast.profiles import Profile
+from holdfast.profiles.observer import OWN_IMAGE, PUBLIC_IMAGE, ObserverSection
+from holdfast.report.attach import attach_text
+from holdfast.report.chat import announcements
+from holdfast.report.folders import results_dir
+from holdfast.runner.console.formatter import print_run_stop
+from holdfast.scenario.guards.stop_conditions import StopConditions
+from holdfast.scenario.suite import FaultSession
+
+IMAGE_VARIABLE = "HOLDFAST_CHOSEN_IMAGE"  # set for a run in a pod, which cannot know who has made its cluster
+
+
+_OPENSHIFT = "security.openshift.io/v1"  # whose restricted SCC refuses a user id outside the range of the namespace
+
+
+@dataclass(frozen=True, slots=True)
+class LeasedFaultSession:
+    """A run's fault runner, together with the Lease that shows the janitor that the run is alive."""
+
+    cluster: Cluster
+    runner: FaultRunner
+    lease: RunLease
+
+    def check_lease(self) -> None:
+        """Raise Refusal if the run has lost its Lease, or if something else has reverted one of its faults."""
+        self.lease.require_held()
+        try:
+            self.runner.require_faults_in_effect()
+        except Refusal:
+            self.lease.refresh_and_require_held()  # it may have been `holdfast halt`
+            raise
+
+    def release(self) -> None:
+        """Record that the run ended cleanly, and release its Lease so that other runs can inject faults."""
+        with contextlib.suppress(ApiError):  # then a later run looks for left-overs and finds none
+            history.mark_cleaned_up(self.cluster, self.lease.run)
+        self.lease.release()
+
+
+def resolve_pod_source(
+    profiles: Iterable[Profile], platform: ClusterProvider, cluster: Cluster | None = None
+) -> ObserverSection:
+    """Return the image and other settings for holdfast's own pods. Raise Refusal if the profiles disagree on them."""
+    sources = {profile.observer for profile in profiles}
+    if len(sources) > 1:
+        problem = "The profiles have different `observer` settings, but a run has only one observer."
+        raise Refusal(problem, "Use the same `observer` section in all of them.", ExitCode.USAGE)
+    source = sources.pop()
+    default_image = PUBLIC_IMAGE if platform.name == EXISTING else OWN_IMAGE
+    if "user" not in source.model_fields_set and cluster and cluster.serves(_OPENSHIFT):
+        source = source.model_copy(update={"user": 0})
+    return source.model_copy(update={"image": source.image or os.environ.get(IMAGE_VARIABLE) or default_image})
+
+
+def install_observer(
+    cluster: Cluster, source: ObserverSection, limits: Limits, run: str, profiles: Collection[Profile] = ()
+) -> Observer:
+    """Install the observer, and wait until it is ready on the nodes of the tested pods and on two others.
+
+    Raises NotInstalled or ApiError.
+    """
+    observer = Observer(cluster, run, profiles)
+    with activity("installing the observer"):
+        uncovered_nodes = observer.ensure(source, limits.observer_ready)
+    if uncovered_nodes:
+        attach_text("Nodes without an observer", "\n".join(uncovered_nodes))
+    return observer
+
+
+def create_stop_watch(
+    cluster: Cluster, profile: Profile, profiles: Iterable[Profile], observer: Callable[[], Observer]
+) -> StopMonitor:
+    """Create the monitor for a profile's `stop_when` conditions. A condition of any profile stops the whole run."""
+    if not any(candidate.stop_when for candidate in profiles):
+        return StopMonitor()
+    conditions = StopConditions(profile, cluster, observer) if profile.stop_when else None
+    return StopMonitor(StopMarker(results_dir()), conditions, _announce_stop)
+
+
+def _announce_stop(stop: RunStop | str) -> None:
+    """Report on the console and in the chat that a stop condition has ended the run."""
+    print_run_stop(stop)
+    announcements.queue_message(stop.summary if isinstance(stop, RunStop) else stop)
+
+
+def open_fault_session(
+    cluster: Cluster,
+    profile: Profile,
+    limits: Limits,
+    run: str,
+    *,
+    machines: bool = False,
+    in_worker: bool = False,
+    stop: StopMonitor | None = None,
+) -> FaultSession:
+    """Prepare to inject faults: check that the target is safe, install the janitor, and acquire the run's Lease.
+
+    `machines` says whether the platform can inject node failures. Raises Refusal, with nothing changed, if faults are
+    not allowed in this cluster or namespace, or if another run is active there.
+    """
+    guards, lease = create_guards(cluster, profile, run), RunLease(cluster, run)
+    guards.check_cluster_and_namespace(profile.cluster.namespace)
+    lease.require_no_other_run()
+    namespace = profile.cluster.namespace
+    serving: list[str] = []
+    workers: list[str] = []
+    for site in profile.web.values():
+        serving.extend(site.workloads)
+        if site.background:
+            workers.extend(site.background.workers)
+    workloads = map(profile.entry, (*serving, *workers))
+    rollout_kinds = {workload.kind for workload in workloads if not why_cannot_roll_out(cluster, namespace, workload)}
+    janitor_name = janitor.ensure(
+        cluster, profile.observer, namespace, limits.observer_ready, node_faults=machines, rollout_kinds=rollout_kinds
+    )
+    with skip_if_denied("the run's Lease", NAMESPACE):
+        lease.acquire(janitor_name, namespace)
+    with contextlib.suppress(ApiError):  # then its first fault notes it
+        history.log_fault(cluster, "nothing yet", None, run)
+    image = profile.observer.image or OWN_IMAGE
+    runner = FaultRunner(cluster, guards, run, lease.require_held, image, in_worker=in_worker, stop=stop)
+    return LeasedFaultSession(cluster, runner, lease)
+
+
+def create_guards(cluster: Cluster, profile: Profile, run: str) -> Guards:
+    """Create the safety checks that run before each fault, from the profile's settings."""
+    kube = profile.cluster
+    return Guards(
+        cluster,
+        run,
+        kube.context,
+        kube.fingerprint,
+        kube.fault_label,
+        system=kube.namespace,
+        parts=profile.entries,
+        destructive=not profile.lacks.destructive,
+        requires_janitor=True,
+        allow=profile.allow,
+    )

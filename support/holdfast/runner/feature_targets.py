@@ -1,0 +1,168 @@
+"""Finds the targets of each feature. A feature runs for every profile that lists its folder under `promises`.
+
+If the folder is named after a section of the profile, the feature runs for every entry in that section. A user's own
+feature runs for every profile, unless its folder belongs to a shipped system or some profile lists it.
+"""
+
+from __future__ import annotations
+
+import copy
+from collections import Counter
+from collections.abc import Collection, Iterable, Mapping
+from dataclasses import dataclass, replace
+from itertools import chain
+from pathlib import Path
+from typing import Any
+
+from behave.model import Tag
+
+from holdfast.base.paths import PROFILE_FILE, is_user_feature
+from holdfast.profiles import GENERAL_FOLDERS, Profile
+from holdfast.profiles.stores import KINDS, QUEUE
+from holdfast.profiles.systems import SYSTEMS
+from holdfast.report.labels import NO_SYSTEM, system_of
+from holdfast.runner.agreed_limits import apply_limits
+
+_PER_STORE_TAG = "needs.web.uses"  # the tag of a feature that runs for each store of its website
+ANY_STORE = "the database or cache that it uses"
+
+# behave's tags are strings with a line number, which `copy` cannot reconstruct. They are immutable, so share them.
+Tag.__deepcopy__ = lambda tag, _: tag
+
+
+@dataclass(frozen=True, slots=True)
+class FeatureTarget:
+    """The target that a feature tests: a whole platform, or one of its stores or websites."""
+
+    profile: str = ""  # the name by which the profile was selected; empty for the run's first profile
+    entry: str = ""  # the store or website in the profile; empty for the whole platform
+    title: str = ""
+    shown_in_name: bool = (
+        False  # whether the title is added to the feature's name, to distinguish it from other targets
+    )
+    skip_reason: str = ""  # why the feature has no target, and is skipped
+    store: str = ""  # in a feature that runs for each store that a website uses: that store
+    unpromised_folder: str = ""  # the feature's folder, if no profile has a target for it
+
+    def __str__(self) -> str:
+        return self.title
+
+
+def target_of_feature(feature: Any) -> FeatureTarget:
+    """Return the target that a feature tests. The default is the platform of the run's first profile."""
+    return getattr(feature, "subject", None) or FeatureTarget()
+
+
+def expand_for_targets(features: Iterable[Any], profiles: Mapping[str, Profile]) -> list[Any]:
+    """Return each feature once for each of its targets, sorted by profile, with that profile's custom limits.
+
+    A feature without a target is kept, with a skip reason. A feature's name includes its target unless only one is
+    possible, because the history matches the results of different runs by name.
+    """
+    expanded: list[Any] = []
+    for feature in features:
+        subjects = targets_of_file(str(feature.filename), profiles, feature.tags)
+        expanded += [_bind_to_target(feature, subject, profiles) for subject in subjects]
+    profile_order = [*profiles, ""]
+    return sorted(expanded, key=lambda feature: profile_order.index(target_of_feature(feature).profile))
+
+
+def _with_each_store(subject: FeatureTarget, profiles: Mapping[str, Profile]) -> list[FeatureTarget]:
+    """Return a website's target once for each store that it uses. Return any other target unchanged."""
+    site = profiles[subject.profile].web.get(subject.entry)
+    if site is None or not site.uses:
+        return [subject]
+    return [replace(subject, store=store) for store in dict.fromkeys(site.uses)]
+
+
+def runs_for(file: str | Path, profile: Profile) -> bool:
+    """Return whether the feature in this file applies to a profile."""
+    folder = system_of(str(file))
+    return folder in profile.promises or (is_user_feature(file) and folder not in SYSTEMS)
+
+
+def may_run(file: str, profiles: Iterable[Profile]) -> bool:
+    """Return False if a run with these profiles is certain to skip the feature file."""
+    return system_of(file) == NO_SYSTEM or any(runs_for(file, profile) for profile in profiles)
+
+
+def targets_of_file(file: str, profiles: Mapping[str, Profile], tags: Collection[str] = ()) -> list[FeatureTarget]:
+    """Return the targets of a feature file with these tags.
+
+    If it has none, return a placeholder with the skip reason.
+    """
+    folder = system_of(file)
+    if folder == NO_SYSTEM and not is_user_feature(file):
+        return [FeatureTarget()]
+    titles = _profile_titles(profiles)
+    applicable = {name: profile for name, profile in profiles.items() if runs_for(file, profile)}
+    runs_per_entry = folder in GENERAL_FOLDERS or _runs_per_store(profiles.values(), folder)
+    if not runs_per_entry or (is_user_feature(file) and _only_shares_the_name(profiles.values(), folder)):
+        applicable = {name: profile for name, profile in applicable.items() if folder in profile.promises} or applicable
+        targets = [FeatureTarget(name, title=titles[name], shown_in_name=len(applicable) > 1) for name in applicable]
+    else:
+        targets = []
+        for name, profile in applicable.items():
+            for entry in profile.section(folder):
+                targets.append(FeatureTarget(name, entry, f"{entry} of {titles[name]}", shown_in_name=True))
+    if _PER_STORE_TAG in tags:
+        targets = list(chain.from_iterable(_with_each_store(subject, profiles) for subject in targets))
+    if targets:
+        return targets
+    requirement = "has an entry for it" if applicable else "lists it under `promises`"
+    return [
+        FeatureTarget(
+            skip_reason=f"{folder} is not tested: no profile of this run {requirement}", unpromised_folder=folder
+        )
+    ]
+
+
+def _runs_per_store(profiles: Iterable[Profile], folder: str) -> bool:
+    """Return whether a profile runs this folder once for each matching store, as features/queue is for each queue."""
+    return any(folder in profile.promises and profile.runs_per_entry(folder) for profile in profiles)
+
+
+def _only_shares_the_name(profiles: Iterable[Profile], folder: str) -> bool:
+    """Return whether a team's folder merely has the name of a newer kind of store, which no profile uses.
+
+    The folder may be older than holdfast's support for that store, and its features must still run.
+    """
+    is_newer_kind = folder == QUEUE or (folder in KINDS and KINDS[folder].section.all_promises)
+    return is_newer_kind and not any(profile.section(folder) for profile in profiles)
+
+
+def _profile_titles(profiles: Mapping[str, Profile]) -> dict[str, str]:
+    """Return a title for each profile: its file's stem, or the namespace for holdfast.yaml.
+
+    Profiles that would share a title keep their full names.
+    """
+    short = {name: Path(name).stem if "/" in name else name for name in profiles}
+    short |= {name: profile.cluster.namespace for name, profile in profiles.items() if Path(name).name == PROFILE_FILE}
+    counts = Counter(short.values())
+    return {name: title if counts[title] == 1 else name for name, title in short.items()}
+
+
+def substitute_store(subject: FeatureTarget, profile: Profile, step_name: str) -> str:
+    """Return a step's text with "the database or cache that it uses" replaced by the target's store, if it has one."""
+    if not subject.store:
+        return step_name
+    store = profile.stores[subject.store]
+    if not store.has_pods:  # nobody can crash it
+        step_name = step_name.replace(f"{ANY_STORE} crashes", f"{ANY_STORE} is failed over by its provider")
+    return step_name.replace(ANY_STORE, f'the {store.noun} "{subject.store}" that it uses')
+
+
+def _bind_to_target(feature: Any, subject: FeatureTarget, profiles: Mapping[str, Profile]) -> Any:
+    """Return the feature for one target, with the target's name, store and limits. It is a copy if it is renamed."""
+    bound = copy.deepcopy(feature) if subject.shown_in_name else feature
+    bound.subject = subject
+    if subject.shown_in_name:
+        store_suffix = f", with {subject.store}" if subject.store else ""
+        bound.name = f"{feature.name} ({subject}{store_suffix})"
+    if subject.store:
+        for scenario in bound.walk_scenarios():
+            for step in scenario.all_steps:
+                step.name = substitute_store(subject, profiles[subject.profile], step.name)
+    if subject.profile:
+        apply_limits(bound, profiles[subject.profile].limits)
+    return bound

@@ -1,0 +1,217 @@
+"""Finds steps that do not apply to their target: another system's, about a missing part, or an unsupported fault."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import replace
+from functools import cache, partial
+from itertools import product
+from pathlib import Path
+from typing import Any
+
+from behave.step_registry import StepRegistry
+
+from holdfast.journeys import step_text, validation
+from holdfast.profiles import GENERAL_FOLDERS, Profile, known_profiles, profile_names
+from holdfast.profiles.limit_checks import whole_words
+from holdfast.profiles.stores import KINDS
+from holdfast.profiles.subject import narrow_profile
+from holdfast.profiles.systems import SYSTEMS, systems_in
+from holdfast.report.labels import system_of
+from holdfast.runner import vocabulary
+from holdfast.runner.feature_targets import ANY_STORE, runs_for
+from holdfast.runner.own_steps import registry
+from holdfast.runner.step_faults import undeclared_fault_errors
+from holdfast.runner.tags import needs
+from holdfast.runner.vocabulary import StepScope
+from holdfast.scenario.injection.disturbances import why_out_of_range
+from holdfast.scenario.injection.victim import Victim, fault_words_in
+
+_PARAMETER = re.compile(r"\{(\w+):(\w+)\}")
+
+
+def find_inapplicable_steps(scenarios: Sequence[Any], step_registry: StepRegistry) -> list[str]:
+    """Return an error message for each step that does not apply to its target, or does not declare its faults."""
+    subjects_for = cache(partial(_find_targets, vocabulary.load_valid_profiles(profile_names())))
+    first_file_by_folder: dict[Path, str] = {}  # all files in a folder have the same targets
+    targeted: list[tuple[Any, list[_Target]]] = []
+    for scenario in scenarios:
+        filename = str(scenario.feature.filename)
+        file = first_file_by_folder.setdefault(Path(filename).parent, filename)
+        targeted.append((scenario, [subject for subject in subjects_for(file) if not subject.skips(scenario)]))
+    definitions: list[tuple[Any, list[_Target], Any]] = []
+    for scenario, subjects in targeted:
+        if subjects:
+            definitions.extend(
+                (step, subjects, step_registry.find_step_definition(step)) for step in scenario.all_steps
+            )
+
+    checker = _StepChecker(vocabulary.registered_scope())
+    errors: list[str] = []
+    for step, subjects, definition in definitions:
+        if definition:
+            errors += checker.find_errors(step, definition, subjects)
+    journey_errors: list[str] = []
+    for scenario, subjects in targeted:
+        journey_errors += _find_journey_errors(scenario, subjects, step_registry)
+    errors += dict.fromkeys(journey_errors)
+    if undefined := [(step, subjects) for step, subjects, definition in definitions if not definition]:
+        with vocabulary.all_steps_loaded():  # they may belong to a system that this run has not loaded
+            checker = _StepChecker(vocabulary.registered_scope())
+            for step, subjects in undefined:
+                if definition := registry.find_step_definition(step):
+                    errors += checker.find_errors(step, definition, subjects)
+    return [*undeclared_fault_errors(step_registry), *errors]
+
+
+def _find_journey_errors(scenario: Any, subjects: Sequence[_Target], step_registry: StepRegistry) -> Iterator[str]:
+    """Yield an error for each journey action that lacks a value, or that has the same text as a shipped step."""
+    profiles = [subject.profile for subject in subjects if subject.profile]
+    if not step_text.all_action_names(vocabulary.registered_scope().profiles):
+        return
+    action_steps, other_steps = [], []
+    for step in scenario.all_steps:
+        definition = step_registry.find_step_definition(step)
+        actions = (action for action in step_registry.steps[step.step_type] if ":SiteAction}" in action.pattern)
+        match = next(filter(None, (action.match(step.name) for action in actions)), None)
+        if not match:
+            other_steps.append(step)
+        elif ":SiteAction}" in definition.pattern:
+            action_steps.append((step, match))
+        elif not vocabulary.owners_of(definition.location.filename):  # a system's steps may overlap with its actions
+            yield f'{step.location}: "{step.name}" is also a shipped step. Rename the action in your profile.'
+    for profile in profiles:
+        yield from validation.find_step_errors(profile, action_steps)
+        yield from validation.find_wrong_website_faults(profile, action_steps, other_steps)
+
+
+class _Target:
+    """What a feature tests. Without a profile only its systems are known, and `systems=None` means any system."""
+
+    def __init__(self, title: str, systems: Sequence[str] | None, profile: Profile | None) -> None:
+        self.title, self.systems, self.profile = title, systems, profile
+        nouns = [noun for noun in profile.nouns if len(profile.section(noun)) == 1] if profile else []
+        scope = StepScope([profile], (), nouns) if profile else replace(vocabulary.registered_scope(), systems=())
+        self.words = vocabulary.words_by_owner(scope)[""]
+
+    def skips(self, scenario: Any) -> bool:
+        """Return whether the profile lacks something that the scenario's @needs tags require."""
+        requirements = (need.name.removeprefix("needs.") for need in needs(map(str, scenario.effective_tags)))
+        return self.profile is not None and any(map(self.profile.unmet_need, requirements))
+
+    def find_missing_part(self, step_name: str) -> str:
+        """Return a noun such as "cache" or "website" that a step mentions and the profile lacks, or ""."""
+        if not (profile := self.profile):
+            return ""
+        if any(site.uses for site in profile.web.values()):  # the run substitutes each used store, even a queue
+            step_name = step_name.replace(ANY_STORE, "")
+        present: dict[str, object] = {noun: profile.section(noun) or noun in profile.entries for noun in profile.nouns}
+        present |= dict.fromkeys(("website", "application", "customers"), profile.web or profile.workloads)
+        mentioned = [noun for noun in present if whole_words([noun]).search(step_name)]
+        missing = [noun for noun in mentioned if not present[noun]]
+        # For "every database and cache", either of the two is enough.
+        has_pair = any(" ".join(phrase) in step_name for phrase in product(mentioned, ("and", "or"), mentioned))
+        if not missing or (has_pair and missing != mentioned):
+            return ""
+        return missing[0]
+
+
+def _find_targets(selected_profiles: Mapping[str, Profile], file: str) -> list[_Target]:
+    """Return the targets that a feature file would run against, or none if the run skips the file."""
+    folder = system_of(file)
+    profiles = {name: profile for name, profile in selected_profiles.items() if runs_for(file, profile)}
+    if not any(profile.runs_per_entry(folder) for profile in profiles.values()):
+        # As in a real run, a team's folder applies only to the profiles that name it, if any does.
+        profiles = {name: profile for name, profile in profiles.items() if folder in profile.promises} or profiles
+    scope = vocabulary.registered_scope()
+    if folder in SYSTEMS and folder not in (system.name for system in scope.systems):
+        return []  # no profile of the run promises it, so it is skipped
+    if folder in GENERAL_FOLDERS and selected_profiles and not profiles and folder not in scope.folders:
+        return []  # also skipped, and its words are not registered
+    if not profiles and folder in known_profiles():
+        profiles = vocabulary.load_valid_profiles([folder])
+    targets = []
+    for name, profile in profiles.items():
+        title = f"the profile {Path(name).name}"
+        if profile.runs_per_entry(folder):
+            targets += [
+                _Target(f"{entry} of {title}", (), narrow_profile(profile, entry)) for entry in profile.section(folder)
+            ]
+        else:
+            targets.append(_Target(title, [system.name for system in systems_in(profile.promises)], profile))
+    systems: list[str] | None = None
+    if folder in SYSTEMS:
+        systems = [folder]
+    elif folder in GENERAL_FOLDERS:
+        systems = []
+    return targets or [_Target(f"a feature of {folder}", systems, None)]
+
+
+class _StepChecker:
+    """Checks steps against their targets. It knows which system or store defines each step and word in a scope."""
+
+    def __init__(self, scope: StepScope) -> None:
+        self._words = vocabulary.words_by_owner(scope)
+        self._systems = [system.name for system in scope.systems]
+        self._store_kind_by_file: dict[Path, str] = {}
+        for key in scope.kinds:
+            for file in vocabulary.kind_step_files(key):
+                self._store_kind_by_file[file.resolve()] = key
+
+    def find_errors(self, step: Any, definition: Any, subjects: Sequence[_Target]) -> Iterator[str]:
+        """Yield an error message for each target that the step does not apply to."""
+        for subject in subjects:
+            if reason := self._why_inapplicable(step, definition, subject):
+                yield f'{step.location}: "{step.name}" {reason}'
+
+    def _why_inapplicable(self, step: Any, definition: Any, subject: _Target) -> str:
+        """Return why a step does not apply to a target, worded to follow the step's text, or "" if it applies."""
+        owners = vocabulary.owners_of(definition.location.filename)
+        types = dict(_PARAMETER.findall(definition.pattern))
+        candidates = [name for name in self._systems if subject.systems is None or name in subject.systems]
+        search_term = next(iter(subject.systems or owners or ()), "WORD")
+        remedy = f"`holdfast steps {search_term}` lists the available steps."
+        if owners and not (candidates := [name for name in candidates if name in owners]):
+            return f"is a step of {' and '.join(owners)}, not of {subject.title}. {remedy}"
+        key = self._store_kind_by_file.get(Path(definition.location.filename).resolve())
+        if key and subject.profile and not subject.profile.section(key):
+            return (
+                f"is a step of {KINDS[key].title}, which {subject.title} does not have. {_missing_part_hint(subject)}"
+            )
+        is_general = owners == []
+        vocabulary.prefer_systems(systems_in(candidates))
+        arguments = definition.match(step.name).arguments or ()
+        for argument in arguments:
+            type_name, word = types.get(argument.name, ""), argument.original
+            word_owners = [name for name, lists in self._words.items() if word in lists.get(type_name, ())]
+            is_general_word = "" in word_owners
+            if matching := [name for name in candidates if name in word_owners]:
+                if not is_general_word:
+                    candidates, is_general = matching, False
+            elif is_general_word and word not in subject.words.get(type_name, ()):
+                return f'refers to "{word}", which {subject.title} does not have. {_missing_part_hint(subject)}'
+            elif word_owners and not is_general_word:
+                target = " and ".join(candidates) if subject.systems is None else subject.title
+                return f'uses "{word}", which is defined for {" and ".join(word_owners)}, not for {target}. {remedy}'
+        values = {argument.name: argument.value for argument in arguments}
+        if isinstance(values.get("victim"), Victim) and (reason := _why_fault_unsupported(values)):
+            return f"cannot be done: {reason}."
+        if is_general and (noun := subject.find_missing_part(step.name)):
+            return f"refers to the {noun}, which {subject.title} does not have. {_missing_part_hint(subject)}"
+        return ""
+
+
+def _why_fault_unsupported(arguments: Mapping[str, Any]) -> str:
+    """Return why the fault that these step arguments describe cannot be injected, or "" if it can."""
+    reason: str = arguments["victim"].why_unsupported(*fault_words_in(arguments))
+    return reason or why_out_of_range(
+        float(arguments.get("share", 100)), arguments.get("late", 0.0), arguments.get("span", 0.0)
+    )
+
+
+def _missing_part_hint(subject: _Target) -> str:
+    """Return the advice for a step that names a workload or store that the profile lacks."""
+    if not (parts := ", ".join(subject.words["Part"])):
+        return "Add what is missing to the profile; `holdfast discover` prints it."
+    return f"Name one of its parts ({parts}), or add what is missing to the profile."

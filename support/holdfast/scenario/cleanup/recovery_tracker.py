@@ -1,0 +1,161 @@
+"""Tracks a system's recovery, so that the steps and the clean-up do not each wait for it from the beginning.
+
+That saves time in two cases:
+
+- The system does not come back. Once a step has seen it miss a limit, it is overdue. Later limits then count from the
+  end of the last fault, and not from the start of each wait.
+- The system comes back early. The clean-up requires it to stay healthy for some seconds. Health checks that were made
+  while a step was waiting for traffic count towards that time.
+
+Both apply only while holdfast changes nothing more, because a change gives the system something new to recover from.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager, suppress
+from dataclasses import dataclass, replace
+from math import inf
+
+from holdfast.base.errors import Broken, explanation_of
+from holdfast.base.waiting import SYSTEM_CLOCK, Deadline, throughout
+from holdfast.observer.install import NAMESPACE
+from holdfast.scenario.cleanup.recovery import SystemHealth, is_fully_recovered
+from holdfast.scenario.world import RETRIED_ERRORS, World
+
+_MIN_WAIT_S = 2.0  # even a system whose time is up is polled for this long
+_HEALTH_CHECK_TIMEOUT_S = 5.0
+_POLL_INTERVAL_S = 0.5  # as in any wait whose polls are cheap
+_STALE_AFTER_S = 5.0  # after this long without a health check, the earlier ones no longer count
+
+HealthReader = Callable[[Deadline], SystemHealth]
+
+
+@dataclass(slots=True)
+class RecoveryTracker:
+    """What is known about the system's recovery since holdfast last changed it."""
+
+    world: World
+    missed_limit_s: float = 0.0  # the longest limit that the system has missed since the last fault; 0 if none
+    _left_alone_at: float = inf  # infinite while a fault has yet to be reverted
+    _changes_when_left_alone: int = 0
+    _clean_ups_at_fault: int = 0
+    _healthy_for_s: float | None = None  # None unless the latest health check passed
+    _last_check_at: float = -inf
+
+    def record_fault_start(self) -> None:
+        """Record that a fault begins. Nothing that was observed earlier counts any more."""
+        self.missed_limit_s = 0.0
+        self._left_alone_at = inf
+        self._healthy_for_s = None
+        self._clean_ups_at_fault = self.world.clean_ups.registered
+
+    def record_faults_ended(self) -> None:
+        """Record that holdfast has no fault left to revert."""
+        self._left_alone_at = SYSTEM_CLOCK.now()
+        self._changes_when_left_alone = self._count_changes()
+        self._healthy_for_s = None
+
+    def _is_undisturbed(self) -> bool:
+        """Return whether all faults have ended, with no later cluster change and no new clean-up that may make one."""
+        return (
+            self._left_alone_at < inf
+            and self._count_changes() == self._changes_when_left_alone
+            and self.world.clean_ups.registered == self._clean_ups_at_fault
+        )
+
+    def _count_changes(self) -> int:
+        """Count the changes that this run has made to the cluster outside holdfast's own namespace."""
+        return sum(not mutation.endswith(f" in {NAMESPACE}") for mutation in self.world.suite.cluster.mutations)
+
+    # A system that does not come back.
+
+    def record_missed_limit(self, limit: float) -> None:
+        """Record that the system was not back after `limit` seconds."""
+        self.missed_limit_s = max(self.missed_limit_s, limit)
+
+    @contextmanager
+    def recording_timeout(self, limit: float) -> Iterator[None]:
+        """Wrap a wait for the recovery. If it raises Broken, record that the system has missed this limit."""
+        try:
+            yield
+        except Broken:
+            self.record_missed_limit(limit)
+            raise
+
+    def remaining_wait(self, limit: float) -> float:
+        """Return the seconds to wait for recovery: `limit`, minus the time since the fault if a wait
+        already timed out.
+        """
+        if not self.missed_limit_s or not self._is_undisturbed():
+            return limit
+        elapsed = SYSTEM_CLOCK.now() - self._left_alone_at
+        return min(limit, max(_MIN_WAIT_S, limit - elapsed))
+
+    def shorten_timeout(self, seconds: float) -> float:
+        """Return an internal timeout, shortened if the system has already missed a recovery limit.
+
+        The wait then ends when the longest recovery limit does.
+        """
+        if not self.missed_limit_s:
+            return seconds
+        longest_limit = max(self.missed_limit_s, self.world.suite.limits.rejoin)
+        return min(seconds, self.remaining_wait(longest_limit))
+
+    def wait_if_overdue(self, wait: Callable[[float], object], limit: float) -> None:
+        """If the system has already missed a recovery limit, call `wait` with the seconds that remain of `limit`."""
+        remaining = self.remaining_wait(limit)
+        if remaining == limit:
+            return
+        elapsed = SYSTEM_CLOCK.now() - self._left_alone_at
+        try:
+            wait(remaining)
+        except Broken as error:
+            explanation = explanation_of(error)
+            headline = f"{explanation.headline} That wait began {elapsed:.0f} s after the fault ended."
+            raise Broken(replace(explanation, headline=headline), error.timeline) from error
+
+    # A system that comes back early.
+
+    def poll_health(self, read_health: HealthReader) -> None:
+        """Make one health check, if one is due, while a step waits for something else. Its result fails no step."""
+        started_at = SYSTEM_CLOCK.now()
+        if started_at < self._last_check_at + _POLL_INTERVAL_S or not self._is_undisturbed():
+            return
+        healthy_for_s = self._take_healthy_time()
+        is_healthy = False
+        with suppress(*RETRIED_ERRORS):
+            is_healthy = not read_health(Deadline(_HEALTH_CHECK_TIMEOUT_S)).problems
+        if is_healthy and healthy_for_s is not None:
+            # Only the planned interval counts, and not the real one: checks that are further apart prove less.
+            self._healthy_for_s = healthy_for_s + _POLL_INTERVAL_S + SYSTEM_CLOCK.now() - started_at
+        elif is_healthy:
+            self._healthy_for_s = 0.0
+        self._last_check_at = SYSTEM_CLOCK.now()
+
+    def stays_healthy(self, read_health: HealthReader, seconds: float) -> bool:
+        """Return whether the system stays healthy for this long, counting the health checks made during steps.
+
+        At least one more check is made. Without a recent successful check, return False at once.
+        """
+        healthy_for_s = self._take_healthy_time()
+        if healthy_for_s is None:
+            return False
+        try:
+            throughout(
+                read_health,
+                is_fully_recovered(),
+                max(0.0, seconds - healthy_for_s),
+                "The system did not stay healthy",
+                clock=SYSTEM_CLOCK,
+            )
+        except (Broken, *RETRIED_ERRORS):
+            return False
+        return True
+
+    def _take_healthy_time(self) -> float | None:
+        """Return how long the system has been healthy, or None if that is out of date, and reset that time."""
+        healthy_for_s = self._healthy_for_s
+        self._healthy_for_s = None
+        is_recent = SYSTEM_CLOCK.now() - self._last_check_at <= _STALE_AFTER_S
+        return healthy_for_s if is_recent and self._is_undisturbed() else None
