@@ -18,16 +18,16 @@ def somebody_keeps_doing(context: BehaveContext, who: str, action: str) -> None:
 @when("{who:Somebody} {action:SiteAction}")
 def somebody_does(context: BehaveContext, who: str, action: str) -> None:
     """Perform the action once, or once per table row. Every response must match the action's expectations."""
-    customers.perform_actions(context.world, who, action, context.table)
+    customers.assert_actions_succeed(context.world, who, action, context.table)
 
 
 @then("{who:Somebody} {action:SiteAction}")
 def somebody_sees(context: BehaveContext, who: str, action: str) -> None:
     """Perform the action once, or once per table row, and check that each response matches its expectations."""
-    customers.perform_actions(context.world, who, action, context.table)
+    customers.assert_actions_succeed(context.world, who, action, context.table)
 
 
 @then("{who:Somebody} {action:SiteAction} within {limit:Duration}")
 def somebody_sees_in_time(context: BehaveContext, who: str, action: str, limit: Duration) -> None:
     """Perform the action, and retry its last request until it succeeds or time is up. Use it for background jobs."""
-    customers.perform_actions(context.world, who, action, context.table, limit)
+    customers.assert_actions_succeed(context.world, who, action, context.table, limit)

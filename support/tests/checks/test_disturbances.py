@@ -230,7 +230,7 @@ def test_the_agent_freezes_only_what_no_shell_can(
 ) -> None:
     monkeypatch.setattr(workloads, "why_cannot_freeze", lambda *_: hindrance)
     server = scenario(SITE + more).the(Workload, "server")
-    assert type(server.frozen(server.ready_pods(), 9)) is kind
+    assert type(server.freeze_fault(server.ready_pods(), 9)) is kind
 
 
 @pytest.mark.parametrize(("more", "kind"), [(AGENT, VolumesFilled), ("", VolumeFull)])

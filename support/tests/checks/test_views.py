@@ -173,8 +173,8 @@ def test_a_wrong_address_is_named(change: dict[str, Any], words: str) -> None:
 
 def member(number: int, role: str, **others: Any) -> PostgresMember:
     pod = replace(POD, name=f"db-{number}", uid=f"u{number}", ip=f"10.0.0.{number}")
-    given: dict[str, Any] = {"follows": number != 0, "receiver": "streaming" if number else ""}
-    given |= {"names": ["db-0"], "timeline": 4}
+    given: dict[str, Any] = {"in_recovery": number != 0, "receiver": "streaming" if number else ""}
+    given |= {"reported_primaries": ["db-0"], "timeline": 4}
     return PostgresMember(pod, role, **{**given, **others})
 
 
@@ -208,9 +208,9 @@ DATABASE_CASES: list[tuple[Callable[[], ClusterView], str]] = [
     ),
     (lambda: replace(DATABASE, record_leader="db-2"), "the leader record names db-2"),
     (lambda: with_member(1, label="master"), "2 members are labelled leader: db-0, db-1"),
-    (lambda: with_member(2, follows=False), "should accept writes, but these do: db-0, db-2"),
+    (lambda: with_member(2, in_recovery=False), "should accept writes, but these do: db-0, db-2"),
     (lambda: with_member(2, error="does not answer"), "db-2 does not answer"),
-    (lambda: with_member(2, names=["db-2"]), "db-2 reports db-2 as the primary"),
+    (lambda: with_member(2, reported_primaries=["db-2"]), "db-2 reports db-2 as the primary"),
     (lambda: with_member(1, receiver=""), "db-1 does not stream from db-0"),
     (lambda: with_member(1, timeline=3), "db-1 is on timeline 3, but the primary is on 4"),
     (lambda: replace(DATABASE, replication=replication(lag=2_000_000)), "2000000 bytes behind"),
@@ -238,7 +238,7 @@ def test_database_members_that_disagree_are_reported(view: Callable[[], ClusterV
 def server(number: int, role: str, **others: Any) -> RedisServerState:
     pod = replace(POD, name=f"redis-{number}", ip=f"10.0.1.{number}")
     followers = ["ip=a,state=online,lag=0", "ip=b,state=online,lag=1"] if role == "master" else []
-    given: dict[str, Any] = {"followers": followers, "link": "" if role == "master" else "up"}
+    given: dict[str, Any] = {"replicas": followers, "master_link_status": "" if role == "master" else "up"}
     return RedisServerState(pod, role, **{**given, **others})
 
 
@@ -246,8 +246,8 @@ def watcher(number: int, **others: Any) -> SentinelView:
     pod = replace(POD, name=f"redis-sentinel-{number}")
     given: dict[str, Any] = {
         "master": "redis-0.redis-headless.shop.svc.cluster.local",
-        "followers": 2,
-        "others": 2,
+        "replica_count": 2,
+        "other_sentinel_count": 2,
         "quorum": 2,
         "quorum_ok": True,
         "tilted": False,
@@ -267,12 +267,12 @@ def watched(**others: Any) -> CacheView:
 
 CACHE_CASES: list[tuple[Callable[[], CacheView], str]] = [
     (
-        lambda: watched(followers=0, unresolved=["redis-1.redis"]),
+        lambda: watched(replica_count=0, unresolved=["redis-1.redis"]),
         "Sentinels know 0 replicas: announced host names are not resolved",
     ),
-    (lambda: watched(followers=0), "Sentinels know 0 replicas"),
-    (lambda: watched(followers=1), "knows 1 replicas instead of 2"),
-    (lambda: watched(others=1), "knows 1 other Sentinels instead of 2"),
+    (lambda: watched(replica_count=0), "Sentinels know 0 replicas"),
+    (lambda: watched(replica_count=1), "knows 1 replicas instead of 2"),
+    (lambda: watched(other_sentinel_count=1), "knows 1 other Sentinels instead of 2"),
     (lambda: watched(quorum=1), "is set to a quorum of 1, but the profile expects 2"),
     (lambda: watched(quorum_ok=False), "has no quorum"),
     (lambda: watched(tilted=True), "TILT mode"),
@@ -285,9 +285,9 @@ CACHE_CASES: list[tuple[Callable[[], CacheView], str]] = [
         lambda: replace(CACHE, servers=[server(1, "master"), server(0, "slave")]),
         "the Sentinels report a different master",
     ),
-    (lambda: replace(CACHE, servers=[server(0, "master", followers=[])]), "has 0 online replicas"),
+    (lambda: replace(CACHE, servers=[server(0, "master", replicas=[])]), "has 0 online replicas"),
     (
-        lambda: replace(CACHE, servers=[*CACHE.servers[:2], server(2, "slave", link="down")]),
+        lambda: replace(CACHE, servers=[*CACHE.servers[:2], server(2, "slave", master_link_status="down")]),
         "has no link to its master",
     ),
     (lambda: replace(CACHE, servers=[*CACHE.servers[:2], server(2, "", error="is silent")]), "redis-2 is silent"),

@@ -118,7 +118,9 @@ class Scenario:
 
     def does(self, who: str, text: str, *table: list[str], within: float = 0.0) -> None:
         """Perform the actions in `text` once, as the customer `who`."""
-        customers.perform_actions(self.world, who, text, Table(table[0], rows=table[1:]) if table else None, within)
+        customers.assert_actions_succeed(
+            self.world, who, text, Table(table[0], rows=table[1:]) if table else None, within
+        )
 
     def repeats(self, who: str, text: str, *table: list[str]) -> None:
         """Start traffic that repeats the actions in `text`, as the customer `who`."""

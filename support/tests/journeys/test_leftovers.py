@@ -123,7 +123,7 @@ def test_a_write_that_was_refused_leaves_no_record(lab):
 def test_a_leftover_entry_is_short_and_has_no_secret(lab):
     REDACTOR.register("a-secret-in-a-sentence")
     data = lab.scenario(API).world.installation.left_data
-    data.expect(Leftover("here", f"a-secret-in-a-sentence {'x' * 5000}", "hf1", ""))
+    data.track(Leftover("here", f"a-secret-in-a-sentence {'x' * 5000}", "hf1", ""))
     stored = json.dumps(lab.cluster.own.bodies)
     assert ("hf1" in stored, "a-secret" in stored, len(stored) < 2000) == (True, False, True)
 
@@ -202,9 +202,9 @@ def test_a_store_clears_only_its_own_notices(lab):
 
     ends = []
     for subject, prefix in (("orders", "a-1"), ("orders", "b-1"), ("users", "a-2")):
-        of(subject, "killed").expect(Leftover('the store "database"', "tables", prefix, "Remove them."))
+        of(subject, "killed").track(Leftover('the store "database"', "tables", prefix, "Remove them."))
     for end in ends:
         end()
-    of("orders", "uninstall").swept("tables", -60.0, prefix="a-")
+    of("orders", "uninstall").forget_removed("tables", -60.0, prefix="a-")
     told = [re.search(r'the store "(\w+)".* begin with (.*?)\. ', notice).groups() for notice in notices(lab)]
     assert sorted(told) == [("orders", "b-1"), ("users", "a-2")]

@@ -81,7 +81,7 @@ def test_a_slow_target_gets_a_verdict_from_a_full_sample(outage, verdict):
 
 @pytest.mark.parametrize(("rate", "read_until", "end"), [(1, 20, 30), (1, 99, 40), (10, 99, 10)])
 def test_only_slow_traffic_outlasts_its_deadline_and_only_while_it_is_read(monkeypatch, rate, read_until, end):
-    monkeypatch.setattr(runs.AgentRun, "_adapt", lambda run: runs.now() < read_until and run.renew())
+    monkeypatch.setattr(runs.AgentRun, "_adapt", lambda run: runs.now() < read_until and run.extend_deadline())
     journal = simulate(lambda _: (0.01, OK), 10, rate, slow_start=True, longest_s=40)
     assert journal.attempts()[-1].start == pytest.approx(end, abs=1.5)
 

@@ -64,7 +64,7 @@ def test_both_pages_list_the_18_tests_by_name_with_their_results():
         assert f"{name} {verdict}" in catalogue
     for report in (first, catalogue, summary(run)):
         assert "17 of 18 tests kept, 1 broken" in report
-    assert f'href="#{run.verdict.for_promise("JS-502").results[0].page}">8. PostgreSQL' in page
+    assert f'href="#{run.verdict.for_promise("JS-502").results[0].page_id}">8. PostgreSQL' in page
 
 
 def test_a_test_that_ran_in_part_names_what_is_missing():

@@ -19,11 +19,11 @@ def lanes(width=2, tags=("disruptive",), **changed):
 
 def test_each_profile_runs_one_scenario_at_a_time_within_the_capacity():
     found = lanes()
-    first = found.take([])
-    second = found.take([first])
-    assert (first.scenario, second.scenario, found.take([first, second])) == (0, 2, None)
-    third = found.take([first])
-    assert (third.scenario, found.take([first]), found.take([third]).scenario, len(found)) == (3, None, 1, 0)
+    first = found.pop_next([])
+    second = found.pop_next([first])
+    assert (first.scenario, second.scenario, found.pop_next([first, second])) == (0, 2, None)
+    third = found.pop_next([first])
+    assert (third.scenario, found.pop_next([first]), found.pop_next([third]).scenario, len(found)) == (3, None, 1, 0)
 
 
 def test_a_website_may_use_the_stores_unless_its_profile_says_that_it_does_not():

@@ -146,7 +146,7 @@ def test_feature_flags_that_only_an_administrator_sees_mean_no_khepri(api, make_
 
 
 def test_without_statistics_an_alarm_in_effect_stops_the_senders(api, make_store):
-    assert make_store().room() == []
+    assert make_store().space_shortages() == []
     api["alarms"] = 503
     with pytest.raises(Refusal, match="alarm may be active"):
         make_store().write()

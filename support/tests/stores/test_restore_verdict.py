@@ -59,16 +59,23 @@ def test_an_unconfirmed_write_is_not_a_gap() -> None:
         (restored({*range(100)} - {97}), "1 writes are missing between others"),
         (restored(range(100), damaged=1), "damaged"),
         (restored(range(90), ArchivedRange(95)), "ends earlier than its backup should"),
-        (restored([], ArchivedRange(95), reach=DurationBounds(0, 1)), "ends earlier than its backup should"),
+        (
+            restored([], ArchivedRange(95), estimated_backup_age=DurationBounds(0, 1)),
+            "ends earlier than its backup should",
+        ),
         (restored(range(100), copy=TableContents(set(), {})), "The restored copy is empty"),
         (restored(range(100), copy=TableContents({"carts"}, {})), "has no table orders"),
         (restored(range(100), copy=TableContents({"carts"}, {"orders": False})), "has no rows in orders"),
         (restored(range(100), cycle=LossWindow(inf, rules.RARE_WAL.found("it is off"))), "indefinitely"),
         (
-            restored([], reach=DurationBounds(300, 310), cycle=LossWindow(86400, rules.RARE_BACKUP.found("nightly"))),
+            restored(
+                [],
+                estimated_backup_age=DurationBounds(300, 310),
+                cycle=LossWindow(86400, rules.RARE_BACKUP.found("nightly")),
+            ),
             "for 24 hours",
         ),
-        (restored([], reach=DurationBounds(7200, 7210)), "confirmed 2 hours earlier"),
+        (restored([], estimated_backup_age=DurationBounds(7200, 7210)), "confirmed 2 hours earlier"),
     ],
     ids=["hole", "changed", "gap", "stale", "empty", "no-table", "no-rows", "no-timeout", "lucky", "old"],
 )
@@ -85,7 +92,9 @@ def test_a_broken_backup_has_a_cause_and_a_fix(seen: RestoreComparison, told: st
 def test_a_backup_older_than_the_writes_is_judged_by_its_time_and_contents() -> None:
     nothing = TableContents(set(), {})
     old = restored(
-        [], reach=DurationBounds(300, 310), cycle=LossWindow(600, rules.RARE_BACKUP.found("every 10 minutes"))
+        [],
+        estimated_backup_age=DurationBounds(300, 310),
+        cycle=LossWindow(600, rules.RARE_BACKUP.found("every 10 minutes")),
     )
     assert old.judge(900) is None
     assert isinstance(replace(old, estimated_backup_age=None).judge(900), Unknown)
@@ -100,7 +109,7 @@ def test_a_backup_of_another_database_does_not_pass() -> None:
 
 def test_a_recently_stalled_archive_does_not_pass() -> None:
     failing = ArchiveState("the WAL", wal="1", behind=[rules.NOT_ARCHIVED.found("archive_command fails")])
-    error = restored([], reach=DurationBounds(0, 200), pin=failing).judge(3600)
+    error = restored([], estimated_backup_age=DurationBounds(0, 200), pin=failing).judge(3600)
     assert isinstance(error, Unknown)
     assert "received no data for 99.5 s, although archive_timeout is 30 s" in error.explanation.headline
     assert [detail.text for detail in error.explanation.details] == ["archive_command fails"]

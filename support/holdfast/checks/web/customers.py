@@ -36,7 +36,7 @@ class Customers:
     known: dict[tuple[str, str], Customer] = field(default_factory=dict)
 
 
-def perform_actions(world: World, who: str, text: str, table: Any = None, within: float = 0.0) -> None:
+def assert_actions_succeed(world: World, who: str, text: str, table: Any = None, within: float = 0.0) -> None:
     """Have the customer `who` perform the actions that a step's `text` names, once for each row of the table.
 
     Raise Broken for an unexpected response. The last request is retried for up to `within` seconds.
