@@ -192,9 +192,9 @@ def test_every_variable_shown_is_read_by_something() -> None:
 def test_the_answers_shown_are_those_of_a_run() -> None:
     text = FIRST.read_text() + (DOCS / "results.md").read_text()
     good = MeasurementEvidence(MIN_SUCCESSES, MIN_SUCCESSES, Lateness(), 0.05)
-    for lower, upper in re.findall(r"away for ([\d.]+) to ([\d.]+) s", text):
+    for lower, upper in re.findall(r"down for ([\d.]+) to ([\d.]+) s", text):
         assert judge(Downtime(float(lower), float(upper), [], 0), 30, good).reason in text
-    owner = re.search(r"^(.+): away for ", text, re.MULTILINE)
+    owner = re.search(r"^(.+): down for ", text, re.MULTILINE)
     assert owner
     source = (ROOT / "support/holdfast/failover/failover.py").read_text()
     assert owner[1].replace("database", "{noun}").replace("new data", "{writes}") in source
