@@ -251,7 +251,7 @@ def watcher(number: int, **others: Any) -> SentinelView:
         "quorum": 2,
         "quorum_ok": True,
         "tilted": False,
-        "unresolved": (),
+        "unresolved_hosts": (),
     }
     return SentinelView(pod, **{**given, **others})
 
@@ -267,7 +267,7 @@ def watched(**others: Any) -> CacheView:
 
 CACHE_CASES: list[tuple[Callable[[], CacheView], str]] = [
     (
-        lambda: watched(replica_count=0, unresolved=["redis-1.redis"]),
+        lambda: watched(replica_count=0, unresolved_hosts=["redis-1.redis"]),
         "Sentinels know 0 replicas: announced host names are not resolved",
     ),
     (lambda: watched(replica_count=0), "Sentinels know 0 replicas"),
