@@ -155,7 +155,9 @@ class Scenario:
     def ledger(self) -> LedgerVerdict:
         """Read the writes back, and return the verdict on lost, duplicated and altered records."""
         traffic = self.world.traffic
-        return read_back.read(fake(traffic=traffic, stop_all=traffic.stop_all, fault=traffic.run.marks.get("now", 0.0)))
+        return read_back.read(
+            fake(traffic=traffic, stop_all=traffic.stop_all, fault_started_at=traffic.run.marks.get("now", 0.0))
+        )
 
     def run_clean_ups(self) -> list[str]:
         """Run the scenario's clean-ups, and return their error messages."""
@@ -182,7 +184,7 @@ class Lab:
         observer = Observer(self.cluster, "r7")
         suite = fake(cluster=self.cluster, profile=profile, run="r7", settings=settings_from({}))
         suite.observer, suite.check_lease = lambda: observer, lambda: None
-        suite.faults = fake(made=None)
+        suite.faults = fake(cached_value=None)
         world = World(suite, "wb")
         world.installation = GenericSystem(world)
         self.scenarios.append(Scenario(world))

@@ -72,7 +72,7 @@ def test_reaching_the_attempt_limit_stops_traffic_and_the_ledger_does_not_pass(l
     assert "`most_journeys`" in traffic.run.wait_end(60).end_reason
     assert 8 < len(lab.shop.orders) <= 12
     traffic.specification = replace(traffic.specification, min_writes=0)
-    scenario.world.incident = fake(traffic=traffic, stop_all=traffic.stop_all, fault=0.0)
+    scenario.world.incident = fake(traffic=traffic, stop_all=traffic.stop_all, fault_started_at=0.0)
     with raises_explained(Unknown, headline="`most_journeys`"):
         read_back.assert_every_write_once(scenario.world)
 

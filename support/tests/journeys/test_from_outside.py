@@ -48,7 +48,7 @@ def asking(lab, balancer, actions=None, **more):
 def test_what_fails_only_at_the_balancer_breaks_the_promise_and_is_named(lab, balancer, monkeypatch):
     monkeypatch.setenv("http_proxy", "http://127.0.0.1:1")
     balancer.pages = {"GET /": redirect_to("/start"), "GET /start": ShopResponse()}
-    going = asking(lab, balancer).comes("looking at pages")
+    going = asking(lab, balancer).start_default_traffic("looking at pages")
     going.run.wait_confirmed(2, OUTSIDE, WITHIN_S)
     since = going.run.mark("fault")
     balancer.pages["GET /start"] = ShopResponse(502, "no healthy backend")
@@ -75,7 +75,7 @@ def test_during_a_journey_the_host_only_fetches_pages_and_the_ledger_is_intact(l
     verdict = scenario.ledger()
     assert (verdict.confirmed >= 5, list(verdict.lost)) == (True, [])
     assert scenario.world.traffic.estimate_attempts(0)[0] == len(lab.shop.orders)
-    assert set(balancer.lines()) == {"GET /"}
+    assert set(balancer.request_lines()) == {"GET /"}
     assert (scenario.run_clean_ups(), lab.shop.orders) == ([], [])
 
 
@@ -95,13 +95,13 @@ def test_a_host_that_cannot_fetch_the_page_is_inconclusive_and_starts_no_traffic
     monkeypatch.setenv("HTTPS_PROXY", "http://clerk:hidden@127.0.0.1:1")
     balancer.pages = {"GET /": ShopResponse(403)}
     with pytest.raises(Unknown) as told:
-        asking(lab, balancer).comes("looking at pages")
+        asking(lab, balancer).start_default_traffic("looking at pages")
     explanation = told.value.explanation
     assert "403" in explanation.headline
     assert "from_outside" in explanation.remedies[0]
     assert "_proxy" in explanation.remedies[0].lower()
     assert "hidden" not in str(told.value)
-    assert lab.shop.lines() == []
+    assert lab.shop.request_lines() == []
 
 
 @pytest.mark.parametrize("why", ["no key", "in the cluster"])
@@ -187,7 +187,7 @@ def test_the_agents_share_the_request_limit(both, most, inner, host):
 def test_an_emergency_stop_of_one_agent_stops_the_other(both):
     seen = {"probe": OUTSIDE, "failed": 9, "of": 9, "error": "", "well_at_first": True, "ever_served": True}
     both.host.write("braked", at=0.0, **seen)
-    assert both.run.read().braked.probe == OUTSIDE
+    assert both.run.read().emergency_stop.probe == OUTSIDE
     assert both.inner.calls == [("stop", {})]
 
 

@@ -25,7 +25,7 @@ from support.tests.journeys.test_clean_up import left, signed_in, stored_but
 
 
 def notices(lab):
-    return leftovers.notices(lab.cluster.own, "x")
+    return leftovers.notices(lab.cluster.config_maps, "x")
 
 
 def leave(cluster, prefix, run="r1", namespace="x", count=3):
@@ -124,7 +124,7 @@ def test_a_leftover_entry_is_short_and_has_no_secret(lab):
     REDACTOR.register("a-secret-in-a-sentence")
     data = lab.scenario(API).world.installation.left_data
     data.track(Leftover("here", f"a-secret-in-a-sentence {'x' * 5000}", "hf1", ""))
-    stored = json.dumps(lab.cluster.own.bodies)
+    stored = json.dumps(lab.cluster.config_maps.bodies)
     assert ("hf1" in stored, "a-secret" in stored, len(stored) < 2000) == (True, False, True)
 
 
@@ -134,7 +134,7 @@ def test_a_failure_to_save_a_leftover_entry_is_reported(lab, monkeypatch):
 
     caveats, scenario = [], signed_in(lab, API)
     monkeypatch.setattr(left_data, "attach_caveat", caveats.append)
-    monkeypatch.setattr(lab.cluster.own, "patch", refuse)
+    monkeypatch.setattr(lab.cluster.config_maps, "patch", refuse)
     scenario.does("Ann", "orders 1 ring")
     assert f"could not record in the cluster that it has test data with the prefix {left(lab)[1][:10]}" in caveats[0]
 

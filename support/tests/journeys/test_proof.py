@@ -34,7 +34,9 @@ def stopped(lab, actions, attempts=5):
     world, traffic = scenario.world, scenario.world.traffic
     traffic.stop()
     traffic.specification = replace(traffic.specification, min_writes=3)
-    world.incident = fake(traffic=traffic, stop_all=traffic.stop_all, fault=traffic.run.marks["now"], felt_until=inf)
+    world.incident = fake(
+        traffic=traffic, stop_all=traffic.stop_all, fault_started_at=traffic.run.marks["now"], felt_until=inf
+    )
     return scenario
 
 

@@ -92,7 +92,7 @@ def test_the_key_of_a_lost_single_write_is_not_deleted(lab, kind, caveats):
 
 @pytest.mark.parametrize("kind", TELLING)
 def test_a_single_write_that_has_survived_is_removed(lab, kind, caveats):
-    assert (struck(ordered(lab, TELLING[kind])).ends(), left(lab), caveats) == ([], [], [])
+    assert (struck(ordered(lab, TELLING[kind])).run_clean_ups(), left(lab), caveats) == ([], [], [])
 
 
 @pytest.mark.parametrize("kind", BLIND)
@@ -108,7 +108,10 @@ def test_all_records_are_removed_if_no_key_can_have_been_reused(lab, kind, begin
 
 
 def test_all_records_are_removed_if_deletion_uses_the_generated_id(lab):
-    assert (struck(stopped(lab, with_action_keys(BY_ID, ORDERS, confirmed_by=None))).ends(), left(lab)) == ([], [])
+    assert (struck(stopped(lab, with_action_keys(BY_ID, ORDERS, confirmed_by=None))).run_clean_ups(), left(lab)) == (
+        [],
+        [],
+    )
 
 
 @pytest.mark.parametrize(
@@ -173,7 +176,7 @@ def test_a_job_without_a_result_is_removed_unless_it_may_be_lost(lab, fault, don
     scenario = stopped(lab, API)
     name, of(lab, 1)[0]["reference"] = of(lab, 1)[0]["reference"], "not shown"
     scenario.world.traffic.finished = lambda: {name} if done else set()
-    assert ((struck(scenario) if fault else scenario).ends(), len(left(lab))) == ([], stays)
+    assert ((struck(scenario) if fault else scenario).run_clean_ups(), len(left(lab))) == ([], stays)
 
 
 def pod(name):
@@ -209,7 +212,7 @@ def test_the_injector_notes_when_each_fault_was_over(monkeypatch):
     for name in ("safety", "history", "guard_of", "attach_text"):
         monkeypatch.setattr(fault_injection, name, mock.Mock())
     runner = mock.Mock(**{"inject.side_effect": lambda fault, *_, **__: fake(fault=fault, remedies=(), proof="")})
-    made = Injector(mock.MagicMock(), runner, mock.Mock(explained=set()), {}, {})
+    made = Injector(mock.MagicMock(), runner, mock.Mock(hit_pods=set()), {}, {})
     made.inject(fake(seconds=0, target=""), [], [], calm=1)
     lasting = made.inject(fake(seconds=60, target=""), [], [], calm=1)
     assert [injected.ended_at < inf for injected in made.injected] == [True, False]

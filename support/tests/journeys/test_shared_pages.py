@@ -15,13 +15,13 @@ def looked_up(where="$[?@.reference == '{id}'].id"):
 
 
 def test_the_list_is_fetched_once_for_all_removals(lab):
-    assert (stopped(lab, looked_up(), 10).ends(), lab.shop.orders) == ([], [])
+    assert (stopped(lab, looked_up(), 10).run_clean_ups(), lab.shop.orders) == ([], [])
     assert len(lab.shop.request_lines("GET /api/orders")) == 1
 
 
 def test_a_page_is_fetched_afresh_for_a_record_that_it_lacks(lab):
     shown_as(lab, lambda rows: PAGES["oldest first"](rows) + rows[4:8])
-    assert (stopped(lab, looked_up(), 15).ends(), lab.shop.orders) == ([], [])
+    assert (stopped(lab, looked_up(), 15).run_clean_ups(), lab.shop.orders) == ([], [])
 
 
 def test_the_page_is_fetched_per_record_after_a_rejected_removal(lab):

@@ -41,7 +41,7 @@ class _SharedJournalWriter:
     def close(self):
         pass
 
-    def settle(self, within):
+    def wait_flushed(self, within):
         pass
 
 

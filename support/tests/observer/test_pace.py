@@ -67,7 +67,7 @@ def test_during_a_fault_slow_errors_lower_the_rate_but_timeouts_do_not(latency, 
     pace, _ = paces(lambda _: 0.002)
     pace.set_max_rate(300, 6.0, dense=True)
     for moment in range(7, 40):
-        pace.failed(PAGE, moment, moment + latency)
+        pace.record_failure(PAGE, moment, moment + latency)
     assert pace.extra_factor == (0 if thinned else 5)
     for moment in range(50, 80):
         pace.record_response(PAGE, moment, moment + 0.002)
@@ -76,12 +76,12 @@ def test_during_a_fault_slow_errors_lower_the_rate_but_timeouts_do_not(latency, 
 
 def test_an_error_without_a_fault_halves_the_peak_rate_but_not_the_steady_rate():
     pace, _ = paces(lambda _: 0.002)
-    pace.failed(PAGE, 6.0, 6.0)
+    pace.record_failure(PAGE, 6.0, 6.0)
     pace.set_max_rate(300, 7.0, dense=True)
     assert (pace.steady_factor, pace.extra_factor) == (1, 2)
     for moment in range(8, 20):
         pace.set_max_rate(300, moment, dense=False)
-        pace.failed(PAGE, moment, moment)
+        pace.record_failure(PAGE, moment, moment)
     assert (pace.steady_factor, pace.extra_factor) == (1, 0)
 
 

@@ -94,7 +94,7 @@ def test_hanging_writes_take_no_more_connections_than_allowed():
 def test_the_first_rejected_connection_ends_the_traffic_only_before_a_fault():
     before = simulate(lambda now: (0.01, FULL if now > 2 else OK), 15, 10, slow_start=True)
     assert sum(not attempt.ok for attempt in before.attempts()) == 1
-    assert before.braked.error == FULL.error
+    assert before.emergency_stop.error == FULL.error
     assert simulate(lambda now: (0.01, FULL if now > FAULT else OK), 15, 10, slow_start=True).end_reason == "over"
 
 
