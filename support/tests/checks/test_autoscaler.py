@@ -134,30 +134,30 @@ def aiming_also_at(target: dict[str, Any]) -> autoscaler.AutoscalerView:
 
 SAMPLE = ScalingSample(10.0, 3, ["a", "b", "c"], ["a", "b", "c"], {"cpu": 0.1, "memory": 2.0**28}, 3)
 GROWN = ScalingSample(40.0, 5, list("abcde"), list("abcde"), {"cpu": 0.8, "memory": 2.0**29}, 5)
-STORY: Any = SimpleNamespace(
+LOAD_PEAK: Any = SimpleNamespace(
     system=SimpleNamespace(profile=SHOP),
     settings=SETTINGS,
-    request=0.05,
+    cpu_request=0.05,
     samples=[SAMPLE, *(replace(GROWN, at=40.0 + at) for at in range(60))],
-    during=[SAMPLE, *(replace(GROWN, at=40.0 + at) for at in range(60))],
-    pause=1.0,
-    peak=5,
-    before=frozenset("abc"),
+    samples_under_load=[SAMPLE, *(replace(GROWN, at=40.0 + at) for at in range(60))],
+    longest_sample_gap=1.0,
+    max_desired=5,
+    initial_pods=frozenset("abc"),
     result=load_of(*map(line, range(4))),
-    reached=200.0,
+    scaled_down_at=200.0,
 )
 
 
-def story(**changes: Any) -> Any:
-    return SimpleNamespace(**{**vars(STORY), **changes})
+def peak_with(**changes: Any) -> Any:
+    return SimpleNamespace(**{**vars(LOAD_PEAK), **changes})
 
 
 REST = [replace(SAMPLE, at=200.0 + at) for at in range(30)]
-FALLING = story(samples=[GROWN, replace(GROWN, desired=4), *REST])
-AGAIN = story(samples=[GROWN, replace(GROWN, desired=4), GROWN, *REST])
-BELOW = story(samples=[GROWN, *REST, replace(SAMPLE, at=231.0, desired=2, living=["a", "b"])])
+FALLING = peak_with(samples=[GROWN, replace(GROWN, desired=4), *REST])
+AGAIN = peak_with(samples=[GROWN, replace(GROWN, desired=4), GROWN, *REST])
+BELOW = peak_with(samples=[GROWN, *REST, replace(SAMPLE, at=231.0, desired=2, living=["a", "b"])])
 BUSIER = replace(SAMPLE, use={"cpu": 0.52, "memory": 2.0**28}, required=4)  # as much to do as for four
-GROWTH = load_peak.ScaleUp(STORY, 5, 35.0, [])
+GROWTH = load_peak.ScaleUp(LOAD_PEAK, 5, 35.0, [])
 QUOTA = replace(GROWN, ready=list("abcd"), obstacles=["quota forbids further pods: exceeded quota"])
 BLIND = replace(SAMPLE, use={}, required=0, obstacles=[f"{autoscaler.NO_METRICS} (503)"])
 SILENT = replace(GROWN, unresponsive=["e"])
@@ -220,21 +220,21 @@ CASES: dict[str, Callable[[], Case]] = {
     "has grown": lambda: Case(
         load_peak.scaled_up_within(120),
         GROWTH,
-        (replace(GROWTH, load_peak=story(peak=4)), "4 replicas were desired, usage and target require 5: 800m"),
-        (replace(GROWTH, grown_after=None, load_peak=story(during=[SAMPLE, QUOTA])), "quota forbids further pods"),
+        (replace(GROWTH, load_peak=peak_with(max_desired=4)), "4 replicas were desired, usage and target require 5: 800m"),
+        (replace(GROWTH, grown_after=None, load_peak=peak_with(samples_under_load=[SAMPLE, QUOTA])), "quota forbids further pods"),
         (
-            replace(GROWTH, grown_after=None, load_peak=story(during=[SAMPLE, QUOTA])),
+            replace(GROWTH, grown_after=None, load_peak=peak_with(samples_under_load=[SAMPLE, QUOTA])),
             "only 4 of 5 replicas became ready",
         ),
-        (replace(GROWTH, load_peak=story(peak=3, settings=replace(SETTINGS, exists=False))), "there is no HPA"),
-        (replace(GROWTH, required=0, load_peak=story(during=[BLIND], peak=3)), "metrics API not available"),
+        (replace(GROWTH, load_peak=peak_with(max_desired=3, settings=replace(SETTINGS, exists=False))), "there is no HPA"),
+        (replace(GROWTH, required=0, load_peak=peak_with(samples_under_load=[BLIND], max_desired=3)), "metrics API not available"),
         (replace(GROWTH, grown_after=130.0), "130 s passed"),
         (replace(GROWTH, idle=["e"]), "the new pod e was ready and served no request"),
-        (replace(GROWTH, load_peak=story(peak=7)), "there were 7 replicas, the profile's maximum is 5"),
+        (replace(GROWTH, load_peak=peak_with(max_desired=7)), "there were 7 replicas, the profile's maximum is 5"),
         (
             replace(
                 GROWTH,
-                load_peak=story(result=load_of(*(line(seq, 503) for seq in range(4))), during=[SILENT]),
+                load_peak=peak_with(result=load_of(*(line(seq, 503) for seq in range(4))), samples_under_load=[SILENT]),
             ),
             "pods receive requests although they do not answer: e",
         ),
@@ -275,16 +275,16 @@ def test_a_matcher_refuses_what_is_broken_and_says_why(name: str, number: int) -
 UNKNOWN: dict[str, tuple[Callable[[], ComplaintMatcher[Any]], Any]] = {
     "a load without end": (
         lambda: load_peak.scaled_up_within(120),
-        replace(GROWTH, load_peak=story(result=replace(STORY.result, planned=5))),
+        replace(GROWTH, load_peak=peak_with(result=replace(LOAD_PEAK.result, planned=5))),
     ),
-    "no load": (lambda: load_peak.scaled_up_within(120), replace(GROWTH, load_peak=story(result=None))),
+    "no load": (lambda: load_peak.scaled_up_within(120), replace(GROWTH, load_peak=peak_with(result=None))),
     "too little load": (lambda: load_peak.scaled_up_within(120), replace(GROWTH, required=3)),
-    "nobody looked": (lambda: load_peak.scaled_up_within(120), replace(GROWTH, load_peak=story(pause=16.0))),
+    "nobody looked": (lambda: load_peak.scaled_up_within(120), replace(GROWTH, load_peak=peak_with(longest_sample_gap=16.0))),
     "nobody looked while it shrank": (
         load_peak.stays_at_min_replicas,
-        load_peak.ScaleDown(story(samples=FALLING.samples, pause=16.0)),
+        load_peak.ScaleDown(peak_with(samples=FALLING.samples, longest_sample_gap=16.0)),
     ),
-    "never small again": (load_peak.stays_at_min_replicas, load_peak.ScaleDown(story(reached=None))),
+    "never small again": (load_peak.stays_at_min_replicas, load_peak.ScaleDown(peak_with(scaled_down_at=None))),
 }  # fmt: skip
 
 

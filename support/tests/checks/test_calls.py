@@ -177,7 +177,7 @@ def test_a_service_that_blocks_unrelated_requests_is_named(
 ) -> None:
     attempts = [Attempt("looks", at, at, at, at + (waited if at >= 10 else 0.1), "ok") for at in range(15)]
     hung: Any = SimpleNamespace(
-        fault=10.0,
+        fault_started_at=10.0,
         injection=SimpleNamespace(fault=find_proxy(running.installation).build_fault(PRICE, "kind=hang", 20)),
         traffic=SimpleNamespace(leading="looks", attempts=lambda _: attempts),
     )

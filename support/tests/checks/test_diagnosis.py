@@ -107,7 +107,7 @@ def shop(
     )
     made.own = JewelryShopSettings(**profile.own)
     made.observer = SimpleNamespace(refusing=lambda places: {(ip, port) for ip, port in places if port != 8080})
-    made.addresses = ServiceReader(cast(Any, cluster), profile, parts)
+    made.service_reader = ServiceReader(cast(Any, cluster), profile, parts)
     return cast(JewelryShop, made)
 
 

@@ -302,7 +302,7 @@ def test_a_failure_domain_with_a_primary_is_chosen_last() -> None:
     cache = RedisStore.__new__(RedisStore)
     cache.name, cache.leading_pod = "cache", lambda: fake(node="two")
     pods = [fake(node=node) for node in ("two", "two", "three")]
-    system = fake(serving=["site"], workloads=[cache], parts=fake(ready_pods=lambda _: pods))
+    system = fake(website_workloads=["site"], workloads=[cache], parts=fake(ready_pods=lambda _: pods))
     assert failure_domains.node_with_website(system) == ("three", [])
     assert failure_domains.choose_domain(system, {"a": ["two", "three"], "b": ["one"]}) == (
         "a",

@@ -114,7 +114,7 @@ def test_a_second_change_of_settings_takes_the_place_of_the_first(monkeypatch: p
         patched.append(asked[2])
         return asked[2]
 
-    injector = fake(open=open_, inject=inject)
+    injector = fake(active_injections=open_, inject=inject)
     monkeypatch.setattr(overrides, "injector", lambda _: injector)
     monkeypatch.setattr("holdfast.scenario.fault_control.injector", lambda _: injector)
     monkeypatch.setattr(overrides, "read_rollout", lambda *_: fake(body={}, pods=[]))
@@ -122,7 +122,7 @@ def test_a_second_change_of_settings_takes_the_place_of_the_first(monkeypatch: p
     system = fake(
         profile=fake(entry=lambda _: fake(name="till", container="till")),
         namespace="shop",
-        unserved=list,
+        client_errors=list,
         cluster=fake(patch=patch, get=lambda *_: till, list=lambda *_: []),
     )
     world: Any = fake(installation=system, eventually=lambda look, matcher, *_, **__: matcher.matches(look(None)))

@@ -225,7 +225,7 @@ def test_only_the_logs_of_the_system_must_be_readable(monkeypatch: pytest.Monkey
         return "a line"
 
     monkeypatch.setattr(cluster, "logs", log, raising=False)
-    system, agreed = with_guests(cluster), fake(jobs={}, titles={}, own=["django"])
+    system, agreed = with_guests(cluster), fake(jobs={}, titles={}, workloads=["django"])
     assert [container_log.pod for container_log in log_checks.read_logs(system, agreed)] == ["a", "just-begun"]
     silent.add("a")
     with raises_explained(Unknown, headline="log of a .*500"):

@@ -37,7 +37,7 @@ class Memory:
 
     def __init__(self) -> None:
         self.objects: dict[str, list[Json]] = {}
-        self.told = ExecResult(ENVIRONMENT, "", 0)
+        self.exec_result = ExecResult(ENVIRONMENT, "", 0)
         self.refusal: ApiError | None = None
         self.may = True
         self.deleted: list[str] = []
@@ -64,7 +64,7 @@ class Memory:
 
     def exec(self, namespace: str, pod: str, command: Sequence[str], **_: Any) -> ExecResult:
         mounts = "/var/lib/redis\n36 35 98:0 / /var/lib/redis rw\n"
-        return ExecResult(mounts, "", 0) if "mountinfo" in " ".join(command) else self.told
+        return ExecResult(mounts, "", 0) if "mountinfo" in " ".join(command) else self.exec_result
 
     def allowed(self, *_: Any) -> bool:
         return self.may
@@ -120,7 +120,7 @@ def system_of(memory: Memory) -> Any:
         pod_client=lambda _: SimpleNamespace(send=lambda *_: SimpleNamespace(status=200, told=lambda _: "1.0.0")),
         reader_account=None,
         secret=str,
-        observer=SimpleNamespace(ask_redis=lambda *asked, **_: [_TOLD[asked[3][0][0]]]),
+        observer=SimpleNamespace(ask_redis=lambda *asked, **_: [_REDIS_REPLIES[asked[3][0][0]]]),
     )
 
     def the(_: type, name: str) -> Any:
@@ -132,7 +132,7 @@ def system_of(memory: Memory) -> Any:
     return system
 
 
-_TOLD = {"CONFIG": ["dir", "/var/lib/redis"], "INFO": "# Server\r\nconfig_file:/var/lib/redis/sentinel.conf\r\n"}
+_REDIS_REPLIES = {"CONFIG": ["dir", "/var/lib/redis"], "INFO": "# Server\r\nconfig_file:/var/lib/redis/sentinel.conf\r\n"}
 
 
 def test_the_environment_is_read_from_the_running_pod(memory: Memory) -> None:
@@ -144,7 +144,7 @@ def test_the_environment_is_read_from_the_running_pod(memory: Memory) -> None:
 
 
 def test_an_unreadable_environment_is_inconclusive(memory: Memory) -> None:
-    memory.told = ExecResult("", "no such file", 1)
+    memory.exec_result = ExecResult("", "no such file", 1)
     with raises_explained(Unknown, headline="cannot be read"):
         in_use.read_running_configuration(system_of(memory))
     memory.objects["pods"] = []

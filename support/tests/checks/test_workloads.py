@@ -222,7 +222,7 @@ class Leaving:
 
 def requests(looks: int, answer: HttpResponse) -> exports.LongRequests:
     way: Any = type("Way", (), {"send": lambda *_, **__: answer})()
-    system: Any = type("System", (), {"parts": Leaving(looks), "at_instance": lambda *_: way})()
+    system: Any = type("System", (), {"parts": Leaving(looks), "session_at_pod": lambda *_: way})()
     store: Any = type("Store", (), {"owner": None})()
     return exports.LongRequests(system, store, [POD])
 

@@ -199,7 +199,7 @@ def test_every_ingress_node_serves_the_page(tmp_path: Path, home: Home) -> None:
 
 def test_the_cause_of_an_outage_is_listed_first(world: World) -> None:
     seen: Any = world.installation.observer
-    seen.broken, seen.unresponsive = lambda _: True, {("10.0.0.0", 8000), ("10.0.0.1", 8000)}
+    seen.broken, seen.silent = lambda _: True, {("10.0.0.0", 8000), ("10.0.0.1", 8000)}
     told = ingress_nodes.request_at_every_address(world.installation).late_or_failed(2)
     assert told[0] == "notes routes to port 8000, where no process listens: 10.0.0.0, 10.0.0.1"
     assert told[1].startswith("through the Service notes: ")
