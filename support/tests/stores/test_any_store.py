@@ -226,7 +226,7 @@ def test_a_backup_that_is_older_than_promised_is_reported(hours: int, told: str)
 
 def test_sentinels_may_report_the_master_by_ip_address() -> None:
     whole = agrees_on_one_master(2, 3)
-    by_address = replace(watched(master="10.0.1.0", followers=3), promised_quorum=0)
+    by_address = replace(watched(master="10.0.1.0", replica_count=3), promised_quorum=0)
     assert whole.matches(by_address), mismatch(whole, by_address)
     assert "too few Sentinels are reachable" in mismatch(whole, watched(quorum=5, quorum_ok=False))
     assert CACHE.master
@@ -271,11 +271,11 @@ ROOMY = memory.RedisMemory("redis-0", 0, "allkeys-lru", 32_000_000, 2_000_000)
     ("change", "told"),
     [
         ({}, ""),
-        ({"most": 0}, ""),
+        ({"maxmemory": 0}, ""),
         ({"evicted": 3}, "keys are evicted: redis-0: 3 keys evicted, 2.0 MB of 32.0 MB used, policy allkeys-lru"),
-        ({"most": 2_100_000}, "keys will soon be evicted"),
-        ({"most": 2_100_000, "policy": "noeviction"}, ""),
-        ({"refused": "OOM command not allowed"}, "new keys cannot be stored: OOM command not allowed"),
+        ({"maxmemory": 2_100_000}, "keys will soon be evicted"),
+        ({"maxmemory": 2_100_000, "policy": "noeviction"}, ""),
+        ({"write_error": "OOM command not allowed"}, "new keys cannot be stored: OOM command not allowed"),
     ],
 )
 def test_eviction_and_full_memory_are_reported(change: dict[str, Any], told: str) -> None:
@@ -348,14 +348,14 @@ def test_a_flapping_primary_label_breaks_the_promise() -> None:
     )
     scenario: Any = fake(suite=fake(limits=Limits(at_rest=0.5, steady=0.2)), eventually=eventually)
     with raises_explained(Broken, headline="do not agree on a single primary"):
-        health_checks.require_one_primary(scenario, fake(labelled=True, leadership=lambda _: next(sights)))
+        health_checks.require_one_primary(scenario, fake(has_primary_label=True, leadership=lambda _: next(sights)))
 
 
 def test_a_replica_that_lacks_the_ledger_table_counts_as_lagging() -> None:
     def ask(host: str, *_: object) -> None:
         raise SqlError(host, 'relation "holdfast.ledger" does not exist', "42P01")
 
-    database = fake(table="holdfast.ledger", entry=fake(least=2), followers=lambda: [POD])
+    database = fake(table="holdfast.ledger", entry=fake(min_pods=2), followers=lambda: [POD])
     system = fake(database=database, sql=fake(ask=ask, value=lambda *_: 60))
     found = replica_checks.describe_lagging_replicas(system, "ledger", fake(probe="direct", seq=1))
     assert found == [f"{POD.name} is 60 s behind, as it is set to be by recovery_min_apply_delay"]
@@ -365,12 +365,13 @@ def test_a_replica_that_lacks_the_ledger_table_counts_as_lagging() -> None:
 def test_only_one_member_may_confirm_writes_on_a_timeline(members: list[str], complaints: int) -> None:
     confirmed = [fake(answered_by=name, timeline="02") for name in members]
     assert (
-        len(split_brain.check_single_successor(fake(taken_over=list, confirmed_after=lambda: confirmed))) == complaints
+        len(split_brain.check_single_successor(fake(writes_after_takeover=list, confirmed_after=lambda: confirmed)))
+        == complaints
     )
 
 
 def test_a_sentinel_that_is_stuck_reconfiguring_dead_replicas_is_reported() -> None:
-    stuck = watched(followers=5, reconfiguring=True)
+    stuck = watched(replica_count=5, reconfiguring=True)
     assert "has not finished its failover, and knows 5 replicas instead of 2" in mismatch(
         agrees_on_one_master(2, 3), stuck
     )

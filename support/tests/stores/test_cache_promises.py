@@ -58,10 +58,10 @@ def test_a_basket_that_survives_every_server_loss_passes() -> None:
     [
         ({"content": None}, "redis-0 does not have the basket any more"),
         ({"content": "one ring"}, "different content than was stored: 'one ring'"),
-        ({"left": -1.0}, "never expires"),
-        ({"left": 299.0}, "reports a TTL of 299 s"),
-        ({"left": 100.0}, "reports a TTL of 100 s"),
-        ({"trouble": "does not respond"}, "redis-0 does not respond"),
+        ({"ttl_s": -1.0}, "never expires"),
+        ({"ttl_s": 299.0}, "reports a TTL of 299 s"),
+        ({"ttl_s": 100.0}, "reports a TTL of 100 s"),
+        ({"error": "does not respond"}, "redis-0 does not respond"),
     ],
 )
 def test_a_missing_or_changed_basket_or_a_wrong_ttl_is_reported(change: dict[str, Any], words: str) -> None:
@@ -327,11 +327,14 @@ def test_jobs_that_run_exactly_once_pass() -> None:
         ({"stored": JOBS[1:]}, "1 accepted jobs are not stored"),
         ({"stored": [*JOBS[1:], job("j0", status="QUEUED", done=False, seconds=None)]}, "one is QUEUED"),
         ({"stored": [*JOBS[1:], job("j0", lines=10)]}, "one has 10 lines for 5 steps"),
-        ({"stored": [*JOBS[1:], job("j0", lines=5, different=4)]}, "5 lines for 5 steps"),
+        ({"stored": [*JOBS[1:], job("j0", lines=5, distinct_steps=4)]}, "5 lines for 5 steps"),
         ({"stored": [*JOBS[1:], job("j0", adds_up=False)]}, "5 lines for 5 steps"),
         ({"stored": [*JOBS[1:], job("j0", seconds=46.0)]}, "one took 46 s"),
         ({"stored": [*JOBS, job("j99")]}, "1 jobs are stored that were not accepted"),
-        ({"asked": [*ASKED, asked(40, "fail")], "stored": [*JOBS, job("j40")]}, "1 jobs are stored that were not"),
+        (
+            {"submissions": [*ASKED, asked(40, "fail")], "stored": [*JOBS, job("j40")]},
+            "1 jobs are stored that were not",
+        ),
     ],
 )
 def test_jobs_that_went_wrong_are_reported(change: dict[str, Any], words: str) -> None:
@@ -357,12 +360,12 @@ def test_response_cookies_are_sent_back() -> None:
 def test_an_unresponsive_server_has_no_role() -> None:
     answers: dict[str, Any] = {"10.0.0.1": [["slave", "m"], "run_id:abc\nuptime_in_seconds:7"]}
 
-    def ask_server(pod: Pod, *_: Any, **__: Any) -> Any:
+    def send_to_server(pod: Pod, *_: Any, **__: Any) -> Any:
         if pod.ip not in answers:
             raise ObserverError("nobody")
         return answers[pod.ip]
 
-    cache: Any = type("Cache", (), {"ask_server": staticmethod(ask_server)})
+    cache: Any = type("Cache", (), {"send_to_server": staticmethod(send_to_server)})
     watch = roles.RoleSampler(type("System", (), {"cache": cache})())
     assert watch._query_role(POD, "one") == roles.RoleReply("slave", "abc", 7.0)
     assert watch._query_role(replace(POD, ip="10.0.0.9"), "one") == roles.RoleReply("")
@@ -376,7 +379,7 @@ def test_stored_contents_are_decoded_before_they_are_compared() -> None:
 def test_without_an_application_the_value_is_written_directly_to_the_master() -> None:
     kept: dict[str, str] = {}
 
-    def ask_server(pod: Pod, *commands: Any) -> list[Any]:
+    def send_to_server(pod: Pod, *commands: Any) -> list[Any]:
         assert pod == POD
         if commands[0][0] == "SET":
             kept[commands[0][1]] = commands[0][2]
@@ -384,7 +387,7 @@ def test_without_an_application_the_value_is_written_directly_to_the_master() ->
         return [kept[commands[0][1]], 59_000]
 
     view = CacheView([RedisServerState(POD, "master", [], "")], [watcher(0, master="redis-0")], 2)
-    cache = SimpleNamespace(view=lambda: view, send_to_server=ask_server, scan_keys=lambda *_: list(kept))
+    cache = SimpleNamespace(view=lambda: view, send_to_server=send_to_server, scan_keys=lambda *_: list(kept))
     world: Any = SimpleNamespace(installation=SimpleNamespace(cache=cache))
     keeper, value = durability.DirectValueClient(), durability.CacheValue("v", "x")
     keeper.put(world, value, 60)

@@ -47,7 +47,7 @@ def test_a_redis_setting_that_a_script_chooses_is_a_guess(script: str, guessed: 
 
 def test_only_a_setting_that_was_read_fails_a_check(members: PostgresServers, tmp_path: Path) -> None:
     database: Any = members.scenario_in(namespace(), tmp_path).installation.database
-    database.declared = [rules.UNLOGGED.found("read"), as_guess(rules.UNLOGGED.found("guessed"))]
+    database.manifest_findings = [rules.UNLOGGED.found("read"), as_guess(rules.UNLOGGED.found("guessed"))]
     assert database.findings(Deadline(HUNG_S), Stops.PRIMARY) == ["read"]
 
 
@@ -58,7 +58,9 @@ def test_live_redis_settings_replace_guesses(tmp_path: Path, maxmemory: str, dow
     with running(tmp_path, settings, f"sentinel down-after-milliseconds mymaster {down_after_s}000") as servers:
         cache = servers.scenario().installation.cache
         wait_until(cache.leading_pod, "the master is known")
-        cache.declared = [as_guess(risk) for risk in detect_eviction("allkeys-lru", "$MAX") + detect_slow_failover(30)]
+        cache.manifest_findings = [
+            as_guess(risk) for risk in detect_eviction("allkeys-lru", "$MAX") + detect_slow_failover(30)
+        ]
         expected = detect_eviction("allkeys-lru", maxmemory) + detect_slow_failover(down_after_s)
         assert cache.findings(Deadline(HUNG_S), Stops.NOTHING) == expected
 

@@ -76,7 +76,7 @@ def test_a_profile_that_does_not_match_the_brokers_is_reported(nodes, tmp_path, 
 def test_a_website_test_targets_the_leader_of_an_application_topic(store, monkeypatch):
     kafka = store()
     monkeypatch.setattr(type(kafka.system), "is_website", True)
-    assert kafka._fetch_settings().victim == FIRST
+    assert kafka._fetch_settings().target_broker_id == FIRST
 
 
 def test_unreplicated_messages_are_lost_with_the_leader_and_the_cause_is_reported(nodes, store, monkeypatch):

@@ -42,7 +42,7 @@ def three(tmp_path_factory):
 
 def attempts(store, count=1, within=20, only=None):
     """Make `count` writes to the ledger `l`, and return their results. `only` pins the writer to one pod."""
-    view = store.look()
+    view = store.fetch_view()
     hosts = {only.name: store.members.address(only)} if only else store._writer_addresses(view, view.primary)
 
     async def write():
@@ -253,12 +253,12 @@ def test_an_unrelated_server_is_neither_a_member_nor_written_to(mongo):
     with raises_explained(AccessDenied, observation="are standalone servers"):
         mongo.store((0, 1)).try_out()
     store = mongo.store([0])
-    assert store.members.check_writer_address(mongo.host(0), store.look()) == []
+    assert store.members.check_writer_address(mongo.host(0), store.fetch_view()) == []
     with raises_explained(AccessDenied, observation="not one of this database's pods"):
-        store.members.check_writer_address(mongo.host(1), store.look())
+        store.members.check_writer_address(mongo.host(1), store.fetch_view())
     mongo.signal(1, SIGKILL)
     store.system.observer.within = 5
-    assert "is unreachable" in store.members.check_writer_address(mongo.host(1), store.look())[0]
+    assert "is unreachable" in store.members.check_writer_address(mongo.host(1), store.fetch_view())[0]
 
 
 def test_a_standalone_server_works_with_tls_and_a_client_certificate(mongo, tmp_path):

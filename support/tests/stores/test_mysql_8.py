@@ -60,7 +60,7 @@ def test_a_password_that_is_not_cached_is_sent_without_native_packages(
 ) -> None:
     store = lab.store()
     lab.do("FLUSH LOCAL PRIVILEGES", member=member)  # empties the cache, as a restart does
-    request = json.dumps(store.client.told(HOSTS[member]))
+    request = json.dumps(store.client.build_request(HOSTS[member]))
     code = "import json, sys; from holdfast.stores.mysql.queries import QUERIES as Q; "
     code += "print(Q['who'](json.loads(sys.argv[1]), 60))"
     output = output_in_pod(tmp_path, "-c", code, request, profiles=[store.system.profile])

@@ -322,10 +322,10 @@ def test_the_tables_of_a_killed_run_are_removed(lab: MysqlLab) -> None:
     first, second = lab.store(), lab.store()
     first.write(), second.write()
     assert (
-        asyncio.run(run_query(first._table.left(HOSTS[1], lab.port)))["error"]
+        asyncio.run(run_query(first._table.cleanup_request(HOSTS[1], lab.port)))["error"]
         == "the server is read-only, or a replica"
     )
-    assert asyncio.run(run_query(first._table.left(HOSTS[0], lab.port)))["error"] == ""
+    assert asyncio.run(run_query(first._table.cleanup_request(HOSTS[0], lab.port)))["error"] == ""
     assert lab.store().remove_own_data() == f"the table holdfast.{second._table.name}"
     assert lab.leftovers() == ["holdfast", "holdfast_theirs"]
     lab.do("DROP DATABASE holdfast")
@@ -361,7 +361,7 @@ def test_a_teams_table_of_the_same_name_is_neither_written_nor_dropped(lab: Mysq
     store = lab.store()
     with pytest.raises(NotOwned):
         store.write()
-    assert asyncio.run(run_query(store._table.left(HOSTS[0], lab.port)))["error"] == ""
+    assert asyncio.run(run_query(store._table.cleanup_request(HOSTS[0], lab.port)))["error"] == ""
     assert (store.remove_own_data(), lab.leftovers()) == ("", ["holdfast", "holdfast_r1_abcdef"])
     lab.do("DROP DATABASE holdfast")
 

@@ -124,7 +124,7 @@ def test_an_account_that_may_not_read_the_files_goes_by_the_manifests(members: P
     def codes(**account: str) -> list[str]:
         world = members.scenario(tmp_path, account)
         database = world.installation.database
-        database.declared = [rules.UNSAFE_AT_START.found("the server starts with fsync off")]
+        database.manifest_findings = [rules.UNSAFE_AT_START.found("the server starts with fsync off")]
         return [finding.rule.code for finding in database.findings(Deadline(10), Stops.PRIMARY)]
 
     assert (codes(), codes(user="postgres")) == (["postgres-unsafe-at-start"], [])
@@ -166,4 +166,4 @@ def test_a_websites_database_on_no_volume_at_all_is_not_crashed(
 def test_the_wal_volume_is_also_checked_for_space(members: PostgresServers, tmp_path: Path) -> None:
     system, asked = members.scenario(tmp_path).installation, list[str]()
     system.cluster.answer = lambda _, words: asked.append(words[-1]) or ExecResult("", "", 0)
-    assert (system.database.room(), {Path(path).name for path in asked}) == ([], {"pg_wal"})
+    assert (system.database.space_shortages(), {Path(path).name for path in asked}) == ([], {"pg_wal"})

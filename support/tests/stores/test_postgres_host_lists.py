@@ -173,7 +173,7 @@ def test_without_a_primary_replication_is_inconclusive(members: PostgresServers,
         database.risks(Deadline(HUNG_S))
 
     wrong_service = rules.writes_reach_replicas({"service": "db"})
-    database.declared = [wrong_service, rules.ASYNCHRONOUS_FINDING]
+    database.manifest_findings = [wrong_service, rules.ASYNCHRONOUS_FINDING]
     assert database.findings(Deadline(HUNG_S)) == [wrong_service], "a red result still gets its advice"
 
 
@@ -182,7 +182,7 @@ def test_a_profile_that_lacks_the_host_list_is_told_what_to_add(members: Postgre
     endpoints = database.system.cluster.objects["endpoints", STORES_NAMESPACE, "db"]
     endpoints["metadata"]["labels"] = {"service.kubernetes.io/headless": ""}
     (drafted,) = (found for found in DiscoveryRun(auto_failover(), tmp_path).discovery.components if found.section)
-    database.around.discovered["postgres"] = {"db": drafted}
+    database.namespace_objects.discovered["postgres"] = {"db": drafted}
     with raises_explained(AccessDenied, remedy=r"add `writes_to: node-0\.node,node-1\.node`"):
         leadership_problems(database)
 

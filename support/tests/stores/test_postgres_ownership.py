@@ -63,7 +63,7 @@ def test_a_killed_runs_schema_goes_only_if_it_was_created(members, world, teams_
         assert table.remove_all() == "the table holdfast.ledger"
     else:
         table.create("next-abcdef")
-        table.forget("next-abcdef")
+        table.remove_ledger("next-abcdef")
     assert members.execute("SELECT to_regclass('holdfast.ledger')") is None
     assert members.execute(HAS_SCHEMA) is teams_schema
 

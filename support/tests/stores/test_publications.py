@@ -97,7 +97,7 @@ def test_a_table_that_the_profile_names_is_neither_written_nor_emptied_while_it_
     ).installation.database.ledger_table
     with pytest.raises(Refusal, match="the publication feed"):
         table.create("run-abcdef")
-    table.forget("run-abcdef")
+    table.remove_ledger("run-abcdef")
     assert table.remove_orphaned_rows(["run"]) == 0
     order_arrives()
     members.execute("ALTER PUBLICATION feed DROP TABLE holdfast.ledger", database="app")

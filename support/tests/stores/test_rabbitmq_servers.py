@@ -112,7 +112,7 @@ def test_a_safe_cluster_has_no_finding_and_is_only_looked_at(brokers, make_store
     assert (state.partition, state.copies, state.term > 0) == ("orders", 2, True)
     assert state.leader.name == "mq-" + brokers.call("GET", "queues/%2F/orders?disable_stats=true")["leader"][2]
     assert [*store.try_out(), *store.risks(Deadline(1)), *store.split_risks(), *store.other_risks()] == []
-    assert [*store.room(), *store.why_down()] == []
+    assert [*store.space_shortages(), *store.why_down()] == []
     assert brokers.names() == {"orders", "mails"}
 
 

@@ -83,7 +83,7 @@ def test_producers_continue_after_a_broken_promise_while_the_fault_lasts(monkeyp
     """The ledger needs what they confirm after its end."""
     incident = world_of(sent(999.0), polls(SENT)).incident
     incident.ends_early, incident.traffic.goes_on, incident.traffic.journal = True, True, None
-    monkeypatch.setattr(type(incident), "lasts", True)
+    monkeypatch.setattr(type(incident), "is_ongoing", True)
     monkeypatch.setattr(type(incident), "settle", lambda *_: None)
     with raises_explained(Broken, headline="queue.*not accept messages.*at least 89"):
         failover.require_write_downtime_within(incident, "queue", 30)

@@ -124,7 +124,7 @@ def test_a_blocking_network_policy_is_reported(tmp_path: Path, closed: tuple[str
     with running(tmp_path) as servers:
         world = servers.scenario()
         wait_until(
-            lambda: not any(sentinel.master_unreachable for sentinel in world.installation.cache.watchers()),
+            lambda: not any(sentinel.master_unreachable for sentinel in world.installation.cache.query_sentinels()),
             "Sentinels connect",
         )
         world = servers.scenario()

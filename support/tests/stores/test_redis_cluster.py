@@ -54,7 +54,7 @@ def test_the_view_covers_the_shard_with_the_test_keys(whole: LocalRedis) -> None
     cache = cache_of(whole)
     assert whole.execute(NODES[0], "CLUSTER", "KEYSLOT", cache.key("any")) == shards.SLOT
     assert (cache.leading_pod().name, [pod.name for pod in cache.followers()]) == ("redis-1", ["redis-3"])
-    assert (cache.holding, cache.try_out(), cache.risks(Deadline(1))) == (2, [], [])
+    assert (cache.data_member_count, cache.try_out(), cache.risks(Deadline(1))) == (2, [], [])
     assert evicts_no_keys().complaints(read_memory(cache)) == []
     assert "cluster-node-timeout 20" in str(cache.takeover())
 
@@ -105,7 +105,7 @@ def test_a_failover_and_the_loss_of_replicas_and_of_slots(servers: LocalRedis) -
     wait_until(
         lambda: "the shard of redis-3 has no online replica" in leadership_problems(cache), "its own loss is seen"
     )
-    assert (cache.holding, write(traffic)) == (2, ("uncopied", "redis-3"))
+    assert (cache.data_member_count, write(traffic)) == (2, ("uncopied", "redis-3"))
 
     servers.execute(NODES[0], "CLUSTER", "DELSLOTS", "0")
     wait_until(lambda: "redis-0 has cluster_state:fail" in cache.try_out(), "a slot is missed")

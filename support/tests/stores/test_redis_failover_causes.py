@@ -29,7 +29,9 @@ def with_sidecar(servers, settings="", **container):
     servers.start_sentinels(f"sentinel down-after-milliseconds mymaster 1000\n{settings}", at=ALONE)
     sentinel = {"statefulset": "redis", "replicas": 1, "port": servers.sentinel_port, **container}
     world = servers.scenario_in(namespace(ALONE), sentinel=sentinel)
-    wait_until(lambda: world.installation.cache.watchers()[0].usable_sentinels < 2, "a dead peer is marked as down")
+    wait_until(
+        lambda: world.installation.cache.query_sentinels()[0].usable_sentinels < 2, "a dead peer is marked as down"
+    )
     return world
 
 
@@ -54,18 +56,18 @@ def failover_of(world, traffic=None):
 )
 def test_a_dead_member_is_blamed_until_the_sentinel_is_reset(servers, settings, words):
     world = with_sidecar(servers, settings)
-    (cause,) = failover_of(world).blame(30)
+    (cause,) = failover_of(world).downtime_causes(30)
     assert words in cause
     assert [finding.rule.code for finding in world.things.get(Blamed).findings] == [DEAD_MEMBERS]
     cache = world.installation.cache
     assert cause in cache.findings(Deadline(10))
     cache.send_to_sentinel(cache.sentinels.pods()[0], ["SENTINEL", "RESET", "mymaster"])
-    assert failover_of(world).blame(30) == []
+    assert failover_of(world).downtime_causes(30) == []
 
 
 def test_a_dead_replica_that_delays_no_other_is_not_blamed(servers):
     world = with_sidecar(servers, DEAD_REPLICA + "sentinel parallel-syncs mymaster 99")
-    assert failover_of(world).blame(30) == []
+    assert failover_of(world).downtime_causes(30) == []
 
 
 def test_noreplicas_errors_are_reported_as_a_cause(servers, monkeypatch):

@@ -65,7 +65,7 @@ def chart(tmp_path_factory: pytest.TempPathFactory) -> Iterator[LocalRedis]:
 
 def test_an_announced_address_is_matched_to_its_pod_by_run_id(chart: LocalRedis) -> None:
     cache = beside(chart)
-    assert {sentinel.master for sentinel in cache.watchers()} == {ANNOUNCED[0]}
+    assert {sentinel.master for sentinel in cache.query_sentinels()} == {ANNOUNCED[0]}
     assert (cache.leading_pod().name, cache.try_out(), cache.never_settles()) == ("redis-0", [], False)
 
 
@@ -98,7 +98,7 @@ def test_the_writer_follows_a_failover(servers: LocalRedis) -> None:
     assert write(traffic)[0] == "fail"
     wait_until(lambda: cache.send_to_sentinel(cache.pods()[1], ["SENTINEL", "FAILOVER", "cache"]), "a replica is fit")
     wait_until(
-        lambda: all(sentinel.master == ANNOUNCED[1] and sentinel.process for sentinel in cache.watchers()),
+        lambda: all(sentinel.master == ANNOUNCED[1] and sentinel.master_run_id for sentinel in cache.query_sentinels()),
         "both name the replica",
     )
     assert cache.leading_pod().name == "redis-1"
@@ -116,7 +116,7 @@ def test_sentinels_that_report_a_foreign_master_are_a_problem(servers: LocalRedi
         servers.start_replicated(addresses=[ip])
     servers.start_sentinels(master=ANNOUNCED[0], at=ALONE)
     cache = beside(servers, namespace(ALONE))
-    wait_until(lambda: cache.watchers()[0].process, "the Sentinel has met its master")
+    wait_until(lambda: cache.query_sentinels()[0].master_run_id, "the Sentinel has met its master")
     assert cache.try_out() == [
         f"redis-0 claims to be the master, but the Sentinels report a different master: {ANNOUNCED[0]}"
     ]

@@ -99,7 +99,7 @@ def test_a_rejected_client_certificate_is_reported(servers: LocalRedis, tmp_path
 def test_tls_to_a_plaintext_server_is_reported(servers: LocalRedis) -> None:
     servers.start_replicated(addresses=ALONE)
     with raises_explained(AccessDenied, observation="does not use TLS", remedy="Remove `tls`"):
-        servers.cache(namespace(ALONE), tls=True).silence(ALONE[0], 0.3)
+        servers.cache(namespace(ALONE), tls=True).health_check_error(ALONE[0], 0.3)
 
 
 def test_the_password_is_read_from_the_pods_environment(servers: LocalRedis) -> None:

@@ -181,5 +181,5 @@ def test_every_s_is_no_proof_of_a_copy_s_age(replayed_s: int | None, reach: Dura
     now = datetime(2026, 3, 3, tzinfo=UTC)
     pin = ArchiveState("", taken=now - timedelta(days=1), exact=False, claimed=True)
     drill = MagicMock(samples=[writing.WriteCheckpoint(0, 0, now - timedelta(seconds=5))])
-    copy = MagicMock(**{"replayed.return_value": replayed_s and now - timedelta(seconds=replayed_s)})
+    copy = MagicMock(**{"last_replayed_commit.return_value": replayed_s and now - timedelta(seconds=replayed_s)})
     assert StartedRestore(drill, pin, ArchivedRange(), (0, 0), now, MagicMock())._estimate_backup_age(copy) == reach

@@ -32,7 +32,7 @@ def with_replica(servers: LocalRedis, settings: str = "") -> Any:
     )
     servers.start_sentinels(at=ADDRESSES[:1])
     cache = cache_of(servers, ADDRESSES[:1])
-    wait_until(lambda: cache.watchers()[0].process, "the Sentinel has met its master")
+    wait_until(lambda: cache.query_sentinels()[0].master_run_id, "the Sentinel has met its master")
     return cache
 
 
