@@ -70,7 +70,7 @@ def strange(status: int) -> TenantShop:
 
 def system(status: int, looks: Sequence[Mapping[str, Any]]) -> Any:
     """Return a fake system that responds with `status`, and whose database shows the ring's states in `looks`."""
-    return fake(truth=Stored(looks), way=Answering(status), own=OWN, every_instance=lambda _: {})
+    return fake(stored_data=Stored(looks), way=Answering(status), own=OWN, query_every_pod=lambda _: {})
 
 
 Try = Callable[[int, Sequence[Mapping[str, Any]]], InvalidRequests]

@@ -62,7 +62,7 @@ _REFUSED, _ACCEPTED = (
     _frozen_replicas_incident("fail", "NOREPLICAS Not enough good replicas"),
     _frozen_replicas_incident("uncopied"),
 )
-_BESIDE: dict[str, Any] = {"installation.cache.ask_server": [["min-replicas-to-write", "1"]]}
+_BESIDE: dict[str, Any] = {"installation.cache.send_to_server": [["min-replicas-to-write", "1"]]}
 _AT_REST: dict[str, Any] = {"installation.cache.view": CACHE}
 
 CONTROLS: dict[str, Control] = {

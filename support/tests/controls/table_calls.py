@@ -27,7 +27,7 @@ CONTROLS: dict[str, Control] = {
     "calls for the first requests": looked_at("call_counts.proxy_of", _called(1), _called(0), _ASKED),
     "time for a call": looked_at("call_counts.proxy_of", _called(1, 0, "498m"), _called(1, 0, "30S"), _ASKED),
     "tries of a failing service": looked_at(
-        "calls/backoff.look", CallPauses([30.5, 30.1], 50), CallPauses([], 900), **{"incident.left": 0.05}
+        "calls/backoff.look", CallPauses([30.5, 30.1], 50), CallPauses([], 900), **{"incident.seconds_left": 0.05}
     ),
     "trace of a request": looked_at("traces.find_spans", trace(PAGE, CALL, LOOK), trace(PAGE, CALL), _ASKED),
 }

@@ -45,7 +45,7 @@ _ALL, _ONE_LACKS = ReadBack([LEDGER, LEDGER, LEDGER]), ReadBack([LEDGER, LEDGER,
 _READ: dict[str, Any] = {
     "failover/ledger.read_everywhere": _ALL,
     "failover/ledger.read_at": ReadBack([LEDGER]),
-    "installation.damage": (),
+    "installation.find_corruption": (),
     "customers._list_sales_from_api": [],
 }
 
@@ -96,5 +96,5 @@ CONTROLS: dict[str, Control] = {
     "sales in every database": sales("failover/ledger.read_everywhere", _ALL, _ONE_LACKS),
     "shop's own list of sales": sales("failover/ledger.read_at", ReadBack([LEDGER]), ReadBack([LOST])),
     "sales after the loss of power": sales("failover/ledger.read_everywhere", _ALL, _ONE_LACKS, failover([])),
-    "state of the stored data": sales("installation.damage", (), ["an index is not sound"]),
+    "state of the stored data": sales("installation.find_corruption", (), ["an index is not sound"]),
 }

@@ -40,7 +40,7 @@ def at_instance(well: Any, broken: Any) -> Control:
     """Return a control that varies the session that goes directly to a pod. The one through the ingress
     always passes.
     """
-    return looked_at("installation.at_instance", well, broken, store(well), **_PODS)
+    return looked_at("installation.session_at_pod", well, broken, store(well), **_PODS)
 
 
 def _heard_also(item_id: str) -> AllTenantResponses:

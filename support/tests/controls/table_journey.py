@@ -27,7 +27,7 @@ DAY = FirstSaleResult(SALE, RemainingStock(10, 9, 9), 3.0)
 RUSH = ConcurrentTillSales(STORE, PIECE, [SOLD, SOLD_TOO, FEW])
 ONE_READY: dict[str, Any] = {
     "installation.parts.ready_pods": [POD],
-    "installation.instance": fake(send=lambda *_: HttpResponse("GET", "/health/ready/", 200, '{"status": "ready"}')),
+    "installation.pod_client": fake(send=lambda *_: HttpResponse("GET", "/health/ready/", 200, '{"status": "ready"}')),
 }
 
 
@@ -68,7 +68,7 @@ CONTROLS: dict[str, Control] = {
     "rush": thing(
         RUSH, ConcurrentTillSales(STORE, PIECE, [SOLD, SOLD_TOO, replace(SOLD, text=SOLD.text.replace("000001", "3"))])
     ),
-    "refusals of a rush": Control("installation.truth.count", lambda: 2, lambda: 3, (RUSH,)),
+    "refusals of a rush": Control("installation.stored_data.count_since_item", lambda: 2, lambda: 3, (RUSH,)),
     "sums in three places": thing(PRICED, replace(PRICED, stored=[{**ROW, "total": "10.99"}])),
     "books": case("all books", "concurrent_sales.read_all_books", index=1),
 }

@@ -101,7 +101,7 @@ def replaced_master() -> MasterFailover:
 
 
 _BACK_AS_MASTER = replace(_ROLES, servers=[server(0, "master"), *_ROLES.servers[1:]])
-_WITHOUT_LINK = replace(_ROLES, servers=[server(0, "slave", link="down"), *_ROLES.servers[1:]])
+_WITHOUT_LINK = replace(_ROLES, servers=[server(0, "slave", master_link_status="down"), *_ROLES.servers[1:]])
 
 CONTROLS: dict[str, Control] = {
     "other leader": thing(succession(), succession("db-0"), **_HISTORY),
@@ -124,7 +124,7 @@ CONTROLS: dict[str, Control] = {
         RESTARTED, replace(RESTARTED, samples=[*SAMPLES[:10], sample(2.0, "master"), *SAMPLES[11:]])
     ),
     "copies of the database": looked_at("installation.database.view", DATABASE, with_member(2, receiver="")),
-    "single leader of the database": looked_at("installation.database.view", DATABASE, with_member(2, follows=False)),
+    "single leader of the database": looked_at("installation.database.view", DATABASE, with_member(2, in_recovery=False)),
     "return of a former leader": looked_at(
         "rejoin.read_rejoin_state", RETURN, replace(RETURN, view=with_member(1, receiver="")), *_MINE
     ),
@@ -134,12 +134,12 @@ CONTROLS: dict[str, Control] = {
     "remains of a former leader": looked_at(
         "rejoin.read_rejoin_state", RETURN, replace(RETURN, rows={"db-0": 0, "db-1": 10, "db-2": 0}), *_MINE
     ),
-    "copies of the cache": looked_at("installation.cache.view", CACHE, watched(followers=0)),
+    "copies of the cache": looked_at("installation.cache.view", CACHE, watched(replica_count=0)),
     "former leader of the cache": looked_at("installation.cache.view", _ROLES, _BACK_AS_MASTER, replaced_master()),
     "restarted cache server": looked_at("installation.cache.view", _ROLES, _BACK_AS_MASTER, RESTARTED),
     "link of a restarted server": looked_at("installation.cache.view", _ROLES, _WITHOUT_LINK, RESTARTED),
     "other leader of the cache": looked_at(
-        "installation.cache.watchers",
+        "installation.cache.query_sentinels",
         [watcher(number, master="redis-1.x") for number in range(3)],
         [watcher(number) for number in range(3)],
         replaced_master(),

@@ -95,13 +95,13 @@ _TWO_MASTERS = replace(CACHE, servers=[server(0, "master"), server(1, "master"),
 _NO_COPY_WAITED_FOR = replace(DATABASE, replication=replication(sync_state="async"))
 
 CONTROLS: dict[str, Control] = {
-    "leader of the database": thing(_database(DATABASE), _database(with_member(2, follows=False))),
+    "leader of the database": thing(_database(DATABASE), _database(with_member(2, in_recovery=False))),
     "leader of the cache": thing(_cache(CACHE), _cache(_TWO_MASTERS)),
     "copies that follow the database's leader": thing(_database(DATABASE), _database(_NO_COPY_WAITED_FOR)),
-    "copies that follow the cache's leader": thing(_cache(CACHE), _cache(watched(followers=0))),
+    "copies that follow the cache's leader": thing(_cache(CACHE), _cache(watched(replica_count=0))),
     "number of copies": thing(_cache(CACHE), _cache(replace(CACHE, servers=CACHE.servers[:2]))),
     "other members of a database": thing(_database(DATABASE), _database(with_member(2, receiver=""))),
-    "other servers of a cache": thing(_cache(CACHE), _cache(watched(others=1))),
+    "other servers of a cache": thing(_cache(CACHE), _cache(watched(other_sentinel_count=1))),
     "settings of a database that copies": thing(_database(DATABASE), _database(_NO_COPY_WAITED_FOR)),
     "disks of a cache": thing(_kept(True, True), _kept(True, False)),
     "second place of a cache": thing(_rented("online"), _rented("wait_bgsave")),

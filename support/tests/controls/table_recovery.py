@@ -138,21 +138,21 @@ DELETION = Deletion("scheduler", POD, frozenset([POD.uid]), 0.0, "")
 CONTROLS: dict[str, Control] = {
     **{f"full number of the {part}": looked_at("installation.parts.state", STATE, HALF_GONE) for part in PARTS},
     "new instance": looked_at(
-        "installation.parts.pods", [NEW_POD], [POD], DELETION, **{"installation.is_idle": "", **REPLACED}
+        "installation.parts.pods", [NEW_POD], [POD], DELETION, **{"installation.why_idle": "", **REPLACED}
     ),
     "end of a lost instance": looked_at(
         "installation.parts.state",
         replace(STATE, pods=[NEW_POD]),
         replace(STATE, pods=[NEW_POD, replace(POD, leaving=True)]),
         DELETION,
-        **{"installation.is_idle": "", "installation.parts.pods": [NEW_POD]},
+        **{"installation.why_idle": "", "installation.parts.pods": [NEW_POD]},
     ),
     "parts of a lost machine": Control(
         "installation.parts.state",
         lambda: STATE,
         lambda: ON_THE_LOST_ONE,
         (lost_node(),),
-        {"installation.parts.bodies": [_MOVABLE]},
+        {"installation.parts.pod_objects": [_MOVABLE]},
     ),
     "customers of a lost machine": thing(lost_node(), lost_node(away=45.0)),
     "strength after a loss": strong("injector.read_system_health", WHOLE, HALF),
@@ -181,7 +181,7 @@ CONTROLS: dict[str, Control] = {
         "installation.parts.pods", lambda: [POD], lambda: [RESTARTED], (failover([], instances=[POD]),)
     ),
     "cold start": started("cold_start.read_system_health", WHOLE, HALF, **{"installation.parts.pods": [POD]}),
-    "sale after a cold start": started("installation.refused_write", "", "read-only transaction", **AT_REST),
+    "sale after a cold start": started("installation.try_write", "", "read-only transaction", **AT_REST),
     "restarts after a cold start": started(
         "installation.parts.pods", [POD], [RESTARTED], **{"cold_start.read_system_health": WHOLE}
     ),

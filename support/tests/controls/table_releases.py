@@ -83,10 +83,10 @@ def looks(away: float) -> Any:
 
 CONTROLS: dict[str, Control] = {
     "complete release": looked(
-        rollout(COMPLETE, NEW), rollout(GOING_ON, NEW), **RELEASED, **{"installation.instance": instance("2.0.0")}
+        rollout(COMPLETE, NEW), rollout(GOING_ON, NEW), **RELEASED, **{"installation.pod_client": instance("2.0.0")}
     ),
     "released version": Control(
-        "installation.instance",
+        "installation.pod_client",
         lambda: instance("2.0.0"),
         lambda: instance("1.0.0"),
         (STORY,),
@@ -97,7 +97,7 @@ CONTROLS: dict[str, Control] = {
     "service during a stuck release": looked(
         rollout(STUCK, [*OLD, NEW[0]], OLD),
         rollout(STUCK, [*OLD, NEW[0]], [POD, NEW[0]]),
-        **{"installation.instance": fake(send=lambda *_, **__: HttpResponse("GET", "/health/ready/", 503, "{}"))},
+        **{"installation.pod_client": fake(send=lambda *_, **__: HttpResponse("GET", "/health/ready/", 503, "{}"))},
     ),
     "remains of a release": looked(rollout(COMPLETE, OLD), rollout(COMPLETE, [*OLD, NEW[0]], OLD)),
     "instances after a release": looked(rollout(COMPLETE, OLD), rollout(COMPLETE, [POD, replace(OTHER, restarts=1)])),

@@ -15,4 +15,4 @@ load_step_modules([str(project_dir() / "steps"), str(project_dir() / "steps/exam
 @given('a shop whose "{name}" is "{state}"')  # type: ignore[untyped-decorator]
 def fake_shop(context: Any, name: str, state: str) -> None:
     """Nothing is asked of a real shop."""
-    context.world.initial_configs(name, broken=state == "broken")
+    context.world.set_up(name, broken=state == "broken")
