@@ -287,7 +287,7 @@ def test_slow_requests_are_abandoned_at_the_timeout() -> None:
 def test_standard_output_is_the_profile_and_nothing_else(
     capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    where = SimpleNamespace(connect=made.under_patroni(pause=True).cluster, context="staging", why="you say so")
+    where = SimpleNamespace(connect=made.under_patroni(pause=True).cluster, context="staging", reason="you say so")
     where.variables = {"HOLDFAST_PLATFORM": "existing", "HOLDFAST_KUBECONFIG": "/k", "HOLDFAST_CONTEXT": "staging"}
     for name in where.variables:
         monkeypatch.setenv(name, "")

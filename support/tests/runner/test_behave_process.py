@@ -23,7 +23,7 @@ sys.modules["of_the_command"] = sys
 os.environ["DROPPED"] = "x"
 if "threaded" in sys.argv:
     threading.Thread(target=threading.Event().wait, daemon=True).start()
-with behave_process.forked_ahead(), open("../reservation", "w") as reservation:
+with behave_process.prefork(), open("../reservation", "w") as reservation:
     if "killed" in sys.argv:
         os.kill(os.getpid(), 9)
     del os.environ["DROPPED"]
@@ -40,12 +40,12 @@ atexit.register(print, "the steps end")
 
 @given("it looks around")
 def looks(context):
-    files = [os.path.realpath(f"/dev/fd/{one}") for one in os.listdir("/dev/fd")]
+    files = [os.path.realpath(f"/dev/fd/{descriptor}") for descriptor in os.listdir("/dev/fd")]
     seen = {
         "forked": "of_the_command" in sys.modules,
         "variables": [os.environ.get("LATE"), os.environ.get("DROPPED")],
         "own group": os.getpgrp() == os.getpid(),
-        "reservation": any(one.endswith("reservation") for one in files),
+        "reservation": any(file.endswith("reservation") for file in files),
         "collects": gc.isenabled(),
     }
     with open("seen.json", "w") as file:

@@ -169,7 +169,7 @@ def attempt(
                 hooks, lifecycle=mock.DEFAULT, needs=mock.DEFAULT, rerun=mock.DEFAULT, shared_faults=mock.DEFAULT
             ):
                 hooks.after_step(context, step)
-    injector = Injector(world, runner, mock.Mock(explained=set()), {}, mock.Mock())
+    injector = Injector(world, runner, mock.Mock(hit_pods=set()), {}, mock.Mock())
     refusal = None
     try:
         with mock.patch.object(Store, "findings", return_value=[]):

@@ -146,10 +146,10 @@ class TwoPods:
         self.enter(self.home / self.alive[0])
         return self.alive[0]
 
-    def living(self) -> list[str]:
+    def ready_pod_names(self) -> list[str]:
         return self.alive
 
-    def ask(self, pod: str, function: str, data: bytes = b"", /, **arguments: Any) -> Any:
+    def call_agent(self, pod: str, function: str, data: bytes = b"", /, **arguments: Any) -> Any:
         if function == "facts":
             return dict.fromkeys(["python", "platform", "machine", "server"], "") | {"version": "3.11.2"}
         if function == "begin":
@@ -187,9 +187,11 @@ def test_a_failed_step_is_still_reported_when_its_pod_is_lost(tmp_path: Path, mo
 def test_a_closed_pipe_stops_the_run_with_only_one_signal(monkeypatch, signals) -> None:
     monkeypatch.setattr(run, "_POLL_INTERVAL_S", 0.0)
     monkeypatch.setattr(run, "write", MagicMock(side_effect=[False, True, True]))
-    job, codes = MagicMock(living=lambda: ["pod"]), iter([None, None, 1])
-    job.ask.side_effect = lambda _, what, **__: what == "news" and {"output": "YQ==", "files": {}, "code": next(codes)}
+    job, codes = MagicMock(ready_pod_names=lambda: ["pod"]), iter([None, None, 1])
+    job.call_agent.side_effect = lambda _, what, **__: (
+        what == "news" and {"output": "YQ==", "files": {}, "code": next(codes)}
+    )
     assert (
         run._Run(job, {}, [], {}, Path("no results"), ProgressReporter(), signals=signals)._stream_results("pod") == 1
     )
-    assert [call.args[1] for call in job.ask.call_args_list].count("stop") == 1
+    assert [call.args[1] for call in job.call_agent.call_args_list].count("stop") == 1

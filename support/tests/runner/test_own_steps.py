@@ -63,7 +63,7 @@ from holdfast.commands.profile_check.fault_plan import sentences
 def crashes(context): ...
 
 drain = SimpleNamespace(step_type="when", name="the machine of the leading database is emptied for maintenance")
-print("described:", [hit.whom.value for hit in sentences.named_in([drain], None)])
+print("described:", [hit.whom.value for hit in sentences.faults_named_in([drain], None)])
 """
 TEAM_PROFILE = """
 promises: [database]

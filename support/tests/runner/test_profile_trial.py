@@ -14,7 +14,7 @@ import pytest
 from holdfast import cli
 from holdfast.base.errors import ExitCode, Refusal, Unknown
 from holdfast.clusters.existing import ExistingProvider
-from holdfast.commands.profile_check import connection_tests as profile_trial
+from holdfast.commands.profile_check import connection_tests
 from holdfast.commands.profile_check.check import ProfileCheckResult
 from holdfast.commands.profile_check.connection_tests import add_connection_results, try_install_observer
 from holdfast.failover.led_store import LedStore
@@ -96,7 +96,7 @@ def test_an_unchecked_target_is_reported_and_keeps_its_warning(asleep: str, why:
 def test_checks_that_time_out_are_counted_and_not_called_healthy(
     observer: Observer, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(profile_trial, "_START_DEADLINE_S", 0.0)
+    monkeypatch.setattr(connection_tests, "_START_DEADLINE_S", 0.0)
     found = trial(fitting(site()), observer)
     assert "not tested, because the check ran out of time" in "\n".join(found.lines())
     assert (found.differences, found.warnings) == ([], [WARNING])
@@ -105,7 +105,7 @@ def test_checks_that_time_out_are_counted_and_not_called_healthy(
 def store(monkeypatch: pytest.MonkeyPatch, try_out: Any, *risks: str) -> None:
     found = as_findings(risks, rules.UNSAFE_SETTING, "PG-104")
     made = mock.Mock(LedStore, try_out=try_out, leading=lambda: "orders-0", findings=lambda _: found)
-    monkeypatch.setattr(profile_trial, "find_any_store", lambda *_: made)
+    monkeypatch.setattr(connection_tests, "find_any_store", lambda *_: made)
 
 
 @pytest.mark.parametrize("risks", [(), ("fsync is off",)])
@@ -144,7 +144,7 @@ def workspace(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[mock.
     monkeypatch.chdir(tmp_path)
     Path("own.yaml").write_text("promises: [web]\ncluster: {namespace: site}\nweb: {site: {url: 'http://site'}}\n")
     monkeypatch.setattr("holdfast.commands.profile_check.check.check", lambda *_: fitting(site()))
-    monkeypatch.setattr(profile_trial, "try_install_observer", installing := mock.Mock(return_value="no room"))
+    monkeypatch.setattr(connection_tests, "try_install_observer", installing := mock.Mock(return_value="no room"))
     monkeypatch.setattr("holdfast.commands.profile_check.admission.dry_runs_for", lambda *_: None)
     with small_api() as api:
         own = {"PATH": os.environ["PATH"], "HOME": str(tmp_path), "HOLDFAST_STATE": str(tmp_path / "state")}

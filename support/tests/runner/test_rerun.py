@@ -24,11 +24,11 @@ from types import SimpleNamespace
 from unittest.mock import MagicMock
 from holdfast.runner import lifecycle
 def before_scenario(context, scenario):
-    suite = MagicMock(set_up={"": os.environ["SET_UP"]}, cluster=SimpleNamespace(mutations=[]))
+    suite = MagicMock(initial_configs={"": os.environ["SET_UP"]}, cluster=SimpleNamespace(mutations=[]))
     suite.settings.keep = "none"
-    context.world = lifecycle.begin(suite, set())
+    context.world = lifecycle.begin_scenario(suite, set())
 def after_scenario(context, scenario):
-    lifecycle.finish(context.world, failed=scenario.status.has_failed(), abort=context.abort)
+    lifecycle.finish_scenario(context.world, failed=scenario.status.has_failed(), abort=context.abort)
 """
 STEPS = """
 import os
@@ -133,7 +133,7 @@ def test_the_command_continues_the_last_run_and_tells_chat_and_workflow_how_it_e
         return command.test([], nodes=1, jobs=1, seed=None, notify="chat", failed=failed, in_cluster=False)
 
     monkeypatch.setattr(folders, "workspace_dir", lambda: home)
-    monkeypatch.setattr(command, "choice", MagicMock(settle=lambda _: where, settle_profiles=lambda _: {}))
+    monkeypatch.setattr(command, "choice", MagicMock(choose_and_export=lambda _: where, choose_profiles=lambda _: {}))
     monkeypatch.setattr(command, "behave", at_home)
     monkeypatch.setattr(command, "post_to_webhook", lambda text, _: told.append(text))
     monkeypatch.setattr(report, "build_run", lambda folder, **_: folder)  # Allure takes seconds

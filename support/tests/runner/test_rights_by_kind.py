@@ -75,9 +75,9 @@ def test_the_janitor_is_not_given_what_the_account_lacks(
 ) -> None:
     api = FakeApi()
     api.forbidden |= {("*", "*"), (forbidden, "daemonsets")}
-    for name in ("guards_of", "RunLease"):
+    for name in ("create_guards", "RunLease"):
         monkeypatch.setattr(cluster_setup, name, Mock())
     monkeypatch.setattr(janitor, "ensure", ensure := Mock(side_effect=InterruptedError))
     with pytest.raises(InterruptedError):
         cluster_setup.open_fault_session(api.cluster(), site_on("daemonset"), Limits(), "run")
-    assert ensure.call_args.kwargs["released"] == released
+    assert ensure.call_args.kwargs["rollout_kinds"] == released

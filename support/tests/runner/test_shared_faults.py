@@ -25,7 +25,7 @@ ACCEPTS, WHOLE, KEPT, ONE = "accepts new data", "is complete again", "is still t
 ENVIRONMENT = """
 from holdfast.runner import shared_faults
 def after_step(context, step):
-    shared_faults.decide_after(context.scenario, step)
+    shared_faults.decide_whether_to_continue(context.scenario, step)
 """
 STEPS = """
 import os

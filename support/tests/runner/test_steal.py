@@ -24,7 +24,13 @@ TOLD = labelled(MEANWHILE, "the cluster's host lost 20 % of its CPU time to its 
     ids=["a fifth", "little", "no time", "no column", "no file"],
 )
 def test_cpu_steal_is_reported_above_the_threshold(tmp_path, monkeypatch, capfd, after, told):
-    for name in ("faults_of_others", "unexplained_restarts", "known_causes", "logged_errors", "collect"):
+    for name in (
+        "describe_faults_of_other_runs",
+        "unexplained_restarts",
+        "known_causes",
+        "logged_errors",
+        "collect_diagnostics",
+    ):
         monkeypatch.setattr(lifecycle, name, lambda *_: [])
     monkeypatch.setattr(cpu_steal, "_STAT", stat := tmp_path / "stat")
     stat.write_text(BEFORE)

@@ -190,13 +190,13 @@ def test_promises_that_do_not_exist_are_mistakes(tmp_path: Path, line: str, told
 
 
 HOOKS = """
-from holdfast.runner.lifecycle import for_whom as before_features
-from holdfast.runner.feature_targets import subject_of
+from holdfast.runner.lifecycle import features_for_targets as before_features
+from holdfast.runner.feature_targets import target_of_feature
 def before_scenario(context, scenario):
-    subject = subject_of(scenario.feature)
+    subject = target_of_feature(scenario.feature)
     context.entry = subject.entry
-    if subject.missing:
-        scenario.skip(subject.missing)
+    if subject.skip_reason:
+        scenario.skip(subject.skip_reason)
 """
 STEPS = """
 from behave import step

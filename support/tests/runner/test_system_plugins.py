@@ -20,11 +20,12 @@ from pathlib import Path
 from behave.step_registry import registry
 from holdfast.base.feature_files import read
 from holdfast.runner import vocabulary
-from holdfast.runner.inapplicable_steps import misfits
+from holdfast.runner.inapplicable_steps import find_inapplicable_steps
 
 vocabulary.load(sys.argv[1:])
 print("imported", sorted({name.split(".")[1] for name in sys.modules if name.startswith("holdfast_examples.")}))
-print(*misfits([one for file in sys.argv[1:] for one in read(Path(file)).walk_scenarios()], registry), sep="\\n")
+scenarios = [scenario for file in sys.argv[1:] for scenario in read(Path(file)).walk_scenarios()]
+print(*find_inapplicable_steps(scenarios, registry), sep="\\n")
 """
 # As a real run without paths: every shipped feature is chosen, and only those that the profile promises are in play.
 ALL_FEATURES = """
@@ -33,12 +34,13 @@ from behave.step_registry import registry
 from holdfast.base.feature_files import read
 from holdfast.profiles import load_profile, profile_names
 from holdfast.runner import vocabulary
-from holdfast.runner.inapplicable_steps import misfits
+from holdfast.runner.inapplicable_steps import find_inapplicable_steps
 from holdfast.runner.feature_targets import runs_for
 
 files, profile = list(Path("features").rglob("*.feature")), load_profile(*profile_names())
 vocabulary.load([file for file in files if runs_for(str(file), profile)])
-print(misfits([one for file in files for one in read(file).walk_scenarios()], registry))
+scenarios = [scenario for file in files for scenario in read(file).walk_scenarios()]
+print(find_inapplicable_steps(scenarios, registry))
 """
 BAKERY = """
 from pathlib import Path
@@ -186,7 +188,7 @@ from holdfast.profiles.systems import systems_in
 from holdfast.runner import vocabulary
 vocabulary.register()
 for name in ("bakery", "bud-stack"):
-    vocabulary.prefer(systems_in([name]))
+    vocabulary.prefer_systems(systems_in([name]))
     print(ParseMatcher.TYPE_REGISTRY["Subjects"]("the sidecars"))
 """
     ended = python("-c", program, path=bakery)
