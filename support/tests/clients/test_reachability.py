@@ -51,7 +51,7 @@ def tried(port, *hows, within=10, path=os.environ["PATH"]):
 def test_each_protocol_reports_its_response_and_latency(server):
     server.delay = 0.2
     attempts = tried(server.port, *["resp", "sql", "http"] * 3)
-    assert [attempt.said for attempt in attempts] == ["+PONG", "N", "200"] * 3
+    assert [attempt.output for attempt in attempts] == ["+PONG", "N", "200"] * 3
     assert all(attempt.outcome is ConnectionOutcome.ANSWERED and 0.2 <= attempt.seconds < 10 for attempt in attempts)
 
 
@@ -77,7 +77,7 @@ def test_the_start_of_curl_is_not_the_delay_of_the_target(server, tmp_path):
     (tmp_path / "curl").chmod(0o755)
     began = time.monotonic()
     (attempt,) = tried(server.port, "http", path=f"{tmp_path}:{os.environ['PATH']}")
-    assert attempt.said == "200"
+    assert attempt.output == "200"
     assert attempt.seconds < time.monotonic() - began - 1
 
 
@@ -85,19 +85,19 @@ def test_a_closed_port_is_refused():
     with socket.socket() as bound:
         bound.bind((HOME, 0))
         attempts = tried(bound.getsockname()[1], "resp", "sql", "http", "tcp")
-    assert {(attempt.outcome, attempt.said) for attempt in attempts} == {(ConnectionOutcome.BLOCKED, "refused")}
+    assert {(attempt.outcome, attempt.output) for attempt in attempts} == {(ConnectionOutcome.BLOCKED, "refused")}
 
 
 def test_the_timeout_applies_before_and_after_connecting():
     """The listener has room for one connection; the packets of the others vanish."""
     with socket.create_server((HOME, 0), backlog=0) as silent:
         attempts = tried(silent.getsockname()[1], "resp", "sql", "resp", "http", "sql", within=0.3)
-    assert {(attempt.outcome, attempt.said) for attempt in attempts} == {(ConnectionOutcome.BLOCKED, "timed out")}
+    assert {(attempt.outcome, attempt.output) for attempt in attempts} == {(ConnectionOutcome.BLOCKED, "timed out")}
 
 
 def test_no_result_is_lost_among_many_quick_attempts(server):
     """bash now and then loses the exit status of a process substitution."""
     server.socket.listen(64)
-    assert {(attempt.outcome, attempt.said) for attempt in tried(server.port, *["resp"] * 1000)} == {
+    assert {(attempt.outcome, attempt.output) for attempt in tried(server.port, *["resp"] * 1000)} == {
         (ConnectionOutcome.ANSWERED, "+PONG")
     }

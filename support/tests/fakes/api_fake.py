@@ -24,10 +24,10 @@ class FakeApi:
         self.objects: dict[tuple[str, str], Json] = {}  # path of the list, name
         self.mutating: list[str] = []
         self.forbidden: set[tuple[str, str]] = set()  # verb and plural, with "/" and the subresource
-        self.failing: dict[str, ApiError] = {}  # part of a path -> what the server answers
-        self.trusted = True  # otherwise nothing is allowed
-        self.reviews: list[Mapping[str, str]] = []  # the rights that were asked for
-        self.calls: list[str] = []  # all of them
+        self.failing: dict[str, ApiError] = {}  # part of a path -> the error that requests for it raise
+        self.trusted = True  # if False, every access review is denied
+        self.reviews: list[Mapping[str, str]] = []  # the attributes of each access review
+        self.calls: list[str] = []  # the method and path of every request
         self.served: set[str] = set()  # further plurals that can be listed while there is no such object
 
     def cluster(self, context: str = "test") -> Cluster:

@@ -19,9 +19,8 @@ from holdfast.profiles.workload import WorkloadSection
 from support.tests.fakes.api_fake import matches_label_selector
 
 Json = dict[str, Any]
-PARTS = {
-    "database": WorkloadSection.model_validate({"statefulset": "db", "replicas": 3})
-}  # of the system that `shop` makes
+# The workloads of the cluster that `shop` returns.
+PARTS = {"database": WorkloadSection.model_validate({"statefulset": "db", "replicas": 3})}
 
 
 @dataclass
@@ -60,7 +59,7 @@ class FakeCluster:
         self.eviction_statuses: dict[str, int] = {}  # pod -> the HTTP status with which its eviction is rejected
         self.synced: set[str] = set()  # objects that are put back right after each patch, as by GitOps
         self.answer: Callable[[str, Sequence[str]], ExecResult] = lambda pod, command: ExecResult("", "", 0)
-        self.dry_run_errors: dict[str, ApiError] = {}  # verb -> the answer to its dry run
+        self.dry_run_errors: dict[str, ApiError] = {}  # by verb
         self._version = 0
 
     def as_cluster(self) -> Cluster:

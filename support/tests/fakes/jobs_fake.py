@@ -16,18 +16,18 @@ BUDGET = ApiError(429, "TooManyRequests", "Cannot evict pod", {"DisruptionBudget
 
 
 class FakeJobCluster(FakeCluster):
-    """A fake cluster that runs node agents as Jobs. Their commands succeed unless `agent_responses` holds another response."""
+    """A fake cluster that runs node agents as Jobs. Their commands succeed unless set in `agent_responses`."""
 
     def __init__(self) -> None:
-        self._one_at_a_time = threading.RLock()
+        self._lock = threading.RLock()
         super().__init__()
         self.jobs: dict[str, Json] = {}  # also the deleted ones
         self.log: dict[str, str] = {}  # node -> the last line of a Job that is bound to it; "" for any other Job
-        self.agent_responses: dict[str, Json | ApiError] = {}  # what an agent is asked -> its answer
+        self.agent_responses: dict[str, Json | ApiError] = {}  # by command, such as "end"
         self.admits = True
-        self.eviction_errors: dict[str, ApiError] = {}  # pod -> the answer to its eviction
+        self.eviction_errors: dict[str, ApiError] = {}  # by pod name
         self.lingering: set[str] = set()  # pods that stay after their eviction was granted
-        self.denied: set[str] = set()  # rights, as they are printed
+        self.denied: set[str] = set()  # RBAC permissions, such as "create jobs in holdfast"
 
     def plans(self) -> dict[str, Json]:
         """Return the fault plan that the node agents were given for each pod."""
@@ -41,12 +41,12 @@ class FakeJobCluster(FakeCluster):
         return [mutation.removeprefix("evict ") for mutation in self.mutations if mutation.startswith("evict ")]
 
     def put(self, kind: str, body: Json, namespace: str | None = None) -> None:
-        with self._one_at_a_time:
+        with self._lock:
             body["metadata"] |= {"namespace": namespace} if namespace else {}
             super().put(kind, body, namespace)
 
     def list(self, kind: str, namespace: str | None = None, labels: str = "", fields: str = "") -> list[Json]:
-        with self._one_at_a_time:
+        with self._lock:
             homes = [namespace] if namespace else dict.fromkeys(where for _, where, _ in [*self.objects])
             return [body for home in homes for body in super(FakeJobCluster, self).list(kind, home, labels)]
 
@@ -78,7 +78,7 @@ class FakeJobCluster(FakeCluster):
         return self.get(kind, name)
 
     def delete(self, kind: str, name: str, namespace: str | None = None, *, grace: int | None = None) -> None:
-        with self._one_at_a_time:
+        with self._lock:
             FakeCluster.delete(self, kind, name, namespace, grace=grace)
 
     def logs(self, namespace: str, pod: str, container: str, tail: int) -> str:

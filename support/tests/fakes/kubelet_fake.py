@@ -57,17 +57,17 @@ def forwarding_api_server(port: int, folder: Path, token: str = "") -> Iterator[
     """Run a fake API server in front of the agent at `port`. It lists one ready agent pod, and every response has
     `token`.
     """
-    server, ways = ThreadingHTTPServer(("127.0.0.1", 0), _Forwarding), PodRoutes(port)
+    server, routes = ThreadingHTTPServer(("127.0.0.1", 0), _Forwarding), PodRoutes(port)
     api = SmallApi(server, "http")
     ready = {"conditions": [{"type": "Ready", "status": "True"}]}
     variable = {"name": "OBSERVER_TOKEN", "valueFrom": {"configMapKeyRef": {"name": "one-token", "key": "token"}}}
     spec = {"nodeName": "one", "containers": [{"env": [variable] if token else []}]}
     api.body = {"items": [{"metadata": {"name": "one"}, "spec": spec, "status": ready}], "data": {"token": token}}
-    server.api, server.ways = api, ways  # type: ignore[attr-defined]
+    server.api, server.routes = api, routes  # type: ignore[attr-defined]
     threading.Thread(target=server.serve_forever, args=(0.01,), daemon=True).start()
     try:
-        ways.cluster = Cluster.connect(api.write_kubeconfig(folder, {"token": "good"}), None)
-        yield ways
+        routes.cluster = Cluster.connect(api.write_kubeconfig(folder, {"token": "good"}), None)
+        yield routes
     finally:
         server.shutdown()
         server.server_close()
@@ -75,15 +75,15 @@ def forwarding_api_server(port: int, folder: Path, token: str = "") -> Iterator[
 
 class _Forwarding(_Handler):
     @property
-    def _ways(self) -> PodRoutes:
-        return self.server.ways  # type: ignore[attr-defined,no-any-return]
+    def _routes(self) -> PodRoutes:
+        return self.server.routes  # type: ignore[attr-defined,no-any-return]
 
     def do_GET(self) -> None:  # noqa: N802
         if "/proxy/" in self.path:
             self._proxy()
         elif "/portforward?" not in self.path:
             super().do_GET()
-        elif not self._ways.forwarding:
+        elif not self._routes.forwarding:
             self._answer(403, {"kind": "Status", "reason": "Forbidden", "message": "cannot get pods/portforward"})
         else:
             self._upgrade()
@@ -98,11 +98,11 @@ class _Forwarding(_Handler):
 
     def _proxy(self) -> None:
         body = self.rfile.read(int(self.headers.get("Content-Length", 0)))
-        if not self._ways.proxy:
+        if not self._routes.proxy:
             self._answer(503, {"kind": "Status", "reason": "ServiceUnavailable", "message": "dial tcp: i/o timeout"})
             return
-        self._ways.taken.append("proxy")
-        with contextlib.closing(HTTPConnection("127.0.0.1", self._ways.port, timeout=self.timeout)) as pod:
+        self._routes.taken.append("proxy")
+        with contextlib.closing(HTTPConnection("127.0.0.1", self._routes.port, timeout=self.timeout)) as pod:
             passed = {name: value for name, value in self.headers.items() if name.lower() != "authorization"}
             pod.request(self.command, self.path.partition("/proxy")[2], body, passed)
             answer = pod.getresponse()
@@ -112,12 +112,12 @@ class _Forwarding(_Handler):
         self._send_frame(b"\0" + port)
         self._send_frame(b"\1" + port)
         try:
-            pod = socket.create_connection(("127.0.0.1", self._ways.port), self.timeout)
+            pod = socket.create_connection(("127.0.0.1", self._routes.port), self.timeout)
         except OSError as error:
             self._send_frame(b"\1" + f"error forwarding port: {error}".encode())
             self.rfile.read()
             return
-        self._ways.taken.append("forward")
+        self._routes.taken.append("forward")
         with pod:
             inwards = threading.Thread(target=self._copy_frames_to_pod, args=(pod,), daemon=True)
             inwards.start()

@@ -18,34 +18,32 @@ CLOSED_PORT = 1  # a port of 127.0.0.1 on which nobody listens
 
 
 def run_with_server(
-    story: Callable[[int], Coroutine[Any, Any, T]], talk: ConnectionHandler, host: str = "127.0.0.1"
+    client: Callable[[int], Coroutine[Any, Any, T]], handler: ConnectionHandler, host: str = "127.0.0.1"
 ) -> T:
-    """Start a TCP server with the connection handler `talk`, run the coroutine `story(port)`, and return
-    its result.
-    """
+    """Start a TCP server that uses `handler`, run the coroutine `client(port)`, and return its result."""
 
-    async def play() -> T:
-        async def quietly(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
-            try:
-                await talk(reader, writer)
-            except (OSError, EOFError, asyncio.CancelledError):
-                pass  # the agent has hung up, or the story is over
-            finally:
-                writer.close()
-
-        server = await asyncio.start_server(quietly, host, 0)
+    async def handle_connection(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
         try:
-            return await story(server.sockets[0].getsockname()[1])
+            await handler(reader, writer)
+        except (OSError, EOFError, asyncio.CancelledError):
+            pass  # the client has disconnected or finished
+        finally:
+            writer.close()
+
+    async def run_client() -> T:
+        server = await asyncio.start_server(handle_connection, host, 0)
+        try:
+            return await client(server.sockets[0].getsockname()[1])
         finally:
             server.close()
 
-    return idle_clock.run(play())
+    return idle_clock.run(run_client())
 
 
 def http(status: int, body: object = None, headers: Mapping[str, str] | None = None) -> ConnectionHandler:
     """Return a connection handler that sends one HTTP response with a JSON body."""
 
-    async def talk(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
+    async def respond(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
         await reader.readuntil(b"\r\n\r\n")
         data = json.dumps(body).encode()
         all_headers = {"Content-Length": str(len(data)), **(headers or {})}
@@ -53,7 +51,7 @@ def http(status: int, body: object = None, headers: Mapping[str, str] | None = N
         writer.write(f"HTTP/1.1 {status} OK\r\n{head}\r\n".encode() + data)
         await writer.drain()
 
-    return talk
+    return respond
 
 
 async def silent(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:

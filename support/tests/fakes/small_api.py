@@ -27,7 +27,7 @@ from holdfast.base.ownership import MANAGED
 Json = dict[str, Any]
 Frame = tuple[int, bytes]  # channel and what comes on it
 
-FOREVER = (-1, b"")  # instead of a frame: the command goes on and says nothing
+FOREVER = (-1, b"")  # in place of a frame: the command keeps running without output
 SUCCESS = (3, b'{"status": "Success"}')
 
 
@@ -38,14 +38,12 @@ class SmallApi:
         self.port = server.server_address[1]
         self.url = f"{scheme}://127.0.0.1:{self.port}"
         self.accepts = {"Bearer good"}
-        self.seen: list[str] = []  # one header for every request
-        self.called: list[str | None] = []  # the name in each handshake
-        self.body: Json = {}  # the answer to every other GET
-        self.handler_overrides: list[
-            Callable[[Any], object]
-        ] = []  # what the handler does instead with the next requests
-        self.ahead = 0.0  # seconds by which its clock differs from this machine's
-        self.command: Iterable[Frame] = [SUCCESS]  # what a command in a container answers
+        self.seen: list[str] = []  # the Authorization header of each request
+        self.called: list[str | None] = []  # the server name (SNI) of each TLS handshake
+        self.body: Json = {}  # the response to an ordinary GET
+        self.handler_overrides: list[Callable[[Any], object]] = []  # each handles one of the next requests
+        self.ahead = 0.0  # seconds by which the server's clock is ahead of the local one
+        self.command: Iterable[Frame] = [SUCCESS]  # the output of every exec
 
     def write_kubeconfig(self, folder: Path, user: Json, **cluster: Any) -> Path:
         """Write a kubeconfig for this server with the single context "shop", and return its path."""
@@ -144,7 +142,7 @@ class _Handler(BaseHTTPRequestHandler):
         pass
 
     def _welcome(self) -> bool:
-        """Return True if the request may proceed. Otherwise respond with 401, 403 or the next handler in `handler_overrides`."""
+        """Return True if the request may proceed. Otherwise respond with 401 or 403, or run the next override."""
         api: SmallApi = self.server.api  # type: ignore[attr-defined]
         authorization = self.headers.get("Authorization", "")
         api.seen.append(authorization)

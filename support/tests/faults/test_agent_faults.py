@@ -121,7 +121,7 @@ def test_a_crashed_agent_is_reported_with_its_last_log_line(cluster: Any, monkey
     ],
 )
 def test_a_fault_without_effect_in_one_pod_is_ended_in_all(cluster: Any, words: Any, told: str) -> None:
-    cluster.words = words
+    cluster.agent_responses = words
     with pytest.raises(FaultFailed, match=told):
         runner(cluster).inject(cut(), within=0.05)
     assert cluster.mutations.count("end") == 2
@@ -133,7 +133,7 @@ def test_a_fault_without_effect_in_one_pod_is_ended_in_all(cluster: Any, words: 
 )
 def test_an_unconfirmed_revert_is_an_error_and_still_deletes_the_jobs(cluster: Any, answer: Any, told: str) -> None:
     ready = runner(cluster)
-    injection, cluster.words = ready.inject(cut()), {"end": answer}
+    injection, cluster.agent_responses = ready.inject(cut()), {"end": answer}
     with pytest.raises(FaultFailed, match=told):
         ready.end(injection)
     assert cluster.list("jobs") == []
@@ -141,10 +141,10 @@ def test_an_unconfirmed_revert_is_an_error_and_still_deletes_the_jobs(cluster: A
 
 @pytest.mark.parametrize("lost", [False, True])
 def test_the_agents_confirm_the_revert_on_expiry_even_if_the_scenario_ends_later(cluster: Any, lost: bool) -> None:
-    ready, cluster.words = runner(cluster), {"end": AWAY} if lost else {}
+    ready, cluster.agent_responses = runner(cluster), {"end": AWAY} if lost else {}
     injection = ready.inject(cut(0.5))
     eventually(lambda _: cluster.list("jobs"), equal_to([]), 30, "The Jobs must go with the fault")
-    cluster.words = {"end": AWAY}  # they have left
+    cluster.agent_responses = {"end": AWAY}  # they have left
     with pytest.raises(FaultFailed, match="too early") if lost else contextlib.nullcontext():
         ready.end(injection)
 
@@ -152,7 +152,7 @@ def test_the_agents_confirm_the_revert_on_expiry_even_if_the_scenario_ends_later
 @pytest.mark.parametrize("restarts", [0, 1])
 def test_an_agent_that_is_only_slow_to_answer_is_not_lost(cluster: Any, restarts: int) -> None:
     ready = runner(cluster)
-    injection, cluster.words = ready.inject(cut()), {"end": AWAY}
+    injection, cluster.agent_responses = ready.inject(cut()), {"end": AWAY}
     for pod in (body for key, body in cluster.objects.items() if key[:2] == ("pods", "holdfast")):
         pod["status"]["conditions"] = [{"type": "Ready", "status": "True"}]
         pod["status"]["containerStatuses"][0]["restartCount"] = restarts

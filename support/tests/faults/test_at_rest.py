@@ -32,23 +32,25 @@ BLIND = "redis-sentinel-2 knows 1 replicas instead of 2"
 
 @dataclass
 class Store:
-    """A store that has these problems, one look after the other; the last ones stay."""
+    """A fake store that reports the next list of problems at each poll, and then repeats the last."""
 
     name: str
-    sights: list[list[str]] = field(default_factory=lambda: [[]])
-    looks: int = 0
+    problems_by_poll: list[list[str]] = field(default_factory=lambda: [[]])
+    polls: int = 0
 
     def problems(self, deadline: Deadline) -> list[str]:
         raise AssertionError("how it is set up forbids no fault")
 
     def unsettled(self, deadline: Deadline) -> list[str]:
-        self.looks += 1
-        return self.sights.pop(0) if len(self.sights) > 1 else self.sights[0]
+        self.polls += 1
+        return self.problems_by_poll.pop(0) if len(self.problems_by_poll) > 1 else self.problems_by_poll[0]
 
 
 def world_of(cluster: FakeCluster, *stores: Store) -> World:
     profile = fake(cluster=fake(namespace="shop"), entries=PARTS, entry=PARTS.get)
-    parts = fake(bodies=lambda _: cluster.list("pods", "shop"), pods=WorkloadReader(cluster.as_cluster(), profile).pods)
+    parts = fake(
+        pod_objects=lambda _: cluster.list("pods", "shop"), pods=WorkloadReader(cluster.as_cluster(), profile).pods
+    )
     parts.states = list
     system = fake(cluster=cluster, namespace="shop", parts=parts, profile=profile)
     runner = FaultRunner(cluster.as_cluster(), Guards(cluster.as_cluster(), "run", parts=PARTS), "run")
@@ -60,8 +62,8 @@ def world_of(cluster: FakeCluster, *stores: Store) -> World:
 
 
 @pytest.fixture(autouse=True)
-def _nothing_to_remember(monkeypatch: pytest.MonkeyPatch) -> None:
-    for name in ("count_restarts", "sizes", "arrangement"):
+def _skip_baseline_snapshots(monkeypatch: pytest.MonkeyPatch) -> None:
+    for name in ("count_restarts", "read_autoscaled_replicas", "snapshot_config"):
         monkeypatch.setattr(fault_injection, name, lambda _: {})
 
 
@@ -74,16 +76,20 @@ def test_an_unstable_store_is_refused_with_its_cause_before_any_fault() -> None:
 
 
 @pytest.mark.parametrize(
-    ("otherwise", "ending"),
-    [({"followers": 0}, Refusal), ({"followers": 0, "unresolved": ["redis-1"]}, Broken), ({"quorum": 4}, Broken)],
+    ("overrides", "expected_error"),
+    [
+        ({"replica_count": 0}, Refusal),
+        ({"replica_count": 0, "unresolved_hosts": ["redis-1"]}, Broken),
+        ({"quorum": 4}, Broken),
+    ],
 )
 def test_a_cache_whose_configuration_never_stabilises_breaks_the_promise(
-    otherwise: dict[str, Any], ending: type[Exception]
+    overrides: dict[str, Any], expected_error: type[Exception]
 ) -> None:
-    watcher = fake(**{"error": "", "followers": 2, "quorum": 2, "unresolved": [], **otherwise})
-    cache = MagicMock(RedisStore, unsettled=lambda _: [BLIND], view=lambda: fake(watchers=[watcher] * 3))
+    sentinel = fake(**{"error": "", "replica_count": 2, "quorum": 2, "unresolved_hosts": [], **overrides})
+    cache = MagicMock(RedisStore, unsettled=lambda _: [BLIND], view=lambda: fake(sentinels=[sentinel] * 3))
     cache.name, cache.never_settles = "cache", partial(RedisStore.never_settles, cache)
-    with pytest.raises(ending, match=BLIND):
+    with pytest.raises(expected_error, match=BLIND):
         fault_injection.injector(world_of(shop(), cache))
 
 
@@ -91,7 +97,7 @@ def test_brief_instability_is_waited_out_only_before_the_first_fault() -> None:
     cache = Store("cache", [[BLIND], []])
     world = world_of(shop(), cache)
     assert fault_injection.injector(world) is fault_injection.injector(world)
-    assert cache.looks == 2
+    assert cache.polls == 2
 
 
 def test_an_unsafe_fault_is_refused_before_any_store_is_queried() -> None:
@@ -99,7 +105,7 @@ def test_an_unsafe_fault_is_refused_before_any_store_is_queried() -> None:
     cluster.objects["pods", "shop", "db-1"]["status"]["conditions"] = []
     with pytest.raises(Refusal, match="db-1 in shop is not ready"):
         fault_injection.injector(world_of(cluster, cache))
-    assert cache.looks == 0
+    assert cache.polls == 0
 
 
 def test_a_terminating_pod_is_awaited_for_its_grace_period() -> None:
@@ -135,7 +141,7 @@ def scaling(cluster, clock, *, ready_after):
     world, pod = world_of(cluster), cluster.objects["pods", "shop", "db-1"]
     ready = pod["status"]["conditions"]
 
-    def bodies(_):
+    def pod_objects(_):
         if clock.time >= ready_after:
             pod["status"]["conditions"] = ready
         return [pod]
@@ -145,7 +151,7 @@ def scaling(cluster, clock, *, ready_after):
         pod["metadata"]["creationTimestamp"] = (datetime.now(UTC) - timedelta(seconds=age)).isoformat()
 
     world.installation.profile.entries = {"database": fake(autoscaler="hpa")}
-    world.installation.parts.pod_objects, world.eventually = bodies, partial(eventually, clock=clock)
+    world.installation.parts.pod_objects, world.eventually = pod_objects, partial(eventually, clock=clock)
     return world, add
 
 
@@ -165,15 +171,15 @@ def test_an_autoscaled_pod_that_stays_unready_is_refused(age, waited):
     assert clock.time == pytest.approx(waited, abs=2)
 
 
-@pytest.mark.parametrize(("struck", "size"), [(False, 4), (True, 3)])
-def test_a_pod_that_is_added_during_the_warm_up_counts_as_there_before_the_fault(monkeypatch, struck, size):
+@pytest.mark.parametrize(("has_injected", "size"), [(False, 4), (True, 3)])
+def test_a_pod_that_is_added_during_the_warm_up_counts_as_there_before_the_fault(monkeypatch, has_injected, size):
     world, add = scaling(shop(), clock := Clock(), ready_after=10)
-    made = fault_injection.injector(world)
-    made.replicas_before, made.has_injected = {"database": 3}, struck
+    injector = fault_injection.injector(world)
+    injector.replicas_before, injector.has_injected = {"database": 3}, has_injected
     monkeypatch.setattr(fault_injection, "guard_of", lambda _: fake(warm_up=lambda: add(age=0)))
     monkeypatch.setattr(fault_injection, "read_autoscaled_replicas", lambda _: {"database": 4})
     fault_injection.warm_up(world)
-    assert (made.replicas_before, clock.time >= 10) == ({"database": size}, not struck)
+    assert (injector.replicas_before, clock.time >= 10) == ({"database": size}, not has_injected)
 
 
 def restarted(cluster: FakeCluster, clock: Clock) -> World:
@@ -215,7 +221,7 @@ def flapping(monkeypatch: pytest.MonkeyPatch) -> Any:
     world.installation.clients, world.installation.profile.allow = list, fake(data_loss="for tests")
     world.find_traffic = lambda: None
     world.installation.database = fake(
-        labelled=True,
+        has_primary_label=True,
         leadership=lambda _: health_checks.Leadership("", [] if int(clock.time) % 2 else ["2 are labelled"], 2, []),
         findings=lambda *_: [],
         entry=PARTS["database"],

@@ -142,12 +142,12 @@ def test_only_an_administrator_creates_the_jobs_service_account(cluster: Any, de
 
 
 def test_only_refused_evictions_are_retried(cluster: Any) -> None:
-    cluster.refusing, cluster.lingering = {"db-0": BUDGET}, {"site-0"}
+    cluster.eviction_errors, cluster.lingering = {"db-0": BUDGET}, {"site-0"}
     fault = begun(cluster)
     assert "evicted: site-0; refused at first: db-0" in fault.verify_injected(cluster, 1)
     until(lambda: cluster.evicted().count("db-0") > 2, "It must ask again")
     assert fault.refused == {("shop", "db-0"): BUDGET}
-    cluster.refusing = {}
+    cluster.eviction_errors = {}
     until(lambda: fault.remaining_pods == [("shop", "site-0")], "The eviction must be granted")
     assert (fault.refused, fault.emptied_at, cluster.evicted().count("site-0")) == ({}, 0.0, 1)
     cluster.delete("pods", "site-0", "shop")
@@ -165,7 +165,7 @@ def test_a_successor_of_the_same_name_is_not_evicted(cluster: Any) -> None:
 
 @pytest.mark.parametrize("by", ["revert", "halt", "time"])
 def test_evictions_stop_when_the_drain_ends(cluster: Any, by: str) -> None:
-    cluster.refusing = {"db-0": BUDGET}
+    cluster.eviction_errors = {"db-0": BUDGET}
     fault = begun(cluster, pods=["db-0"], seconds=0.05 if by == "time" else 600)
     if by == "revert":
         fault.revert(cluster)
@@ -252,7 +252,9 @@ def test_without_an_armed_job_there_is_no_drain(cluster: Any) -> None:
 
 def test_a_drain_waits_for_the_operator_that_strimzis_drain_cleaner_calls(cluster: Any) -> None:
     denied = 'admission webhook "strimzi-drain-cleaner.strimzi.io" denied the request: '
-    cluster.refusing["db-0"] = ApiError(500, "", denied + "The pod will be rolled by the Strimzi Cluster Operator")
+    cluster.eviction_errors["db-0"] = ApiError(
+        500, "", denied + "The pod will be rolled by the Strimzi Cluster Operator"
+    )
     fault = begun(cluster, pods=["db-0"])
     fault.rehearse(cluster)
     progress = Drain(fault, 0.0)
@@ -263,6 +265,6 @@ def test_a_drain_waits_for_the_operator_that_strimzis_drain_cleaner_calls(cluste
     assert progress.obstacles() == []
 
     place(cluster, "shop", "db-0", "StatefulSet")
-    cluster.refusing["db-0"] = ApiError(500, "", denied + "evictions are forbidden")
+    cluster.eviction_errors["db-0"] = ApiError(500, "", denied + "evictions are forbidden")
     with pytest.raises(ApiError, match="forbidden"):
         fault.rehearse(cluster)

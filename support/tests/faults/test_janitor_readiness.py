@@ -34,7 +34,9 @@ class Api(_Handler):
 
     def setup(self) -> None:
         super().setup()
-        self.server.api = fake(seen=[], upsets=[], accepts={"Bearer good"}, ahead=0.0, body={}, command=[SUCCESS])
+        self.server.api = fake(
+            seen=[], handler_overrides=[], accepts={"Bearer good"}, ahead=0.0, body={}, command=[SUCCESS]
+        )
 
 
 def has_ipv6() -> bool:

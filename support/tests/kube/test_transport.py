@@ -50,7 +50,7 @@ def server():
 
 @pytest.fixture
 def api(server):
-    server.upsets.clear()
+    server.handler_overrides.clear()
     return server
 
 
