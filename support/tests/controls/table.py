@@ -1,7 +1,7 @@
 """All controls by name. Each fakes the system twice: once keeping a promise, and once breaking exactly that promise.
 
 `where` names what is replaced: a recorded object ("thing"), a method of the system ("installation.cache.view"), or a
-module's function that queries the system ("baskets.find_on_master"). The step, its matcher and its messages are real.
+module's function that queries the system ("baskets.find_on_primary"). The step, its matcher and its messages are real.
 """
 
 from __future__ import annotations

@@ -37,11 +37,13 @@ _WATCHED = {"verdict._watch_to_the_end": None}
 
 CONTROLS: dict[str, Control] = {
     "result of a job": thing(
-        *(JobTracker(fake(), fake(demand_proof=list), fake(), {1: job}) for job in (_DONE, _LOST)),
+        *(JobTracker(fake(), fake(rule_out_pagination=list), fake(), {1: job}) for job in (_DONE, _LOST)),
         WorkerInterruption(interrupted_jobs=[_DONE]),
         **_WATCHED,
     ),
-    "session of a customer": looked_at("web/sessions.signed_out", SignedOut(0, 10, ""), SignedOut(1, 10, "status 401")),
+    "session of a customer": looked_at(
+        "web/sessions.count_ended_sessions", SignedOut(0, 10, ""), SignedOut(1, 10, "status 401")
+    ),
     "answer to an action": _ACTION,
     "answer to an action in time": _ACTION,
     "restarts of a website": looked_at("served.find_restarted_pods", PodChanges(2, []), PodChanges(2, ["shop-0"])),

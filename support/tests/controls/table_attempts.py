@@ -35,7 +35,7 @@ class Stored:
     def _next(self) -> Mapping[str, Any]:
         return self._looks.pop(0) if len(self._looks) > 1 else self._looks[0]
 
-    def ask(self, statement: str, _: Any = ()) -> list[Mapping[str, Any]]:
+    def query(self, statement: str, _: Any = ()) -> list[Mapping[str, Any]]:
         """Return the table names or the ring's row, depending on the query. Other queries return no rows."""
         if "pg_class" in statement:
             return [{"name": "inventory_items"}]
@@ -70,7 +70,7 @@ def strange(status: int) -> TenantShop:
 
 def system(status: int, looks: Sequence[Mapping[str, Any]]) -> Any:
     """Return a fake system that responds with `status`, and whose database shows the ring's states in `looks`."""
-    return fake(stored_data=Stored(looks), way=Answering(status), own=OWN, query_every_pod=lambda _: {})
+    return fake(stored_data=Stored(looks), ingress_client=Answering(status), own=OWN, query_every_pod=lambda _: {})
 
 
 Try = Callable[[int, Sequence[Mapping[str, Any]]], InvalidRequests]

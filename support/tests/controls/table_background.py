@@ -104,7 +104,7 @@ def periods(*counts: int) -> list[dict[str, Any]]:
     ]
 
 
-ONE_SCHEDULER: dict[str, Any] = {"installation.parts.state": fake(living=[POD])}
+ONE_SCHEDULER: dict[str, Any] = {"installation.parts.state": fake(active_pods=[POD])}
 DELETED = Deletion("scheduler", POD, frozenset(), 0.0, at(0))
 
 # ---------------------------------------------------------------- a worker that hangs
@@ -130,7 +130,7 @@ def ordered(well: list[dict[str, Any]], broken: list[dict[str, Any]]) -> Control
     clock = fake(monotonic=lambda: hung.at + 50)  # stands still: a slow start of the tests is no gap in the work
     seen = {"stored_jobs.database_time": at(50), "hung_worker.time": clock}
     return Control(
-        "installation.stored_data.ask", lambda: well, lambda: broken, (hung, customers(ORDERED, store=STORE)), seen
+        "installation.stored_data.query", lambda: well, lambda: broken, (hung, customers(ORDERED, store=STORE)), seen
     )
 
 
@@ -139,7 +139,7 @@ def revived(where: str, well: Any, broken: Any, **others: Any) -> Control:
     seen = {
         "installation.cluster.list": [NOTICED],
         "installation.cluster.get": CHECK,
-        "installation.stored_data.ask": [{"now": at(50)}],
+        "installation.stored_data.query": [{"now": at(50)}],
     }
     return Control(where, lambda: well, lambda: broken, (hang(),), seen | others)
 
@@ -168,8 +168,12 @@ def stored(asked: Sequence[Any], lines: int = 5) -> list[dict[str, Any]]:
 def accepted(broken: list[dict[str, Any]]) -> Control:
     """A control of what is stored of the accepted jobs."""
     things = (INCIDENT, customers(ASKED, store=STORE), TimeBeforeFault(at(0)))
-    cache = {"installation.cache.view": CACHE, "installation.cache.down_after": 5.0, "queued_work.cache_causes": []}
-    return Control("installation.stored_data.ask", lambda: stored(ASKED), lambda: broken, things, cache)
+    cache = {
+        "installation.cache.view": CACHE,
+        "installation.cache.down_after": 5.0,
+        "queued_work.cache_connection_problems": [],
+    }
+    return Control("installation.stored_data.query", lambda: stored(ASKED), lambda: broken, things, cache)
 
 
 CONTROLS: dict[str, Control] = {
@@ -184,7 +188,7 @@ CONTROLS: dict[str, Control] = {
     "work that was taken up": finished(valued(lost=LOSS), valued("worker-a", 1, "RUNNING", lost=LOSS)),
     "worker that took it up": finished(valued(lost=LOSS), valued(LOST.name, lost=LOSS)),
     "kinds of rings": Control(
-        "installation.stored_data.ask", lambda: lines("a", "b"), lambda: lines("a", "a", "b"), (valued(),)
+        "installation.stored_data.query", lambda: lines("a", "b"), lambda: lines("a", "a", "b"), (valued(),)
     ),
     "receipts": receipts(slips(receipts=2)),
     "total of the day": receipts(slips(total="825.01")),
@@ -194,10 +198,10 @@ CONTROLS: dict[str, Control] = {
         lambda: priced(price(12)),
         lambda: priced(price(12), price(21)),
         (),
-        {"installation.stored_data.ask": [{"now": at(60)}], "gold_price._WATCHED_S": 0.05},
+        {"installation.stored_data.query": [{"now": at(60)}], "gold_price._WATCHED_S": 0.05},
     ),
     "periods of the gold price": Control(
-        "installation.stored_data.ask",
+        "installation.stored_data.query",
         lambda: periods(1, 1, 1, 1),
         lambda: periods(1, 2, 1, 1),
         (PriceWatchStart(datetime(2026, 1, 1, tzinfo=UTC)),),
@@ -205,7 +209,7 @@ CONTROLS: dict[str, Control] = {
     ),
     "refreshed gold price": thing(priced(price(5)), priced(price(5, 0)), DELETED),
     "periods without a scheduler": Control(
-        "installation.stored_data.ask",
+        "installation.stored_data.query",
         lambda: periods(1, 0, 0, 1, 1),
         lambda: periods(1, 0, 0, 0, 1),
         (DELETED,),

@@ -78,13 +78,13 @@ CONTROLS: dict[str, Control] = {
     "basket in the shop": thing(LOSSES, replace(LOSSES, losses=_with_changed_response(content="one ring"))),
     "value in a cache": thing(LOSSES, replace(LOSSES, losses=_with_changed_response(content="another"))),
     "lifetime of the basket": thing(
-        LOSSES, replace(LOSSES, losses=_with_changed_response(left=GOOD[-2].client_reading.ttl_s + 1))
+        LOSSES, replace(LOSSES, losses=_with_changed_response(ttl_s=GOOD[-2].client_reading.ttl_s + 1))
     ),
     "refused writes": Control(
-        THING, lambda: _REFUSED, lambda: _ACCEPTED, (), _BESIDE | {"redis/failover.read_at": STORED}
+        THING, lambda: _REFUSED, lambda: _ACCEPTED, (), _BESIDE | {"redis/failover.compare_writes_with_pod": STORED}
     ),
     "remains of refused writes": Control(
-        "redis/failover.read_at",
+        "redis/failover.compare_writes_with_pod",
         lambda: STORED,
         lambda: replace(STORED, phantom=["cache-000201"]),
         (_REFUSED,),

@@ -21,13 +21,16 @@ def _called(times: int, later: int = 0, deadline: str = "-") -> Any:
 
 
 CONTROLS: dict[str, Control] = {
-    "number of calls": looked_at("call_counts.proxy_of", _called(2), _called(3), _ASKED),
-    "number of calls a little later": looked_at("call_counts.proxy_of", _called(1), _called(1, later=1), _ASKED),
-    "service that is left alone": looked_at("call_counts.proxy_of", _called(0), _called(1), _ASKED),
-    "calls for the first requests": looked_at("call_counts.proxy_of", _called(1), _called(0), _ASKED),
-    "time for a call": looked_at("call_counts.proxy_of", _called(1, 0, "498m"), _called(1, 0, "30S"), _ASKED),
+    "number of calls": looked_at("call_counts.find_proxy", _called(2), _called(3), _ASKED),
+    "number of calls a little later": looked_at("call_counts.find_proxy", _called(1), _called(1, later=1), _ASKED),
+    "service that is left alone": looked_at("call_counts.find_proxy", _called(0), _called(1), _ASKED),
+    "calls for the first requests": looked_at("call_counts.find_proxy", _called(1), _called(0), _ASKED),
+    "time for a call": looked_at("call_counts.find_proxy", _called(1, 0, "498m"), _called(1, 0, "30S"), _ASKED),
     "tries of a failing service": looked_at(
-        "calls/backoff.look", CallPauses([30.5, 30.1], 50), CallPauses([], 900), **{"incident.seconds_left": 0.05}
+        "calls/backoff.read_call_pauses",
+        CallPauses([30.5, 30.1], 50),
+        CallPauses([], 900),
+        **{"incident.seconds_left": 0.05},
     ),
     "trace of a request": looked_at("traces.find_spans", trace(PAGE, CALL, LOOK), trace(PAGE, CALL), _ASKED),
 }

@@ -44,7 +44,7 @@ def looks(away: float = 0.0) -> Any:
 _ALL, _ONE_LACKS = ReadBack([LEDGER, LEDGER, LEDGER]), ReadBack([LEDGER, LEDGER, LOST])
 _READ: dict[str, Any] = {
     "failover/ledger.read_everywhere": _ALL,
-    "failover/ledger.read_at": ReadBack([LEDGER]),
+    "failover/ledger.compare_with_listed_rows": ReadBack([LEDGER]),
     "installation.find_corruption": (),
     "customers._list_sales_from_api": [],
 }
@@ -94,7 +94,7 @@ CONTROLS: dict[str, Control] = {
     "speed of the answers": thing(SERVED, replace(SERVED, p95=2.5)),
     "longest time without an answer": thing(SERVED, replace(SERVED, gap=1.2)),
     "sales in every database": sales("failover/ledger.read_everywhere", _ALL, _ONE_LACKS),
-    "shop's own list of sales": sales("failover/ledger.read_at", ReadBack([LEDGER]), ReadBack([LOST])),
+    "shop's own list of sales": sales("failover/ledger.compare_with_listed_rows", ReadBack([LEDGER]), ReadBack([LOST])),
     "sales after the loss of power": sales("failover/ledger.read_everywhere", _ALL, _ONE_LACKS, failover([])),
     "state of the stored data": sales("installation.find_corruption", (), ["an index is not sound"]),
 }

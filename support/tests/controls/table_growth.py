@@ -14,7 +14,18 @@ from holdfast.checks.autoscaler.samples import ScalingSample
 from holdfast.faults.base import Injection
 from holdfast_examples.jewelry_shop.binding.customers import ITEM_READS
 from holdfast_examples.jewelry_shop.binding.settings import JewelryShopSettings
-from support.tests.checks.test_autoscaler import FRESH, GROWN, HPA, PLAN, POD, SAMPLE, SETTINGS, STORY, VIEW, attempt
+from support.tests.checks.test_autoscaler import (
+    FRESH,
+    GROWN,
+    HPA,
+    LOAD_PEAK,
+    PLAN,
+    POD,
+    SAMPLE,
+    SETTINGS,
+    VIEW,
+    attempt,
+)
 from support.tests.controls.control import Control, looked_at, thing
 from support.tests.fakes.shop_profile import SHOP
 
@@ -41,7 +52,7 @@ _ROOMY = replace(GROWN, desired=6, living=list("abcdef"), ready=list("abcdef"))
 def sampler(samples: Sequence[ScalingSample], now: ScalingSample = SAMPLE) -> Any:
     """Return a fake sampler with this history, whose every new sample is `now`."""
     later = replace(now, at=float("inf"))
-    return SimpleNamespace(samples=samples, look=lambda: later, answered=frozenset())
+    return SimpleNamespace(samples=samples, take_sample=lambda: later, answered=frozenset())
 
 
 def every_second(since: int, until: int, sample: ScalingSample) -> list[ScalingSample]:
@@ -74,7 +85,7 @@ def story(
     traffic: Any = SimpleNamespace(run=run, stop=lambda: journal, leading=ITEM_READS)
     before, loads = frozenset("abc"), [_LOAD]
     rush = LoadPeak(_SYSTEM, traffic, SETTINGS, 0.05, sampler(samples, now), before, loads, 10.0, 80.0)
-    rush.result, rush.injection, rush.scaled_down_at = STORY.result, _INJECTION, reached
+    rush.result, rush.injection, rush.scaled_down_at = LOAD_PEAK.result, _INJECTION, reached
     return rush
 
 

@@ -115,7 +115,7 @@ CONTROLS: dict[str, Control] = {
         DATABASE,
         _WITHOUT_SYNCHRONOUS,
         lost_copy(),
-        **{"rejoin.injector": SimpleNamespace(open=[_INJECTION])},
+        **{"rejoin.injector": SimpleNamespace(active_injections=[_INJECTION])},
     ),
     "leaders at the same time": single("split_brain.judge_one_at_a_time", _ONE, _TWO),
     "leaders one after the other": single("split_brain.check_single_successor", [], ["more than one member confirmed"]),
@@ -124,7 +124,9 @@ CONTROLS: dict[str, Control] = {
         RESTARTED, replace(RESTARTED, samples=[*SAMPLES[:10], sample(2.0, "master"), *SAMPLES[11:]])
     ),
     "copies of the database": looked_at("installation.database.view", DATABASE, with_member(2, receiver="")),
-    "single leader of the database": looked_at("installation.database.view", DATABASE, with_member(2, in_recovery=False)),
+    "single leader of the database": looked_at(
+        "installation.database.view", DATABASE, with_member(2, in_recovery=False)
+    ),
     "return of a former leader": looked_at(
         "rejoin.read_rejoin_state", RETURN, replace(RETURN, view=with_member(1, receiver="")), *_MINE
     ),

@@ -34,7 +34,7 @@ from support.tests.checks.test_views import ADDRESS, CACHE, DATABASE, replicatio
 from support.tests.controls.control import Control, fake, looked_at, thing
 from support.tests.fakes.shop_profile import SHOP
 
-_ENTRY = fake(least=3, failover=True, copies=True, sentinel=True, way_in="")
+_ENTRY = fake(min_pods=3, failover=True, copies=True, sentinel=True, way_in="")
 _WITH_PODS = fake(has_pods=True)
 _SERVERS: dict[str, Any] = {"entry": _ENTRY, "is_watched": True, "_watching": 3}
 
@@ -42,7 +42,7 @@ _SERVERS: dict[str, Any] = {"entry": _ENTRY, "is_watched": True, "_watching": 3}
 def _database(view: ClusterView) -> InspectedPrimary:
     store: Any = fake(view=lambda _: view, _losses=lambda _leader, _replicas, known: known, **_SERVERS)
     asked = {name: partial(getattr(PostgresStore, name), store) for name in ("leadership", "unsettled", "risks")}
-    return _assessed(labelled=PostgresStore.has_primary_label, **asked)
+    return _assessed(has_primary_label=PostgresStore.has_primary_label, **asked)
 
 
 def _assessed(risks: Any, **has: Any) -> InspectedPrimary:
@@ -55,10 +55,10 @@ def _assessed(risks: Any, **has: Any) -> InspectedPrimary:
 
 
 def _cache(view: CacheView) -> InspectedPrimary:
-    store: Any = fake(view=lambda: view, whole=lambda: agrees_on_one_master(2, 3), _ways={}, **_SERVERS)
+    store: Any = fake(view=lambda: view, healthy_matcher=lambda: agrees_on_one_master(2, 3), _ways={}, **_SERVERS)
     store.disputes = partial(RedisStore.disputes, store)
     asked = {name: partial(getattr(RedisStore, name), store) for name in ("leadership", "unsettled")}
-    return InspectedPrimary(fake(entry=_WITH_PODS, labelled=RedisStore.has_primary_label, **asked))
+    return InspectedPrimary(fake(entry=_WITH_PODS, has_primary_label=RedisStore.has_primary_label, **asked))
 
 
 def _kept(*places: bool) -> InspectedPrimary:

@@ -64,7 +64,7 @@ def servers(*wrong: str) -> InspectedMembers:
 
 _SENT = sent()
 _INCIDENT, _WHOLE = read_by(_SENT, polls(_SENT)), stored(_SENT, _SENT)
-_ORDERED: dict[str, Any] = {"readers.any_store_of": fake(checkers=[InOrder()])}
+_ORDERED: dict[str, Any] = {"readers.find_any_store": fake(checkers=[InOrder()])}
 _NO_MORE: dict[str, Any] = {"health_checks._attach_findings": []}
 
 CONTROLS: dict[str, Control] = {

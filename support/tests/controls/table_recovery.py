@@ -55,7 +55,7 @@ ON_THE_LOST_ONE = replace(STATE, pods=[replace(POD, node="n9")])
 # ---------------------------------------------------------------- full strength
 
 WHOLE, HALF = SystemHealth([]), SystemHealth(["redis-0 has 0 online replicas instead of 2"])
-AS_BEFORE: dict[str, Any] = {"injector.arrangement": {}}
+AS_BEFORE: dict[str, Any] = {"injector.snapshot_config": {}}
 PAUSED = {"deployments django": {"spec.paused": True}}
 
 
@@ -63,7 +63,7 @@ def breaker_over(pod: Any) -> Injector:
     """A breaker that has struck, over a shop of this instance; no calm is waited for."""
     cluster = fake(list=lambda *_, **__: [])
     parts = fake(pods=lambda _: [pod])
-    system = fake(profile=PROFILE, parts=parts, always="JS-1152", cluster=cluster, namespace="shop")
+    system = fake(profile=PROFILE, parts=parts, recovery_promise_id="JS-1152", cluster=cluster, namespace="shop")
 
     def eventually(observe: Any, matcher: Any, _: float, reason: str, **__: Any) -> Any:
         return waiting.eventually(observe, matcher, 0.05, reason)
@@ -163,8 +163,8 @@ CONTROLS: dict[str, Control] = {
         (),
         AS_BEFORE | {"injector.read_system_health": WHOLE},
     ),
-    "settings after a loss": strong("injector.arrangement", {}, PAUSED, **{"injector.read_system_health": WHOLE}),
-    "settings alone": strong("injector.arrangement", {}, PAUSED),
+    "settings after a loss": strong("injector.snapshot_config", {}, PAUSED, **{"injector.read_system_health": WHOLE}),
+    "settings alone": strong("injector.snapshot_config", {}, PAUSED),
     "recovery from two failures": thing(second_failure(15.0), second_failure(75.0), SECOND),
     "refusals until then": thing(
         failover(attempts(SALES, 5.0)), failover(attempts(SALES, 5.0, error="upstream connect error"))

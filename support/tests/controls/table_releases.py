@@ -42,7 +42,7 @@ OLD = [POD, OTHER]
 RELEASED: dict[str, Any] = {
     "installation.parts.ready_pods": NEW,
     "installation.parts.state": fake(wanted=2),
-    "rollout.in_service": {pod.ip for pod in NEW},
+    "rollout.ready_endpoint_ips": {pod.ip for pod in NEW},
 }
 
 
@@ -53,7 +53,7 @@ def looked(well: Rollout, broken: Rollout, **beside: Any) -> Control:
 
 def long_requests(last: HttpResponse) -> LongRequests:
     """Return two long requests to one pod. The second got the response `last`."""
-    made = LongRequests(fake(), fake(pieces=[None] * 20), [POD])
+    made = LongRequests(fake(), fake(stock_items=[None] * 20), [POD])
     made.responses = {POD.name: [LONG, last]}
     return made
 

@@ -21,7 +21,7 @@ def _pinned(took: float = 20, has: int = 90) -> StartedRestore:
     """A drill that promises one minute of each, and whose copy has the first writes."""
     sql = fake(ask=lambda *_: [{"name": "public.orders", "has_rows": None}])
     rows = [StoredRow("direct", seq, "") for seq in range(has)]
-    server = fake(rows=lambda _: rows, replayed=lambda: None, address="copy", table="ledger")
+    server = fake(rows=lambda _: rows, last_replayed_commit=lambda: None, address="copy", table="ledger")
     arrival = fake(wait=lambda _: DurationBounds(took - 1, took), server=server, plan=None)
     arrival.timeout_error = partial(RestoreMonitor.timeout_error, arrival)
     drill = fake(

@@ -23,8 +23,8 @@ from holdfast_examples.svetu.tests.test_market_promises import (
 )
 from support.tests.controls.control import Control, fake, looked_at, thing
 
-_MARKET = {"consistency.market_of": fake(stored=lambda *_: [], made={5: None})}
-_HAS_LEFT = fake(stored=lambda *_: [{"id": 5}], made={5: None})
+_MARKET = {"consistency.market_of": fake(stored=lambda *_: [], listings_by_id={5: None})}
+_HAS_LEFT = fake(stored=lambda *_: [{"id": 5}], listings_by_id={5: None})
 _TOKEN = "token"
 # The first digits of the digest of "Bearer token".
 _SEEN = {"request_id": "r1", "token": "b22ac30e61f624d5"}
@@ -32,7 +32,7 @@ _OPEN = {BREAKER_STATE_METRIC: 2, "marketplace_circuit_breaker_trips_total": 1}
 
 
 def _logged(times: int) -> object:
-    return fake(events=lambda *_: [{"request_id": "r1"}] * times)
+    return fake(log_events=lambda *_: [{"request_id": "r1"}] * times)
 
 
 CONTROLS: dict[str, Control] = {
@@ -40,11 +40,11 @@ CONTROLS: dict[str, Control] = {
     "listing that was meant": thing(RIGHT, OTHERS),
     "log of each request": looked_at("routing_logs.read_routing_logs", logged(), logged(reason="rollout_percent")),
     "sign-in on its way": looked_at(
-        "shared_faults.proxy_of",
+        "shared_faults.find_proxy",
         fake(calls=lambda _: [_SEEN]),
         fake(calls=lambda _: [_SEEN | {"token": "-"}]),
         RIGHT,
-        **{"signed_in.market_of": fake(sign_in=lambda _: _TOKEN)},
+        **{"access_checks.market_of": fake(token_for=lambda _: _TOKEN)},
     ),
     "two stores": looked_at("consistency.compare_backends", SAME, APART, **_MARKET),
     "two stores after a failure": looked_at(

@@ -85,7 +85,7 @@ class ControlWorld:
         self.installation.website_workloads = ["application"]
         self._make_store(self.installation.database, PostgresStore, SHOP.postgres["database"])
         self._make_store(self.installation.cache, RedisStore, SHOP.redis["cache"])
-        self.installation.cache.whole.return_value = agrees_on_one_master(replica_count=2, sentinel_count=3)
+        self.installation.cache.healthy_matcher.return_value = agrees_on_one_master(replica_count=2, sentinel_count=3)
         self.suite: Any = MagicMock(name="suite", limits=Limits(at_rest=_SHORT_S), profile=self.installation.profile)
         self.traffic: Any = MagicMock(name="traffic")
         self.incident = cast(Any, MagicMock(name="incident", traffic=MagicMock(needed_writes=MIN_SUCCESSES)))
@@ -100,7 +100,7 @@ class ControlWorld:
     def _make_store(self, dummy: Any, kind: type, entry: Any) -> None:
         """Give the mock `dummy` the real assertions of the store class `kind`. Its observations stay mocked."""
         dummy.__class__, dummy.entry, dummy.system = kind, entry, self.installation
-        dummy.holding = entry.min_pods
+        dummy.data_member_count = entry.min_pods
         dummy.checkers, dummy.read_places = EXACTLY_ONCE, lambda _: ()
         for name in _JUDGING:
             setattr(dummy, name, partial(getattr(kind, name), dummy))

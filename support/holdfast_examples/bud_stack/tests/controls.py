@@ -194,7 +194,7 @@ _CUSTOMER_CONTROLS = {
         _invalid_attempts("fail", 200),
     ),
     "refusal without the database": looked_at(
-        "served.refusals",
+        "served.collect_failed_writes",
         FailedWrites(_invalid_attempts("fail", 503, "database_unavailable")),
         FailedWrites(_invalid_attempts("info", 500, "internal_error")),
     ),
