@@ -35,7 +35,7 @@ def stopped(lab, actions, attempts=5):
     traffic.stop()
     traffic.specification = replace(traffic.specification, min_writes=3)
     world.incident = fake(
-        traffic=traffic, stop_all=traffic.stop_all, fault_started_at=traffic.run.marks["now"], felt_until=inf
+        traffic=traffic, stop_all=traffic.stop_all, fault_started_at=traffic.run.marks["now"], impact_ended_at=inf
     )
     return scenario
 

@@ -117,7 +117,7 @@ def test_the_step_passes_or_fails_and_warns_if_it_cannot_detect_duplicates(
     world, traffic = scenario.world, scenario.world.traffic
     traffic.specification = replace(traffic.specification, min_writes=3)
     world.incident = fake(
-        traffic=traffic, stop_all=traffic.stop_all, fault_started_at=traffic.run.marks["now"], felt_until=inf
+        traffic=traffic, stop_all=traffic.stop_all, fault_started_at=traffic.run.marks["now"], impact_ended_at=inf
     )
     with patch.object(read_back, "attach_caveat") as told:
         read_back.assert_every_write_once(world)
