@@ -139,7 +139,7 @@ def test_error_must_name_the_invalid_field_and_list_must_hide_foreign_data() -> 
 def test_a_race_needs_a_winner_and_reasons_for_the_others() -> None:
     taken, matcher = error_response(400, "name_taken"), checks.has_one_winner()
     assert "no request succeeded" in mismatch(matcher, checks.Race([taken, taken], reasons.TAKEN, "two"))
-    assert "answered 500" in mismatch(
+    assert "returned 500" in mismatch(
         matcher, checks.Race([json_response(), error_response(500, "oops")], reasons.TAKEN, "two")
     )
 
@@ -221,7 +221,7 @@ def test_every_promise_is_of_one_kind_and_has_a_sabotage() -> None:
 def test_generated_users_are_valid_unique_prefixed_with_the_run_and_cleaned_up() -> None:
     system, registered = FakePlatform(run="run7"), list[str]()
     del system.name_prefix
-    system.left_data = fake(removed_by=lambda name, action, leftover: registered.extend([name, leftover.prefix]))
+    system.left_data = fake(register_removal=lambda name, action, leftover: registered.extend([name, leftover.prefix]))
     people = [system.new_visitor() for _ in range(20)]
     assert len({person.email for person in people}) == len({person.password for person in people}) == 20
     assert all(re.fullmatch(r"hf-run7-[0-9a-f-]+@example\.com", person.email) for person in people)

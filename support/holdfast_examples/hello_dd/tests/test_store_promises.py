@@ -340,18 +340,18 @@ class Store:
     def pace(self, usual: float) -> float:
         return usual
 
-    def take_in(self, pieces: int, price: Decimal) -> Product:
+    def create_product(self, pieces: int, price: Decimal) -> Product:
         return Product("acc-1", pieces, price)
 
 
 @pytest.mark.parametrize(
-    ("doing", "begins"), [("buying", "POST"), ("looking at goods", "GET"), ("looking up their orders", "GET")]
+    ("activity", "method"), [("buying", "POST"), ("looking at goods", "GET"), ("looking up their orders", "GET")]
 )
-def test_each_activity_starts_a_probe_with_the_right_method(doing: str, begins: str) -> None:
+def test_each_activity_starts_a_probe_with_the_right_method(activity: str, method: str) -> None:
     store: Any = Store()
-    customers.start_customer_traffic(store, doing)
+    customers.start_customer_traffic(store, activity)
     (probe,) = store.plans[0].body("r1")["probes"]
-    assert probe["method"] == begins
+    assert probe["method"] == method
     assert all(url.startswith("http://x/api/v1/") for url in probe["urls"])
 
 

@@ -54,7 +54,7 @@ class Session:
     def __init__(self, rows: list[dict[str, Any]] | None) -> None:
         self.shops, self.removed = rows, []  # type: ignore[var-annotated]
 
-    def rows(self, path: str) -> list[dict[str, Any]]:
+    def list_all(self, path: str) -> list[dict[str, Any]]:
         if self.shops is None:
             raise Unknown("a list could not be read")
         return self.shops

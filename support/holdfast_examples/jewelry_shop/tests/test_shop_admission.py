@@ -116,7 +116,7 @@ def calls(*answers: HttpResponse) -> suspension.CallsEverywhere:
         (replace(SUSPENDED, status=200), "GET /api/sales/ at django-a was accepted"),
         (
             replace(SUSPENDED, text='{"detail": "no"}'),
-            "403, which is no refusal because the shop is suspended",
+            "403, but should have been rejected because the shop is suspended",
         ),
     ],
 )

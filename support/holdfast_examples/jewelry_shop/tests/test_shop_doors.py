@@ -43,7 +43,7 @@ class Scripted:
     def send(self, *_: object, **__: object) -> Any:
         return next(self._answers)
 
-    ask = send
+    query = send
 
 
 class NoWait:

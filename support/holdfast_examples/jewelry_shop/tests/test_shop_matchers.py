@@ -107,7 +107,7 @@ CASES: dict[str, Callable[[], Case]] = {
         answers.answered(200),
         OK,
         (READ_ONLY, "database_read_only"),
-        (HttpResponse("GET", "/x", 0, error="timed out"), "answered not at all: no response (timed out"),
+        (HttpResponse("GET", "/x", 0, error="timed out"), "got no response: no response (timed out"),
         (replace(OK, status=302), "302"),
     ),
     "answered in time": lambda: Case(
@@ -149,7 +149,7 @@ CASES: dict[str, Callable[[], Case]] = {
             concurrent_sales.ConcurrentTillSales(STORE, PIECE, [SOLD, SOLD_TOO, SOLD]),
             "more pieces sold than were in stock: 3 of 2",
         ),
-        (concurrent_sales.ConcurrentTillSales(STORE, PIECE, [SOLD, SOLD]), "share 1 numbers"),
+        (concurrent_sales.ConcurrentTillSales(STORE, PIECE, [SOLD, SOLD]), "share 1 IDs"),
         (concurrent_sales.ConcurrentTillSales(STORE, PIECE, [SOLD, READ_ONLY]), "1 sales were confirmed"),
     ),
     "own rows": lambda: Case(

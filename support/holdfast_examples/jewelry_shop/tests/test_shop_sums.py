@@ -114,9 +114,9 @@ def test_added_removed_and_changed_rows_are_reported(after: RowSnapshot, words: 
 class FakeDatabase:
     """A database that has two tables with rows of shops, a counter, and an audit trail."""
 
-    unread = ("audit_logs",)
+    ignored_tables = ("audit_logs",)
 
-    def ask(self, statement: str, params: Any = ()) -> list[dict[str, Any]]:
+    def query(self, statement: str, params: Any = ()) -> list[dict[str, Any]]:
         if not params:
             return [{"name": name} for name in ("audit_logs", "inventory_items", "sale_counters", "sales")]
         assert "sale_counters" not in statement

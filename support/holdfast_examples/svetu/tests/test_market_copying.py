@@ -64,7 +64,7 @@ def test_changes_made_while_the_other_database_is_down_are_copied_afterwards(mar
     market.databases["listings"].stop()
     try:
         listing_id = market.monolith.publish(ORDINARY).json()["id"]
-        until(lambda: market.copier.figures("listings_sync_pending")['{direction="to-listings"}'] >= 1)
+        until(lambda: market.copier.metric_values("listings_sync_pending")['{direction="to-listings"}'] >= 1)
         until(lambda: not market.copier.ready())
     finally:
         market.databases["listings"].start()

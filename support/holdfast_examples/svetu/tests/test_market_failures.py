@@ -27,7 +27,7 @@ def routing(response) -> tuple[int, str, str | None]:
 def breaker(monolith) -> dict[str, float]:
     """Return the monolith's circuit breaker metrics."""
     names = ("state", "trips_total", "recoveries_total", "rejected_requests_total")
-    return {name: monolith.figures(f"marketplace_circuit_breaker_{name}")[""] for name in names}
+    return {name: monolith.metric_values(f"marketplace_circuit_breaker_{name}")[""] for name in names}
 
 
 def closed(market) -> bool:
@@ -56,11 +56,11 @@ def ids_with_title(market, title: str) -> list[int]:
 )
 def test_the_monolith_falls_back_when_the_service_fails(market, plan, reason):
     expected = market.monolith.listing(3, INVITED).json()
-    before = market.monolith.figures("marketplace_fallback_total").get(f'{{reason="{reason}"}}', 0)
+    before = market.monolith.metric_values("marketplace_fallback_total").get(f'{{reason="{reason}"}}', 0)
     market.proxy.plan("listings", plan)
     response = market.monolith.listing(3, INVITED)
     assert (routing(response), response.json()) == ((200, "monolith", reason), expected)
-    assert market.monolith.figures("marketplace_fallback_total")[f'{{reason="{reason}"}}'] == before + 1
+    assert market.monolith.metric_values("marketplace_fallback_total")[f'{{reason="{reason}"}}'] == before + 1
     missing = market.monolith.listing(999_999, INVITED)
     assert routing(missing) == (503, "monolith", reason), "it may exist in the service, which is down"
     assert (missing.json()["error"]["code"], missing.headers["retry-after"]) == ("temporarily_unavailable", "1")
@@ -154,9 +154,9 @@ def test_the_monolith_publishes_the_listing_if_it_cannot_connect_to_the_service(
     cut_off = market.start("monolith", LISTINGS_GRPC_URL=f"{LOOPBACK_IP}:{port}")
     response = cut_off.publish(INVITED, key, title=title)
     assert routing(response) == (201, "monolith", "unavailable")
-    assert cut_off.figures("marketplace_microservice_connected")[""] == 0
+    assert cut_off.metric_values("marketplace_microservice_connected")[""] == 0
     service = market.start("listings", RPC_PORT=str(port))
-    until(lambda: cut_off.figures("marketplace_microservice_connected")[""] == 1)
+    until(lambda: cut_off.metric_values("marketplace_microservice_connected")[""] == 1)
     assert routing(cut_off.publish(INVITED, key, title=title)) == (201, "monolith", None)
     assert ids_with_title(market, title) == [response.json()["id"]]
     service.kill()

@@ -174,10 +174,10 @@ def test_an_idempotency_key_publishes_once_in_both_backends(market):
 
 
 def test_logs_and_metrics_show_which_backend_responded_and_why(market):
-    routes, before = "marketplace_route_total", market.monolith.figures("marketplace_route_total")
+    routes, before = "marketplace_route_total", market.monolith.metric_values("marketplace_route_total")
     for customer in (INVITED, INVITED, STAFF, ORDINARY):
         market.monolith.listing(1, customer, headers={"x-correlation-id": f"told-{customer}"})
-    risen = {labels: value - before.get(labels, 0) for labels, value in market.monolith.figures(routes).items()}
+    risen = {labels: value - before.get(labels, 0) for labels, value in market.monolith.metric_values(routes).items()}
     assert {labels: value for labels, value in risen.items() if value} == {
         '{destination="microservice",user_type="canary"}': 2,
         '{destination="microservice",user_type="admin"}': 1,
@@ -196,8 +196,8 @@ def test_the_settings_alone_select_the_rollout_stage(market):
     assert full.listing(1).headers["x-served-side"] == "microservice"
     dormant = market.start("monolith", USE_MARKETPLACE_MICROSERVICE="yes", MARKETPLACE_ROLLOUT_PERCENT="100")
     assert {dormant.listing(1, user_id).headers["x-served-side"] for user_id in (0, INVITED, STAFF)} == {"monolith"}
-    metrics = {name: dormant.figures(f"marketplace_{name}")[""] for name in ("rollout_percent", "canary_users")}
-    assert (metrics, dormant.figures("marketplace_feature_flag_enabled")[""]) == (
+    metrics = {name: dormant.metric_values(f"marketplace_{name}")[""] for name in ("rollout_percent", "canary_users")}
+    assert (metrics, dormant.metric_values("marketplace_feature_flag_enabled")[""]) == (
         {"rollout_percent": 100, "canary_users": 3},
         0,
     )

@@ -134,23 +134,23 @@ class Market:
     """A fake Marketplace that records the requests, and responds with increasing listing ids."""
 
     def __init__(self) -> None:
-        self.asked: list[tuple[Person, HttpRequest]] = []
-        self.published: dict[Person, Listing] = {}
-        self.made: dict[int, Listing] = {}
+        self.sent: list[tuple[Person, HttpRequest]] = []
+        self.latest_by_seller: dict[Person, Listing] = {}
+        self.listings_by_id: dict[int, Listing] = {}
 
-    def ask(self, asked: Sequence[tuple[Person, HttpRequest]], _: int = 0) -> list[HttpResponse]:
-        self.asked += asked
-        return [answer({"success": True, "id": 10 + len(self.asked)}, 201) for _ in asked]
+    def send_as_users(self, requests: Sequence[tuple[Person, HttpRequest]], _: int = 0) -> list[HttpResponse]:
+        self.sent += requests
+        return [answer({"success": True, "id": 10 + len(self.sent)}, 201) for _ in requests]
 
     def for_sale(self, **_: bool) -> list[Listing]:
         return [LAMP, replace(LAMP, id=6)]
 
-    def settled_listing(self, who: Person) -> Listing:
-        self.keep(who, LAMP)
+    def publish_and_replicate(self, seller: Person) -> Listing:
+        self.track_listing(seller, LAMP)
         return LAMP
 
-    def keep(self, who: Person, listing: Listing) -> None:
-        self.published[who] = self.made[listing.id] = listing
+    def track_listing(self, seller: Person, listing: Listing) -> None:
+        self.latest_by_seller[seller] = self.listings_by_id[listing.id] = listing
 
 
 def perform(monkeypatch: pytest.MonkeyPatch, action: str, *people: Person) -> Market:
@@ -163,20 +163,20 @@ def perform(monkeypatch: pytest.MonkeyPatch, action: str, *people: Person) -> Ma
 
 def test_later_operations_use_the_listing_that_the_user_published(monkeypatch: pytest.MonkeyPatch) -> None:
     market = perform(monkeypatch, "publish, open, search for, change and remove a listing", ANNA)
-    assert [call.method for _, call in market.asked] == ["POST", "GET", "GET", "PUT", "DELETE"]
-    assert market.asked[1][1].path.startswith("/api/v1/marketplace/listings/11?")
-    assert market.made[11].removed
+    assert [call.method for _, call in market.sent] == ["POST", "GET", "GET", "PUT", "DELETE"]
+    assert market.sent[1][1].path.startswith("/api/v1/marketplace/listings/11?")
+    assert market.listings_by_id[11].removed
 
 
 def test_whoever_has_no_listing_publishes_one_before_changing_it(monkeypatch: pytest.MonkeyPatch) -> None:
     market = perform(monkeypatch, "change a listing", DIRECT)
-    ((_, call),) = market.asked
+    ((_, call),) = market.sent
     assert (call.path, call.body["id"], call.body["price"]) == ("UpdateListing", 5, 46.5)
 
 
 def test_readers_open_different_listings(monkeypatch: pytest.MonkeyPatch) -> None:
     market = perform(monkeypatch, "open a listing", DIRECT, replace(DIRECT, user_id=8))
-    assert [call.body for _, call in market.asked] == [{"id": 5}, {"id": 6}]
+    assert [call.body for _, call in market.sent] == [{"id": 5}, {"id": 6}]
 
 
 def test_singular_step_phrases_map_to_the_plural_actions() -> None:
@@ -399,24 +399,30 @@ def test_a_backend_whose_database_is_down_is_called_at_its_pod_ip(
     parts = fake(
         ready_pods=lambda _: databases, pods=lambda _: [fake(ip="old", leaving=True), fake(ip="ip", leaving=False)]
     )
-    ways = {"door": "Service", "instance": lambda pod, _: pod.ip, "observer": None, "run": "r", "namespace": "svetu"}
-    market: Any = fake(parts=parts, grpc_port=50051, own=OWN, profile=EXAMPLE, **ways)
+    members = {
+        "monolith_client": "Service",
+        "pod_client": lambda pod, _: pod.ip,
+        "observer": None,
+        "run": "r",
+        "namespace": "svetu",
+    }
+    market: Any = fake(parts=parts, grpc_port=50051, own=OWN, profile=EXAMPLE, **members)
     assert str(Svetu.backend_client(market, MONOLITH)) == monolith
     assert vars(Svetu.backend_client(market, LISTINGS))["_base"].startswith(f"http://{listings}:50051/")
 
 
 def test_listings_left_by_a_killed_run_are_removed_as_their_seller() -> None:
-    removed, swept = list[Any](), list[Any]()
-    market: Any = fake(own=OWN, made={}, remove=removed.extend, stored=lambda *_: [{"id": 9, "user_id": 1}])
-    market.left_data = fake(swept=lambda *args: swept.append(args))
+    removed, forgotten = list[Any](), list[Any]()
+    market: Any = fake(own=OWN, listings_by_id={}, remove=removed.extend, stored=lambda *_: [{"id": 9, "user_id": 1}])
+    market.left_data = fake(forget_removed=lambda *args: forgotten.append(args))
     Svetu._remove_test_listings(market)
-    assert swept == [("listings", 900.0)]
+    assert forgotten == [("listings", 900.0)]
     assert [(seller.user_id, listing.id) for seller, listing in removed] == [(1, 9)]
 
 
 def test_checks_are_inconclusive_without_listings_or_requests(monkeypatch: pytest.MonkeyPatch) -> None:
     for module in (consistency, access_checks):
-        monkeypatch.setattr(module, "market_of", lambda _: fake(made={}))
+        monkeypatch.setattr(module, "market_of", lambda _: fake(listings_by_id={}))
     with pytest.raises(Unknown, match="no listing was published"):
         consistency.assert_nothing_copied(fake(installation=fake(profile=EXAMPLE)), 1)
     with pytest.raises(Unknown, match="no requests were made"):

@@ -104,7 +104,7 @@ def test_many_readers_each_get_what_they_asked_for(market):
             listing_ids,
         )
         assert list(results) == listing_ids
-    assert market.listings.figures("listings_db_connections_open")[""] == 10
+    assert market.listings.metric_values("listings_db_connections_open")[""] == 10
 
 
 def test_the_service_is_unhealthy_while_its_database_is_down_and_then_recovers(market):
