@@ -11,7 +11,7 @@ from shop.core.models import Branch, Tenant, User
 from shop.database.tenancy import platform_transaction, shop_transaction
 from shop.inventory.models import Category, Item, StockAdjustment
 from shop.sales.models import Terminal
-from shop.sales.sell import sell
+from shop.sales.sell import next_sale_number, sell
 
 with platform_transaction():
     tenant = Tenant.objects.using("platform").create(slug="neighbour", company_name="Neighbour")
@@ -19,6 +19,8 @@ with platform_transaction():
     till = Terminal.objects.using("platform").create(tenant=tenant, branch=branch, terminal_id="till-1")
     people = User.objects.using("platform")
     owner = people.create(username="neighbour.owner", role=User.OWNER, tenant=tenant, branch=branch)
+
+sale_numbers = [next_sale_number(str(tenant.id)) for _ in range(500)]
 
 with shop_transaction(tenant.id) as shop:
     category = Category.objects.create(tenant_id=shop.id, name="Rings")
@@ -43,7 +45,7 @@ with shop_transaction(tenant.id) as shop:
         )
         for item in goods
     )
-    for item in goods[:500]:
+    for item, sale_number in zip(goods, sale_numbers, strict=False):
         order = {
             "terminal_id": till.id,
             "items": [{"inventory_item_id": item.id, "quantity": 1}],
@@ -52,4 +54,4 @@ with shop_transaction(tenant.id) as shop:
             "discount_type": None,
             "discount_value": Decimal("0.00"),
         }
-        sell(shop, owner.id, order)
+        sell(shop, owner.id, order, sale_number)
