@@ -163,7 +163,10 @@ def contain_no_customer_names(expected: ExpectedLogs) -> ComplaintMatcher[Sequen
             return any(request.id in log.text for log in logs)
 
         if not expected.customer_names or not all(is_logged(request) for request in expected.requests.values()):
-            raise Unknown("the scenario's requests are not in the logs, so the absence of names proves nothing")
+            raise Unknown(
+                "the logs cannot be checked for customer names: "
+                "the scenario's requests are not in the logs, or it used no names"
+            )
         problems: list[str] = []
         for log in logs:
             if any(person in log.text for person in expected.customer_names):

@@ -43,8 +43,8 @@ def override_environment(
 ) -> None:
     """Roll out the workload with these environment variables, and wait until the system serves requests again.
 
-    The variables override values from ConfigMaps. A second call replaces the first change. With `ignore_old_pods`, do not wait
-    for the old pods to terminate, which suits callers that address the new pods directly.
+    The variables override values from ConfigMaps. A second call replaces the first change. With `ignore_old_pods`, do
+    not wait for the old pods to terminate, which suits callers that address the new pods directly.
     """
     system, fault_injector = world.installation, injector(world)
     entry = system.profile.entry(workload)

@@ -29,6 +29,7 @@ def row_of_item(
     """Convert a stored sale to the row that the data-loss check compares with the write that created it.
 
     `text` is the marker that the write probe stored with the sale. Return None if it belongs to another ledger.
+    `facts` holds the stored values that must match the response to the write, such as the total.
     """
     return row_of_write(text, ledger, {"item": item, "quantity": str(quantity)}, facts)
 

@@ -103,7 +103,7 @@ class ReportsVersions(Installation):
         raise NotImplementedError
 
     def versions(self) -> Versions | None:
-        """Return the deployed version and what each ready pod reports."""
+        """Return the deployed version and what each ready pod reports, or None if the former is unknown."""
         deployed = self.deployed_version()
         if deployed is None:
             return None

@@ -65,8 +65,8 @@ class Database:
     async def transaction(self, code: str = "") -> AsyncIterator[AsyncConnection[DictRow]]:
         """Yield a connection, and run the block in one transaction.
 
-        Raises a 503 `ServiceError` with the error code `code` if the server is down. The transaction may or may not have
-        been committed in that case.
+        Raises a 503 `ServiceError` with the error code `code` if the server is down. The transaction may or may not
+        have been committed in that case.
         """
         try:
             async with AsyncExitStack() as stack:

@@ -27,7 +27,7 @@ def request_health(world: World) -> HealthCheck:
 
 
 def simulate(world: World, *, staff: bool) -> HealthCheck:
-    """Ask the gateway to simulate a failure of the stock service.
+    """Ask the gateway to simulate a failure of the stock service, and return the responses.
 
     Unless `staff` is set, use a wrong token, and send the request directly to the stock service too.
     """

@@ -160,7 +160,10 @@ def _page_problems(shown: PagesWithRows, response: HttpResponse, sections: Colle
 def _product_problems(
     entry: Mapping[str, Any] | None, product: Product, stored: Mapping[str, Any], sections: Collection[str]
 ) -> Iterator[str]:
-    """Yield what is wrong with one product's entry in a response. Only `sections` may show values."""
+    """Yield what is wrong with one product's entry in a response, or with its database row `stored`.
+
+    `sections` says which of "stock" and "price" must have values. The rest must be marked as unavailable.
+    """
     if entry is None:
         yield f"there is no result for {product.id}"
         return

@@ -48,6 +48,7 @@ class ExistingProducts:
 
         Products with enough stock for continuous buying are chosen last.
         """
+        # False sorts before True, and min() returns the first of equal candidates.
         product = min(self._unclaimed_with_stock(pieces), key=lambda candidate: candidate.left >= PLENTY)
         self._claimed_ids.add(product.id)
         return product

@@ -81,7 +81,7 @@ class OnlineStore(OnPostgresAndRedis):
         return self._audit_at_end([self._existing_products.claim_product(pieces)])[0]
 
     def in_plenty(self) -> list[Product]:
-        """Return products with so much stock that continuous buying cannot sell them out."""
+        """Create or claim products with so much stock that continuous buying cannot sell them out."""
         if self.own.new_products:
             return [self.create_product(_TRAFFIC_STOCK, _DEFAULT_PRICE) for _ in range(_TRAFFIC_PRODUCTS)]
         return self._audit_at_end(self._existing_products.claim_well_stocked())

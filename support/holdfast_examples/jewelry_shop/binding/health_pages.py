@@ -273,7 +273,8 @@ def assert_outage_reported(dependency: str, world: World, limit: float) -> None:
     def poll(_: Deadline) -> HealthPages:
         return fetch_health_pages(system, pods)
 
-    reason = f"The health pages do not report that the {DEPENDENCY_NAMES[dependency]} {_verb_for(dependency, 'is', 'are')} down"
+    verb = _verb_for(dependency, "is", "are")
+    reason = f"The health pages do not report that the {DEPENDENCY_NAMES[dependency]} {verb} down"
     world.eventually(poll, matcher, limit, reason)
     for injection in faults.active():
         injection.fault.verify_injected(system.cluster, _TIMEOUT_S)  # the responses only count if the fault still holds

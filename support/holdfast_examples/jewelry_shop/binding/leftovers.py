@@ -18,7 +18,7 @@ from holdfast_examples.jewelry_shop.binding.api import Body, Session
 
 _PREFIX = "e2e-"  # no other shop is ever touched, and the application would refuse to delete one
 _MAX_AGE = timedelta(days=1)  # no run lasts that long
-_TEST_SLUG = re.compile(r"e2e-(?P<run>.+)-[a-z]+\d*w\d*n\d+-[a-z]{4}")  # see Naming and lifecycle.begin
+_TEST_SLUG = re.compile(r"e2e-(?P<run>.+)-[a-z]+\d*w\d*n\d+-[a-z]{4}")  # see SlugGenerator
 
 
 def remove(

@@ -135,7 +135,7 @@ def _measure_worker_delays(system: Shop, failover: PostgresFailover) -> dict[str
     )
     if not rows or rows[0]["at"] is None:
         raise Unknown(
-            "the time of the takeover is unknown: the new primary has stored none of holdfast's direct writes"
+            "the time of the failover is unknown: the new primary has stored none of holdfast's direct writes"
         )
     first_write = str(rows[0]["at"])
     jobs = system.stored_data.query(_FIRST_JOBS_SQL, [first_write, store_of(traffic).shop.tenant_id, first_write])

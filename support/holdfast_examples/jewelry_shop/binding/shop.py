@@ -318,7 +318,10 @@ class Shop(OnPostgresAndRedis, ReportsVersions):
 
     def _register_removal(self, name: str, remove: Callable[[], None]) -> None:
         """Schedule a shop's removal for the clean-up, with advice for the user in case it fails."""
-        remedy = "Delete these shops as the platform administrator. Any run also deletes them once they are a day old."
+        remedy = (
+            "Delete these shops as the platform administrator. "
+            "A later run that creates a shop also deletes them once they are a day old."
+        )
         self.left_data.register_removal(name, remove, Leftover("the shop", "shops", f"e2e-{self.run}-", remedy))
 
     def _remove_left_overs(self, administrator: Session) -> None:

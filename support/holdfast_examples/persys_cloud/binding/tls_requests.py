@@ -27,7 +27,10 @@ class TlsEndpoint:
 
 @dataclass(frozen=True, slots=True)
 class EndpointRequest:
-    """A request with its endpoint. `send_at` schedules it for a Unix time on the cluster, within the next few seconds."""
+    """A request with its endpoint.
+
+    `send_at` schedules it for a Unix time on the cluster, within the next few seconds.
+    """
 
     endpoint: TlsEndpoint
     http_request: HttpRequest

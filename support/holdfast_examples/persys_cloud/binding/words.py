@@ -55,12 +55,16 @@ WORDS: Mapping[str, Mapping[str, object] | Iterable[str]] = {
         "orders a workload for a label that no server has": placement.order_unknown_label,
         "orders a workload for this server": placement.order_for_this_server,
         "orders a workload for a test server that records its commands": signatures.order_on_decoy_server,
-        "sends 20 large orders at once to all schedulers, and each server has room for four": placement.order_beyond_capacity,
+        "sends 20 large orders at once to all schedulers, and each server has room for four": (
+            placement.order_beyond_capacity
+        ),
         "orders under a false name": certificates.order_with_spoofed_name,
         "hides commands in every text of an order": command_injection.send_injection_orders,
         "has one order accepted, one refused and one repaired": order_logs.place_logged_orders,
         "asks for the workloads with an invalid request number": order_logs.request_with_invalid_id,
-        "orders a workload with a secret and signs in, while strangers send forged requests": order_logs.use_every_secret,
+        "orders a workload with a secret and signs in, while strangers send forged requests": (
+            order_logs.use_every_secret
+        ),
     },
 }
 

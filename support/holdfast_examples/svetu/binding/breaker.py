@@ -33,7 +33,8 @@ def has_opened() -> ComplaintMatcher[Mapping[str, float]]:
         if state == _STATE_OPEN and trips:
             return []
         return [
-            f"{BREAKER_STATE_METRIC} is {state} (expected {_STATE_OPEN}, open), and {_TRIPS_METRIC} is {trips} (expected at least 1)"
+            f"{BREAKER_STATE_METRIC} is {state} (expected {_STATE_OPEN}, open), "
+            f"and {_TRIPS_METRIC} is {trips} (expected at least 1)"
         ]
 
     return without_complaints("an open circuit breaker", complaints)

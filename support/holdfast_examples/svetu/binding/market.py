@@ -350,7 +350,9 @@ class Marketplace(Installation):
             with_pictures,
         )
         if not rows:
-            raise Unknown("the marketplace has no active listing of the kind that this step needs; publish one first")
+            raise Unknown(
+                "the marketplace has no active listing of the kind that this step needs; add one outside the tests"
+            )
         return [
             Listing(
                 row["id"],

@@ -63,7 +63,7 @@ class RoutingTable:
     async def entry(self, name: str, required_field: str) -> Json | None:
         """Return the entry of an API key or a route, or None if it does not exist.
 
-        Read it from Redis unless the copy in memory has the required field. Raise Refusal 503 if Redis is down and
+        Read it from Redis unless the copy in memory has the required field. Raise ServiceError 503 if Redis is down and
         there is no copy.
         """
         cached = self.entries.get(name) if self._uses_memory else None
@@ -121,7 +121,7 @@ class Handlers:
         self._request_numbers = itertools.count(1)
 
     async def _authorize(self, request: Request, model_name: str = METADATA_KEY) -> Json:
-        """Return the models that the request's API key may use, by name. Raise Refusal 401 without a valid key.
+        """Return the models that the request's API key may use, by name. Raise ServiceError 401 without a valid key.
 
         If the copy in memory lacks `model_name`, the key's entry is reloaded from Redis.
         """
@@ -153,7 +153,7 @@ class Handlers:
     async def _forward(self, inference: Json, allowed_models: Json) -> Response:
         """Forward an inference request to its model and record the usage.
 
-        Raise Refusal 404 if the model is not allowed.
+        Raise ServiceError 404 if the model is not allowed.
         """
         model_ids = allowed_models.get(inference["model"])
         route = model_ids and await self._table.entry(f"model_table:{model_ids['endpoint_id']}", "providers")
@@ -223,7 +223,7 @@ class Handlers:
 async def _read_inference_request(request: Request) -> Json:
     """Read and parse the body of an inference request.
 
-    Raise Refusal if it is too large, not JSON, or names no model.
+    Raise ServiceError if it is too large, not JSON, or names no model.
     """
     body = bytearray()
     async for chunk in request.stream():  # read it all, because a client that is still sending would miss the error

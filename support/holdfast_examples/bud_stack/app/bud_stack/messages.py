@@ -58,8 +58,8 @@ class Reader:
     """Consumes a Redis stream in a consumer group: each message goes to one pod, and is redelivered until it is
     handled.
 
-    `handle` receives the message's id and data. It raises Refusal to have the message redelivered. If it fails because
-    the message is malformed, the message goes to the dead-letter topic.
+    `handle` receives the message's id and data. It raises ServiceError to have the message redelivered. If it fails
+    because the message is malformed, the message goes to the dead-letter topic.
     """
 
     def __init__(
@@ -90,7 +90,7 @@ class Reader:
     async def _process(self, message: Entry) -> None:
         """Handle and acknowledge one message.
 
-        Leave it pending after a Refusal, and dead-letter it if it is malformed.
+        Leave it pending after a ServiceError, and dead-letter it if it is malformed.
         """
         entry_id, fields = message
         if acknowledges_early():

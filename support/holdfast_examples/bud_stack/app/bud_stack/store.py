@@ -34,7 +34,10 @@ class Transaction:
         return next(iter(await self.all(statement, *values)), None)
 
     async def first_or_404(self, resource: str, statement: str, *values: Any) -> DictRow:
-        """Run a statement, and return its first row. If there is none, raise Refusal 404 that names the resource."""
+        """Run a statement, and return its first row.
+
+        If there is none, raise ServiceError 404 that names the resource.
+        """
         if (row := await self.first(statement, *values)) is None:
             raise not_found(resource)
         return row
@@ -58,7 +61,7 @@ class Store(Database):
     async def rows(self) -> AsyncIterator[Transaction]:
         """Open a transaction.
 
-        Raise Refusal 503 if the database fails, with the code "outcome_unknown" during the commit.
+        Raise ServiceError 503 if the database fails, with the code "outcome_unknown" during the commit.
         """
         committing = False
         try:

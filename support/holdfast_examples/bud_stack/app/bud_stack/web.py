@@ -47,7 +47,7 @@ def route(method_and_path: str, handler: Handler, internal: ServiceCallSettings 
 
 
 def require_service_token(request: Request, settings: ServiceCallSettings) -> None:
-    """Raise Refusal 403 unless the request has the token with which the services authenticate to each other."""
+    """Raise ServiceError 403 unless the request has the token with which the services authenticate to each other."""
     given = request.headers.get(CREDENTIAL) or request.headers.get("dapr-api-token", "")
     expected = settings.app_api_token.get_secret_value()
     if settings.internal_token_required and not hmac.compare_digest(given.encode(), expected.encode()):
@@ -80,7 +80,7 @@ class ServiceClient:
     async def call(self, service: str, method_and_path: str, **options: Any) -> Json:
         """Call a service, and return its JSON response.
 
-        Raise its own Refusal if it rejects the call, or `Away` if it fails.
+        Raise its own ServiceError if it rejects the call, or `Away` if it fails.
         """
         method, path = method_and_path.split()
         try:

@@ -205,16 +205,18 @@ def _send_without_service_token(
 
 
 def _call_internal_routes(system: Platform) -> None:
-    """Call every internal route without the services' token, and keep the responses for the Then steps."""
+    """Call every internal route without the services' token, and keep the responses for the Then steps.
+
+    Also register a control check, which repeats the calls with the token.
+    """
     cases_by_service: dict[str, list[tuple[HttpRequest, int]]] = {}
     for service, routes in _internal_routes().items():
         cases_by_service[service] = []
         for route, body, status in routes:
             method, path = route.split()
             cases_by_service[service].append((HttpRequest(method, path, body), status))
-    system.request_as(
-        system.customer, "GET /"
-    )  # signs up and logs in before the snapshot, so that this is not a change
+    # Sign up and log in before the snapshot, so that this does not count as a change.
+    system.request_as(system.customer, "GET /")
     changes = stored.watch(system)
     attempts = []
     for service, cases in cases_by_service.items():
@@ -251,7 +253,10 @@ def _send_forged_messages(system: Platform) -> None:
         if problems := describe_failures([system.send(system.with_service_token(requests[0]))]):
             return problems
         if not changes():
-            return [f"the message has no effect even with the services' token: {json.dumps(forged[0])}"]
+            return [
+                "the control check failed, because the message has no effect even with the services' token: "
+                f"{json.dumps(forged[0])}"
+            ]
         return []
 
     checks.register_valid_request(system.world, checks.SERVICE, check_as_service)

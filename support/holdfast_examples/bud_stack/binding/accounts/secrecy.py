@@ -73,7 +73,7 @@ def use_secrets(system: Platform) -> None:
 def search(system: Platform, used: UsedSecrets) -> Mapping[str, Sequence[str]]:
     """Search the cache, responses and databases for the secrets, in any encoding.
 
-    Return the kinds of secret found in each place. An empty string stands for the marker `used.harmless`.
+    Return the kinds of secret found in each place. An empty string stands for the marker `used.marker`.
     """
     kinds_by_text = telemetry.encoded_secrets(used.secrets) | {used.marker: ""}
     cached = []

@@ -171,7 +171,8 @@ def grows_by(percent: Decimal) -> ComplaintMatcher[Sequence[Capacity]]:
         problems += [f"pod {pod} got no request" for pod, count in large.requests_by_pod.items() if not count]
         if large.per_second * 100 < small.per_second * float(100 + percent):
             problems.append(
-                f"the larger deployment serves {large.per_second:.1f} requests per second, and the smaller {small.per_second:.1f}"
+                f"the larger deployment serves {large.per_second:.1f} requests per second, "
+                f"and the smaller {small.per_second:.1f}"
             )
         return problems
 

@@ -26,7 +26,10 @@ def _start_workflows(fill_forms: orders.FormFiller, system: Platform) -> None:
 
 
 def _submit_current_forms(times: int, system: Platform) -> None:
-    """Submit the prepared forms `times` times concurrently, and keep the responses for the Then steps."""
+    """Start each workflow that the scenario has prepared, with `times` concurrent requests.
+
+    Store the responses both as a batch and as invalid requests, because a later step may expect success or rejection.
+    """
     responses = forms.submit(system, progress.current_workflows(system), times)
     attempts = [InvalidRequest("the submission", response, FAILURE_SWALLOWED) for response in responses]
     system.world.things.put(RequestBatch("Starting the workflow", responses))

@@ -109,7 +109,8 @@ def are_right(limit: float) -> ComplaintMatcher[SuggestionResult]:
             problems.append(f"the clusters are not sorted by price: {format_value(costs)}")
         if not result.fitting and (offers or result.expected_reason not in reason):
             problems.append(
-                f'expected no suggestions and the reason "{result.expected_reason}", but got {len(offers)} and "{reason}"'
+                f'expected no suggestions and the reason "{result.expected_reason}", '
+                f'but got {len(offers)} and "{reason}"'
             )
         if result.response.seconds > limit:
             problems.append(f"the response took {result.response.seconds:.1f} s")

@@ -74,7 +74,11 @@ def _node_size(node: Json) -> tuple[str, int, int]:
 
 
 def _verify_cluster(system: Platform, workflow: Workflow) -> Iterator[str]:
-    """Yield problems unless the API and both databases have the cluster once, with the size that Kubernetes reports."""
+    """Yield what is wrong with a newly registered cluster.
+
+    It must have a marker ConfigMap, and exactly one row in each of the two databases. The nodes, CPUs and memory that
+    the platform reports must match those in Kubernetes.
+    """
     details = forms.fetch_cluster(system, workflow)
     nodes = system.cluster.list("nodes")
     if workflow.target.marked_cluster_id() != details["cluster_id"]:

@@ -47,7 +47,10 @@ class LookupBatcher(Generic[T]):
         self._next_batch: asyncio.Task[list[T]]
 
     async def find(self, product_id: str) -> list[T]:
-        """Return a list with the product's record, or an empty one. Raises a 503 `Refusal` if the database is down."""
+        """Return a list with the product's record, or an empty one.
+
+        Raises a 503 `ServiceError` if the database is down.
+        """
         if not self._pending_ids:
             self._next_batch = asyncio.create_task(self._run_batch())
         self._pending_ids.append(product_id)

@@ -19,7 +19,10 @@ class Queue:
         self._database, self._is_open = database, False
 
     async def opened(self) -> Self:
-        """Open and return the queue, creating its tables if needed. Raises a 503 `Refusal` if the database is down."""
+        """Open and return the queue, creating its tables if needed.
+
+        Raises a 503 `ServiceError` if the database is down.
+        """
         if not self._is_open:
             await self.app.open_async(self._database.pool)
             async with self._database.transaction("reports_unavailable") as connection:

@@ -25,7 +25,7 @@ _UNDOCUMENTED = {
 
 
 def filter_routes(settings: StoreSettings, routes: list[Route]) -> list[Route]:
-    """Return the routes to serve. With DOCUMENTED_ONLY, leave out those that hello-dd's test document lacks."""
+    """Return the routes to serve. With DOCUMENTED_ONLY, keep only those that the upstream project documents."""
     disabled = _UNDOCUMENTED if settings.documented_only else set()
     enabled_routes: list[Route] = []
     for route in routes:

@@ -35,7 +35,7 @@ def _rows_without(name: str) -> Callable[[Body], Body]:
 
 
 def _convert_health_checks(body: Body) -> Body:
-    """Convert a /health/detailed/ body in place to the published shop's status values and worker names."""
+    """Convert a /health/detailed/ body in place to the upstream project's status values and worker names."""
     for check in body["checks"].values():
         check["status"] = "healthy" if check["status"] == "ok" else "unhealthy"
     body["checks"]["celery"]["workers"] = [f"celery@{name}" for name in body["checks"]["celery"]["workers"]]

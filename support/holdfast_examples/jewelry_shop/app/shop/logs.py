@@ -17,7 +17,7 @@ class ShopFormatter(JsonFormatter):
     """Formats log records as JSON with the common fields. An event's own fields are passed in `extra`."""
 
     def add_fields(self, log_data: dict[str, Any], record: logging.LogRecord, message_dict: dict[str, Any]) -> None:
-        """Add the time, level, pod, version and request id to a log line, in an order that is easy to read."""
+        """Add the standard fields, such as time, level, pod and request id, to a log line in a readable order."""
         log_data["ts"] = datetime.fromtimestamp(record.created, UTC).isoformat(timespec="milliseconds")
         log_data["level"] = record.levelname
         log_data["service"] = config.shop_service

@@ -91,8 +91,8 @@ def _queue_recovery_budget(system: Shop) -> RecoveryBudget:
     settings = system.cluster.get("configmaps", system.own.settings, system.namespace).get("data", {})
     after, every = float(settings.get("JOB_RESEND_AFTER_S", 10)), float(settings.get("JOB_RESEND_EVERY_S", 5))
     resend = [("broker reconnect", 5.0), ("JOB_RESEND_AFTER_S", after), ("JOB_RESEND_EVERY_S", every)]
-    takeover = ("cache takeover", system.cache.takeover().seconds)
-    return budget("queue after cache failover", takeover, *resend, ("backlog", 15))
+    failover = ("cache failover", system.cache.takeover().seconds)
+    return budget("queue after cache failover", failover, *resend, ("backlog", 15))
 
 
 def _read_jobs(system: Shop, traffic: Traffic, fault_time: str) -> AcceptedJobs:

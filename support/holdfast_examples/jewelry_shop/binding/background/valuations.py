@@ -33,7 +33,8 @@ class ValuationProgress:
     total: Decimal | None
 
     def __str__(self) -> str:
-        return f"{self.status} on {self.worker or 'no worker'}, {self.steps_done} of {self.steps_total} steps, total {self.total}"
+        worker = self.worker or "no worker"
+        return f"{self.status} on {worker}, {self.steps_done} of {self.steps_total} steps, total {self.total}"
 
     @property
     def unfinished_message(self) -> str:

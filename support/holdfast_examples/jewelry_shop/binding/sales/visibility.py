@@ -17,7 +17,8 @@ class ReplicaVisibility:
     replicas_with_row: Sequence[str]
 
     def __str__(self) -> str:
-        return f"visible on {len(self.replicas_with_row)} of {len(self.replicas)}: {', '.join(self.replicas_with_row) or 'none'}"
+        names = ", ".join(self.replicas_with_row) or "none"
+        return f"visible on {len(self.replicas_with_row)} of {len(self.replicas)}: {names}"
 
 
 def find_row_on_replicas(system: Installation, query: str, *parameters: object) -> ReplicaVisibility:

@@ -152,7 +152,7 @@ def protect_every_table() -> ComplaintMatcher[RowSecurity]:
             if row["policies"] != 1 or row["all_policies"] != 1:
                 problems.append(
                     f"{row['name']} has {row['all_policies']} policies, of which {row['policies']} filter by tenant, "
-                    "but it should have only the one that does"
+                    "but it should have exactly one, which filters by tenant"
                 )
             if row["owner"] == security.role:
                 problems.append(f"{row['name']} belongs to the application's own role")

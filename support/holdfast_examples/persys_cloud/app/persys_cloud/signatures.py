@@ -86,7 +86,9 @@ class MessageSigner:
         return await client.send(message)
 
     def check(self, request: Request, body: bytes, other_routes: Iterable[tuple[str, str]] = ()) -> SignatureHeaders:
-        """Verify a request's signature and age, and return its signature headers. Raise `ServiceError` if they are invalid.
+        """Verify a request's signature and age, and return its signature headers.
+
+        Raise `ServiceError` if they are invalid.
 
         A signature for a (method, target) pair in `other_routes` is accepted too. The caller must check for replays.
         """

@@ -111,7 +111,7 @@ class Store:
         return str((await self._request("/lease/grant", {"TTL": seconds}))["ID"])
 
     async def renew(self, lease: str) -> bool:
-        """Renew a lease, and return False if it has already expired."""
+        """Renew a lease, and return False if it has already expired. Raise `Away` if etcd is unavailable."""
         result = await self._request("/lease/keepalive", {"ID": lease})
         if "result" not in result:  # the response is a stream, which reports errors in its body
             raise Away

@@ -81,7 +81,10 @@ def register_fake_scheduler(world: World, tls: Mapping[str, str]) -> None:
         handshakes = read_decoy_traffic(world).handshakes
         if handshakes >= gateway_count:
             return []
-        return [f"the fake scheduler got {handshakes} TLS handshakes, but there are {gateway_count} gateways"]
+        return [
+            "not every gateway has tried the fake scheduler: "
+            f"it got {handshakes} TLS handshakes, but there are {gateway_count} gateways"
+        ]
 
     check = CloudCheck("a connection from each gateway", "Not every gateway has connected to the fake scheduler")
     try:

@@ -56,9 +56,10 @@ def _active_servers(cloud: Cloud) -> dict[str, Record]:
 
 
 def order_by_label(world: World) -> None:
-    """Order a workload that requires a label that only the last server has, preferably one set by its operator."""
+    """Request a workload whose label selector matches only the last server, which becomes the current server."""
     cloud = cloud_of(world)
-    *others, (cloud.current_server, last) = _active_servers(cloud).items()
+    *others, (last_name, last) = _active_servers(cloud).items()
+    cloud.current_server = last_name
     unique_labels = []
     for label in last["labels"].items():
         if all(label not in server["labels"].items() for _, server in others):

@@ -61,7 +61,10 @@ class Bystanders:
         actual = [(container.server, container.running) for container in containers]
         expected = [(order.server, order.expected_status == RUNNING)] * order.service_count
         if actual != expected:
-            yield f"the workload's containers have changed; it should be {order.expected_status}, and only on {order.server}"
+            yield (
+                "the workload's containers have changed; "
+                f"it should be {order.expected_status}, and only on {order.server}"
+            )
         yield from self.page_errors.get(order.id, ())
         if self.records is not None:
             record = self.records.get(order.id, {"repairCount": "unknown"})

@@ -100,14 +100,15 @@ def order_several(world: World, count: int, workload_kinds: Sequence[OrderFactor
     """Order `count` workloads, cycling through the kinds. If some are jobs, later steps refer only to those."""
     cloud = cloud_of(world)
     place_orders(world, [kind(cloud) for kind in islice(cycle(workload_kinds), count)], concurrency)
-    cloud.current_orders = [
-        order for order in cloud.current_orders if order.expected_status != RUNNING
-    ] or cloud.current_orders
+    jobs = [order for order in cloud.current_orders if order.expected_status != RUNNING]
+    if jobs:
+        cloud.current_orders = jobs
 
 
 def place_and_wait(world: World, orders: Sequence[Order], concurrency: int = 0, *, meant: bool = True) -> None:
     """Place the orders and wait until each workload has its expected status, or raise Broken.
 
+    `concurrency` limits the simultaneous requests, as in `place_orders`.
     With `meant`, later steps refer to these workloads, and call the first one's server "this server".
     """
     place_orders(world, orders, concurrency, meant=meant)

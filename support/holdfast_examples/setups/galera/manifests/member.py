@@ -24,8 +24,9 @@ STUCK_S = 10  # how long members that have lost quorum are given to regain it by
 
 
 def recover_position(data: Path, server: list[str]) -> tuple[str, int]:
-    """Return the cluster UUID and sequence number of the last transaction in InnoDB. `server` is mariadbd's
-    command.
+    """Return the cluster UUID and sequence number of the last transaction in InnoDB.
+
+    `server` is mariadbd's command line. Return NO_POSITION if the data is missing or partial. Exit if recovery fails.
     """
     if not (data / "mysql").is_dir() or (data / "sst_in_progress").exists():
         return NO_POSITION

@@ -28,7 +28,7 @@ def connect_locally(**login: Any) -> MongoClient[dict[str, Any]]:
 
 
 def create_users_and_data(anonymous: MongoClient[dict[str, Any]]) -> None:
-    """Create the root user, sample orders, and holdfast's user with its roles, unless they exist."""
+    """Create the root user and holdfast's user with its roles, unless they exist, and upsert the sample orders."""
     with suppress(OperationFailure):  # either the user exists, or the next command will fail too
         anonymous.admin.command("createUser", ROOT["username"], pwd=ROOT["password"], roles=["root"])
     with connect_locally(**ROOT) as root:

@@ -17,6 +17,7 @@ class StalePool(QueuePoolWithMaxBacklog):  # type: ignore[misc]
         super()._invalidate(*arguments, **options)
 
     def connect(self) -> Any:
+        """Check out a connection. After a database outage, close every Nth one on purpose, so that its query fails."""
         connection = super().connect()
         if self.has_lost_database and next(_checkouts) % _FAIL_EVERY == 0:
             connection.dbapi_connection.close()

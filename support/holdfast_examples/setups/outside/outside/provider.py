@@ -40,7 +40,7 @@ def _wait_until(description: str, condition: Callable[[], bool]) -> None:
     deadline = time.monotonic() + _TIMEOUT_S
     while not condition():
         if time.monotonic() > deadline:
-            raise TimeoutError(f"waited {_TIMEOUT_S:.0f} s until {description}")
+            raise TimeoutError(f"timed out after {_TIMEOUT_S:.0f} s of waiting until {description}")
         time.sleep(0.2)
 
 
@@ -195,11 +195,18 @@ class Redis(Store):
         """Start the server at this address with extra settings, and wait until it responds to PING."""
         (DATA / address).mkdir(exist_ok=True)
         lines = (
-            *(f"dir {DATA / address}", f"bind {address}", f"bind-source-addr {address}"),
-            *('save ""', "appendonly yes", "repl-diskless-sync-delay 0", 'rename-command CONFIG ""'),
+            f"dir {DATA / address}",
+            f"bind {address}",
+            f"bind-source-addr {address}",
+            'save ""',
+            "appendonly yes",
+            "repl-diskless-sync-delay 0",
+            'rename-command CONFIG ""',
             f"user default on >{_read_secret('redis', 'password')} ~* &* +@all {self._DENIED_COMMANDS}",
             f"user provider on >{self._provider_password} ~* &* +@all",
-            *("masteruser provider", f"masterauth {self._provider_password}", *settings),
+            "masteruser provider",
+            f"masterauth {self._provider_password}",
+            *settings,
         )
         server = self.servers[address] = subprocess.Popen(["redis-server", "-"], stdin=subprocess.PIPE)
         with server.stdin as configuration:
@@ -217,7 +224,7 @@ class Redis(Store):
         )
 
     def fail_over(self) -> None:
-        """Fail over as if a node was replaced: the old primary returns as a replica only after DNS has changed."""
+        """Simulate a node replacement: promote the replica, change DNS, then restart the old primary as a replica."""
         self.stop(self.primary, signal.SIGTERM)
         self._redis_cli(self.replica, "REPLICAOF", "NO", "ONE")
         self.swap()

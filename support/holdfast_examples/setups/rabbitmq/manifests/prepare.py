@@ -23,7 +23,7 @@ def call_api(method: str, path: str, body: object = None) -> Any:
 
 
 def prepare() -> None:
-    """Create the queues, their messages and holdfast's user.
+    """Create the queues and holdfast's user, and replace the queues' contents with sample messages.
 
     All members must be up first, because a quorum queue only uses the members that exist when it is declared.
     """

@@ -48,7 +48,7 @@ class ListingNotFound(ServiceError):
 class ListingRepository:
     """Implements the methods of listings.proto on one backend's tables.
 
-    Each method runs in the caller's transaction, and raises Refusal to reject a request.
+    Each method runs in the caller's transaction, and raises ServiceError to reject a request.
     """
 
     def __init__(
@@ -64,7 +64,7 @@ class ListingRepository:
     async def GetListing(
         self, connection: Connection, _customer: Customer, message: rpc.GetListingRequest, source_type: str = "c2c"
     ) -> Reply:
-        """Return one listing, whatever its status. Raises Missing if it does not exist or was deleted."""
+        """Return one listing, whatever its status. Raises ListingNotFound if it does not exist or was deleted."""
         rows = await self.fetch_listings(connection, [_require_listing_id(message)])
         if not rows or rows[0]["is_deleted"] or rows[0]["source_type"] != source_type:
             raise ListingNotFound(removed=bool(rows))
@@ -173,7 +173,7 @@ class ListingRepository:
     async def _lock_for_change(
         self, connection: Connection, customer: Customer, listing_id: int, source_type: str
     ) -> None:
-        """Lock a listing until the transaction ends. Raises Refusal unless it exists and the customer may
+        """Lock a listing until the transaction ends. Raises ServiceError unless it exists and the customer may
         change it.
         """
         lock = "SELECT user_id, source_type, is_deleted FROM {listings} WHERE id = %(id)s FOR UPDATE"
@@ -219,7 +219,7 @@ def service_repository(search_source: str = SEARCH_INDEX) -> ListingRepository:
 
 
 def _require_listing_id(message: rpc.GetListingRequest | rpc.UpdateListingRequest | rpc.DeleteListingRequest) -> int:
-    """Return the listing id of a request. Raises Refusal 400 if it is not positive."""
+    """Return the listing id of a request. Raises ServiceError 400 if it is not positive."""
     if message.id < 1:
         raise invalid_request_error({"field": "id", "reason": "A listing's number is expected."}, status=400)
     return message.id

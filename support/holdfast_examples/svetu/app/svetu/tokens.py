@@ -36,7 +36,7 @@ class TokenVerifier:
     def authenticate(self, authorization: str | None, verify_signature: bool = True) -> Customer:
         """Return the customer that an Authorization header identifies, or a visitor if there is no header.
 
-        Raises Refusal 401 if the token is invalid. Without `verify_signature`, forged tokens are accepted.
+        Raises ServiceError 401 if the token is invalid. Without `verify_signature`, forged tokens are accepted.
         """
         if not authorization:
             return Customer()
@@ -63,13 +63,13 @@ class TokenVerifier:
 
 
 def require_signed_in(customer: Customer) -> Customer:
-    """Return the customer, or raise Refusal 401 if it is a visitor who is not signed in."""
+    """Return the customer, or raise ServiceError 401 if it is a visitor who is not signed in."""
     if not customer.user_id:
         raise ServiceError(401, "unauthorized", "Please sign in.")
     return customer
 
 
 def require_owner_or_staff(customer: Customer, owner: int) -> None:
-    """Raise Refusal 403 unless the customer may change the listings of the user with the id `owner`."""
+    """Raise ServiceError 403 unless the customer may change the listings of the user with the id `owner`."""
     if not customer.may_change(owner):
         raise ServiceError(403, "permission_denied", "Only the seller may change this.")

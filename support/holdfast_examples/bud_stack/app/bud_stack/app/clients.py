@@ -50,7 +50,7 @@ class Clients:
         self._sidecar = calls.client(settings.dapr_url, sidecar.TIMEOUT_S, verify=False)  # plain HTTP
 
     async def send(self, topic: str, message_id: str, data: Any) -> None:
-        """Publish a message through Dapr or directly to Redis. Raise Refusal 503 if that fails."""
+        """Publish a message through Dapr or directly to Redis. Raise ServiceError 503 if that fails."""
         with _cache_errors_as_503():
             if self.settings.dapr_url:
                 (await self._sidecar.post(**sidecar.publish_request(topic, message_id, data))).raise_for_status()
@@ -58,7 +58,10 @@ class Clients:
                 await direct.publish(self.cache, self.settings.service_name, topic, message_id, data)
 
     async def read_state(self, key: str) -> Any:
-        """Return a value from the services' shared state store, or None. Raise Refusal 503 if the store is down."""
+        """Return a value from the services' shared state store, or None.
+
+        Raise ServiceError 503 if the store is down.
+        """
         with _cache_errors_as_503():
             if not self.settings.dapr_url:
                 return await direct.read_state(self.cache, key)
@@ -68,7 +71,7 @@ class Clients:
 
 @contextmanager
 def _cache_errors_as_503() -> Iterator[None]:
-    """Turn errors from Redis or the Dapr sidecar into Refusal 503."""
+    """Turn errors from Redis or the Dapr sidecar into ServiceError 503."""
     try:
         yield
     except (httpx.HTTPError, RedisError) as error:
@@ -76,7 +79,10 @@ def _cache_errors_as_503() -> Iterator[None]:
 
 
 class Form(BaseModel):
-    """The base class of request bodies and queries. The fields check types, and `validation_errors` checks all other rules."""
+    """The base class of request bodies and queries.
+
+    The fields check types, and `validation_errors` checks all other rules.
+    """
 
     def validation_errors(self) -> dict[str, str]:
         """Return the validation errors, as field -> the rule that it breaks."""
@@ -99,7 +105,7 @@ F = TypeVar("F", bound=Form)
 
 
 def validated(form: F) -> F:
-    """Return the form if it is valid. Otherwise raise Refusal 422, which names every invalid field."""
+    """Return the form if it is valid. Otherwise raise ServiceError 422, which names every invalid field."""
     if not sabotaged("input-rules-off") and (errors := form.validation_errors()):
         raise pages.invalid_request_error(*({"field": field, "reason": reason} for field, reason in errors.items()))
     return form
@@ -132,7 +138,7 @@ class Caller:
         return self.is_admin or bool(sabotaged("ownership-unchecked"))
 
     async def project(self, rows: Transaction, project_id: Any, *, locked: bool = False) -> Json:
-        """Return a project that the caller may access, or raise Refusal 404 or 403.
+        """Return a project that the caller may access, or raise ServiceError 404 or 403.
 
         It cannot be deleted until the transaction ends. With `locked`, its row is locked for an update.
         """
@@ -163,17 +169,17 @@ class RequestContext:
         return self.request.path_params["id"]
 
     async def read(self, form_class: type[F]) -> F:
-        """Parse and validate the request's body. Raise Refusal 422 if it is invalid."""
+        """Parse and validate the request's body. Raise ServiceError 422 if it is invalid."""
         return validated(await pages.parse_json_body(self.request, form_class))
 
     def query(self, form_class: type[F]) -> F:
-        """Parse the request's query parameters. Raise Refusal 422 if they are invalid."""
+        """Parse the request's query parameters. Raise ServiceError 422 if they are invalid."""
         return pages.validate_input(form_class, dict(self.request.query_params))
 
     async def caller(self, *, admin: bool = False) -> Caller:
         """Authenticate the request.
 
-        Raise Refusal 401 without a valid session, or 403 if `admin` is required and not met.
+        Raise ServiceError 401 without a valid session, or 403 if `admin` is required and not met.
         """
         claims = self.clients.tokens.verify(
             self.request.headers.get("authorization", "").removeprefix("Bearer "), "access"

@@ -151,7 +151,7 @@ async def _validate_and_lock(rows: Transaction, caller: Caller, inputs: Json) ->
 async def _recommended_replicas(clients: Clients, inputs: Json) -> int:
     """Return the number of replicas that the simulator recommends.
 
-    Raise Refusal if the chosen cluster does not fit.
+    Raise ServiceError if the chosen cluster does not fit.
     """
     for recommendation in (await _simulate(clients, inputs))["recommendations"]:
         if recommendation["cluster_id"] == inputs["cluster_id"]:

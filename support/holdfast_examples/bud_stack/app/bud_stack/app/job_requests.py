@@ -24,7 +24,7 @@ SELECT_UNACKNOWLEDGED = """SELECT * FROM workflow WHERE accepted_at IS NULL AND 
 
 
 async def _send_job_request(clients: Clients, workflow: Json) -> None:
-    """Send a workflow's job request to budcluster. Raise Refusal unless it is accepted."""
+    """Send a workflow's job request to budcluster. Raise ServiceError unless it is accepted."""
     path, input_names = JOB_ROUTES[workflow["type"]]
     body = {name: workflow["inputs"][name] for name in input_names}
     body |= {"notification_metadata": {"workflow_id": str(workflow["id"])}}
@@ -49,7 +49,7 @@ async def _mark_acknowledged(clients: Clients, workflow: Json) -> None:
 async def start(clients: Clients, workflow: Json, previous_step: int) -> None:
     """Request the job that adds a cluster or deploys a model.
 
-    If the job has certainly not started, put the form back to its previous step and raise Refusal. If that is
+    If the job has certainly not started, put the form back to its previous step and raise ServiceError. If that is
     uncertain, leave the request to be retried.
     """
     try:

@@ -123,13 +123,13 @@ async def add_cloud_model(context: RequestContext) -> Json:
 
 
 async def _reserve_name_and_uri(rows: Transaction, inputs: Json) -> None:
-    """Reserve the model's name and URI until the transaction ends. Raise Refusal 400 if either is taken."""
+    """Reserve the model's name and URI until the transaction ends. Raise ServiceError 400 if either is taken."""
     await rules.reserve_name(rows, "model", inputs["name"])
     await rules.reserve_name(rows, "origin", inputs["uri"])
 
 
 async def _require_known_uri(clients: Clients, uri: str) -> None:
-    """Raise Refusal unless the model service recognizes this cloud model's URI."""
+    """Raise ServiceError unless the model service recognizes this cloud model's URI."""
     try:
         await clients.services.call("budmodel", "POST /model-info/cloud-model/extract", json={"model_uri": uri})
     except Away:

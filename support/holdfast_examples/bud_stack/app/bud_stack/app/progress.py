@@ -156,7 +156,7 @@ async def accept_notification(context: RequestContext) -> Json:
 
 
 async def receive(clients: Clients, message_id: str, data: Any) -> None:
-    """Handle a message. Raise Refusal to have it delivered again.
+    """Handle a message. Raise ServiceError to have it delivered again.
 
     A malformed message goes to the dead-letter topic from here. Dapr's own dead-lettering would also take valid
     messages that arrive while this service is down.

@@ -16,7 +16,8 @@ from bud_stack.store import Transaction
 from bud_stack.web import Json
 
 MAX_NAME_LENGTH = 100  # characters of a name
-SELECT_VISIBLE = """SELECT project.*, (SELECT count(*) FROM endpoint WHERE project_id = project.id AND status <> 'deleted')
+SELECT_VISIBLE = """\
+SELECT project.*, (SELECT count(*) FROM endpoint WHERE project_id = project.id AND status <> 'deleted')
   AS endpoints_count FROM project WHERE status = 'active'
   AND (%s OR id IN (SELECT project_id FROM project_user WHERE user_id = %s)) ORDER BY created_at, id"""
 PUBLIC_FIELDS = ("id", "name", "description", "tags", "created_by", "created_at")

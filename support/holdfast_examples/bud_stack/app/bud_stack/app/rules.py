@@ -28,7 +28,7 @@ UNIQUE_NAMES = {
 
 
 async def reserve_name(rows: Transaction, kind: str, name: str, *scope: Any) -> None:
-    """Reserve a unique name until the transaction ends. Raise Refusal 400 if it is taken.
+    """Reserve a unique name until the transaction ends. Raise ServiceError 400 if it is taken.
 
     `scope` holds further values for the query, such as the owner of a project.
     """
@@ -66,7 +66,7 @@ def codes_work_once() -> bool:
 
 
 async def require_unused(rows: Transaction, kind: str, resource_id: Any, *, ignore_deleting: bool = False) -> None:
-    """Raise Refusal 400 if a deployment uses this project, model or cluster.
+    """Raise ServiceError 400 if a deployment uses this project, model or cluster.
 
     With `ignore_deleting`, deployments that are being removed do not count.
     """

@@ -64,7 +64,7 @@ def _client_address(context: RequestContext) -> str:
 
 
 async def count_attempt(context: RequestContext, rate: Rate) -> None:
-    """Count a request, and raise Refusal 429 if its client has exceeded the route's rate limit.
+    """Count a request, and raise ServiceError 429 if its client has exceeded the route's rate limit.
 
     While Redis is down, no limit applies.
     """

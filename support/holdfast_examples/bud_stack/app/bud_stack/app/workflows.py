@@ -74,7 +74,7 @@ class Cancellation(Form):
 async def load_workflow(
     rows: Transaction, caller: Caller, workflow_id: Any, kind: str = "", *, locked: bool = False
 ) -> Json:
-    """Return a workflow's row. Raise Refusal 400 if it is missing, of another kind, or belongs to another user."""
+    """Return a workflow's row. Raise ServiceError 400 if it is missing, of another kind, or belongs to another user."""
     lock = "FOR UPDATE" if locked else ""
     row = await rows.first(f"SELECT * FROM workflow WHERE id = %s {lock}", workflow_id)  # noqa: S608
     if row is None or kind not in ("", row["type"]):
@@ -85,7 +85,7 @@ async def load_workflow(
 
 
 def require_not_started(workflow: Json) -> None:
-    """Raise Refusal 400 if the workflow has been submitted or has ended, so that its form can no longer change."""
+    """Raise ServiceError 400 if the workflow has been submitted or has ended, so that its form can no longer change."""
     if workflow["status"] != "in_progress":
         raise ServiceError(400, "workflow_ended", "This workflow has ended.")
     if workflow["triggered_at"]:
@@ -93,7 +93,7 @@ def require_not_started(workflow: Json) -> None:
 
 
 def require_inputs(inputs: Json, *names: str) -> None:
-    """Raise Refusal 400 if any of the named inputs has not been entered yet."""
+    """Raise ServiceError 400 if any of the named inputs has not been entered yet."""
     if missing := [name for name in names if not inputs.get(name)]:
         raise ServiceError(400, "data_missing", "An earlier step of the form is missing.", fields=missing)
 
@@ -157,7 +157,9 @@ async def delete(context: RequestContext) -> Json:
 
 
 async def cancel(context: RequestContext, kind: str, path: str) -> Json:
-    """Cancel a running workflow through budcluster's `path`. Raise Refusal if it is not running, or already cancelled.
+    """Cancel a running workflow through budcluster's `path`.
+
+    Raise ServiceError if it is not running, or already cancelled.
 
     The workflow ends once budcluster has rolled back what it had created.
     """
@@ -178,7 +180,7 @@ async def cancel(context: RequestContext, kind: str, path: str) -> Json:
 async def begin_removal(rows: Transaction, caller: Caller, kind: str, table: str, resource: Json, inputs: Json) -> Json:
     """Mark a cluster or a deployed model as being deleted, and return the new workflow that removes it.
 
-    Its row must be locked. Raise Refusal 400 if a removal has already started.
+    Its row must be locked. Raise ServiceError 400 if a removal has already started.
     """
     if resource["status"] in ("deleting", "deleted"):
         raise ServiceError(400, "being_deleted", "This is being removed already.")

@@ -66,7 +66,7 @@ class Removal(ClusterJobRequest):
 
 
 async def _run_in_thread(function: Callable[..., Json], *arguments: Any) -> Json:
-    """Run a blocking function in a thread. Raise Refusal 502 if it loses the database."""
+    """Run a blocking function in a thread. Raise ServiceError 502 if it loses the database."""
     try:
         return await asyncio.to_thread(function, *arguments)
     except OperationalError as error:  # not 503, which would tell the caller that nothing was done
@@ -145,14 +145,14 @@ class Handlers:
         }
 
     def _cancel_job(self, workflow_id: UUID) -> Json:
-        """Flag a workflow's job for cancellation. Raise Refusal 409 if it has no running job."""
+        """Flag a workflow's job for cancellation. Raise ServiceError 409 if it has no running job."""
         request_cancel = "UPDATE job SET cancel_requested_at = now() WHERE workflow_id = %s AND NOT ended RETURNING id"
         if not sabotaged("cancel-only-marks") and not self._clients.rows(request_cancel, workflow_id):
             raise ServiceError(409, "not_cancellable", "This work cannot be cancelled any more.")
         return {"message": "The work is being stopped."}
 
     def _list_nodes(self, cluster_id: UUID) -> Json:
-        """Return the response body that lists a cluster's nodes. Raise Refusal if it is unknown or unreachable."""
+        """Return the response body that lists a cluster's nodes. Raise ServiceError if it is unknown or unreachable."""
         if not (rows := self._clients.rows("SELECT * FROM cluster WHERE id = %s", cluster_id)):
             raise web.not_found("cluster")
         try:

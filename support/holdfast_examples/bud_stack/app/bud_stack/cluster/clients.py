@@ -108,7 +108,7 @@ class Clients:
             threading.Event().wait()
 
     def kubeconfig(self, encrypted_kubeconfig: str) -> Kubeconfig:
-        """Decrypt and parse a stored kubeconfig. Raise Failed if it is invalid."""
+        """Decrypt and parse a stored kubeconfig. Raise ClusterError if it is invalid."""
         try:
             return Kubeconfig.read(self.cipher.decrypt(encrypted_kubeconfig).decode())
         except ValueError as error:

@@ -37,7 +37,10 @@ def parse_quantity(quantity: str, unit: float) -> int:
 
 
 class Kubernetes:
-    """A client for one namespace. Its methods raise Failed if the API server is unreachable or rejects a request."""
+    """A client for one namespace.
+
+    Its methods raise ClusterError if the API server is unreachable or rejects a request.
+    """
 
     def __init__(self, kubeconfig: Kubeconfig, timeout_s: float) -> None:
         self.access = kubeconfig

@@ -49,7 +49,7 @@ class Steps:
     def check_duplicate_config(self) -> None:
         """Register the cluster's server and namespace for this job.
 
-        Raise Failed if another job has registered them.
+        Raise ClusterError if another job has registered them.
         """
         job, kubeconfig = self._job, self._clients.kubeconfig(self._job["configuration"])
         values = (job["id"], job["name"], kubeconfig.server, kubeconfig.namespace, job["configuration"])
@@ -60,7 +60,7 @@ class Steps:
             raise ClusterError("The cluster is already onboarded")
 
     def verify_cluster_connection(self) -> None:
-        """Raise Failed unless the kubeconfig has every RBAC permission that the platform needs."""
+        """Raise ClusterError unless the kubeconfig has every RBAC permission that the platform needs."""
         with self._open_cluster() as cluster:
             for verb, kind in REQUIRED_PERMISSIONS:
                 if not cluster.is_allowed(verb, kind):
@@ -75,7 +75,7 @@ class Steps:
                 raise ClusterError("The cluster does not keep what it is given")
 
     def fetch_cluster_info(self) -> Json:
-        """Return the cluster's CPU and node counts. Raise Failed if its namespace has no ResourceQuota."""
+        """Return the cluster's CPU and node counts. Raise ClusterError if its namespace has no ResourceQuota."""
         with self._open_cluster() as cluster:
             cluster.capacity()
             nodes = cluster.nodes()
@@ -110,7 +110,7 @@ class Steps:
             return {"url": f"http://{address}:{objects.PORT}", "namespace": cluster.access.namespace}
 
     def verify_deployment_status(self) -> None:
-        """Wait until all the model's pods are ready. Raise Failed if they keep crashing, or on a timeout."""
+        """Wait until all the model's pods are ready. Raise ClusterError if they keep crashing, or on a timeout."""
         deadline = time.monotonic() + self._clients.settings.verify_timeout_s
         with self._open_cluster() as cluster:
             while True:
@@ -129,7 +129,7 @@ class Steps:
                 self.raise_if_cancelled(POLL_INTERVAL_S)
 
     def run_performance_benchmark(self) -> None:
-        """Send the model a few inference requests. Raise Failed unless they succeed."""
+        """Send the model a few inference requests. Raise ClusterError unless they succeed."""
         request = {"messages": [{"role": "user", "content": "Are you there?"}], "max_tokens": 1}
         deadline = time.monotonic() + SERVICE_PROPAGATION_S
         successes = 0
@@ -184,7 +184,7 @@ class Steps:
             self._clients.execute_with_retry("DELETE FROM cluster WHERE id = %s", job_id)
 
     def _remove_model(self, deployment_id: str) -> None:
-        """Delete a model's Kubernetes objects, and wait for its pods to terminate. Raise Failed on a timeout."""
+        """Delete a model's Kubernetes objects, and wait for its pods to terminate. Raise ClusterError on a timeout."""
         deadline = time.monotonic() + TERMINATION_TIMEOUT_S
         with self._open_cluster() as cluster:
             for kind in OBJECTS:

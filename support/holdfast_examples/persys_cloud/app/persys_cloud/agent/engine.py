@@ -102,8 +102,9 @@ class Engine:
         return sorted(map(_parse_container, response.json()), key=lambda container: container.name)
 
     async def create(self, name: str, program: Program, labels: dict[str, str], limits: Resources | None) -> str:
-        """Create a container and its volumes without starting it, and return its id. Raise `ImageNotFound` if the image is
-        missing.
+        """Create a container and its volumes without starting it, and return its id.
+
+        Raise `ImageNotFound` if the image is missing.
         """
         if sabotaged("ignore-details"):
             program, limits = Program(image=program.image, command=program.command), None

@@ -59,8 +59,9 @@ class TaskQueue:
         QUEUE_DEPTH.set_function(lambda: len(self._unfinished))
 
     def submit(self, workload_id: str, kind: str, work: TaskFunction) -> str:
-        """Queue a task and return "queued", or "exists" if the same is in progress. Raise `ServiceError` if the queue is
-        full.
+        """Queue a task and return "queued", or "exists" if the same is in progress.
+
+        Raise `ServiceError` if the queue is full.
         """
         earlier = self.by_workload.get(workload_id)
         if earlier and earlier.kind == kind and earlier.state != "failed":

@@ -44,7 +44,10 @@ def _rejection_reasons(order: Order, node: Node, reserved: Reservations) -> list
 
 
 def choose_server(order: Order, snapshot: Snapshot, strategy: str) -> tuple[Node, dict[str, list[str]]]:
-    """Return the least loaded suitable server, and each server's rejection reasons. Raise `ServiceError` if none fits."""
+    """Return the least loaded suitable server, and each server's rejection reasons.
+
+    Raise `ServiceError` if none fits.
+    """
     if not snapshot.nodes:
         raise ServiceError(503, "no_nodes", "No server has registered yet. Please try again.")
     reserved = {name: sum_reservations(node, snapshot.workloads.values()) for name, node in snapshot.nodes.items()}

@@ -16,7 +16,7 @@ class CallerAuthenticator:
         self._tokens = TokenVerifier(public_key)
 
     def authenticate(self, context: Any) -> Customer:
-        """Return the customer who makes this gRPC call. Raises Refusal if the token is invalid."""
+        """Return the customer who makes this gRPC call. Raises ServiceError if the token is invalid."""
         metadata = dict(context.invocation_metadata())
         customer = self._tokens.authenticate(
             metadata.get("authorization"), verify_signature=not sabotaged("no-signature-check")
@@ -25,7 +25,10 @@ class CallerAuthenticator:
         return customer
 
     def authorise_write(self, context: Any, user_id: int) -> Customer:
-        """Return the caller of a write made on behalf of `user_id`. Raises Refusal unless it is that user or staff."""
+        """Return the caller of a write made on behalf of `user_id`.
+
+        Raises ServiceError unless it is that user or staff.
+        """
         if sabotaged("owner-from-body"):
             return Customer(user_id)
         customer = require_signed_in(self.authenticate(context))

@@ -28,7 +28,7 @@ MAX_STATEMENT_TIMEOUT_S = 1.0  # the longest statement timeout, even if the call
 
 
 class ListingsHandlers:
-    """Implements ListingsService. Handlers reject a call by raising Refusal, which becomes a gRPC status."""
+    """Implements ListingsService. Handlers reject a call by raising ServiceError, which becomes a gRPC status."""
 
     def __init__(self, database: Database, callers: CallerAuthenticator, side: ListingRepository) -> None:
         self._database, self._callers, self._side = database, callers, side
@@ -75,7 +75,10 @@ class ListingsHandlers:
 
     @asynccontextmanager
     async def _transaction(self, context: Any) -> AsyncIterator[Connection]:
-        """Open a transaction whose statements time out by the caller's deadline. Raises Refusal 504 if one does."""
+        """Open a transaction whose statements time out by the caller's deadline.
+
+        Raises ServiceError 504 if one does.
+        """
         remaining_s = context.time_remaining()
         limit_s = MAX_STATEMENT_TIMEOUT_S if remaining_s is None else min(remaining_s, MAX_STATEMENT_TIMEOUT_S)
         limit_ms = max(1, int(limit_s * 1000))  # 0 would be no limit
@@ -93,7 +96,7 @@ class ListingsHandlers:
     ) -> Reply:
         """Create a listing, or return the one that was already created with this idempotency key.
 
-        Raises Refusal 409 if the key was used for different content.
+        Raises ServiceError 409 if the key was used for different content.
         """
         digest = hashlib.sha256(message.SerializeToString(deterministic=True)).hexdigest()
         cursor = await connection.execute(

@@ -102,7 +102,7 @@ class ListingsClient:
         """Call a gRPC method on behalf of a customer, and return the reply and its trailing metadata.
 
         If `before_send` is given, first wait for a connection, then await it, and only then send the call. Raises
-        Refusal if the service rejects the call, and Unanswered if the call fails.
+        ServiceError if the service rejects the call, and ServiceCallFailed if the call fails.
         """
         deadline = time.monotonic() + self._settings.marketplace_microservice_timeout
         metadata = calls.headers() | {name.replace("_", "-"): value for name, value in extra_metadata.items()}
@@ -126,7 +126,7 @@ class ListingsClient:
             raise ServiceCallFailed(FALLBACK_REASONS.get(error.code(), "error"), sent=True) from error
 
     async def _wait_for_connection(self) -> None:
-        """Wait briefly for the channel to connect. Raises Unanswered if it does not."""
+        """Wait briefly for the channel to connect. Raises ServiceCallFailed if it does not."""
         try:
             async with asyncio.timeout(CONNECT_TIMEOUT_S):
                 await self._channel.channel_ready()

@@ -171,7 +171,7 @@ class Marketplace:
 
 
 def _source_type(values: Mapping[str, Any], default: str = "c2c") -> str:
-    """Return the request's source_type, such as "c2c" (private sellers) or "b2c" (shops). Raises Refusal if
+    """Return the request's source_type, such as "c2c" (private sellers) or "b2c" (shops). Raises ServiceError if
     invalid.
     """
     source = values.get("source_type", default)
@@ -181,7 +181,10 @@ def _source_type(values: Mapping[str, Any], default: str = "c2c") -> str:
 
 
 async def _read_parameters(request: Request) -> dict[str, Any]:
-    """Return the query parameters merged with the JSON body. Raises Refusal 400 if the body is not a JSON object."""
+    """Return the query parameters merged with the JSON body.
+
+    Raises ServiceError 400 if the body is not a JSON object.
+    """
     try:
         values = json.loads(await request.body() or "{}")
     except ValueError:
@@ -192,7 +195,7 @@ async def _read_parameters(request: Request) -> dict[str, Any]:
 
 
 def _fill_message(message: M, values: Mapping[str, Any]) -> M:
-    """Fill a protobuf message from the request's values. Raises Refusal 400 if one has the wrong type.
+    """Fill a protobuf message from the request's values. Raises ServiceError 400 if one has the wrong type.
 
     All further validation is left to the backend that serves the request.
     """

@@ -31,7 +31,7 @@ class Publishing:
         """Publish a listing. Return its id, and whether this idempotency key had already created it.
 
         A request that was ever sent to the listings service never falls back to the monolith, as that could create a
-        duplicate. Raises Refusal if the request is rejected or its outcome is unknown.
+        duplicate. Raises ServiceError if the request is rejected or its outcome is unknown.
         """
         async with self._transaction() as connection:
             intent = await self._lock_intent(connection, key, message)
@@ -71,7 +71,7 @@ class Publishing:
 
     @asynccontextmanager
     async def _transaction(self) -> AsyncIterator[Connection]:
-        """Open a transaction. Raises Refusal 503 if the database is down.
+        """Open a transaction. Raises ServiceError 503 if the database is down.
 
         The error code is temporarily_unavailable if nothing was started, and outcome_unknown if the database failed
         midway.
@@ -87,7 +87,7 @@ class Publishing:
     async def _lock_intent(self, connection: Connection, key: str, message: rpc.CreateListingRequest) -> DictRow:
         """Lock and return the create_intents row for this idempotency key, inserting it if it is new.
 
-        Other requests with the same key wait for the lock. Raises Refusal 409 if the key was used for different
+        Other requests with the same key wait for the lock. Raises ServiceError 409 if the key was used for different
         content.
         """
         digest = hashlib.sha256(message.SerializeToString(deterministic=True)).hexdigest()

@@ -31,7 +31,10 @@ class RequestRouting:
         self.served_by = MICROSERVICE if self.decision.moved else MONOLITH
 
     def fall_back(self, failure: ServiceCallFailed) -> None:
-        """Record that the monolith responds in place of the service. Raises Refusal 503 if fallback is disabled."""
+        """Record that the monolith responds in place of the service.
+
+        Raises ServiceError 503 if fallback is disabled.
+        """
         if not self.may_fall_back:
             raise unavailable() from failure
         self.served_by, self.fallback = MONOLITH, failure.reason
