@@ -111,8 +111,8 @@ def run(harm: Watch) -> Run:
 def _images_meanwhile() -> Iterator[None]:
     """Builds the images of all systems in the processor time that failovers leave, for the tests after them."""
     code = (
-        "from holdfast.base.progress import Steps; from holdfast_lab import delivery, systems;"
-        "delivery.archives(systems.named('all'), Steps())"
+        "from holdfast.base.progress import ProgressReporter; from holdfast_lab import delivery, systems;"
+        "delivery.archives(systems.named('all'), ProgressReporter())"
     )
     with subprocess.Popen(["nice", "-n", "19", sys.executable, "-c", code], stderr=subprocess.DEVNULL):
         yield  # what fails there is built again, and reported, by the `up` that needs it

@@ -11,7 +11,7 @@ from concurrent.futures import ThreadPoolExecutor
 import pytest
 
 from holdfast.base.paths import state_dir
-from holdfast.report import folders as places
+from holdfast.report.folders import reports_dir
 from holdfast_lab.embedded import images, platform_images
 from holdfast_lab.embedded.layout import BRIDGE, TEST_RANGE
 from holdfast_lab.embedded.platform import EmbeddedProvider
@@ -32,8 +32,8 @@ def test_the_embedded_run_of_the_readme_ends_with_a_green_smoke_and_a_report(run
     ran = run("bash", "-c", first_report.embedded_run(), env=without_uv(tmp_path) | {"KUBECONFIG": None})
     assert ran.code == 0, ran.trouble
     assert re.search(r"\b([1-9]\d*) of \1 quick checks are green", ran.text), ran.text
-    assert (places.reports_dir() / "latest" / "index.html").stat().st_mtime > began
-    assert "8 of 8 tests kept" in (places.reports_dir() / "latest" / "index.html").read_text()
+    assert (reports_dir() / "latest" / "index.html").stat().st_mtime > began
+    assert "8 of 8 tests kept" in (reports_dir() / "latest" / "index.html").read_text()
     if EmbeddedProvider().route.name == "prebuilt":
         assert "Go modules" not in ran.text, "nothing is compiled"
     if not platform_images.has_metrics(folders):

@@ -13,7 +13,7 @@ from holdfast.base.errors import ExitCode
 from holdfast.base.settings import new_run_id
 from holdfast.kube import Cluster
 from holdfast.profiles.files import file_of
-from holdfast.report import folders as places
+from holdfast.report.folders import reports_dir
 from holdfast.report.verdict import ScenarioResult, read_results
 from holdfast.runner.conclusion import scenarios_by_promise
 from support.tests.acceptance import accounts
@@ -61,7 +61,7 @@ def test_an_in_cluster_run_has_enough_permissions_and_survives_losing_its_pod(ru
     cluster, selector = accounts.administrator(), "holdfast.dev/role=suite"
 
     def results() -> list[ScenarioResult]:
-        folders = (places.reports_dir() / "runs").glob(f"*-{name}/results")
+        folders = (reports_dir() / "runs").glob(f"*-{name}/results")
         return [result for folder in folders for result in read_results(folder)]
 
     name, words = new_run_id(), ["test", "--in-cluster", "--tags", "@JS-1152 or @JS-903"]

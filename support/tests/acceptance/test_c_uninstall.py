@@ -37,17 +37,17 @@ NO_IMAGE = "localhost/No-Such:1"  # not even a valid name, so that no node tries
 KILLED = """
 import os, sys
 from holdfast.base.limits import Limits
-from holdfast.faults.releases import Released
+from holdfast.faults.releases import RolloutFault
 from holdfast.profiles import load_profile
-from holdfast.profiles.live import completed
+from holdfast.profiles.live import complete_from_cluster
 from holdfast.runner.cluster_setup import open_fault_session
 from support.tests.acceptance.accounts import administrator
 
 cluster = administrator()
-profile = completed(load_profile(sys.argv[1]), cluster)
+profile = complete_from_cluster(load_profile(sys.argv[1]), cluster)
 session = open_fault_session(cluster, profile, Limits(), "killed")
 change = {"metadata": {"annotations": {"holdfast.dev/tried": "yes"}}}
-session.runner.inject(Released(profile.cluster.namespace, "app", change, "an annotation", 600))
+session.runner.inject(RolloutFault(profile.cluster.namespace, "app", change, "an annotation", 600))
 os._exit(0)
 """
 

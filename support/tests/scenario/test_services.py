@@ -40,12 +40,12 @@ def system_of(listening: Collection[int], spec: Json, ports: Any) -> Any:
     metadata = {"name": "till-1", "labels": {"kubernetes.io/service-name": "till"}}
     cluster.put("endpointslices", {"metadata": metadata, "endpoints": entries, "ports": ports}, "shop")
 
-    def silence(ip: str, within: float, port: int) -> str:
+    def health_check_error(ip: str, within: float, port: int) -> str:
         return "" if port in listening else "answers not connected"
 
     return fake(
         addresses=ServiceReader(cluster.as_cluster(), PROFILE, WorkloadReader(cluster.as_cluster(), PROFILE)),
-        the=lambda *_: fake(silence=silence, entry=fake(health="/health")),
+        the=lambda *_: fake(health_check_error=health_check_error, entry=fake(health="/health")),
         observer=fake(refusing=lambda places: {(ip, port) for ip, port in places if port not in listening}),
     )
 

@@ -32,7 +32,7 @@ HOOKS = """
 import os, time
 from types import SimpleNamespace
 from unittest.mock import MagicMock
-from holdfast.base.stops import StopNote, Trip
+from holdfast.base.stops import StopMarker, TrippedCondition
 from holdfast.faults import stop
 from holdfast.report.folders import results_dir
 from holdfast.runner import lifecycle
@@ -40,15 +40,15 @@ from holdfast.runner.hooks import after_scenario, after_step
 stop.EVERY_S = 0.05
 def read():
     if os.path.exists("bad"):
-        return Trip('"errors" was 2, above its limit of 1', "errors is 2", time.monotonic())
+        return TrippedCondition('"errors" was 2, above its limit of 1', "errors is 2", time.monotonic())
 def before_scenario(context, scenario):
     if "anew" in scenario.tags:
-        StopNote(results_dir()).remove()
+        StopMarker(results_dir()).remove()
     conditions = None if "other" in scenario.tags else SimpleNamespace(prepare=tuple, read=read)
-    watch = stop.StopWatch(StopNote(results_dir()), conditions)
-    context.suite = MagicMock(set_up={"": ""}, cluster=SimpleNamespace(mutations=[]), stop=watch)
-    context.suite.check_lease = watch.demand
-    context.world = lifecycle.begin(context.suite, set(map(str, scenario.tags)))
+    watch = stop.StopMonitor(StopMarker(results_dir()), conditions)
+    context.suite = MagicMock(initial_configs={"": ""}, cluster=SimpleNamespace(mutations=[]), stop=watch)
+    context.suite.check_lease = watch.raise_if_stopped
+    context.world = lifecycle.begin_scenario(context.suite, set(map(str, scenario.tags)))
 """
 STEPS = """
 import os
