@@ -207,7 +207,7 @@ def test_several_variants_are_deployed_and_applied_together(
     fake_kubectl: FakeKubectl, saboteur: sabotage.Saboteur, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     delivered: list[tuple[ExampleSystem, str]] = []
-    monkeypatch.setattr(delivery, "deploy", lambda system, *_, broken="": delivered.append((system, broken)))
+    monkeypatch.setattr(delivery, "deploy", lambda system, *_, sabotage_id="": delivered.append((system, sabotage_id)))
     known = sabotage.catalogue(SHOP)
     both = sabotage.combine_variants([known["JS-H-04"], known["JS-H-05"], known["JS-H-12"]])
     saboteur.apply(both)

@@ -122,7 +122,7 @@ def test_added_latency_is_measured_against_the_latency_before_the_fault(longer: 
         for attempt in attempts(SALES)
     ]
     incident = happened(Incident(NO_WORLD, customers(slow), None))
-    incident.world = fake(things=fake(get=lambda _: fake(open=[])))  # the failure is over
+    incident.world = fake(things=fake(get=lambda _: fake(active_injections=[])))  # the failure is over
     assert served.latency_grew_by(0.45, 0.75).matches(served.measure_median_latencies(incident)) is kept
     few = happened(Incident(incident.world, customers(slow[200:]), None))
     with raises_explained(Unknown, headline="too few.* 101 before"):
@@ -140,7 +140,7 @@ def test_slow_responses_just_before_the_fault_are_not_the_baseline(longer: float
         Incident(NO_WORLD, customers([replace(attempt, end=attempt.end + more) for attempt, more in added]), None)
     )
     incident.injection = fake(fault=fake(seconds=20), before=INJECTION.before, after=INJECTION.after)
-    incident.world = fake(things=fake(get=lambda _: fake(open=[])))
+    incident.world = fake(things=fake(get=lambda _: fake(active_injections=[])))
     assert served.latency_grew_by(0.45, 0.75).matches(served.measure_median_latencies(incident)) is kept
 
 
@@ -150,7 +150,7 @@ def test_failed_requests_are_reported_when_only_a_delay_is_expected() -> None:
         for attempt in attempts(SALES)
     ]
     incident = happened(Incident(NO_WORLD, customers(away), None))
-    incident.world = fake(things=fake(get=lambda _: fake(open=[])))
+    incident.world = fake(things=fake(get=lambda _: fake(active_injections=[])))
     assert "requests failed: 504" in mismatch(
         served.latency_grew_by(0.45, 0.75), served.measure_median_latencies(incident)
     )

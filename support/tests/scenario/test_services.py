@@ -24,7 +24,7 @@ PROFILE = Profile.model_validate(
     }
 )
 HTTP = {"name": "http", "port": 80}
-FIGURES = {"name": "figures", "port": 9100}
+METRICS = {"name": "figures", "port": 9100}
 
 
 def system_of(listening: Collection[int], spec: Json, ports: Any) -> Any:
@@ -44,7 +44,7 @@ def system_of(listening: Collection[int], spec: Json, ports: Any) -> Any:
         return "" if port in listening else "answers not connected"
 
     return fake(
-        addresses=ServiceReader(cluster.as_cluster(), PROFILE, WorkloadReader(cluster.as_cluster(), PROFILE)),
+        service_reader=ServiceReader(cluster.as_cluster(), PROFILE, WorkloadReader(cluster.as_cluster(), PROFILE)),
         the=lambda *_: fake(health_check_error=health_check_error, entry=fake(health="/health")),
         observer=fake(refusing=lambda places: {(ip, port) for ip, port in places if port not in listening}),
     )
@@ -53,7 +53,7 @@ def system_of(listening: Collection[int], spec: Json, ports: Any) -> Any:
 @pytest.mark.parametrize(
     ("spec", "ports"),
     [
-        ({"ports": [HTTP, FIGURES]}, [{"name": "figures", "port": 9}, {"name": "http", "port": 8000}]),
+        ({"ports": [HTTP, METRICS]}, [{"name": "figures", "port": 9}, {"name": "http", "port": 8000}]),
         ({"ports": [{"port": 80}]}, [{"port": 8000}]),
     ],
 )
