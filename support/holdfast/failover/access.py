@@ -152,8 +152,9 @@ class Access:
         return None
 
     def _node_responds(self, node: str) -> bool:
-        """Return False if the node's observer is unreachable. Pod status is no guide: it stays Ready for about a
-        minute.
+        """Return whether the node is reachable, judging by the observer on it. Without one, assume that it is.
+
+        Pod status is no guide, because the pods of a lost node stay Ready for about a minute.
         """
         observer = self.workload.system.observer
         try:

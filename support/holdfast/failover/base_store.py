@@ -66,7 +66,7 @@ class BaseStore(StoreWorkload, ABC):
     answers: ClassVar[Collection[Rule]] = (rules.NO_VOLUME, rules.PAUSED, rules.OUTDATED_PODS)
     disk_needed: ClassVar[int] = 16 * 2**20  # bytes that the writers of one scenario may take, with room to spare
     _settled: ClassVar[str] = "every member in sync with the others"
-    _initial_room: Sequence[str] | None = None
+    _cached_space_shortages: Sequence[str] | None = None
 
     # What every store implements.
 
@@ -113,9 +113,7 @@ class BaseStore(StoreWorkload, ABC):
 
     @property
     def roles_affect_health(self) -> bool:
-        """Whether health checks include the members' roles: always with failover, or else only in tests of
-        the store.
-        """
+        """Whether health checks cover replication: always with failover, otherwise only if a store is under test."""
         return bool(self.entry.failover or (self.system.subject and not self.system.profile.web))
 
     def problems(self, deadline: Deadline) -> list[str]:
@@ -139,10 +137,10 @@ class BaseStore(StoreWorkload, ABC):
 
     def await_return(self, world: World) -> None:
         """Wait until all members have rejoined, with the default timeout. Earlier waits count against that timeout."""
-        comeback = recovery_tracker_of(world)
+        recovery = recovery_tracker_of(world)
         limit = world.suite.limits.rejoin
-        with comeback.recording_timeout(limit):
-            self.await_rejoin(world, comeback.shorten_timeout(limit))
+        with recovery.recording_timeout(limit):
+            self.await_rejoin(world, recovery.shorten_timeout(limit))
 
     def require_all_rejoined(self, world: World, within: float) -> None:
         """Wait for the fault to end, then raise Broken unless all members rejoin in `within` seconds."""
@@ -157,7 +155,7 @@ class BaseStore(StoreWorkload, ABC):
 
     @property
     def checkers(self) -> Sequence[Checker]:
-        """The guarantees that the history of writes is checked for."""
+        """The consistency checks to run on the data that is read back: exactly once, and the same on all members."""
         if self.data_member_count > 1:
             return (*EXACTLY_ONCE, Converged())
         return EXACTLY_ONCE
@@ -182,7 +180,7 @@ class BaseStore(StoreWorkload, ABC):
             rules.UNSAFE_SETTING: lambda: self.risks(deadline),
             rules.SPLIT_BRAIN: lambda: _partition_risks(self),
             rules.NO_VOLUME: lambda: [Final(complaint_text(risk)) for risk in self.outage_risks()],
-            rules.DISK_LOW: self._room_before_writing,
+            rules.DISK_LOW: self._initial_space_shortages,
             FEW_CONNECTIONS: lambda: connection_findings(self),
             rules.OTHER: lambda: _other_risks(self),
         }
@@ -291,15 +289,15 @@ class BaseStore(StoreWorkload, ABC):
         folders = self._known_data_folders(pods[0]) if pods else []
         if not folders and self.entry.volume:
             folders = [self.entry.volume.path]
-        places = [self.place(pod) for pod in pods]
-        return disk_space.find_full_volumes(self.system.cluster, places, folders, self.disk_needed)
+        containers = [self.place(pod) for pod in pods]
+        return disk_space.find_full_volumes(self.system.cluster, containers, folders, self.disk_needed)
 
-    def _room_before_writing(self) -> Sequence[str]:
+    def _initial_space_shortages(self) -> Sequence[str]:
         """Return the storage shortages as they were at the first call, before holdfast wrote any test data."""
         # Not a cached_property: in Python 3.11 all stores would queue for its one lock.
-        if self._initial_room is None:
-            self._initial_room = self.space_shortages()
-        return self._initial_room
+        if self._cached_space_shortages is None:
+            self._cached_space_shortages = self.space_shortages()
+        return self._cached_space_shortages
 
 
 @dataclass(slots=True)
@@ -379,7 +377,7 @@ def read_member(store: BaseStore, pod: Pod, traffic: Traffic) -> Iterable[Stored
 
 @former_method(BaseStore, "missed_ways")
 def unmeasured_endpoints(store: BaseStore) -> list[Finding]:
-    """Return a finding for each endpoint that the manifests show and the profile omits."""
+    """Return a finding for each endpoint of the store that its manifests define but the profile does not list."""
     try:
         return [finding for finding in store.manifest_findings if finding.rule is ENDPOINT_NOT_MEASURED]
     except ApiError:  # unreadable manifests must not stop the scenario

@@ -52,7 +52,10 @@ def connections_for_writers(store: Workload) -> int:
 
 
 def connections_for_further_writer(store: Workload) -> int:
-    """Return how many connections a writer may use beside those that run already, or 0 if no limit is known."""
+    """Return the connection limit for one additional writer: a quarter of the free connections, and at least 1.
+
+    Return 0, which means unlimited, if the store reports no limit.
+    """
     limits, findings = _read_connection_limits(store)
     if findings:
         return 1
@@ -70,7 +73,9 @@ def _read_connection_limits(store: Workload) -> tuple[Sequence[ConnectionLimit],
         limits = store.connection_limits()
     except (ObserverError, SqlError, RespError, Unknown) as error:
         setting = exhausted_setting(str(error))
-        return [], [FEW_CONNECTIONS.found(f"{setting} is reached: {error}")] if setting else []
+        if not setting:
+            return [], []
+        return [], [FEW_CONNECTIONS.found(f"{setting} is reached: {error}")]
     findings = []
     for limit in limits:
         if limit.free < _MIN_FREE_CONNECTIONS:

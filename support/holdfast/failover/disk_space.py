@@ -21,7 +21,9 @@ def find_full_volumes(
     """Return a finding for each volume that holds one of these folders and has fewer than `needed` bytes free."""
     if not folders:
         return []
-    results = call_concurrently({place.pod: partial(_free_bytes, cluster, place, folders) for place in places})
+    results = call_concurrently(
+        {container.pod: partial(_free_bytes, cluster, container, folders) for container in places}
+    )
     findings: list[Finding] = []
     for pod, free_by_mount in results.items():
         if not isinstance(free_by_mount, dict):  # an error, for example because the image has no `df`
@@ -30,9 +32,9 @@ def find_full_volumes(
     return findings
 
 
-def _free_bytes(cluster: Cluster, place: ContainerRef, folders: Sequence[str]) -> dict[str, int]:
+def _free_bytes(cluster: Cluster, target: ContainerRef, folders: Sequence[str]) -> dict[str, int]:
     """Return the free bytes by mount point."""
-    result = cluster.exec(place.namespace, place.pod, ["df", "-Pk", *folders], container=place.container)
+    result = cluster.exec(target.namespace, target.pod, ["df", "-Pk", *folders], container=target.container)
     free_by_mount = {}
     for size_kib, available_kib, mount in _DF_ROW.findall(result.stdout):
         if int(size_kib):  # a file system that keeps no count, like some FUSE drivers, reports a size of 0

@@ -1,7 +1,7 @@
 """`Failover`: one fault in a store with a leader, from the checks before it to the verdict on its write downtime.
 
-A `When` step calls `prepare_failover`, and injects its fault with `strike` of the result. `Then` steps call `require_promotion`
-and `require_writes_resume`.
+A `When` step calls `prepare_failover`, and then `Failover.strike` to inject its fault. `Then` steps call
+`require_promotion` and `require_writes_resume`.
 """
 
 from __future__ import annotations
@@ -47,7 +47,7 @@ from holdfast.verdicts.verdict import Measurement
 
 # What happened: the primary ended, stopped responding, lost its node or handed over; or a replica stopped responding.
 FailoverEvent = Literal["restart", "takeover", "lost node", "switchover", "lost replica"]
-_TAKEOVER_SPREADS_S = 2.0  # until a takeover is known everywhere: Sentinels inform each other this often
+_TAKEOVER_PROPAGATION_S = 2.0  # until a takeover is known everywhere: Sentinels inform each other this often
 
 
 def prepare_failover(world: World, noun: str) -> Failover:
@@ -226,7 +226,7 @@ class Failover(Incident):
 
     def confirmed_after(self) -> list[Attempt]:
         """Return the writes confirmed after the fault, leaving out other partitions than the one that was hit."""
-        return [write for write in Incident.confirmed_after(self) if _went_to(self.partition, write)]
+        return [write for write in Incident.confirmed_after(self) if _is_write_to_partition(self.partition, write)]
 
     def writes_after_takeover(self) -> list[Attempt]:
         """Return the writes that were confirmed in a later term, earliest first."""
@@ -236,7 +236,11 @@ class Failover(Incident):
     def takeover_time(self) -> float:
         """Return the time of the first confirmation by a member that gave none before the fault, or infinity."""
         attempts = self.traffic.run.attempts()
-        confirmed = [write for write in attempts if write.ok and write.answered_by and _went_to(self.partition, write)]
+        confirmed = [
+            write
+            for write in attempts
+            if write.ok and write.answered_by and _is_write_to_partition(self.partition, write)
+        ]
         former_members = {write.answered_by for write in confirmed if write.end < self.fault_started_at}
         return min((write.end for write in confirmed if write.answered_by not in former_members), default=math.inf)
 
@@ -256,19 +260,24 @@ class Failover(Incident):
         takeover = math.inf
         for write in attempts:
             by_successor = write.answered_by not in ("", self.leader.name)
-            if _went_to(self.partition, write) and write.ok and by_successor and write.start >= self.fault_started_at:
+            if (
+                _is_write_to_partition(self.partition, write)
+                and write.ok
+                and by_successor
+                and write.start >= self.fault_started_at
+            ):
                 takeover = min(takeover, write.end)
 
-        judged = []
+        writes = []
         for write in attempts:
             misrouted = (
-                _went_to(self.partition, write)
+                _is_write_to_partition(self.partition, write)
                 and write.outcome == "uncopied"
                 and write.answered_by == self.leader.name
-                and write.start >= takeover + _TAKEOVER_SPREADS_S
+                and write.start >= takeover + _TAKEOVER_PROPAGATION_S
             )
-            judged.append(replace(write, outcome="ok") if misrouted else write)
-        return judged
+            writes.append(replace(write, outcome="ok") if misrouted else write)
+        return writes
 
     # Waiting for the fault to play out.
 
@@ -319,15 +328,13 @@ class Failover(Incident):
             return self.is_impact_over()
 
         took_over: ComplaintMatcher[bool] = without_complaints(
-            "a takeover", lambda spent: [] if spent else ["no takeover yet"]
+            "a takeover", lambda has_taken_over: [] if has_taken_over else ["no takeover yet"]
         )
         with contextlib.suppress(Broken):
             eventually(poll, took_over, deadline.left(), "No other member took over")
 
     def end_and_await_rejoin(self) -> None:
-        """End a fault of the kind "for up to N seconds", and keep writing until the members rejoin or time
-        runs out.
-        """
+        """End a fault that lasts "for up to N seconds", and wait for the members to rejoin. Ignore a timeout."""
         if self.ends_early and self.is_ongoing:
             self.await_end()
             with contextlib.suppress(Broken):  # another step judges their return
@@ -339,7 +346,7 @@ class Failover(Incident):
         Incident.stop_all(self, since)
 
 
-def _went_to(partition: str, write: Attempt) -> bool:
+def _is_write_to_partition(partition: str, write: Attempt) -> bool:
     """Return whether the write went to this partition. An empty name stands for the whole store."""
     return partition in ("", write.key)
 
@@ -421,12 +428,8 @@ def judge_after_primary_recovery(incident: Incident, limit: float) -> ExplainedV
     direct_writes = incident.traffic.stop().attempts(DIRECT)
     first_success = next(write for write in direct_writes if write.ok and write.end == outage.recovered_at)
     freeze_seconds = incident.injection.fault.seconds
-    figures = [
-        (
-            "primary recovered",
-            f"{outage.recovered_at - incident.fault_started_at:.1f} s after the freeze of {freeze_seconds:g} s",
-        )
-    ]
+    recovery_seconds = outage.recovered_at - incident.fault_started_at
+    figures = [("primary recovered", f"{recovery_seconds:.1f} s after the freeze of {freeze_seconds:g} s")]
     since = Moment(first_success.start, first_success.end)
     return incident.judge(limit, since, figures=figures, after="the database was back")
 

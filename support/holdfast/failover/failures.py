@@ -1,7 +1,7 @@
-"""The faults that any store can suffer: first the words that features use, then the functions behind them.
+"""The faults that apply to every store: first the phrases that features use, then the functions behind them.
 
-Most functions take three steps. `prepare_failover` checks the store, warms up the traffic and notes who the primary is. The store
-builds the fault, for example in `Workload.lost`. Then `Incident.strike` injects it.
+Most functions take three steps. `prepare_failover` checks the store, warms up the traffic and records which member is
+the primary. The store builds the fault, for example in `Workload.lost`. Then `Incident.strike` injects it.
 """
 
 from __future__ import annotations
@@ -103,9 +103,7 @@ def _primary_disk_victim(noun: str) -> Victim:
 
 
 def _primary_node_victim(noun: str) -> Victim:
-    """Define the faults of the primary's node, which features call "the machine of the leading database" or
-    similar.
-    """
+    """Define the faults of the primary's node, for "the machine of the leading database" or similar."""
     powered_off = incident_action(power_off_primary_node, noun).hitting(
         _declare_store_fault(noun, means.POWER, Whom.NODE_OF_PRIMARY, NODE_BACK_S)
     )

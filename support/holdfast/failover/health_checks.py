@@ -51,9 +51,10 @@ def has_one_leader() -> ComplaintMatcher[Leadership]:
 
 
 def require_one_primary(world: World, store: LedStore, on_poll: Callable[[Leadership], None] | None = None) -> None:
-    """Raise Broken unless all sources soon agree on one primary. If pod labels mark it, they must keep agreeing.
+    """Wait until the members and their failover manager agree on one primary. Raise Broken on a timeout.
 
-    `on_poll` is called with the result of each poll.
+    If a pod label marks the primary, the agreement must last a few seconds, because the label can flap. `on_poll` is
+    called with the result of each poll.
     """
     limits = world.suite.limits
     steady_seconds = limits.steady if store.has_primary_label else 0.0
@@ -105,7 +106,7 @@ def has_replica_count(number: int) -> ComplaintMatcher[Leadership]:
 
 def all_replicas_follow() -> ComplaintMatcher[Sequence[str]]:
     """Match an empty list of replication problems, which means that every replica follows the primary."""
-    return without_complaints("every other server replicating from the primary", lambda unsettled: unsettled)
+    return without_complaints("every other server replicating from the primary", lambda problems: problems)
 
 
 def require_replicas_follow(world: World, store: LedStore) -> None:

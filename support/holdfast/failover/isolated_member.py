@@ -37,7 +37,7 @@ class MemberWriter:
     """The writer that runs on one member's node and stays connected to that member."""
 
     probe: str
-    member_name: str  # the member's name; in a store with a leader, usually the primary
+    member_name: str  # usually the primary, if the store has one
     causes: Sequence[str]  # the settings that would let the member confirm writes alone
 
 
@@ -78,7 +78,7 @@ def connect_writer_to_primary(world: World, noun: str) -> None:
 
 
 def connect_writer_to_member(world: World, noun: str) -> None:
-    """Start a writer that stays connected to one member: the one that a step such as "one database crashes" hits."""
+    """Start a writer that stays connected to the member which a later single-member fault will target."""
     _start_connected_writer(world, noun, find_any_store(world.installation, noun).member_to_lose())
 
 
@@ -99,40 +99,42 @@ def require_confirmations_stop(world: World, noun: str, limit: float) -> None:
     incident = incident_of(world)
     writer = member_writer_of(world)
     _require_member_was_hit(incident, writer, noun)
-    attempts = _collect_writes_during_cut(world, incident, writer, limit)
+    attempts = _collect_writes_during_partition(world, incident, writer, limit)
 
     role = "primary" if incident.leader and incident.leader.name == writer.member_name else "member"
-    cut = Moment(incident.fault_started_at, incident.injected_at)
-    confirmations = IsolatedWrites(attempts, cut, record_causes(world, writer.causes), role)
-    _attach_figures(writer, confirmations, limit)
+    partition_start = Moment(incident.fault_started_at, incident.injected_at)
+    writes = IsolatedWrites(attempts, partition_start, record_causes(world, writer.causes), role)
+    _attach_write_summary(writer, writes, limit)
 
-    last = confirmations.last
+    last = writes.last
     seconds = f"{last.end - incident.fault_started_at:.1f}" if last else "0"
     member = f"The {member_of(noun)} that was cut off"
     expect(
-        confirmations,
+        writes,
         stop_confirming_within(limit),
         f"{member} still confirmed data {seconds} s later (the limit is {limit:g} s)",
     )
     if last and writer.probe not in incident.traffic.writers:  # otherwise the ledger checks those writes
         attach_caveat(
-            f"{member} confirmed {len(confirmations.confirmed)} more writes, the last after {seconds} s. "
+            f"{member} confirmed {len(writes.confirmed)} more writes, the last after {seconds} s. "
             "They are lost if another member has taken over."
         )
 
 
 def _require_member_was_hit(incident: Incident, writer: MemberWriter, noun: str) -> None:
     """Raise Unknown unless the fault hit exactly the member that the writer is connected to."""
-    hit = [pod.name for pod in incident.affected_pods]
-    if not hit and incident.leader:
-        hit = [incident.leader.name]
-    if hit != [writer.member_name] or (isinstance(incident, Failover) and incident.noun != noun):
+    hit_pods = [pod.name for pod in incident.affected_pods]
+    if not hit_pods and incident.leader:
+        hit_pods = [incident.leader.name]
+    if hit_pods != [writer.member_name] or (isinstance(incident, Failover) and incident.noun != noun):
         raise Unknown(
-            f"the fault hit {', '.join(hit) or 'no pod'}, but the writer is connected to {writer.member_name}"
+            f"the fault hit {', '.join(hit_pods) or 'no pod'}, but the writer is connected to {writer.member_name}"
         )
 
 
-def _collect_writes_during_cut(world: World, incident: Incident, writer: MemberWriter, limit: float) -> list[Attempt]:
+def _collect_writes_during_partition(
+    world: World, incident: Incident, writer: MemberWriter, limit: float
+) -> list[Attempt]:
     """Wait until enough writes were attempted after the limit, and return all writes made during the partition."""
     traffic = incident.traffic
     watch_seconds = limit + _WATCH_AFTER_LIMIT_S
@@ -156,25 +158,25 @@ def _collect_writes_during_cut(world: World, incident: Incident, writer: MemberW
         finished = sum(write.start > incident.injected_at + limit for write in writes)
         return [] if finished >= _MIN_WRITES else [f"only {finished} writes have finished"]
 
-    enough = without_complaints("finished writes after the limit", too_few)
+    enough = without_complaints(f"results for {_MIN_WRITES} writes that started after the time limit", too_few)
     seconds_left = incident.seconds_left(cut_ends - incident.fault_started_at)
     with contextlib.suppress(Broken):  # each attempt may hang for seconds; the verdict reports if there are too few
         world.eventually(lambda _: writes_during_cut(), enough, seconds_left, "Too few writes were attempted")
     return writes_during_cut()
 
 
-def _attach_figures(writer: MemberWriter, confirmations: IsolatedWrites, limit: float) -> None:
+def _attach_write_summary(writer: MemberWriter, writes: IsolatedWrites, limit: float) -> None:
     """Attach a table with the isolated member's confirmed writes and its most frequent error to the report."""
-    rows = [(writer.member_name, str(confirmations))]
-    errors = Counter(write.error for write in _begun_after(limit, confirmations) if write.error)
+    rows = [(writer.member_name, str(writes))]
+    errors = Counter(write.error for write in _writes_started_after(limit, writes) if write.error)
     for error, _ in errors.most_common(1):
         rows.append(("most frequent error after the limit", error))
-    attach_table(f"Writes to the isolated {confirmations.role}", ["figure", "value"], rows)
+    attach_table(f"Writes to the isolated {writes.role}", ["figure", "value"], rows)
 
 
-def _begun_after(limit: float, confirmations: IsolatedWrites) -> list[Attempt]:
+def _writes_started_after(limit: float, writes: IsolatedWrites) -> list[Attempt]:
     """Return the writes that certainly began more than `limit` seconds after the network partition did."""
-    return [write for write in confirmations.attempts if write.start > confirmations.partition_start.latest + limit]
+    return [write for write in writes.attempts if write.start > writes.partition_start.latest + limit]
 
 
 def stop_confirming_within(limit: float) -> ComplaintMatcher[IsolatedWrites]:
@@ -183,13 +185,13 @@ def stop_confirming_within(limit: float) -> ComplaintMatcher[IsolatedWrites]:
     The start of the partition is known only within bounds. If the verdict depends on them, it is inconclusive.
     """
 
-    def complaints(confirmations: IsolatedWrites) -> list[str]:
-        member = f"the isolated {confirmations.role}"
-        late_writes = _begun_after(limit, confirmations)
+    def complaints(writes: IsolatedWrites) -> list[str]:
+        member = f"the isolated {writes.role}"
+        late_writes = _writes_started_after(limit, writes)
         if any(write.ok for write in late_writes):
-            return [*confirmations.causes, f"{member} keeps confirming writes: {confirmations}"]
-        if confirmations.last and confirmations.last.end > confirmations.partition_start.earliest + limit:
-            raise Unknown(f"the last confirmed write is too close to the limit to decide: {confirmations}")
+            return [*writes.causes, f"{member} keeps confirming writes: {writes}"]
+        if writes.last and writes.last.end > writes.partition_start.earliest + limit:
+            raise Unknown(f"the last confirmed write is too close to the limit to decide: {writes}")
         for write in late_writes:
             if write.error.startswith(_PROBE_CRASHED):
                 raise Unknown(f"the writer connected to {member} failed: {write.error}")

@@ -55,7 +55,7 @@ class LedStore(BaseStore):
     def leadership(self, deadline: Deadline) -> Leadership:
         """Query every member for its role. Raise AccessDenied if access is blocked.
 
-        Report a member that does not respond as a dispute or a gap.
+        If a member does not respond, add a message to `disputes` or `gaps` of the result.
         """
 
     @abstractmethod
@@ -79,6 +79,7 @@ class LedStore(BaseStore):
         return [pod for pod in self.ready_pods() if pod.uid != leader.uid]
 
     def has_primary_among(self, pods: Sequence[Pod]) -> bool:
+        """Return whether one of these pods is the primary. Raise Unknown if the store has none."""
         return self.leading() in [pod.name for pod in pods]
 
     def unsettled(self, deadline: Deadline) -> list[str]:
@@ -98,6 +99,7 @@ class LedStore(BaseStore):
 
     @property
     def checkers(self) -> Sequence[Checker]:
+        """The consistency checks to run on the data that is read back: exactly once, and no split brain."""
         return (*EXACTLY_ONCE, OneWriter())
 
     def caught_up_members(self, world: World) -> list[Pod]:

@@ -82,7 +82,7 @@ def read_everywhere(incident: Incident, noun: str = DATABASE) -> ReadBack:
     """
     traffic = incident.traffic
     store = find_any_store(incident.system, noun)
-    comeback = recovery_tracker_of(incident.world)
+    recovery = recovery_tracker_of(incident.world)
     _stop_writers(incident, store)
     for probe in traffic.running_probes.required_writers:
         if not any(attempt.start >= incident.injected_at for attempt in traffic.attempts(probe)):
@@ -91,8 +91,8 @@ def read_everywhere(incident: Incident, noun: str = DATABASE) -> ReadBack:
                 "so data loss cannot be checked"
             )
 
-    if not comeback.missed_limit_s:
-        with comeback.recording_timeout(_REJOIN_LIMIT_S):
+    if not recovery.missed_limit_s:
+        with recovery.recording_timeout(_REJOIN_LIMIT_S):
             return _read_all_places(incident, store, noun)
     try:
         return _read_all_places(incident, store, noun)
@@ -100,7 +100,7 @@ def read_everywhere(incident: Incident, noun: str = DATABASE) -> ReadBack:
         if isinstance(store, LedStore) and not places_to_read(store, traffic):
             with contextlib.suppress(*RETRIED_ERRORS):
                 read = _read_leader(incident, store)
-                if any(place.lost for place in read.verdicts):
+                if any(verdict.lost for verdict in read.verdicts):
                     return read
         headline = f"the {noun} did not recover in time, so not all of its data could be read back"
         raise Unknown(Explanation(headline).followed_by(explanation_of(error))) from error
@@ -132,11 +132,9 @@ def _read_through_application(incident: Incident) -> Iterable[StoredRow] | None:
 
 
 def _stop_writers(incident: Incident, store: BaseStore) -> None:
-    """Stop the writers once enough writes are confirmed, or at once if the store is still down after its
-    time limit.
-    """
+    """Stop the writers once enough writes are confirmed, or at once if the store missed its recovery limit."""
     traffic = incident.traffic
-    comeback = recovery_tracker_of(incident.world)
+    recovery = recovery_tracker_of(incident.world)
     if traffic.running_probes.stopped:
         incident.stop_all()  # probes on other nodes may still be running
         return
@@ -144,13 +142,13 @@ def _stop_writers(incident: Incident, store: BaseStore) -> None:
     if isinstance(incident, Failover):
         incident.end_and_await_rejoin()
     try:
-        if comeback.missed_limit_s and not incident.is_ongoing:
+        if recovery.missed_limit_s and not incident.is_ongoing:
             store.await_return(incident.world)
     except (Broken, Unknown):
         traffic.stop_all()
     incident.stop_all()
     if not any(write.ok and write.start >= incident.injected_at for write in traffic.attempts(*traffic.writers)):
-        comeback.record_missed_limit(_REJOIN_LIMIT_S)
+        recovery.record_missed_limit(_REJOIN_LIMIT_S)
 
 
 def _read_leader(incident: Incident, store: BaseStore) -> ReadBack:
@@ -192,9 +190,9 @@ def _read_all_members(incident: Incident, store: BaseStore, noun: str) -> ReadBa
 
 def _read_named_places(incident: Incident, store: BaseStore, places: Sequence[ReadPlace]) -> ReadBack:
     """Read these queues, topics or addresses once the store is healthy. Raise Unknown if one cannot be read."""
-    drains = [place.name for place in places if place.drains]
-    if incident.traffic.specification.consumers and len(drains) > 1:
-        headline = f"holdfast cannot determine which of {', '.join(drains)} a consumed message came from"
+    drained_queues = [place.name for place in places if place.drains]
+    if incident.traffic.specification.consumers and len(drained_queues) > 1:
+        headline = f"holdfast cannot determine which of {', '.join(drained_queues)} a consumed message came from"
         remedy = "In the store's plugin, join them with ReadPlace.of_partitions, or start no consumers."
         raise Unknown(Explanation(headline, remedies=[remedy]))
     store.await_return(incident.world)
@@ -257,7 +255,7 @@ def _read_and_compare(incident: Incident, places: Sequence[ReadPlace], probes: S
     read = ReadBack.of(history, readings)
     attach_writes(read.verdicts)  # the report shows even a loss that the settings allow
     lost_writes.attach_wrong_writes(read.verdicts)
-    return replace(read, verdicts=[incident.without_tolerated_losses(place) for place in read.verdicts])
+    return replace(read, verdicts=[incident.without_tolerated_losses(verdict) for verdict in read.verdicts])
 
 
 def _warn_of_unreplicated_losses(traffic: Traffic, attempts: Sequence[Attempt], rows: Sequence[StoredRow]) -> None:
@@ -289,10 +287,10 @@ def check_read_back(checkers: Sequence[Checker], incident: Incident, noun: str, 
     causes: Sequence[str] = ()
     if isinstance(store, ExplainsLostWrites):
         causes = record_causes(incident.world, attribute_to(store.name, store.why_lost(read.verdicts)))
-    worst = max(read.verdicts, key=lambda place: len(place.lost), default=None)
-    figure = f"{len(worst.lost)} of {worst.confirmed} missing" if worst and worst.lost else ""
+    worst = max(read.verdicts, key=lambda verdict: len(verdict.lost), default=None)
+    loss_summary = f"{len(worst.lost)} of {worst.confirmed} missing" if worst and worst.lost else ""
     return Comparison(
-        confirmed_data_phrase(noun), [*causes, *complaints, *_describe_losses_by_endpoint(incident, read)], figure
+        confirmed_data_phrase(noun), [*causes, *complaints, *_describe_losses_by_endpoint(incident, read)], loss_summary
     )
 
 
@@ -323,10 +321,13 @@ def keeps_every_confirmed_write(
     place_lost: Callable[[Sequence[LedgerVerdict]], Sequence[str]] = lambda _: (),
     checkers: Sequence[Checker] = EXACTLY_ONCE,
 ) -> ComplaintMatcher[ReadBack]:
-    """Match if the writes were read back from at least `places` replicas or queues, and pass every checker.
+    """Return a matcher for durability: the data that was read back must pass every one of the `checkers`.
 
-    The complaints start with `causes`. A loss reads "confirmed <what> <event>: 3", followed by the observations that
-    `place_lost` returns. The matcher raises Unknown if too few writes were confirmed or too few places were read.
+    The matcher raises Unknown if fewer than `places` replicas or queues were read, or too few writes were confirmed
+    (after the fault, `needed_after`).
+
+    The other arguments shape the failure message. It starts with `causes`. Lost writes are reported as "confirmed
+    <what> <event>: 3", followed by the lines that the callback `place_lost` returns.
     """
 
     def complaints(read: ReadBack) -> list[str]:
@@ -334,8 +335,8 @@ def keeps_every_confirmed_write(
         violations = [verdict.reason for _, verdict in results if verdict.kind == "broken"]
         if violations or read.damage:
             # Missing writes count as lost only at a place whose counts a checker has rejected.
-            rejected = [ledger for ledger in read.verdicts if ledger.failure_summary in violations]
-            lost_count = max((len(ledger.lost) for ledger in rejected), default=0)
+            rejected = [counts for counts in read.verdicts if counts.failure_summary in violations]
+            lost_count = max((len(counts.lost) for counts in rejected), default=0)
             losses = []
             if lost_count:
                 losses = [f"confirmed {what} {event}: {lost_count}", *place_lost(read.verdicts)]
@@ -353,10 +354,10 @@ def keeps_every_confirmed_write(
 
 def _describe_losses_by_endpoint(incident: Incident, read: ReadBack) -> list[str]:
     """Describe how many writes each endpoint has lost, if the writers use several."""
-    lost_names: set[str] = set()
-    for place in read.verdicts:
-        lost_names.update(place.lost)
-    if not lost_names or not isinstance(incident, Failover):
+    lost_ids: set[str] = set()
+    for verdict in read.verdicts:
+        lost_ids.update(verdict.lost)
+    if not lost_ids or not isinstance(incident, Failover):
         return []
-    lost_by_probe = Counter(client_of(name) for name in lost_names)
+    lost_by_probe = Counter(client_of(write_id) for write_id in lost_ids)
     return [f"lost {incident.traffic.all_titles[probe]}: {lost_by_probe[probe]}" for probe in incident.ways]

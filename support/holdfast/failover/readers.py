@@ -37,7 +37,7 @@ _MIN_DELIVERIES = 10  # before the fault, to show that the consumer works
 
 
 @dataclass(slots=True)
-class _ConsumerChecks:
+class _ConsumerResults:
     """What the steps about consumers have established for one incident."""
 
     incident: Incident
@@ -45,13 +45,13 @@ class _ConsumerChecks:
     read_back: ReadBack | None = None  # read once, for every step that judges it
 
 
-def _checks_of(world: World, incident: Incident) -> _ConsumerChecks:
+def _shared_consumer_results(world: World, incident: Incident) -> _ConsumerResults:
     """Return the results that the consumer steps share for this incident, creating the record on first use."""
-    checks = world.things.find(_ConsumerChecks)
-    if checks is None or checks.incident is not incident:
-        checks = _ConsumerChecks(incident)
-        world.things.put(checks)
-    return checks
+    results = world.things.find(_ConsumerResults)
+    if results is None or results.incident is not incident:
+        results = _ConsumerResults(incident)
+        world.things.put(results)
+    return results
 
 
 def start_consuming(world: World, noun: str) -> None:
@@ -92,7 +92,7 @@ def require_deliveries_resume(world: World, noun: str, limit: float) -> None:
     if traffic.fault_watch.settled_until == inf and not incident.given_up:  # no step has waited for the writers yet
         incident.settle(limit)
     _require_recovery(world, noun, limit, sent_after=incident.injected_at)
-    _checks_of(world, incident).kept_limit = limit
+    _shared_consumer_results(world, incident).kept_limit = limit
 
 
 def _require_recovery(world: World, noun: str, limit: float, *, sent_after: float, is_recheck: bool = False) -> None:
@@ -165,7 +165,10 @@ def _describe_errors(traffic: Traffic, since: float) -> Sequence[str]:
 
 
 def require_all_delivered(world: World, noun: str) -> None:
-    """Raise Broken unless every confirmed message was delivered or is still queued. Redeliveries are only counted."""
+    """Raise Broken unless every confirmed message was delivered or is still queued. Redeliveries are only counted.
+
+    `noun` is the step's word for the store, such as "queue".
+    """
     incident = incident_of(world)
     read_back = _read_back(world, noun)
     history = read_back.history
@@ -178,24 +181,25 @@ def require_all_delivered(world: World, noun: str) -> None:
     stored_twice = max(len(verdict.duplicates) for verdict in read_back.verdicts)
     repeated = max(deliveries.count_redeliveries(history), stored_twice)
     attach_table("The messages", ["figure", "value"], [("accepted", str(accepted)), ("redelivered", str(repeated))])
-    problem = f"has lost {lost} of the {accepted} messages" if lost else "has messages that differ from those"
+    if lost:
+        reason = f"The {noun} has lost {lost} of the {accepted} messages that it had accepted"
+    else:
+        reason = f"The {noun} has messages that differ from those that it had accepted"
 
     # A message that a drain has found would still be delivered. One behind the consumers' position in a log would not.
     drained = any(reading.drained for reading in read_back.readings)
     if not differences and not drained:
         skipped = deliveries.skipped_messages(history)
         if skipped:
-            difference = (
-                f"the readers skipped {len(skipped)} stored messages{format_examples(format_write_ids(set(skipped)))}"
-            )
-            if history.unrecorded_consumer_attempts:
+            examples = format_examples(format_write_ids(set(skipped)))
+            difference = f"the readers skipped {len(skipped)} stored messages{examples}"
+            unrecorded = history.unrecorded_consumer_attempts
+            if unrecorded:
                 raise Unknown(
-                    f"{difference}, "
-                    f"or received them in one of {history.unrecorded_consumer_attempts} requests whose result was not recorded"
+                    f"{difference}, or received them in one of {unrecorded} requests whose result was not recorded"
                 )
             differences = [difference]
-            problem = f"has not delivered {len(skipped)} of the {accepted} messages"
-    reason = f"The {noun} {problem} that it had accepted"
+            reason = f"The {noun} has not delivered {len(skipped)} of the {accepted} messages that it had accepted"
     expect(Comparison("accepted messages", differences), has_no_differences(), reason)
 
 
@@ -221,7 +225,7 @@ def _recheck_recovery(world: World, noun: str) -> None:
     if incident is None:
         return
     traffic = incident.traffic
-    limit = _checks_of(world, incident).kept_limit
+    limit = _shared_consumer_results(world, incident).kept_limit
     if limit is None or traffic.running_probes.stopped:
         return
     if isinstance(incident, Failover):
@@ -233,7 +237,7 @@ def _recheck_recovery(world: World, noun: str) -> None:
 def _read_back(world: World, noun: str) -> ReadBack:
     """Return what the store holds after the incident, reading it on first use."""
     incident = incident_of(world)
-    checks = _checks_of(world, incident)
-    if checks.read_back is None:
-        checks.read_back = ledger.read_everywhere(incident, noun)
-    return checks.read_back
+    results = _shared_consumer_results(world, incident)
+    if results.read_back is None:
+        results.read_back = ledger.read_everywhere(incident, noun)
+    return results.read_back

@@ -13,9 +13,7 @@ from holdfast.base.waiting import Deadline, eventually
 def await_no_problems(
     complaints: Callable[[Deadline], list[str]], within: float, reason: str, remedy: str = ""
 ) -> None:
-    """Poll until `complaints` returns no problems. On a timeout, raise Unknown with the reason and the last
-    problems.
-    """
+    """Poll until `complaints` returns no problems. On a timeout, raise Unknown with `reason` and the problems."""
     last_complaints: list[str] = []
 
     def poll(deadline: Deadline) -> list[str]:

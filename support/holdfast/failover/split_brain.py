@@ -44,11 +44,11 @@ def collect_signs(world: World, role: str) -> SplitBrainSigns:
 
 def show_no_split_brain() -> ComplaintMatcher[SplitBrainSigns]:
     """Match if there is no evidence of a split brain."""
-    return without_complaints("only one primary at a time", lambda evidence: evidence.evidence)
+    return without_complaints("only one primary at a time", lambda signs: signs.evidence)
 
 
 def find_split_brain_evidence(world: World) -> list[str]:
-    """Return all evidence of a second primary since the fault: from confirmations, timelines, and a time of polling."""
+    """Return any evidence of a second primary since the fault, from the confirmed writes and from polling."""
     incident = Failover.of(world)
     incident.end_and_await_rejoin()
     judged = judge_one_at_a_time(incident)
@@ -101,7 +101,7 @@ def judge_one_at_a_time(incident: Failover) -> ExplainedVerdict:
 
 
 def _attempts_in_suite_time(run: ProbeRun, traffic: Traffic) -> ObservedAttempts:
-    """Move a run's attempts to the runner's clock, so that runs on different nodes can be compared."""
+    """Convert a probe run's timestamps to the runner's clock, so that runs on different nodes can be compared."""
     attempts = traffic.with_pod_names(run.attempts())
     return ObservedAttempts([attempt.shifted_by(run.to_suite_time(0.0)) for attempt in attempts], run.clock.uncertainty)
 

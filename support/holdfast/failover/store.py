@@ -67,12 +67,11 @@ class PartitionedStore(Store):
 
     @property
     def checkers(self) -> Sequence[Checker]:
+        """The consistency checks to run on the data that is read back: exactly once, and one leader per partition."""
         return (*EXACTLY_ONCE, OneWriter(per_key=True))
 
     def leadership(self, deadline: Deadline) -> Leadership:
-        """Return the first partition's leader, together with the leadership and replication problems of all
-        partitions.
-        """
+        """Return the first partition's leader, with the leadership and replication problems of all partitions."""
         partitions = self.leaderships(deadline)
         if not partitions:
             return Leadership("no partition", [f"{the(self.name)} reports no partition"], 0, [])
@@ -136,9 +135,7 @@ class Kind:
     leaderless: type[BaseStore] | None = None
 
     def __post_init__(self) -> None:
-        """Raise Refusal if the plugin's classes are inconsistent, so that the mistake does not surface
-        during a fault.
-        """
+        """Raise Refusal if the plugin's classes are inconsistent, which would otherwise fail during a fault."""
         if remedy := self._remedy_for_mismatch():
             raise Refusal(f"The plugin for {self.title} cannot be used.", remedy, ExitCode.USAGE)
 
@@ -151,14 +148,14 @@ class Kind:
         if not re.fullmatch("[a-z]+", self.section.noun) or self.section.noun in reserved_nouns:
             return f'Set {section}.noun to one lowercase word that is not a profile key, such as "queue".'
 
-        has_both_shapes = isinstance(inspect.getattr_static(self.section, "has_leader"), property)
+        leader_is_optional = isinstance(inspect.getattr_static(self.section, "has_leader"), property)
         leaderless_has_leader = self.leaderless is not None and issubclass(self.leaderless, LedStore)
-        if has_both_shapes != (self.leaderless is not None) or leaderless_has_leader:
+        if leader_is_optional != (self.leaderless is not None) or leaderless_has_leader:
             return (
                 "To support stores with and without a leader, "
                 f"make {section}.has_leader a property, and set `leaderless` to a BaseStore."
             )
-        if (has_both_shapes or self.section.has_leader) != issubclass(self.store, LedStore):
+        if (leader_is_optional or self.section.has_leader) != issubclass(self.store, LedStore):
             return (
                 f"If the store has a leader, derive {store} from Store. "
                 "Otherwise derive it from BaseStore, and set has_leader = False."

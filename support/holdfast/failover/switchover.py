@@ -29,7 +29,7 @@ class Switchover(NothingToRevert):
     ask: Callable[[], None]
     awaited: bool
     kind: str = field(default="database-switchover", init=False)
-    why: str = field(default="any member may be the primary", init=False)
+    why: str = field(default="a switchover is not reverted, because any member may be the primary", init=False)
 
     @property
     def namespace(self) -> str:
@@ -51,6 +51,7 @@ class Switchover(NothingToRevert):
         self.ask()
 
     def verify_injected(self, cluster: Cluster, within: float) -> str:
+        """Return the evidence of the switchover. With `awaited`, first wait until the candidate is the primary."""
         del cluster
 
         def leader_name(deadline: Deadline) -> str:

@@ -333,17 +333,17 @@ class Streak:
 def latest_streak(attempts: Sequence[Attempt], since: float = -inf) -> Streak:
     """Return the latest series of consecutive successes from `since` up to the first attempt still in flight."""
     recent = [attempt for attempt in attempts if attempt.start >= since]
-    horizon = min((attempt.start for attempt in recent if not attempt.finished), default=inf)
-    finished = [attempt for attempt in recent if attempt.start < horizon]
+    first_pending_start = min((attempt.start for attempt in recent if not attempt.finished), default=inf)
+    finished = [attempt for attempt in recent if attempt.start < first_pending_start]
     # The verdict dates a failure by `earliest_effect_at` too, so both count the same successes.
     last_failure = max((attempt.earliest_effect_at for attempt in finished if not attempt.ok), default=since)
     streak = [attempt for attempt in finished if attempt.ok and attempt.start >= last_failure]
     if not streak:
-        return Streak(confirmed=0, since=last_failure, first_pending_start=horizon, duration_s=0.0)
+        return Streak(confirmed=0, since=last_failure, first_pending_start=first_pending_start, duration_s=0.0)
     return Streak(
         confirmed=len(streak),
         since=min(attempt.start for attempt in streak),
-        first_pending_start=horizon,
+        first_pending_start=first_pending_start,
         duration_s=max(attempt.start for attempt in streak) - min(attempt.end for attempt in streak),
         scheduled_count=sum(not attempt.extra for attempt in streak),
     )
@@ -394,11 +394,11 @@ class UnobservedGap:
 
 
 def measure_unobserved_time(attempts: Sequence[Attempt], slot: float) -> UnobservedGap:
-    """Return how much time steady attempts, planned every `slot` seconds, left unobserved.
+    """Measure the observer's blind spots: the share of time in which it sent no request, and the longest gap.
 
-    Attempts that are all equally late cover the time as well as punctual ones, so only the pauses between them count.
-    If no attempt is more than half a slot late, no pause exceeds one and a half slots. Any excess is unobserved.
-    With fewer than two attempts, all the time is.
+    `slot` is the planned time between two requests, in seconds. The part of a gap beyond 1.5 times that counts as
+    unobserved. Lateness alone does not count, because equally late requests still cover the whole time. With fewer than
+    two requests, the share is 100 %.
     """
     if len(attempts) < 2:
         return UnobservedGap()

@@ -23,18 +23,19 @@ class NothingLost(Checker):
     """Checks that every replica or queue has each confirmed write unchanged, and nothing that was never written."""
 
     def check(self, read: ReadBack) -> Sequence[PlaceVerdict]:
+        """Return a verdict for each replica or queue: broken if it has lost, altered or unexpected writes."""
         drained_places = {reading.place for reading in read.readings if reading.drained}
         unrecorded = read.history.unrecorded_consumer_attempts if drained_places else 0
         results = []
-        for ledger in read.verdicts:
-            if ledger.phantom or ledger.altered:
-                verdict = Verdict("broken", ledger.failure_summary)
-            elif ledger.lost and unrecorded and ledger.place in drained_places:
+        for tally in read.verdicts:
+            if tally.phantom or tally.altered:
+                verdict = Verdict("broken", tally.failure_summary)
+            elif tally.lost and unrecorded and tally.place in drained_places:
                 doubt = f"{unrecorded} consumer requests may have removed messages without recording them"
-                verdict = Verdict("unknown", f"{len(ledger.lost)} confirmed writes were not found, but {doubt}")
+                verdict = Verdict("unknown", f"{len(tally.lost)} confirmed writes were not found, but {doubt}")
             else:
-                verdict = _judge_place(ledger, ledger.lost)
-            results.append((ledger.place, verdict))
+                verdict = _judge_place(tally, tally.lost)
+            results.append((tally.place, verdict))
 
         delivered = read.history.delivered
         if delivered and (delivered.phantom or delivered.altered):
@@ -47,7 +48,8 @@ class Unique(Checker):
     """Checks that no write is stored twice on one server, or delivered twice. All consumers count as one group."""
 
     def check(self, read: ReadBack) -> Sequence[PlaceVerdict]:
-        results = [(ledger.place, _judge_place(ledger, ledger.duplicates)) for ledger in read.verdicts]
+        """Return a verdict for each replica or queue: broken if it has duplicates. Also check the deliveries."""
+        results = [(tally.place, _judge_place(tally, tally.duplicates)) for tally in read.verdicts]
         delivered = read.history.delivered
         if delivered and delivered.duplicates:
             results.append(_judge_wrong_deliveries(delivered))
@@ -64,6 +66,7 @@ class AtLeastOnce(NothingLost):
     final_acks: bool = False
 
     def check(self, read: ReadBack) -> Sequence[PlaceVerdict]:
+        """Return the verdicts on lost writes and, with `final_acks`, one on redeliveries of acknowledged messages."""
         results = list(NothingLost.check(self, read))
         if self.final_acks:
             results.append((CONSUMERS, _judge_final_acks(read)))
@@ -75,18 +78,15 @@ class Converged(Checker):
     """Checks that all replicas end up with the same writes, including those whose outcome no client knows."""
 
     def check(self, read: ReadBack) -> Sequence[PlaceVerdict]:
+        """Return a verdict for each replica: broken if it lacks a write that another replica has."""
         rows_by_place = {}
         for reading in read.readings:
             if not reading.drained:
                 rows_by_place[reading.place] = {(row.key, row.checksum) for row in reading.rows}
         all_rows = set().union(*rows_by_place.values())
         if len(rows_by_place) < 2 or not all_rows:
-            return [
-                (
-                    WHOLE_STORE,
-                    Verdict("unknown", "comparing replicas requires at least two of them and one stored write"),
-                )
-            ]
+            reason = "comparing replicas requires at least two of them and one stored write"
+            return [(WHOLE_STORE, Verdict("unknown", reason))]
 
         results = []
         for place, rows in rows_by_place.items():
@@ -116,21 +116,15 @@ def run_checkers(
     """
     checkers = list(checkers)
     results: list[PlaceVerdict] = []
-    for ledger in read.verdicts:
-        before = ledger.confirmed_before
-        after = ledger.confirmed - before
+    for tally in read.verdicts:
+        before = tally.confirmed_before
+        after = tally.confirmed - before
         if before < needed_before or after < needed_after:
             counts = f"{before} before the fault ({needed_before} needed) and {after} after it ({needed_after} needed)"
-            results.append((ledger.place, Verdict("unknown", f"too few confirmed writes: {counts}")))
+            results.append((tally.place, Verdict("unknown", f"too few confirmed writes: {counts}")))
     if not any(isinstance(checker, NothingLost) for checker in checkers):
-        results.append(
-            (
-                WHOLE_STORE,
-                Verdict(
-                    "unknown", "nothing checks for lost writes: add NothingLost or AtLeastOnce to the store's checkers"
-                ),
-            )
-        )
+        reason = "nothing checks for lost writes: add NothingLost or AtLeastOnce to the store's checkers"
+        results.append((WHOLE_STORE, Verdict("unknown", reason)))
     for checker in checkers:
         verdicts = checker.check(read)
         if verdicts:
@@ -138,7 +132,7 @@ def run_checkers(
         else:
             results.append((WHOLE_STORE, Verdict("unknown", f"the checker {checker} returned no verdict")))
 
-    place_order = {ledger.place: index for index, ledger in enumerate(read.verdicts)}
+    place_order = {tally.place: index for index, tally in enumerate(read.verdicts)}
 
     def worst_first(result: PlaceVerdict) -> tuple[int, float]:
         place, verdict = result
@@ -148,13 +142,13 @@ def run_checkers(
     return sorted(distinct_results, key=worst_first)
 
 
-def _judge_place(ledger: LedgerVerdict, wrong_writes: Sequence[str]) -> Verdict:
+def _judge_place(tally: LedgerVerdict, wrong_writes: Sequence[str]) -> Verdict:
     """Return the verdict on one replica or queue: broken if it has wrong writes, inconclusive without any write."""
     if wrong_writes:
-        return Verdict("broken", ledger.failure_summary)
-    if not ledger.confirmed:
+        return Verdict("broken", tally.failure_summary)
+    if not tally.confirmed:
         return Verdict("unknown", "no write was confirmed")
-    return Verdict("kept", str(ledger))
+    return Verdict("kept", str(tally))
 
 
 def _judge_wrong_deliveries(delivered: LedgerVerdict) -> PlaceVerdict:

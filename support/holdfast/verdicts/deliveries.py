@@ -45,9 +45,9 @@ def first_deliveries(history: History) -> dict[WriteKey, Operation]:
 def longest_pauses(history: History, sent_after: float, observed_until: float) -> list[DeliveryPause]:
     """Return the longest pause in deliveries since the fault, for each partition that delivered anything.
 
-    Consumers have recovered once they have received, for HOLD_S seconds, messages that were sent at `sent_after` or
-    later. Older messages prove nothing, because the client may have prefetched them. `observed_until` is when the
-    consumers' latest finished attempt started.
+    Consumers have recovered once they have received, for STABLE_RECOVERY_S seconds, messages that were sent at
+    `sent_after` or later. Older messages prove nothing, because the client may have prefetched them. `observed_until`
+    is when the consumers' latest finished attempt started.
     """
     writes = {operation.write: operation for operation in history.writes()}
     deliveries_by_partition: dict[str, list[Operation]] = {}

@@ -7,8 +7,8 @@ end, and a failure proves only that it did not. So the exact downtime is never k
     lower                   |----------|                end of the first failure to start of the last
     upper      |------------------------------------|   start of the last success to end of the next
 
-The service counts as recovered only after HOLD_S seconds without a failure. Failures that are closer together belong
-to one outage. Requests that hang and then succeed raise the upper bound, even if nothing fails.
+The service counts as recovered only after STABLE_RECOVERY_S seconds without a failure. Failures that are closer
+together belong to one outage. Requests that hang and then succeed raise the upper bound, even if nothing fails.
 
 A write counts from the moment its statement was sent, if that is known. An indeterminate attempt counts as a failure,
 because its client received no confirmation.
@@ -224,10 +224,10 @@ def _bound_outage(
     first_failed = min(failure.end for failure in failures)
     last_failed = max(failure.earliest_effect_at for failure in failures)
     # Of the successes that started after the last failure, the first to be answered bounds the recovery.
-    back = min((success.end for success in successes if success.earliest_effect_at >= last_failed), default=inf)
-    if observed_until - back < hold:
-        back = inf  # the observation ended too soon to show that the recovery lasts
-    return Outage(last_good, first_failed, last_failed, back, len(failures))
+    recovered_at = min((success.end for success in successes if success.earliest_effect_at >= last_failed), default=inf)
+    if observed_until - recovered_at < hold:
+        recovered_at = inf  # the observation ended too soon to show that the recovery lasts
+    return Outage(last_good, first_failed, last_failed, recovered_at, len(failures))
 
 
 @dataclass(frozen=True, slots=True)
@@ -323,9 +323,9 @@ def find_relapses(attempts: Sequence[Attempt], fault: float, since: Moment | Non
         failures.append(attempt)
         streak = []
 
-    back = min((success.end for success in streak), default=inf)
+    recovered_at = min((success.end for success in streak), default=inf)
     if not failures:
-        return Relapses(final_streak=len(streak), recovered_at=back)
+        return Relapses(final_streak=len(streak), recovered_at=recovered_at)
     since_first_relapse = finished[relapse_indexes[0] :] if relapse_indexes else []
     return Relapses(
         count=len(relapse_indexes),
@@ -335,6 +335,6 @@ def find_relapses(attempts: Sequence[Attempt], fault: float, since: Moment | Non
         last_failure_at=failures[-1].start,
         longest_streak=longest_streak,
         final_streak=len(streak),
-        recovered_at=back,
+        recovered_at=recovered_at,
         error=failures[-1].error,
     )

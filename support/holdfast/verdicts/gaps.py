@@ -30,7 +30,10 @@ class SuccessGap:
 
 
 def find_success_gaps(attempts: Iterable[Attempt], since: float) -> list[SuccessGap]:
-    """Return the periods between one probe's consecutive successes that end at `since` or later, in order."""
+    """Return the periods between one probe's consecutive successes that end at `since` or later, in order.
+
+    If requests failed after the last success, the last period has no end.
+    """
     finished = sorted((attempt for attempt in attempts if attempt.finished), key=start_time)
     starts = [attempt.start for attempt in finished]
     successes = sorted((attempt for attempt in finished if attempt.ok), key=end_time)
@@ -81,7 +84,7 @@ def longest_success_gap(probe_gaps: Sequence[SuccessGap]) -> SuccessGap:
 
 @dataclass(slots=True)
 class ServiceInterruption:
-    """An outage as a customer would count it: gaps at one endpoint with less than HOLD_S seconds between them."""
+    """An outage as a customer would count it: gaps at one endpoint that are less than STABLE_RECOVERY_S apart."""
 
     start: float
     end: float

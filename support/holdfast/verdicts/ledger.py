@@ -65,7 +65,7 @@ class LedgerVerdict:
 
     @property
     def defects(self) -> dict[str, Sequence[str]]:
-        """The names of the wrong writes, by a plain description of their defect."""
+        """The ids of the wrong writes, by a plain description of their defect."""
         kinds = {
             "missing": self.lost,
             "duplicated": self.duplicates,
@@ -85,11 +85,11 @@ class LedgerVerdict:
 
     @property
     def failure_summary(self) -> str:
-        """A one-line summary of the lost and wrong writes, for a failure message. `format_details` also has their ids."""
+        """A one-line summary of the lost and wrong writes, without their ids, for a failure message."""
         return f"{self.place}: {self.confirmed} confirmed, {self.defect_summary}"
 
     def format_details(self) -> str:
-        """Return all counts and the name of every wrong write, for an attachment."""
+        """Return all counts and the id of every wrong write, for an attachment."""
         lines = [str(self)]
         for defect, writes in self.defects.items():
             lines.append(f"  {defect}: {' '.join(writes)}")
@@ -225,9 +225,11 @@ class _PackedWrites:
 def row_of_write(
     note: str, ledger: str, written_facts: Mapping[str, str], response_facts: Mapping[str, str] | None = None
 ) -> StoredRow | None:
-    """Parse a record that a `WriteProbe` wrote. Return None if its id, `note`, belongs to no write of this ledger.
+    """Convert a stored test record to a StoredRow. Return None if this scenario (`ledger`) did not write it.
 
-    Pass the record's stored values for the probe's `written_facts`, in the same order, and for its `response_facts`.
+    `note` is the tag that the `WriteProbe` put into the record: "lg:<ledger>:<client>:<seq>:<checksum>".
+    `written_facts` has the stored values of the fields that the probe sent, in the probe's order. `response_facts` has
+    those of the fields that the server returned.
     """
     # This repeats `read_note`, to avoid creating one more object for each of a million rows.
     parts = note.split(":")
@@ -265,17 +267,17 @@ def _verify_checksum(stored_checksum: str, ledger: str, client: str, seq: int, *
 
 
 def format_write_id(client: str, seq: int) -> str:
-    """Return the name of a write in verdicts and attachments, such as "direct-000042"."""
+    """Return the id of a write as verdicts and attachments show it, such as "direct-000042"."""
     return f"{client}-{seq:06d}"
 
 
 def client_of(name: str) -> str:
-    """Return the client of the write with this name. It is the inverse of `format_write_id`."""
+    """Return the client part of a write's id: "direct" for "direct-000042"."""
     return name.rpartition("-")[0]
 
 
 def format_write_ids(keys: Iterable[WriteKey]) -> list[str]:
-    """Return the names of these writes, in order."""
+    """Return the ids of these writes as text, sorted by client and sequence number."""
     return [format_write_id(client, seq) for client, seq in sorted(keys)]
 
 

@@ -37,6 +37,7 @@ class InOrder(Checker):
     pipelined: bool = False
 
     def check(self, read: ReadBack) -> Sequence[PlaceVerdict]:
+        """Return a verdict for each location with writes out of order, or else one verdict for the whole store."""
         writes = {operation.write: operation for operation in read.history.writes()}
         confirmed = [operation for operation in writes.values() if operation.outcome == "ok"]
         entries_by_place = _entries_by_place(read, writes)
@@ -117,9 +118,8 @@ def _offset_interval(write: Operation) -> _Interval:
 class _Comparison:
     """The writes at one place, compared with what is proved about their order."""
 
-    overtaken_by: dict[WriteKey, WriteKey] = field(
-        default_factory=dict
-    )  # write -> a later write that is listed before it
+    # write -> a later write that is listed before it
+    overtaken_by: dict[WriteKey, WriteKey] = field(default_factory=dict)
     proved: set[WriteKey] = field(default_factory=set)  # the writes that are listed after a certainly earlier one
 
     def scan(self, writes: Iterable[Operation], interval_of: Callable[[Operation], _Interval]) -> None:
@@ -200,6 +200,7 @@ def _judge_violations(read: ReadBack, place: str, overtaken_by: Mapping[WriteKey
     reason = f"{place}: {len(pairs)} confirmed writes are out of order{format_examples(pairs)}"
     is_drained = any(reading.drained and reading.place == place for reading in read.readings)
     if is_drained and read.history.unrecorded_consumer_attempts:
-        doubt = f"{read.history.unrecorded_consumer_attempts} consumer requests may have requeued messages without recording them"
+        unrecorded = read.history.unrecorded_consumer_attempts
+        doubt = f"{unrecorded} consumer requests may have requeued messages without recording them"
         return Verdict("unknown", f"{reason}, but {doubt}")
     return Verdict("broken", reason)

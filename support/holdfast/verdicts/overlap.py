@@ -28,9 +28,7 @@ class PrimaryTerm:
     first_begun: float
     last_done: float
     confirmed: int
-    has_reported_timeline: bool = (
-        True  # whether the store reported the timeline; if not, `timeline` only numbers the terms
-    )
+    has_reported_timeline: bool = True  # if false, `timeline` only numbers the terms
 
     def __str__(self) -> str:
         timeline = f" on timeline {self.timeline}" if self.has_reported_timeline else ""
@@ -57,7 +55,8 @@ class OneWriter(Checker):
     per_key: bool = False
 
     def check(self, read: ReadBack) -> Sequence[PlaceVerdict]:
-        nothing_lost = bool(read.verdicts) and not any(ledger.lost for ledger in read.verdicts)
+        """Return one verdict for the whole store: broken if two members confirmed writes at the same time."""
+        nothing_lost = bool(read.verdicts) and not any(tally.lost for tally in read.verdicts)
         return [(WHOLE_STORE, self.judge(read.history, lambda: nothing_lost))]
 
     def terms(self, history: History) -> dict[str, list[PrimaryTerm]]:

@@ -87,9 +87,10 @@ def has_certain_failure(journal: Journal, since: float) -> bool:
 
 
 def latency_at_lowest_rate(attempts: Sequence[Attempt], phases: Sequence[SlowPhase]) -> float:
-    """Return the median latency under minimal load, for a target that degraded again when the rate was raised.
+    """Return the target's latency under minimal load, or infinity if nothing shows that load slows it down.
 
-    Return infinity if raising the request rate never brought errors or delays back.
+    `phases` are the periods in which the observer backed off. Only those count that directly followed a rise in the
+    request rate. The result is the lowest median latency at the end of any of them.
     """
     successes = sorted((attempt for attempt in attempts if attempt.ok), key=start_time)
     lowest = inf
@@ -211,7 +212,10 @@ def _find_overloads(attempts: Sequence[Attempt], phases: Sequence[SlowPhase]) ->
 
 
 def _overload_start(attempts: Sequence[Attempt], phase: SlowPhase) -> float:
-    """Return the start of the overload that made the observer back off. An outage just before it is excluded."""
+    """Return when the overload began that made the observer lower its request rate during `phase`.
+
+    If the target was already down shortly before, the overload counts only from its first success.
+    """
     if phase.rate_raised_at is not None:
         return phase.rate_raised_at
     earliest = phase.start - _BACKOFF_DELAY_S
@@ -224,7 +228,7 @@ def _overload_start(attempts: Sequence[Attempt], phase: SlowPhase) -> float:
     return phase.start
 
 
-def _find_failure_bursts(attempts: Sequence[Attempt], marks: Collection[float]) -> Iterator[TimeRange]:
+def _find_failure_bursts(attempts: Sequence[Attempt], event_times: Collection[float]) -> Iterator[TimeRange]:
     """Yield the short periods of partial failure that began when the observer sped up, and ended as it slowed down."""
     groups: list[list[Attempt]] = []
     for attempt in attempts:
@@ -241,26 +245,25 @@ def _find_failure_bursts(attempts: Sequence[Attempt], marks: Collection[float]) 
         if is_burst and is_over:
             during_burst = _started_between(attempts, start, end)
             failed_share = len(failures) / len(during_burst)
-            if _failed_at_raised_rate(during_burst, marks) and _BURST_MIN_SHARE <= failed_share < 1:
+            if _failed_at_raised_rate(during_burst, event_times) and _BURST_MIN_SHARE <= failed_share < 1:
                 yield start, end
 
 
-def _failed_at_raised_rate(attempts: Sequence[Attempt], marks: Collection[float]) -> bool:
-    """Return whether these requests began to fail after a rise in their rate, with no other event in between.
+def _failed_at_raised_rate(attempts: Sequence[Attempt], event_times: Collection[float]) -> bool:
+    """Return whether a raised request rate is the only known explanation for the failures in `attempts`.
 
-    `marks` are the times of such events. One may be a fault, which aborts the slow requests left from the warm-up.
+    It is not if an event, such as a fault, came between the last extra request and the first failure. A fault can abort
+    slow requests that are left from the warm-up.
     """
-    hurried = [attempt for attempt in attempts if attempt.extra == "hurried"]
-    if not hurried:
+    extra_requests = [attempt for attempt in attempts if attempt.extra == "hurried"]
+    if not extra_requests:
         return False
     first_failure = min(attempt.end for attempt in attempts if not attempt.ok)
-    return not any(hurried[-1].start <= mark <= first_failure for mark in marks)
+    return not any(extra_requests[-1].start <= event_time <= first_failure for event_time in event_times)
 
 
 def _find_write_collisions(attempts: Sequence[Attempt]) -> list[Attempt]:
-    """Return the HTTP 409 failures that overlapped another, successful request of ours, provided that 409s
-    are rare.
-    """
+    """Return the HTTP 409 failures that overlapped a successful request of ours, or none if 409s are frequent."""
     conflicts = [attempt for attempt in attempts if not attempt.ok and attempt.status == HTTPStatus.CONFLICT]
     if len(conflicts) >= _MAX_COLLISION_SHARE * len(attempts):
         return []

@@ -12,7 +12,7 @@ from dataclasses import dataclass
 from holdfast.base.explanation import SlowSettings
 from holdfast.base.inferred import mark_inferred
 
-_DELIVERED = "startup of all pods"  # the title of a fixed allowance, for which no setting is to blame
+_STARTUP_TITLE = "startup of all pods"  # the title of a fixed allowance, for which no setting is to blame
 
 
 @dataclass(frozen=True, slots=True)
@@ -36,10 +36,8 @@ class RecoveryBudget:
         return mark_inferred(f"{self.title}: {self.formula} = {self.seconds:g} s", "settings and fixed allowances")
 
     def describe_excess(self, limit: float) -> str:
-        """Return a message that blames the settings if they allow more than `limit` seconds, or else an
-        empty string.
-        """
-        if self.seconds <= limit or self.title == _DELIVERED:
+        """Return a message that blames the settings if they allow more than `limit` seconds. Otherwise return ""."""
+        if self.seconds <= limit or self.title == _STARTUP_TITLE:
             return ""
         largest = max(self.terms, key=lambda term: term.seconds)
         return SlowSettings(
@@ -88,7 +86,7 @@ def startup_budget(start_delay: float = 0.0) -> RecoveryBudget:
     terms = [("all Ready", 180.0)]
     if start_delay:
         terms.append(("start delay", start_delay))
-    return budget(_DELIVERED, *terms)
+    return budget(_STARTUP_TITLE, *terms)
 
 
 def rescheduling_budget(not_ready_after: float, toleration: float) -> RecoveryBudget:

@@ -224,7 +224,10 @@ def errors_before(attempts: Sequence[Attempt], fault: float) -> list[str]:
 
 def describe_own_failures(failures: int) -> str:
     """Describe failures that holdfast's own load has caused, with the remedy."""
-    return f"{failures} failures were caused by holdfast's own load or by conflicts between its requests: {OVERLOAD_REMEDY}"
+    return (
+        f"{failures} failures were caused by holdfast's own load or by conflicts between its requests: "
+        f"{OVERLOAD_REMEDY}"
+    )
 
 
 @dataclass(frozen=True, slots=True)

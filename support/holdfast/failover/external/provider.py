@@ -162,9 +162,7 @@ class ProviderFailoverFault(NothingToRevert):
         return []
 
     def precheck(self, cluster: Cluster) -> str:
-        """Raise Refusal unless repeated connections all reach the same primary. Return a description of
-        that server.
-        """
+        """Raise Refusal unless repeated connections all reach the same primary. Return a description of it."""
         del cluster
         first = self.poll()
         if isinstance(first, str):
@@ -244,21 +242,19 @@ class ProviderFailoverFault(NothingToRevert):
             outcome = f"failed with exit code {exit_code}" if exit_code > 0 else f"failed with signal {-exit_code}"
             remedy = "Make it work in a terminal without input, as the user who runs holdfast."
         latest = self.effect.streak[-1]
-        adverb = "still" if latest == self.effect.before else "now"
+        still_or_now = "still" if latest == self.effect.before else "now"
         output_tail = " | ".join(output[-_OUTPUT_TAIL_CHARS:].splitlines())
         return Explanation(
             f"{self._command_title} {outcome}, so the failover could not be tested",
             context=[Detail("Output", output_tail or "(none)")],
-            observations=[f"the result of connecting to {self.host} is {adverb}: {describe_poll(latest)}"],
+            observations=[f"the result of connecting to {self.host} is {still_or_now}: {describe_poll(latest)}"],
             remedies=[f"{remedy} If the provider has accepted the request, the failover may still happen."],
         )
 
 
 @dataclass(slots=True)
 class _FailoverEvidence:
-    """Tracks whether polls of the store's address show that a failover has happened. Times are on the
-    runner's clock.
-    """
+    """Tracks whether polls of the store's address prove a failover. Times are on the runner's clock."""
 
     before: Identity
     back_within: float
@@ -313,7 +309,8 @@ class _FailoverEvidence:
 class ProviderFailover(Incident):
     """A provider's failover under traffic.
 
-    `fault_started_at` is the start of the command, and `injected_at` the time of the proof. The outage lies anywhere after `fault_started_at`.
+    `fault_started_at` is when the command started, and `injected_at` is when the failover was confirmed. The outage can
+    begin at any time after `fault_started_at`.
     """
 
     store: OutsideStore
@@ -337,9 +334,7 @@ class ProviderFailover(Incident):
         return Moment(earliest, latest)
 
     def address_problems(self) -> list[str]:
-        """Describe the problem if the store's address is down or points to a replica. Otherwise return an
-        empty list.
-        """
+        """Return a message if the store's address is down or points to a replica, or else an empty list."""
         host = self.provider_fault.host
         poll = poll_address(self.store)
         if isinstance(poll, str):
@@ -350,6 +345,7 @@ class ProviderFailover(Incident):
         return [f"the address points to a replica, which accepts no writes ({host}: {server})"]
 
     def explain(self, seen: Measurement, limit: float) -> Sequence[str]:
+        """Return the likely causes if the measured downtime, `seen`, may exceed `limit` seconds."""
         if seen.bounds.upper <= limit:
             return []
         return self.address_problems() or [
@@ -357,6 +353,7 @@ class ProviderFailover(Incident):
         ]
 
     def figures(self, limit: float) -> Sequence[ReportRow]:
+        """Return a report row with the time that the provider took to begin the failover."""
         del limit
         return [
             (
@@ -390,9 +387,8 @@ def require_writes_resume_in_time(world: World, noun: str) -> None:
     require_write_downtime_within(incident, noun, incident.provider_fault.back_within)
     effect = incident.provider_fault.effect
     if not effect.by_silence and poll_address(incident.store) == effect.before:
-        raise Unknown(
-            f"{incident.provider_fault.host} points to the same primary as before, so there is no evidence of a failover"
-        )
+        host = incident.provider_fault.host
+        raise Unknown(f"{host} points to the same primary as before, so there is no evidence of a failover")
 
 
 def require_no_corruption(world: World, noun: str) -> None:

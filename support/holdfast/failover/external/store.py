@@ -64,7 +64,7 @@ class OutsideStore(LedStore, ReadsPlaces, RemovesTestData):
     rate: ClassVar[float] = 5.0
     max_rate: ClassVar[float] = 50.0
     _settled = "a primary at the store's address"
-    _proven = False  # the store has responded once, so any later failure is the platform's
+    _has_responded = False  # the store has responded once, so any later failure is the platform's
 
     @abstractmethod
     def identify(self, within: float) -> Identity:
@@ -100,9 +100,9 @@ class OutsideStore(LedStore, ReadsPlaces, RemovesTestData):
 
         Until the store has responded once, raise AccessDenied instead, because a firewall may block holdfast.
         """
-        if not self._proven:
+        if not self._has_responded:
             identity = self._first_identity(within)
-            self._proven = True
+            self._has_responded = True
             return identity
         try:
             return self.identify(within)
@@ -145,15 +145,17 @@ class OutsideStore(LedStore, ReadsPlaces, RemovesTestData):
         return self.start_writers()
 
     def read_places(self, traffic: Traffic) -> Sequence[ReadPlace]:
+        """Return the store's address, as the only location from which to read the test data back."""
         return [ReadPlace(str(self.address), lambda: self.read_back(traffic))]
 
     @property
     def checkers(self) -> Sequence[Checker]:
+        """The consistency checks to run on the data that is read back: each confirmed write is stored exactly once."""
         return EXACTLY_ONCE
 
     def unsettled(self, deadline: Deadline) -> list[str]:
         """Report an address that is down or read-only, but only once the scenario deals with this store."""
-        if not (self.roles_affect_health or self._proven):
+        if not (self.roles_affect_health or self._has_responded):
             return []
         del deadline  # a server that was given only the last milliseconds would seem to be down
         try:
@@ -165,6 +167,7 @@ class OutsideStore(LedStore, ReadsPlaces, RemovesTestData):
         return self.unsettled(deadline)
 
     def try_out(self) -> list[str]:
+        """Check for `holdfast profile check` that the address points to one primary. Return the problems."""
         return self.check_routing()
 
     def check_routing(self) -> list[str]:
@@ -194,6 +197,7 @@ class OutsideStore(LedStore, ReadsPlaces, RemovesTestData):
         return []
 
     def leading(self) -> str:
+        """Return the id of the server that now responds at the store's address."""
         return self.identity().server
 
     def health_check_error(self, ip: str, within: float, port: int = 0) -> str:
@@ -207,7 +211,7 @@ class OutsideStore(LedStore, ReadsPlaces, RemovesTestData):
 
     # Such a store has no pods, manifests or volumes.
 
-    def _no_pods(self) -> NoReturn:
+    def _skip_for_lack_of_pods(self) -> NoReturn:
         """Skip the scenario, because it needs pods and an external store has none."""
         raise Skipped(NO_PODS)
 
@@ -215,37 +219,47 @@ class OutsideStore(LedStore, ReadsPlaces, RemovesTestData):
         return []
 
     def ready_pods(self) -> list[Pod]:
-        self._no_pods()
+        """Raise Skipped, because an external store has no pods."""
+        self._skip_for_lack_of_pods()
 
     def holders(self) -> list[Pod]:
-        self._no_pods()
+        """Raise Skipped, because an external store has no pods to read the data from."""
+        self._skip_for_lack_of_pods()
 
     def leading_pod(self) -> Pod:
-        self._no_pods()
+        """Raise Skipped, because the primary of an external store is not a pod."""
+        self._skip_for_lack_of_pods()
 
     def member_to_lose(self) -> Pod:
-        self._no_pods()
+        """Raise Skipped, because an external store has no pod that a fault could hit."""
+        self._skip_for_lack_of_pods()
 
     def leadership(self, deadline: Deadline) -> Leadership:
+        """Raise Skipped, because the members of an external store cannot be queried for their roles."""
         del deadline
-        self._no_pods()
+        self._skip_for_lack_of_pods()
 
     def split_brain_evidence(self, world: World) -> Sequence[str]:
+        """Raise Skipped, because the members of an external store cannot be queried one by one."""
         del world
-        self._no_pods()
+        self._skip_for_lack_of_pods()
 
     def ephemeral_data_risks(self, among: Sequence[Pod] = ()) -> list[str]:
+        """Raise Skipped, because an external store has no volumes to inspect."""
         del among
-        self._no_pods()
+        self._skip_for_lack_of_pods()
 
     def has_primary_among(self, pods: Sequence[Pod]) -> bool:
+        """Return False, because the primary of an external store is not a pod."""
         del pods
         return False
 
     def outage_risks(self) -> Sequence[str]:
+        """Return no risks, because deleting pods cannot erase an external store's data."""
         return ()
 
     def space_shortages(self) -> Sequence[str]:
+        """Return no shortages, because an external store has no volumes to inspect."""
         return ()
 
     @property
@@ -253,6 +267,7 @@ class OutsideStore(LedStore, ReadsPlaces, RemovesTestData):
         return ()
 
     def with_fixes(self, findings: Sequence[Finding]) -> list[Finding]:
+        """Return the findings unchanged, because an external store has no manifests to derive fixes from."""
         return [*findings]
 
 
