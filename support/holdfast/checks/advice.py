@@ -99,9 +99,7 @@ class Assessment:
         return " ".join(parts)
 
     def _explains(self, finding: Finding, promises: Collection[str]) -> bool:
-        """Return whether the finding is a known reason for breaking one of the promises, given the
-        profile's limits.
-        """
+        """Return whether the finding is a known reason for breaking one of the promises at the profile's limits."""
         has_own_limit = any(promise in self._system.profile.limits for promise in promises)
         if has_own_limit and finding.rule.assumes_default_limits:
             return False

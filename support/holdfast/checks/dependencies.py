@@ -106,7 +106,10 @@ def fail_over(world: World, name: str, noun: str) -> None:
 
 
 def _start_store_writer(world: World, noun: str, event: str = "crashed") -> None:
-    """Start a light stream of writes directly to the store, to measure when it recovers."""
+    """Start a light stream of writes directly to the store, to measure when it recovers.
+
+    `event` is the fault's name in later messages, such as "failed over".
+    """
     injector(world)  # raises if faults are not allowed, before anything is written
     store = find_any_store(world.installation, noun)
     if (traffic := world.find_traffic()) and (traffic.run.read().is_slow or traffic.run.journal.is_ramping):
@@ -127,7 +130,9 @@ def judge_after_store_recovery(world: World, limit: float) -> ExplainedVerdict:
     incident, dependency = incident_of(world), world.things.get(Dependency)
     recovery = _await_store_recovery(incident, dependency)
     began = "command began" if isinstance(incident, ProviderFailover) else "crash"
-    when = f"{recovery.earliest - incident.fault_started_at:.1f} to {recovery.latest - incident.fault_started_at:.1f} s after the {began}"
+    earliest_s = recovery.earliest - incident.fault_started_at
+    latest_s = recovery.latest - incident.fault_started_at
+    when = f"{earliest_s:.1f} to {latest_s:.1f} s after the {began}"
     judged = incident.judge(
         limit, recovery, figures=[(f"{dependency.noun} back", when)], after=f"the {dependency.noun} was back"
     )
@@ -230,9 +235,9 @@ def assert_website_not_restarted(world: World) -> None:
     no_restarts: ComplaintMatcher[list[str]] = without_complaints("no pod restarted or replaced", list)
     expect(_describe_restarts(world), no_restarts, "An instance of the website did not keep running")
     traffic, dependency = incident.traffic, world.things.find(Dependency)
-    if not dependency or any(
-        not attempt.ok for attempt in traffic.attempts(traffic.leading) if attempt.end >= incident.fault_started_at
-    ):
+    if not dependency:
+        return
+    if any(not attempt.ok for attempt in traffic.attempts(traffic.leading) if attempt.end >= incident.fault_started_at):
         return
     if isinstance(traffic, PageTraffic):
         raise Skipped(

@@ -76,9 +76,8 @@ def describe_faults_of_other_runs(system: Installation) -> list[str]:
 
 def _affects_namespace(intent: intents.Intent, namespace: str) -> bool:
     """Return whether a recorded fault targets this namespace, a node or the whole cluster."""
-    namespaces = [getattr(remedy, "namespace", "") for remedy in intent.remedies] + re.findall(
-        r"([\w-]+)/", intent.target
-    )
+    namespaces = [getattr(remedy, "namespace", "") for remedy in intent.remedies]
+    namespaces += re.findall(r"([\w-]+)/", intent.target)
     return namespace in namespaces or intent.kind.startswith(("node-", "machine-", "cluster-"))
 
 
@@ -249,10 +248,11 @@ def _check_network_policies(system: Installation) -> ObservationsAndCauses:
     unprotected = [pod.name for pod in pods if not _policies_selecting(policies, pod)]
     names = ", ".join(sorted(policy["metadata"]["name"] for policy in policies))
     unselected = f"; not {', '.join(unprotected)}" if unprotected and policies else ""
-    return [
+    observations = [
         f"{len(policies)} network policies: {names or 'none'}",
         f"{len(pods) - len(unprotected)} of {len(pods)} pods are selected by one{unselected}",
-    ], list(dict.fromkeys(_describe_isolated_workloads(system, policies)))
+    ]
+    return observations, list(dict.fromkeys(_describe_isolated_workloads(system, policies)))
 
 
 def _policies_selecting(policies: Sequence[Json], pod: Pod) -> list[Json]:

@@ -57,13 +57,13 @@ def _assert_store_recovered(world: World, store: BaseStore, limit: float) -> Non
     incident = world.find_incident(Incident)
     if incident and system.subject:
         incident.await_end()
-    comeback = fault_injection.recovery_tracker_of(world)
+    recovery_tracker = fault_injection.recovery_tracker_of(world)
     elapsed = _seconds_since_last_fault(world) if incident else 0.0
-    deadline = Deadline(min(comeback.remaining_wait(limit), max(_LAST_CHECK_S, limit - elapsed)))
+    deadline = Deadline(min(recovery_tracker.remaining_wait(limit), max(_LAST_CHECK_S, limit - elapsed)))
     if elapsed:
         _await_rejoin(world, store, deadline, elapsed)
     elif system.subject:
-        comeback.wait_if_overdue(partial(store.await_rejoin, world), limit)
+        recovery_tracker.wait_if_overdue(partial(store.await_rejoin, world), limit)
     store.require_all_rejoined(world, limit)
     if system.subject:
         reason = f"{the(store.name, 'The')} is not complete again within {limit:g} s"
@@ -99,12 +99,12 @@ def _assert_system_recovered(world: World, limit: float) -> None:
 
 def _assert_pods_recovered(world: World, name: str, limit: float) -> None:
     """Raise Broken unless a workload recovers in time: a deleted pod is replaced, and a hung one is restarted."""
-    hanging, deletion = world.things.find(hung_pod.HungPod), world.things.find(replacement.Deletion)
-    process = world.things.find(liveness.HungProcess)
-    if hanging:
+    frozen_pod, deletion = world.things.find(hung_pod.HungPod), world.things.find(replacement.Deletion)
+    frozen_process = world.things.find(liveness.HungProcess)
+    if frozen_pod:
         hung_pod.assert_back_in_service(world, limit)
-    elif process and process.part == name:
-        liveness.assert_liveness_restart(world, process, limit)
+    elif frozen_process and frozen_process.part == name:
+        liveness.assert_liveness_restart(world, frozen_process, limit)
     elif deletion and deletion.part == name:
         replacement.assert_replaced(world, name, limit)
         replacement.assert_all_replicas(world, name)

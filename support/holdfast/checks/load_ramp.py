@@ -70,9 +70,8 @@ def summarize_load(result: LoadResult, seconds: float, grows: float = 0.0) -> Re
     ]
     attach_table("Latency and errors under the load ramp", ["figure", "value"], rows)
     errors = [f"{failed.count(text)} x {text}" for text in sorted(set(failed))]
-    median_note = (
-        f"the median response time was {median(latencies):.2f} s"  # distinguishes a few slow pages from a slow website
-    )
+    # The median distinguishes a few slow pages from a slow website.
+    median_note = f"the median response time was {median(latencies):.2f} s"
     # needed=0: result.judge() has checked the sample size.
     return RequestStatistics(
         len(result.attempts), len(failed), errors, max(p95, peak_p95), needed=0, causes=[median_note]

@@ -50,7 +50,10 @@ class Drain:
         return [name for namespace, name in self.fault.remaining_pods if self.fault.is_system_pod((namespace, name))]
 
     def blocked(self) -> set[str]:
-        """Return the pods whose eviction was refused. An operator may take minutes to act on a deferred one."""
+        """Return the names of the pods whose eviction was refused.
+
+        Evictions that an operator's webhook has only deferred are left out, because it may take minutes to act on them.
+        """
         refused = self.fault.refused.copy()
         return {name for (_, name), error in refused.items() if not is_deferred_eviction(error)}
 
@@ -96,7 +99,7 @@ def _node_to_drain(system: Installation, drain: Hit) -> str:
 def require_drained_node_exists(world: World, *, scenario_failed: bool) -> None:
     """Raise Refusal if someone deleted the drained node while it was cordoned.
 
-    If the scenario has failed (`scenario_failed`), a deletion after the drain counts too.
+    If the scenario has failed, a deletion after the drain counts too.
     """
     if not (drain := world.things.find(Drain)):
         return
@@ -189,10 +192,9 @@ def assert_node_drained(world: World, limit: float) -> None:
     drain = world.things.get(Drain)
     fault = drain.fault
     reason = f"The machine could not be emptied for maintenance within {limit:g} s"
-    if limit > MAX_CORDON_S - _REFUSED_EVICTION_WAIT_S:
-        raise Unknown(
-            f"holdfast abandons a drain after {MAX_CORDON_S - _REFUSED_EVICTION_WAIT_S:g} s: use a limit of at most that"
-        )
+    max_limit = MAX_CORDON_S - _REFUSED_EVICTION_WAIT_S
+    if limit > max_limit:
+        raise Unknown(f"holdfast abandons a drain after {max_limit:g} s: use a limit of at most that")
     gone: ComplaintMatcher[Sequence[str]] = without_complaints("no pod of the system on the node", list)
     left = max(0.0, limit - (SYSTEM_CLOCK.now() - drain.at))
     world.eventually(lambda _: drain.obstacles(), gone, left, reason, must_take_it=True)

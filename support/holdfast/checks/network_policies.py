@@ -93,9 +93,8 @@ class ConnectionAttempts(TimedResponses):
         counts = {
             outcome: sum(attempt.tried.outcome is outcome for attempt in self.all) for outcome in ConnectionOutcome
         }
-        return f"{len(self.all)} connections tried: " + ", ".join(
-            f"{number} {outcome}" for outcome, number in counts.items()
-        )
+        summary = ", ".join(f"{number} {outcome}" for outcome, number in counts.items())
+        return f"{len(self.all)} connections tried: {summary}"
 
 
 @dataclass(frozen=True, slots=True)
@@ -124,9 +123,7 @@ def try_required_connections(system: Installation) -> ConnectionAttempts:
 
 
 def probe_pods_outside(system: Installation) -> Callers:
-    """Start probe pods in other namespaces: one without labels, some with the system's, and one next to the
-    observer.
-    """
+    """Start probe pods in other namespaces: one without labels, some with the system's, one beside the observer."""
     probe_pods = ProbePods(system.cluster, system.run, system.clean_up, system.profile.observer)
     outside = probe_pods.namespace()
     observer = {"holdfast.dev/role": "observer"}
@@ -148,9 +145,7 @@ def probe_pods_outside(system: Installation) -> Callers:
 
 
 def probe_pod_inside(system: Installation) -> Callers:
-    """Start a probe pod in the system's namespace. All its egress is allowed, so only ingress policies can
-    block it.
-    """
+    """Start a probe pod in the system's namespace, with open egress so that only ingress policies can block it."""
     probe_pods = ProbePods(system.cluster, system.run, system.clean_up, system.profile.observer)
     pod = probe_pods.add_with_open_egress("a probe pod inside the namespace", system.namespace, "inside")
     probe_pods.wait([pod])
@@ -289,15 +284,11 @@ def _required_destinations(system: Installation, workload: str, pods: Mapping[st
     ]
     if KUBERNETES_API in needs:
         # Every cluster has this name, and any pod may read /version.
-        destinations.append(
-            Destination(
-                KUBERNETES_API, ConnectionTarget(KUBERNETES_API, "kubernetes.default", 443, "https", "/version")
-            )
-        )
+        api_server = ConnectionTarget(KUBERNETES_API, "kubernetes.default", 443, "https", "/version")
+        destinations.append(Destination(KUBERNETES_API, api_server))
     for name in sorted(needs & set(system.profile.entries)):
-        destinations += _client_destinations(
-            system, name, pods[name] if name in pods else _require_ready_pods(system, name), from_peer=name == workload
-        )
+        target_pods = pods[name] if name in pods else _require_ready_pods(system, name)
+        destinations += _client_destinations(system, name, target_pods, from_peer=name == workload)
     return destinations
 
 
@@ -382,9 +373,8 @@ def _describe_connection_problem(attempt: ConnectionAttempt, limit: float) -> st
     """Describe a required connection that failed or took over `limit` seconds. Return "" for any other."""
     if attempt.tried.outcome is ConnectionOutcome.INVALID:
         return ""
-    if attempt.tried.outcome is ConnectionOutcome.ANSWERED and _is_valid_response(
-        attempt.target.endpoint.protocol, attempt.tried.output
-    ):
+    responded = attempt.tried.outcome is ConnectionOutcome.ANSWERED
+    if responded and _is_valid_response(attempt.target.endpoint.protocol, attempt.tried.output):
         return f"{attempt} is late" if attempt.tried.seconds > limit else ""
     if attempt.caller.part == attempt.target.part:
         return f"{attempt.target.part}s cannot reach each other: {attempt}"

@@ -42,9 +42,8 @@ from holdfast.verdicts.verdict import Measurement, measure
 
 _UNREACHABLE = "node.kubernetes.io/unreachable"
 _MAX_POD_MOVES = 4  # pods that are replaced until one is scheduled on the node
-_MIN_INGRESS_REQUESTS = (
-    50  # requests through each ingress node that a verdict needs before the fault: five seconds at ten a second
-)
+# A verdict needs this many requests through each ingress node before the fault: five seconds at ten per second.
+_MIN_INGRESS_REQUESTS = 50
 NODE_BACK_S = 400.0  # the node is powered on again by then, even if holdfast has died
 
 
@@ -70,12 +69,10 @@ class LostNode(Incident):
     """The loss of a node under traffic. Its `leader` is the database's primary, if there is a database."""
 
     node: TargetNode
-    ingress_nodes: Sequence[str] = field(kw_only=True)  # the remaining ingress nodes
+    ingress_nodes: Sequence[str] = field(kw_only=True)  # without the lost node
 
     def settle(self, limit: float = 0.0, since: Moment | None = None) -> None:
-        """Wait until requests succeed steadily again, including the slower probes through each remaining
-        ingress node.
-        """
+        """Wait until requests succeed steadily again, including those through each remaining ingress node."""
         deadline = Deadline(limit + self.world.suite.limits.settle)
         Incident.settle(self, limit, since)
         if self.ingress_nodes and not self.traffic.running_probes.stopped and not self.traffic.fault_watch.given_up:
@@ -96,15 +93,8 @@ class LostNode(Incident):
         for name in self.ingress_nodes:
             probe, fault = f"{THROUGH}-{name}", run.marks[self.injection.before]
             measurement, attempts = measure(run.journal, probe, fault), run.journal.attempts(probe)
-            endpoints.append(
-                MeasuredEndpoint(
-                    f"looks through {name}",
-                    measurement,
-                    measurement.judge(limit, _MIN_INGRESS_REQUESTS),
-                    attempts,
-                    fault,
-                )
-            )
+            verdict = measurement.judge(limit, _MIN_INGRESS_REQUESTS)
+            endpoints.append(MeasuredEndpoint(f"looks through {name}", measurement, verdict, attempts, fault))
         return endpoints
 
     def explain(self, seen: Measurement, limit: float) -> Sequence[str]:
@@ -288,13 +278,11 @@ def cut_power(world: World) -> LostNode:
     )
     leader = system.database.leading_pod() if has_database_pods else None
     with_leader = leader is not None and leader.node == node.name
-    if node.missing_workloads or (with_leader and not system.is_website):
-        reason = (
-            f"it has no pod of {', '.join(node.missing_workloads)}"
-            if node.missing_workloads
-            else f"it runs the primary, {leader}"
-        )
-        raise Unknown(f"{node.name} is not suitable for this test: {reason}")
+    unsuitable = f"{node.name} is not suitable for this test"
+    if node.missing_workloads:
+        raise Unknown(f"{unsuitable}: it has no pod of {', '.join(node.missing_workloads)}")
+    if with_leader and not system.is_website:
+        raise Unknown(f"{unsuitable}: it runs the primary, {leader}")
     budget = recovery_budget.rescheduling_budget(
         control_plane.not_ready_after(system.cluster), control_plane.evicted_after(system.cluster)
     )
@@ -386,9 +374,8 @@ def are_rescheduled() -> ComplaintMatcher[Rescheduling]:
             for state, count in counts
             if count < state.wanted
         ]
-        staying = (
-            [f"pods stay assigned to the lost node: {'; '.join(rescheduling.staying)}"] if rescheduling.staying else []
-        )
-        return [*staying, *problems] if problems else []
+        if problems and rescheduling.staying:
+            problems.insert(0, f"pods stay assigned to the lost node: {'; '.join(rescheduling.staying)}")
+        return problems
 
     return without_complaints("all replicas of every workload without volumes on other nodes", complaints)

@@ -22,7 +22,7 @@ _MAX_RATE_FACTOR_WITH_AUTOSCALER = 2  # times the steady rate; more would make a
 
 
 def await_requests(
-    world: World, taken: SampleStart, *, dense_count: bool, unless: Callable[[], bool] | None = None
+    world: World, sample_start: SampleStart, *, dense_count: bool, unless: Callable[[], bool] | None = None
 ) -> None:
     """Wait until enough requests were made for a verdict, or until `unless` returns True.
 
@@ -31,18 +31,18 @@ def await_requests(
     """
     traffic = world.traffic
     journal = traffic.run.journal
-    needed = taken.needed
+    needed = sample_start.needed
 
     def sample_size() -> int:
         if unless and unless():
             return needed
-        return _sample_size(traffic, taken.since, with_dense=dense_count)
+        return _sample_size(traffic, sample_start.since, with_dense=dense_count)
 
     def complaints(size: int) -> list[str]:
         return [] if size >= needed or journal.ended else [f"{size} requests so far"]
 
     enough: ComplaintMatcher[int] = without_complaints(f"{needed} requests", complaints)
-    if taken.by_fault:
+    if sample_start.by_fault:
         autoscaled = any(entry.autoscaler for entry in world.installation.profile.entries.values())
         traffic.raise_rate_for_sample(
             _MAX_RATE_FACTOR_WITH_AUTOSCALER * sum(journal.planned_rates.values()) if autoscaled else inf
@@ -92,13 +92,15 @@ def _with_remarks(explanation: Explanation, remarks: Sequence[str]) -> Explanati
     if not remarks:
         return explanation
     if explanation.timeline:
-        *sights, sight = explanation.timeline
-        return replace(explanation, timeline=[*sights, replace(sight, text="; ".join([sight.text, *remarks]))])
+        *earlier_entries, last_entry = explanation.timeline
+        return replace(
+            explanation, timeline=[*earlier_entries, replace(last_entry, text="; ".join([last_entry.text, *remarks]))]
+        )
     *details, detail = explanation.details
     return replace(explanation, details=[*details, replace(detail, text="; ".join([detail.text, *remarks]))])
 
 
-def enlarge(world: World, taken: SampleStart, percent: float) -> None:
+def enlarge(world: World, sample_start: SampleStart, percent: float) -> None:
     """Send more requests until the failures so far are at most `percent` of the total.
 
     Stop if even the largest allowed sample would be too small. Also collect enough successful writes to check for data
@@ -109,7 +111,7 @@ def enlarge(world: World, taken: SampleStart, percent: float) -> None:
     while percent and not traffic.running_probes.stopped and traffic.largest_sample(0):
         sizes: Counter[str] = Counter()
         failures: Counter[str] = Counter()
-        for group, attempt in _finished_attempts(traffic, taken.since, with_dense=False):
+        for group, attempt in _finished_attempts(traffic, sample_start.since, with_dense=False):
             sizes[group] += 1
             if not attempt.ok:
                 failures[group] += 1
@@ -120,7 +122,7 @@ def enlarge(world: World, taken: SampleStart, percent: float) -> None:
                 wanted_size = max(wanted_size, sufficient_size)
         if not awaited_size < wanted_size <= traffic.largest_sample(min(sizes.values(), default=0)):
             return
-        await_requests(world, replace(taken, needed=wanted_size * len(sizes)), dense_count=False)
+        await_requests(world, replace(sample_start, needed=wanted_size * len(sizes)), dense_count=False)
         awaited_size = wanted_size
 
 

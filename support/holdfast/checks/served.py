@@ -38,9 +38,8 @@ _MIN_REQUESTS_IN_LOAD_SPIKE = 1000  # so that 0.1 % is one request
 _SLACK_S = 0.5  # how much later than the limit the observer may receive a response
 _UNAVAILABLE = 503
 _MAX_ERRORS_SHOWN = 3
-DEFAULT_ERROR_PERCENT = (
-    1.0  # sizes the sample if a step names no error rate, since a later step may judge the same sample
-)
+# Sizes the sample if a step names no error rate, since a later step may judge the same sample.
+DEFAULT_ERROR_PERCENT = 1.0
 SERVED = "served"  # in place of a group's name: every request that succeeded
 _KNOWN_PERCENTILE = 95  # the only one that the observer computes itself
 
@@ -51,7 +50,7 @@ class RequestStatistics:
 
     requests: int
     failed: int
-    errors: Sequence[str]  # the errors of the failed requests
+    errors: Sequence[str]
     p95: float  # of the successes' latency
     needed: int  # with fewer requests, the result is inconclusive
     causes: Sequence[str] = ()  # what was wrong meanwhile
@@ -59,15 +58,12 @@ class RequestStatistics:
     gap: float = 0.0  # the upper bound of the longest time without a success, on the worst endpoint
     pause: float = 0.0  # the longest time without a request
     latencies: Sequence[float] = ()  # the sorted latencies of the successes; empty if only `p95` is known
-    groups: Mapping[str, RequestStatistics] = field(
-        default_factory=dict
-    )  # the statistics of each group that is judged alone
+    groups: Mapping[str, RequestStatistics] = field(default_factory=dict)  # customer groups that are judged separately
     effect: fault_window.FaultWindow | None = None  # the requests while pods came and went
     with_dense: RequestStatistics | None = None  # including the dense requests, which an error rate leaves out
     unsent: tuple[float, float] = (0.0, 0.0)  # the failures and successes that slow phases have left out
-    without_self_inflicted: RequestStatistics | None = (
-        None  # without the failures that came and went with the observer's rate, if any did
-    )
+    # Without the failures that came and went with the observer's request rate. None if there were no such failures.
+    without_self_inflicted: RequestStatistics | None = None
     self_inflicted: Collection[tuple[str, int]] = ()  # probe and sequence number of those failures
     low_rate_latency: float = inf  # the usual latency at the lowest rate, if trouble returned when the observer sped up
     unserved: Mapping[str, SuccessGap] = field(default_factory=dict)  # both bounds of `gap`, by endpoint
@@ -82,7 +78,8 @@ class RequestStatistics:
     @property
     def percent_failed(self) -> float:
         """The error rate in percent, corrected for the periods in which the observer lowered its request rate."""
-        return 100 * (self.failed + self.unsent[0]) / max(1.0, self.requests + sum(self.unsent))
+        unsent_failures, _ = self.unsent
+        return 100 * (self.failed + unsent_failures) / max(1.0, self.requests + sum(self.unsent))
 
     def latency_percentile(self, percent: float) -> float:
         """Return this percentile of the successes' latency. Raise Unknown if it was not measured."""
@@ -129,7 +126,7 @@ def _load_spike_statistics(world: World) -> RequestStatistics:
     latency = read_latency(world)
     errors = [str(failure) for failure in latency.failures[:_MAX_ERRORS_SHOWN]]
     # A proxy that retries on the next pod hides it until all are busy.
-    hidden = [f"{name} was an endpoint before its port was open" for name in latency.not_listening]
+    masked_problems = [f"{name} was an endpoint before its port was open" for name in latency.not_listening]
     return RequestStatistics(
         latency.requests,
         len(latency.failures),
@@ -137,7 +134,7 @@ def _load_spike_statistics(world: World) -> RequestStatistics:
         latency.p95,
         _MIN_REQUESTS_IN_LOAD_SPIKE,
         latency.troubles,
-        hidden,
+        masked_problems,
     )
 
 
@@ -167,16 +164,14 @@ def _fault_statistics(incident: Incident) -> RequestStatistics:
 
 
 def _pod_replacement_statistics(
-    world: World, taken: SampleStart, percent: float, *, dense_count: bool
+    world: World, sample_start: SampleStart, percent: float, *, dense_count: bool
 ) -> RequestStatistics:
-    """Return the request statistics from the first pod's deletion until all are replaced and the sample is
-    complete.
-    """
+    """Return the request statistics from the first pod deletion until all are replaced and the sample is full."""
     traffic = world.traffic
     deletion = world.things.find(Deletion)
     if deletion:
         await_all_replicas(world, deletion.part)
-    fault_ended = fault_window.await_end(world) if taken.by_fault and not rollout.is_stuck(world) else inf
+    fault_ended = fault_window.await_end(world) if sample_start.by_fault and not rollout.is_stuck(world) else inf
     is_release = bool(rollout.open_releases(world))
     already_broken = False
 
@@ -184,39 +179,41 @@ def _pod_replacement_statistics(
         """Return whether a request has already failed during a rollout in which none may fail."""
         nonlocal already_broken
         if dense_count and is_release and not already_broken:
-            already_broken = has_certain_failure(traffic.run.read(), taken.since)
+            already_broken = has_certain_failure(traffic.run.read(), sample_start.since)
         return already_broken
 
     rollback = None
     if traffic.run.journal.is_slow:  # its sample may take longer than a release may last
         rollback = fault_window.roll_back(world, dense=not is_release_broken())
     if not is_release_broken():
-        sample.await_requests(world, taken, dense_count=dense_count, unless=is_release_broken)
+        sample.await_requests(world, sample_start, dense_count=dense_count, unless=is_release_broken)
     if already_broken:
-        taken = replace(taken, needed=0)
+        sample_start = replace(sample_start, needed=0)
         traffic.lower_rate()
     if rollback is None:
         rollback = fault_window.roll_back(world, dense=not already_broken)
-    if taken.by_fault:
-        sample.enlarge(world, taken, percent)
+    if sample_start.by_fault:
+        sample.enlarge(world, sample_start, percent)
     journal = traffic.stop()
     attempts = _attempts_of_all_groups(traffic, journal) or journal.attempts()
     pause = sample.longest_pause(traffic)
     steady = [attempt for attempt in attempts if attempt.extra != "dense"]
-    failures = [attempt for attempt in attempts if attempt.start >= taken.since and not attempt.ok]
+    failures = [attempt for attempt in attempts if attempt.start >= sample_start.since and not attempt.ok]
     errors = {f"status {attempt.status}: {attempt.error}" for attempt in failures}
     failed_at = [traffic.run.to_suite_time(attempt.end) for attempt in failures]
     causes = [*causes_of_errors(world, errors, failed_at), *fault_window.describe_rollback_failures(attempts, rollback)]
     effect = None
-    if taken.by_fault:
-        effect = fault_window.measure_window(traffic, attempts, taken.since, min(fault_ended, rollback))
+    if sample_start.by_fault:
+        effect = fault_window.measure_window(traffic, attempts, sample_start.since, min(fault_ended, rollback))
 
     def count() -> RequestStatistics:
-        statistics = statistics_of(traffic, steady, taken.since, taken.needed, causes, pause)
+        statistics = statistics_of(traffic, steady, sample_start.since, sample_start.needed, causes, pause)
         with_dense = None
-        if taken.by_fault and len(steady) < len(attempts):
-            with_dense = statistics_of(traffic, attempts, taken.since, taken.needed, causes, pause)
-        return replace(with_gaps(statistics, traffic, taken.since), effect=effect, with_dense=with_dense, recount=count)
+        if sample_start.by_fault and len(steady) < len(attempts):
+            with_dense = statistics_of(traffic, attempts, sample_start.since, sample_start.needed, causes, pause)
+        return replace(
+            with_gaps(statistics, traffic, sample_start.since), effect=effect, with_dense=with_dense, recount=count
+        )
 
     return count()
 
@@ -259,10 +256,10 @@ def statistics_of(
 
     def count_with_load_effects(selected: Sequence[Attempt], min_requests: int) -> RequestStatistics:
         unaffected = [attempt for attempt in selected if (attempt.probe, attempt.seq) not in load_failures]
-        without_own = count(unaffected, 0) if len(unaffected) < len(selected) else None
+        without_self_inflicted = count(unaffected, 0) if len(unaffected) < len(selected) else None
         return replace(
             count(selected, min_requests),
-            without_self_inflicted=without_own,
+            without_self_inflicted=without_self_inflicted,
             self_inflicted=load_failures,
             low_rate_latency=latency_at_lowest_rate(selected, slow_phases),
         )
@@ -281,11 +278,13 @@ def with_gaps(statistics: RequestStatistics, traffic: Traffic, since: float) -> 
     gaps = longest_gaps(traffic, since)
     traffic.step_results.gaps_judged_since = since
     gaps_by_title = {traffic.all_titles.get(probe, probe): gap for probe, gap in gaps.items()}
-    without_own = statistics.without_self_inflicted
-    if without_own:
-        without_own = replace(without_own, unserved=longest_gaps(traffic, since, statistics.self_inflicted))
+    without_self_inflicted = statistics.without_self_inflicted
+    if without_self_inflicted:
+        without_self_inflicted = replace(
+            without_self_inflicted, unserved=longest_gaps(traffic, since, statistics.self_inflicted)
+        )
     longest = max((gap.upper for gap in gaps.values()), default=inf)
-    return replace(statistics, gap=longest, unserved=gaps_by_title, without_self_inflicted=without_own)
+    return replace(statistics, gap=longest, unserved=gaps_by_title, without_self_inflicted=without_self_inflicted)
 
 
 def has_error_rate_at_most(percent: float) -> ComplaintMatcher[RequestStatistics]:
@@ -298,7 +297,8 @@ def has_error_rate_at_most(percent: float) -> ComplaintMatcher[RequestStatistics
         if counted.percent_failed > percent:
             if (others := counted.without_self_inflicted) and others.percent_failed <= percent and not problems:
                 raise Unknown(describe_own_failures(counted.failed - others.failed))
-            share = f", {counted.percent_failed:.1f} % at the full rate" if counted.unsent[0] and percent else ""
+            unsent_failures, _ = counted.unsent
+            share = f", {counted.percent_failed:.1f} % at the full rate" if unsent_failures and percent else ""
             errors = " | ".join(counted.errors)
             problems = [f"{counted.failed} of {counted.requests} requests failed{share}: {errors}", *problems]
         return [*counted.causes, *problems] if problems else []
@@ -358,15 +358,13 @@ def were_served_within(share: float, seconds: float, group: str = SERVED) -> Com
             raise Unknown(
                 f"responses were slow at holdfast's full request rate, and fast when it slowed down: {OVERLOAD_REMEDY}"
             )
-        late = sum(latency > seconds for latency in statistics.latencies)
-        slow = (
-            [f"{late} of {len(statistics.latencies)} requests took longer than {seconds * 1000:g} ms"] if late else []
-        )
-        return (
-            []
-            if took <= seconds
-            else [*statistics.causes, *slow, f"{share:g} % of the requests took up to {took:.2f} s"]
-        )
+        if took <= seconds:
+            return []
+        problems = list(statistics.causes)
+        if late := sum(latency > seconds for latency in statistics.latencies):
+            problems.append(f"{late} of {len(statistics.latencies)} requests took longer than {seconds * 1000:g} ms")
+        problems.append(f"{share:g} % of the requests took up to {took:.2f} s")
+        return problems
 
     return _matcher_with_evidence(f"{share:g} % within {seconds:g} s", _check_each_group(complaints, group))
 
@@ -378,9 +376,8 @@ def has_no_gap_longer_than(seconds: float) -> ComplaintMatcher[RequestStatistics
         _require_enough_requests(statistics)
         if statistics.gap <= seconds:
             return []
-        if (others := statistics.without_self_inflicted) and all(
-            gap.lower - statistics.pause <= seconds for gap in others.unserved.values()
-        ):
+        others = statistics.without_self_inflicted
+        if others and all(gap.lower - statistics.pause <= seconds for gap in others.unserved.values()):
             raise Unknown(describe_own_failures(statistics.failed - others.failed))
         gaps = statistics.unserved or {"": SuccessGap(statistics.gap, statistics.gap, 0, 0)}
         long_gaps = {}
@@ -399,7 +396,8 @@ def has_no_gap_longer_than(seconds: float) -> ComplaintMatcher[RequestStatistics
 
 
 def _require_enough_requests(statistics: RequestStatistics) -> None:
-    if statistics.requests + statistics.unsent[0] < statistics.needed:
+    unsent_failures, _ = statistics.unsent
+    if statistics.requests + unsent_failures < statistics.needed:
         raise Unknown(f"only {statistics.requests} of {statistics.needed} requests needed for a verdict were made")
 
 
@@ -422,21 +420,20 @@ def measure_median_latencies(incident: Incident) -> MedianLatencies:
     ends = incident.injected_at + incident.injection.fault.seconds
     attempts = journal.attempts(incident.traffic.leading)
     before = compute_service_statistics(attempts, journal.warm_up_ended_at, incident.fault_started_at)
-    meanwhile = compute_service_statistics(attempts, incident.injected_at, ends)
-    if (
-        min(before.attempts - before.failed, meanwhile.attempts)
-        < incident.traffic.specification.min_requests_since_fault
-    ):
+    during = compute_service_statistics(attempts, incident.injected_at, ends)
+    successes_before = before.attempts - before.failed
+    if min(successes_before, during.attempts) < incident.traffic.specification.min_requests_since_fault:
         raise Unknown(
-            f"too few requests to compare latency: {before.attempts} before the fault, {meanwhile.attempts} during it"
+            f"too few requests to compare latency: {successes_before} succeeded before the fault, "
+            f"and {during.attempts} were sent during it"
         )
-    # Before the fault holdfast raises the rate and checks the cluster, which can itself make answers slow.
+    # Before the fault holdfast raises the rate and checks the cluster, which can itself make responses slow.
     after = compute_service_statistics(attempts, ends, inf)
     usual = min(before.p50, after.p50) if after.attempts - after.failed >= _MIN_REQUESTS_FOR_MEDIAN else before.p50
-    if meanwhile.failed * 2 < meanwhile.attempts:  # the median of the successes then stands for most requests
-        return MedianLatencies(usual, meanwhile.p50)
-    failures = f"{meanwhile.failed} of {meanwhile.attempts} requests failed: {next(iter(meanwhile.errors))}"
-    return MedianLatencies(usual, meanwhile.p50, failures)
+    if during.failed * 2 < during.attempts:  # the median of the successes then stands for most requests
+        return MedianLatencies(usual, during.p50)
+    failures = f"{during.failed} of {during.attempts} requests failed: {next(iter(during.errors))}"
+    return MedianLatencies(usual, during.p50, failures)
 
 
 def latency_grew_by(min_s: float, max_s: float) -> ComplaintMatcher[MedianLatencies]:
@@ -493,7 +490,7 @@ def have_clear_errors(limit: float) -> ComplaintMatcher[FailedWrites]:
 
 
 def _has_clear_error(attempt: Attempt) -> bool:
-    """Return whether the response is an HTTP 503 whose body has the fields "error" and "reason"."""
+    """Return whether the response is an HTTP 503 whose body contains the quoted words "error" and "reason"."""
     return attempt.status == _UNAVAILABLE and '"error"' in attempt.error and '"reason"' in attempt.error
 
 

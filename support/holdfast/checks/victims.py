@@ -52,35 +52,38 @@ def generic_victims(workloads: Iterable[str], nouns: Iterable[str] = (DATABASE, 
 
 
 def _one_pod_victim(
-    name: str, each: str | WorkloadSelector, last: str | WorkloadSelector, troubles: Mapping[str, VictimAction]
+    name: str,
+    workloads: str | WorkloadSelector,
+    backend: str | WorkloadSelector,
+    extra_timed_faults: Mapping[str, VictimAction],
 ) -> Victim:
-    """Define "an instance of the website" and the like. It has no "crashes", since that pod would not be replaced.
+    """Define the fault target that steps call "an instance of the <name>".
 
-    If the name stands for several workloads, `each` of them loses a pod, and the other faults hit only the `last`.
+    A kill or a shutdown hits one pod of each of the `workloads`. A freeze or a network fault hits one pod of the
+    `backend`. The fault "crashes" is not supported, because Kubernetes would restart the pod instead of replacing it.
     """
-    hang = Hit(means.FREEZE, Whom.ONE, last, hung_pod.FREEZE_S)
-    losses = {
-        KILLED_WITHOUT_WARNING: _fault_action(means.KILL, Whom.ONE, each),
-        SHUT_DOWN: _fault_action(means.DELETE, Whom.ONE, each),
+    hang = Hit(means.FREEZE, Whom.ONE, backend, hung_pod.FREEZE_S)
+    one_off_faults = {
+        KILLED_WITHOUT_WARNING: _fault_action(means.KILL, Whom.ONE, workloads),
+        SHUT_DOWN: _fault_action(means.DELETE, Whom.ONE, workloads),
+        "hangs": stored_action(hang_pod, hang).hitting(hang),
     }
-    return Victim(
-        f"an instance of the {name}",
-        {**losses, "hangs": stored_action(hang_pod, hang).hitting(hang)},
-        {**troubles, _SILENT: _fault_action(means.FREEZE, Whom.ONE, last)},
-        _fault_action(means.DROP, Whom.ONE, last),
-    )
+    timed_faults = {**extra_timed_faults, _SILENT: _fault_action(means.FREEZE, Whom.ONE, backend)}
+    network_fault = _fault_action(means.DROP, Whom.ONE, backend)
+    return Victim(f"an instance of the {name}", one_off_faults, timed_faults, network_fault)
 
 
-def _all_pods_victim(name: str, each: str | WorkloadSelector, last: str | WorkloadSelector) -> Victim:
-    """Define the fault target "every instance of the <name>".
+def _all_pods_victim(name: str, workloads: str | WorkloadSelector, backend: str | WorkloadSelector) -> Victim:
+    """Define the fault target that steps call "every instance of the <name>".
 
-    Freezes and stops hit the workloads that `each` selects, and network faults the one that `last` selects.
+    A freeze or a stop hits all pods of the `workloads`. A network fault hits only those of the `backend`.
     """
-    troubles = {
-        _SILENT: _fault_action(means.FREEZE, Whom.ALL, each),
-        _STOPPED: _fault_action(means.SCALE_DOWN, Whom.ALL, each),
+    timed_faults = {
+        _SILENT: _fault_action(means.FREEZE, Whom.ALL, workloads),
+        _STOPPED: _fault_action(means.SCALE_DOWN, Whom.ALL, workloads),
     }
-    return Victim(f"every instance of the {name}", {}, troubles, _fault_action(means.DROP, Whom.ALL, last))
+    network_fault = _fault_action(means.DROP, Whom.ALL, backend)
+    return Victim(f"every instance of the {name}", {}, timed_faults, network_fault)
 
 
 def _disk_victim(workload: str) -> Victim:
@@ -152,17 +155,12 @@ _INJECTIONS: Mapping[Means, Callable[..., None]] = {
     means.DROP: disturb_pods,
 }
 _RESIZED = Hit(means.RESIZE, Whom.WORKLOAD, lambda system: [autoscaled_workload(system.profile)])
+_SCALE_TOO_LOW = stored_action(manual_scaling.scale_out_of_bounds, WrongSize.TOO_FEW).hitting(_RESIZED)
+_SCALE_TOO_HIGH = stored_action(manual_scaling.scale_out_of_bounds, WrongSize.TOO_MANY).hitting(_RESIZED)
 _APPLICATION = [
     Victim(
         "the application",
-        {
-            "is set to one instance too few": stored_action(
-                manual_scaling.scale_out_of_bounds, WrongSize.TOO_FEW
-            ).hitting(_RESIZED),
-            "is set to one instance too many": stored_action(
-                manual_scaling.scale_out_of_bounds, WrongSize.TOO_MANY
-            ).hitting(_RESIZED),
-        },
+        {"is set to one instance too few": _SCALE_TOO_LOW, "is set to one instance too many": _SCALE_TOO_HIGH},
         aim=_fault_action(means.DROP, Whom.ALL, application),
     ),
     Victim("the release", {"is withdrawn": run(rollout.roll_back_release).hitting()}),
@@ -183,15 +181,9 @@ _BLACKOUT = incident_action(cold_start.cut_all_power).hitting(
     Hit(means.POWER, Whom.ALL_NODES, all_workloads, cold_start.POWER_BACK_S)
 )
 _POWER_CUT = replace(incident_action(nodes.cut_power), hits=nodes.hits_of_power_cut)
+_KILL_ALL_PODS = incident_action(cold_start.delete_everything).hitting(Hit(means.KILL, Whom.ALL, all_workloads))
 _NODES = [
     Victim("this machine", {"loses its power": _POWER_CUT, "gets its power back": run(restore_power).hitting()}),
     Victim("every machine", troubles={"is without power": _BLACKOUT}),
-    Victim(
-        "every part of the system",
-        {
-            KILLED_WITHOUT_WARNING: incident_action(cold_start.delete_everything).hitting(
-                Hit(means.KILL, Whom.ALL, all_workloads)
-            )
-        },
-    ),
+    Victim("every part of the system", {KILLED_WITHOUT_WARNING: _KILL_ALL_PODS}),
 ]

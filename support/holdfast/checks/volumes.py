@@ -98,9 +98,7 @@ class ClaimInventory:
     claims: Sequence[ExpectedClaim]
     unused: Sequence[str]
     stores_without_volume: Sequence[str] = ()  # names in the profile
-    database_problems: Sequence[
-        str
-    ] = ()  # database data that would be lost with its pods, where the profile names no volume
+    database_problems: Sequence[str] = ()  # risks to the data of a database for which the profile names no volume
 
     def __str__(self) -> str:
         return f"{len(self.claims)} claims"
@@ -123,22 +121,15 @@ def read_claims(system: Installation) -> ClaimInventory:
     }
     pods = system.cluster.list("pods", system.namespace)
     running = [body for body in pods if not is_finished(body)]
-    claims = [
-        ExpectedClaim(
-            entry_name,
-            name,
-            volume.size,
-            volume.path,
-            bodies.get(name),
-            _pods_mounting(system, entry_name, name, running),
-        )
-        for entry_name, name, volume in expected
-    ]
+    claims = []
+    for entry_name, name, volume in expected:
+        mounts = _pods_mounting(system, entry_name, name, running)
+        claims.append(ExpectedClaim(entry_name, name, volume.size, volume.path, bodies.get(name), mounts))
     mounted: set[str] = set()
     for body in running:
         mounted.update(claims_of(body).values())
     stores = [entry_name for entry_name, entry in system.profile.entries.items() if isinstance(entry, Server)]
-    without = [
+    stores_without_volume = [
         entry_name
         for entry_name in stores
         if not system.profile.entry(entry_name).volume and entry_name not in undeclared_databases
@@ -146,9 +137,8 @@ def read_claims(system: Installation) -> ClaimInventory:
     # The generic features ignore unused claims, because a scale-down leaves them behind.
     prefixes = set() if system.subject else {name.rpartition("-")[0] for _, name, _ in expected}
     unused = sorted(name for name in bodies.keys() - mounted if name.rpartition("-")[0] in prefixes)
-    return ClaimInventory(
-        claims, unused, without, _check_database_volumes(system, bodies) if undeclared_databases else []
-    )
+    database_problems = _check_database_volumes(system, bodies) if undeclared_databases else []
+    return ClaimInventory(claims, unused, stores_without_volume, database_problems)
 
 
 def _check_database_volumes(system: Installation, claims: Mapping[str, Json]) -> list[str]:

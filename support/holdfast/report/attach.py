@@ -87,11 +87,11 @@ def attach_measurements(rows: Iterable[Sequence[Any]]) -> None:
 
     Each row has a name, a value, and what the value depends on.
     """
-    figures = table_attachment("figures", ("Figure", "Value", "Depends on"), rows)
-    attach(figures)
-    start = figures.body.index("</caption>") + len("</caption>")
-    end = figures.body.index("</table>")
-    _append_to_description(f"<table>{redact(figures.body[start:end])}</table>")
+    table = table_attachment("figures", ("Figure", "Value", "Depends on"), rows)
+    attach(table)
+    start = table.body.index("</caption>") + len("</caption>")
+    end = table.body.index("</table>")
+    _append_to_description(f"<table>{redact(table.body[start:end])}</table>")
 
 
 def show_paragraph(text: str) -> None:

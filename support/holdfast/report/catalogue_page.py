@@ -81,8 +81,8 @@ def render(
         heading = "<tr><th>Id</th><th>Promise</th><th>Last result</th><th>Broken on purpose</th></tr>"
         blocks.append(f"<h2>{_escape(capability)}</h2><table>{heading}{rows}</table>")
     entries_by_id = {entry.id: entry for entry in entries}
-    for (system, group), parts in groupby(document, key=lambda part: (part.system, part.group)):
-        rows = "".join(_render_requirement_row(part, entries_by_id) for part in parts)
+    for (system, group), items in groupby(document, key=lambda item: (item.system, item.group)):
+        rows = "".join(_render_requirement_row(item, entries_by_id) for item in items)
         heading = f"{system}, the owner's document: {group}"
         blocks.append(f'<h2>{_escape(heading)}</h2><table class="asked">{rows}</table>')
     start = f'<!doctype html><html lang="en"><head><meta charset="utf-8"><title>{title}</title><style>{_STYLE}</style>'
@@ -108,18 +108,18 @@ def _render_script_tables(entries: Sequence[CatalogueRow], document: Sequence[Do
 
 def _render_script_row(result: ScriptResult) -> str:
     """Render the table row of a team's test script, or of one named test in it."""
-    part = result.part
+    item = result.part
     links = []
     for promise, verdict in result.promise_verdicts.items():
         links.append(f'<a href="#{_escape(promise)}">{_escape(promise)}</a> {verdict_label(verdict)}')
     details = result.tally if result.tests else ", ".join(links)
-    tag = f"<small>@{_escape(part.tag)}</small>" if part.tag else ""
-    row_class = "script" if part.tag else "test"
+    tag = f"<small>@{_escape(item.tag)}</small>" if item.tag else ""
+    row_class = "script" if item.tag else "test"
     verdict_class = result.verdict.replace(" ", "-")
     return (
-        f'<tr class="{row_class}"><td>{_escape(part.name)}{tag}</td>'
+        f'<tr class="{row_class}"><td>{_escape(item.name)}{tag}</td>'
         f'<td class="{verdict_class}">{verdict_label(result.verdict)}</td>'
-        f"<td>{details}{_render_untested(part.untested)}</td></tr>"
+        f"<td>{details}{_render_untested(item.untested)}</td></tr>"
     )
 
 
@@ -142,16 +142,16 @@ def _render_promise_row(entry: CatalogueRow, proofs: Mapping[str, Proof]) -> str
     return f'<tr id="{entry.id}"><td>{entry.id}</td><td>{promise}</td><td>{status}</td><td>{sabotages}</td></tr>'
 
 
-def _render_requirement_row(part: DocumentItem, entries_by_id: Mapping[str, CatalogueRow]) -> str:
+def _render_requirement_row(item: DocumentItem, entries_by_id: Mapping[str, CatalogueRow]) -> str:
     """Render one section of a requirements document, with the last result of each promise that covers it."""
-    entries = [entries_by_id[promise_id] for promise_id in part.promises]
-    if part.untested:  # holdfast's own tests cover other aspects of the promise, not this one
+    entries = [entries_by_id[promise_id] for promise_id in item.promises]
+    if item.untested:  # holdfast's own tests cover other aspects of the promise, not this one
         entries = [entry for entry in entries if not entry.tests]
     results = ""
     for entry in entries:
         results += f'<div><a href="#{entry.id}">{_escape(entry.title)}</a> {_render_last_result(entry)}</div>'
-    details = f"{_render_untested(part.untested)}{results}<small>{_escape(part.deviation)}</small>"
-    return f"<tr><td>{_escape(part.name)}</td><td>{details}</td></tr>"
+    details = f"{_render_untested(item.untested)}{results}<small>{_escape(item.deviation)}</small>"
+    return f"<tr><td>{_escape(item.name)}</td><td>{details}</td></tr>"
 
 
 def _render_last_result(entry: CatalogueRow) -> str:

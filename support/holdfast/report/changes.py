@@ -44,9 +44,7 @@ class StoredOutcome:
     run_start_ms: int  # when the run began, in milliseconds since 1970
     promises: dict[str, str]  # Allure status by promise id; the id is "" for a scenario without promises
     outage: PublishedOutage | None  # on the worst endpoint: the outage that a step has checked, or else the longest
-    outages_by_endpoint: Mapping[str, PublishedOutage] = field(
-        default_factory=dict
-    )  # that outage by endpoint, if there are several
+    outages_by_endpoint: Mapping[str, PublishedOutage] = field(default_factory=dict)  # empty for a single endpoint
     # Every outage with its limit, keyed by `_outage_keys`. None if an earlier release stored this outcome.
     outages: Mapping[str, PublishedOutage] | None = None
 
@@ -88,14 +86,14 @@ class RunComparison:
     error: str = ""  # why nothing could be compared
     history: Mapping[str, Sequence[StoredOutcome]] = field(default_factory=dict)  # by result uuid, ending with this run
 
-    def trends(self, failures: Sequence[FaultOutage]) -> list[list[TrendPoint]]:
+    def trends(self, fault_outages: Sequence[FaultOutage]) -> list[list[TrendPoint]]:
         """Return a trend for each outage of one scenario: its valid measurements over time, ending with this run."""
         trends = []
-        for key, failure in zip(_outage_keys(failures), failures, strict=True):
+        for key, fault_outage in zip(_outage_keys(fault_outages), fault_outages, strict=True):
             points = []
-            for outcome in self.history.get(failure.result.uuid, ()):
+            for outcome in self.history.get(fault_outage.result.uuid, ()):
                 if outcome.outages is None:
-                    outage = _find_legacy_outage(outcome, failure, failures[0])
+                    outage = _find_legacy_outage(outcome, fault_outage, fault_outages[0])
                 else:
                     outage = outcome.outages.get(key)
                 if outage:
@@ -143,28 +141,32 @@ def compare_and_store(results: Path) -> RunComparison:
     return RunComparison(sorted(changes, key=lambda change: not change.worse), compared, history=history)
 
 
-def _outage_keys(failures: Sequence[FaultOutage]) -> list[str]:
+def _outage_keys(fault_outages: Sequence[FaultOutage]) -> list[str]:
     """Return a key for each outage of a scenario that identifies the same outage in other runs."""
     keys = []
     occurrences: Counter[str] = Counter()
-    for failure in failures:
-        name = (
-            failure.description_with_endpoint if failure.verdict else f"{failure.description_with_endpoint} (no limit)"
-        )
+    for fault_outage in fault_outages:
+        name = fault_outage.description_with_endpoint
+        if not fault_outage.verdict:
+            name += " (no limit)"
         occurrences[name] += 1
         keys.append(f"{name} {occurrences[name]}")
     return keys
 
 
-def _find_legacy_outage(outcome: StoredOutcome, failure: FaultOutage, first: FaultOutage) -> PublishedOutage | None:
-    """Return the outage that corresponds to `failure` in an outcome stored by an earlier release, or None.
+def _find_legacy_outage(
+    outcome: StoredOutcome, fault_outage: FaultOutage, first: FaultOutage
+) -> PublishedOutage | None:
+    """Return the outage that corresponds to `fault_outage` in an outcome stored by an earlier release, or None.
 
     Those releases stored only the scenario's `first` outage on each endpoint, without its limit.
     """
-    if failure.outage.one_of_several:
-        matches_first = (failure.description, failure.outage.promised) == (first.description, first.outage.promised)
-        return outcome.outages_by_endpoint.get(failure.outage.who) if matches_first else None
-    return outcome.outage if failure is first and not outcome.outages_by_endpoint else None
+    if fault_outage.outage.one_of_several:
+        matches_first = (
+            fault_outage.description == first.description and fault_outage.outage.promised == first.outage.promised
+        )
+        return outcome.outages_by_endpoint.get(fault_outage.outage.who) if matches_first else None
+    return outcome.outage if fault_outage is first and not outcome.outages_by_endpoint else None
 
 
 def _outcomes_of_run(results: Path) -> Iterator[tuple[ScenarioResult, StoredOutcome, str]]:
@@ -172,7 +174,7 @@ def _outcomes_of_run(results: Path) -> Iterator[tuple[ScenarioResult, StoredOutc
     # Attempts that `--failed` has since repeated count too, because they belong to the same run.
     starts = (json.loads(file.read_text(encoding="utf-8")).get("start", 0) for file in results.glob("*-result.json"))
     run_start = min(starts, default=0)
-    all_failures = read_fault_outages(results)
+    all_outages = read_fault_outages(results)
     for result in read_results(results):
         if result.status == "skipped" or not result.history_id:
             continue
@@ -180,14 +182,17 @@ def _outcomes_of_run(results: Path) -> Iterator[tuple[ScenarioResult, StoredOutc
         for part in result.split_by_promise():
             for promise in part.promises or [""]:
                 statuses[promise] = part.status
-        failures = [failure for failure in all_failures if failure.result.uuid == result.uuid]
-        fault = failures[0].description if failures else ""
-        first_outage = failures[0].outage if failures else None
+        fault_outages = [fault_outage for fault_outage in all_outages if fault_outage.result.uuid == result.uuid]
+        fault = fault_outages[0].description if fault_outages else ""
+        first_outage = fault_outages[0].outage if fault_outages else None
         by_endpoint = {}
-        for failure in reversed(failures):  # so that the first outage on each endpoint wins
-            if failure.description == fault and failure.outage.one_of_several:
-                by_endpoint[failure.outage.who] = failure.outage
-        by_key = {key: failure.outage for key, failure in zip(_outage_keys(failures), failures, strict=True)}
+        for fault_outage in reversed(fault_outages):  # so that the first outage on each endpoint wins
+            if fault_outage.description == fault and fault_outage.outage.one_of_several:
+                by_endpoint[fault_outage.outage.who] = fault_outage.outage
+        by_key = {
+            key: fault_outage.outage
+            for key, fault_outage in zip(_outage_keys(fault_outages), fault_outages, strict=True)
+        }
         yield result, StoredOutcome(run_start, statuses, first_outage, by_endpoint, by_key), fault
 
 
@@ -204,7 +209,8 @@ def _find_changes(
             message = f"{_STATUS_CHANGE_LABELS[part.status]}{ids}: {headline}"
             yield ResultChange(message, part.status != "passed", result, previous.run_start_ms)
     for prefix, outage, previous_outage in _pair_outages(previous, current):
-        lengths = f"when {fault}: {prefix}{format_outage_duration(outage)}, last time {format_outage_duration(previous_outage)}"
+        duration, previous_duration = format_outage_duration(outage), format_outage_duration(previous_outage)
+        lengths = f"when {fault}: {prefix}{duration}, last time {previous_duration}"
         if _is_clearly_longer(outage, previous_outage):
             yield ResultChange(f"Longer outage {lengths}", True, result, previous.run_start_ms)
         elif _is_clearly_longer(previous_outage, outage):
@@ -246,7 +252,7 @@ def _read_outcomes(file: Path) -> dict[str, list[StoredOutcome]]:
 def _outcome_from_json(entry: Mapping[str, Any]) -> StoredOutcome:
     promises = dict(entry["promises"])
     by_endpoint = {endpoint: _outage_from_json(bounds) for endpoint, bounds in entry.get("ways", {}).items()}
-    # An entry without `outages_by_endpoint` comes from a release that also stored invalid measurements.
+    # An entry without the key "ways" comes from a release that also stored invalid measurements.
     is_valid = entry["outage"] is not None and ("ways" in entry or "broken" not in promises.values())
     outage = _outage_from_json(entry["outage"]) if is_valid else None
     by_key = None

@@ -102,8 +102,8 @@ class ChartOutage:
 class FailoverChart:
     """The data of a failover chart. Fields that are None are not drawn.
 
-    `limit` is the promised maximum downtime, and `allowed_by_settings` is the downtime that the live settings allow, both in seconds.
-    They are drawn from the start of the first outage's upper bound.
+    `limit` is the promised maximum downtime, and `allowed_by_settings` is the downtime that the live settings allow.
+    Both are in seconds, and are drawn from the start of the first outage's upper bound.
     """
 
     title: str
@@ -287,14 +287,8 @@ def _duration_brackets(chart: FailoverChart) -> list[Bracket]:
         brackets.append((outage.name, INFO, span, outage.label))
     start = chart.bounds[0].upper.start if chart.bounds else 0.0
     if chart.allowed_by_settings is not None:
-        brackets.append(
-            (
-                "its settings allow",
-                "bar",
-                ChartInterval(start, start + chart.allowed_by_settings),
-                f"{chart.allowed_by_settings:g} s",
-            )
-        )
+        allowed = ChartInterval(start, start + chart.allowed_by_settings)
+        brackets.append(("its settings allow", "bar", allowed, f"{chart.allowed_by_settings:g} s"))
     if chart.limit is not None:
         brackets.append(("promised at most", "limit", ChartInterval(start, start + chart.limit), f"{chart.limit:g} s"))
     return brackets
@@ -352,9 +346,9 @@ def _draw_titles(figure: Any, chart: FailoverChart) -> None:
     height = figure.get_figheight()
     leaders = []
     if chart.leader_before:
-        leaders.append(f"{chart.leader_before} led before")
+        leaders.append(f"primary before: {chart.leader_before}")
     if chart.leader_after:
-        leaders.append(f"{chart.leader_after} leads now")
+        leaders.append(f"primary now: {chart.leader_after}")
     title = textwrap.shorten(chart.title, _MAX_TITLE_CHARS, placeholder=" ...")
     figure.text(
         0.02, 1 - 0.3 / height, title, fontsize=_LARGE_FONT, fontweight="bold", color=_colour("ink"), va="center"

@@ -55,26 +55,25 @@ class EarlierStep:
             self._listener.corrections.append(replace_phrase)
 
     def replace_explanation(self, old: Explanation, new: Explanation) -> None:
-        """Replace the step's failure message, but keep the causes and the advice that were added to it afterwards."""
+        """Replace the step's failure message, but keep the causes and the advice that were added to it afterwards.
+
+        This replaces the headline, and each entry that has the same position and label in `old` and `new`.
+        """
         self.reword(old.headline, new.headline)
         for old_entry, new_entry in zip(shorten(old).entries(), shorten(new).entries(), strict=False):
             if old_entry.label == new_entry.label:
                 self.reword(old_entry.text, new_entry.text)
 
     def revoke_pass(self, message: Explanation | str, *, broken: bool) -> None:
-        """Change a passed step to a broken promise (if `broken`) or to inconclusive, provided that its scenario has
-        failed.
-        """
+        """Change a passed step to a broken promise (if `broken`) or to inconclusive, if its scenario has failed."""
         explanation = as_explanation(message)
 
         def change_status(result: Any) -> None:
             if self._step.status == "passed" and result.status == "failed":
                 self._step.status = "failed" if broken else "broken"
                 self._step.statusDetails = status_details(explanation)
-                scenario_explanation = explanation_in_details(result.statusDetails).with_note(
-                    ALSO, explanation.headline
-                )
-                result.statusDetails = status_details(scenario_explanation, result.statusDetails.trace)
+                with_note = explanation_in_details(result.statusDetails).with_note(ALSO, explanation.headline)
+                result.statusDetails = status_details(with_note, result.statusDetails.trace)
 
         if self._step is not None:
             self._listener.corrections.append(change_status)

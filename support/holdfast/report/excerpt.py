@@ -16,7 +16,7 @@ _MAX_TEXT_CHARS = 1000  # for the texts of a result whose attachments are left o
 
 
 def copy_within_limit(results: Path, into: Path, max_bytes: int = MAX_REPORT_BYTES) -> int:
-    """Copy all results to a new folder, with as many attachments as fit into `max_bytes` bytes.
+    """Copy all results to a new folder, with as many attachments as fit into `max_bytes`.
 
     Failed and inconclusive results have priority. Return the number of results whose attachments were left out.
     """

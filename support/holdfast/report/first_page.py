@@ -66,8 +66,8 @@ certificate, and it does not state that any law, standard or contract is complie
 def render(
     run: RunReport,
     changes: RunComparison | None = None,
-    answers: Sequence[LatencyStats] = (),
-    used: RunUsage | None = None,
+    latencies: Sequence[LatencyStats] = (),
+    usage: RunUsage | None = None,
 ) -> str:
     """Return the first page as an HTML fragment to insert into the body of the Allure report."""
     changes = changes or RunComparison()
@@ -82,7 +82,7 @@ def render(
             "Promises against failures", _render_per_target(run, lambda subject: "".join(render_matrices(run, subject)))
         ),
         section("How long each failure kept customers waiting", _render_downtime(run, changes)),
-        section("What a restore of the backup costs", [measurements.render_restores(run)]),
+        section("Restore of the backup: time and data loss", [measurements.render_restores(run)]),
         section("What has changed since the last run", [_render_changes(run, changes)]),
         section("Recommendations", _render_recommendations(run)),
         section("What was skipped, and why", _render_per_target(run, lambda subject: _render_skipped(run, subject))),
@@ -90,8 +90,8 @@ def render(
             "What was promised, and what is kept",
             _render_per_target(run, lambda subject: _render_promises(run, subject)),
         ),
-        section("How quickly customers were served", [measurements.render_latencies(answers)]),
-        section("What the system used", [measurements.render_usage(used or RunUsage())]),
+        section("How quickly customers were served", [measurements.render_latencies(latencies)]),
+        section("What the system used", [measurements.render_usage(usage or RunUsage())]),
         section(
             "About this run",
             [_render_run_details(run), f'<p class="soft">{_VERDICT_LEGEND}</p>', f'<p class="soft">{_DISCLAIMER}</p>'],
@@ -123,14 +123,15 @@ def _render_header(run: RunReport) -> str:
     counts = ""
     for subject in run.subjects.values():
         badges = "".join(verdict_badge(counted, count) for counted, count in run.counts(subject.id).items() if count)
-        counts += f"<dt>{escape_target_name(subject.name)}</dt><dd>{badges}{small(run.inconclusive_checks_note(subject.id))}</dd>"
+        note = small(run.inconclusive_checks_note(subject.id))
+        counts += f"<dt>{escape_target_name(subject.name)}</dt><dd>{badges}{note}</dd>"
     notices = "".join(f"<p>{render_message(stop)}.</p>" for stop in run.verdict.stop_messages)
     if run.rerun_notice:
         notices += f"<p><b>{run.rerun_notice}</b></p>"
     return (
         f'<p class="soft">{" · ".join(byline)}</p><h1 class="{css_class_of(verdict)}">'
-        f'<i aria-hidden="true">{VERDICT_SYMBOLS[verdict]}</i>{headline(run.verdict)}</h1><dl class="counts">{counts}</dl>'
-        f"{notices}<nav>{''.join(_LINKS)}</nav>"
+        f'<i aria-hidden="true">{VERDICT_SYMBOLS[verdict]}</i>{headline(run.verdict)}</h1>'
+        f'<dl class="counts">{counts}</dl>{notices}<nav>{"".join(_LINKS)}</nav>'
     )
 
 
@@ -180,9 +181,8 @@ def _render_changes(run: RunReport, changes: RunComparison) -> str:
         result = check.result
         target = f" ({run.target_name_of(result)})" if len(run.subjects) > 1 else ""
         status = "Green now, but red" if check.verdict == "kept" else "Also red"
-        item = link(result, escape_text(f"{status} in an earlier attempt: {result.name}{target}")) + render_promise_ids(
-            result.promises
-        )
+        item = link(result, escape_text(f"{status} in an earlier attempt: {result.name}{target}"))
+        item += render_promise_ids(result.promises)
         for attempt in check.failed_attempts:
             ended = format_utc_date(datetime.fromtimestamp(attempt.stop / 1000, UTC))
             item += small(render_message(shortened(f"{ended}: {attempt.first_line}")))
@@ -193,11 +193,11 @@ def _render_changes(run: RunReport, changes: RunComparison) -> str:
 def _render_recommendations(run: RunReport) -> Iterator[str]:
     """Yield HTML advice about risky settings, outages close to their limit, and scenarios that were not selected."""
     faults_by_advice: dict[str, list[str]] = {}
-    for failure in run.outages:
-        outage = failure.outage
+    for fault_outage in run.outages:
+        outage = fault_outage.outage
         limit = outage.promised
         if outage.risk:
-            warning = ", or the promise is kept only by luck" if failure.verdict == "kept" else ""
+            warning = ", or the promise is kept only by luck" if fault_outage.verdict == "kept" else ""
             advice = f"{_FORMULA.sub('', outage.risk)}. Lower these settings{warning}."
         elif outage.most is not None and limit and _NEAR_LIMIT_RATIO * limit < outage.most <= limit:
             endpoint = f" ({outage.who})" if outage.one_of_several else ""
@@ -206,8 +206,8 @@ def _render_recommendations(run: RunReport) -> Iterator[str]:
             )
         else:
             continue
-        target = f" ({run.target_name_of(failure.result)})" if len(run.subjects) > 1 else ""
-        faults_by_advice.setdefault(advice, []).append(failure.description + target)
+        target = f" ({run.target_name_of(fault_outage.result)})" if len(run.subjects) > 1 else ""
+        faults_by_advice.setdefault(advice, []).append(fault_outage.description + target)
     items = []
     for advice, faults in faults_by_advice.items():
         conditions = ", or when ".join(dict.fromkeys(faults))
@@ -231,31 +231,31 @@ def _render_skipped(run: RunReport, subject: str) -> str:
 
 def _render_promises(run: RunReport, subject: str) -> str:
     """Render a table of one target's promises, with their limits and verdicts."""
-    rows = [_promise_cells(promised) for promised in run.promises if promised.subject.id == subject]
+    rows = [_promise_cells(report) for report in run.promises if report.subject.id == subject]
     return table("promises", ("Promise", "Limit", "Verdict"), rows)
 
 
-def _promise_cells(promised: PromiseReport) -> Sequence[str]:
+def _promise_cells(report: PromiseReport) -> Sequence[str]:
     """Return the HTML cells of a promise's table row: its title, its limit and its verdict."""
-    promise = promised.promise
+    promise = report.promise
     limit = "" if promise.limit == "none" else escape_text(promise.limit)
-    if promised.overridden_limits:
+    if report.overridden_limits:
         default_limit = small(f"Usually: {limit}") if limit else ""
-        agreed_limit = escape_text(f"Agreed here: {promised.overridden_limits}.")
+        agreed_limit = escape_text(f"Agreed here: {report.overridden_limits}.")
         limit = f"<b>{agreed_limit}</b>{default_limit}"
 
-    statuses = [result.status for result in promised.judged.results]
-    total = max(promised.judged.scenario_count, len(statuses))
+    statuses = [result.status for result in report.judged.results]
+    total = max(report.judged.scenario_count, len(statuses))
     note = ""
     if not total:
         note = "it has no test yet"
     elif total > 1 and any(status != "skipped" for status in statuses):
-        verb = "ran" if promised.verdict == "kept in part" else "passed"
+        verb = "ran" if report.verdict == "kept in part" else "passed"
         note = f"{statuses.count('passed')} of {total} checks {verb}"
     return (
         escape_text(promise.title) + render_promise_ids([promise.id]),
         limit,
-        verdict_badge(promised.verdict) + small(note),
+        verdict_badge(report.verdict) + small(note),
     )
 
 

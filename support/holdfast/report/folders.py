@@ -57,9 +57,7 @@ def new_run_dir(run_id: str, parent: Path | None = None) -> Path:
 
 
 def unfinished_marker_file(run_dir: Path) -> Path:
-    """Return the path of the marker file that exists from the start of `holdfast test` until all results
-    are written.
-    """
+    """Return the path of the file that exists from the start of `holdfast test` until all results are written."""
     return run_dir / ".unfinished"
 
 
@@ -72,7 +70,5 @@ def format_run_date(name: str) -> str:
 
 
 def results_dir() -> Path:
-    """Return this run's results folder: `$HOLDFAST_RUN_DIR/results` if that is set, and otherwise
-    `reports/results`.
-    """
+    """Return this run's results folder: `results` in $HOLDFAST_RUN_DIR if that is set, or else in `reports`."""
     return (run_dir_from_environment() or reports_dir()) / "results"

@@ -259,21 +259,17 @@ class HoldfastFormatter(AllureFormatter):  # type: ignore[misc]
         for name, error in self.listener.clean_ups.take():
             self.report_run_error(f"clean-up {name}", error)
         runner = self._runner
+        hint = "See the console output for the reason."
         if not self._has_started and not self._reported_errors:
-            explanation = Explanation("The run ended before its first feature.").with_note(
-                "", "See the console output for the reason."
-            )
+            headline = "The run ended before its first feature."
         elif runner is not None and runner.aborted and not self._reported_errors:
-            explanation = Explanation("The run was stopped before its end.").with_note(
-                "", "See the console output for the reason."
-            )
+            headline = "The run was stopped before its end."
         elif runner is not None and runner.hook_failures and not self.listener.failure_count:
-            explanation = Explanation("A hook of the run failed.").with_note(
-                "", "See the console output for its name and error."
-            )
+            headline = "A hook of the run failed."
+            hint = "See the console output for its name and error."
         else:
             return
-        self._report_run(RUN_ERROR_NAME, AllureOutcome(BROKEN, explanation))
+        self._report_run(RUN_ERROR_NAME, AllureOutcome(BROKEN, Explanation(headline).with_note("", hint)))
 
 
 def _clean_up_name(function: Any) -> str:

@@ -32,14 +32,14 @@ _MAX_MEANWHILE = 2
 class Issue:
     """The failed or inconclusive results of one target that have the same explanation."""
 
-    headline: str  # the headline
+    headline: str
     reasons: Sequence[Detail]  # the most useful causes or observations, each shortened to a line
     results: Sequence[ScenarioResult]
     advice: Advice
 
     @property
     def causes(self) -> list[str]:
-        """The reasons as lines of text."""
+        """The causes of the failure as lines of text, or the observations if no cause is known."""
         return [reason.inline() for reason in self.reasons]
 
 
@@ -55,9 +55,7 @@ def issues_with_status(verdict: RunVerdict, status: str) -> list[Issue]:
 
 
 def shown_issues(verdict: RunVerdict) -> list[Issue]:
-    """Return all issues for display, broken promises first. A repeated fix is replaced with a reference to
-    the first.
-    """
+    """Return all issues for display, broken promises first. A repeated fix only refers to its first mention."""
     ordered = []
     shown_changes: set[Suggestion] = set()
     for issue in (*issues_with_status(verdict, "failed"), *issues_with_status(verdict, "broken")):

@@ -53,9 +53,7 @@ def rule_of(scenario: Any) -> Any:
 
 
 def promise_of(step: Any) -> str:
-    """Return the id of the one promise that a Then step checks, or "" if it counts for all promises of its
-    scenario.
-    """
+    """Return the id of the one promise that a Then step checks, or "" if it checks all those of its scenario."""
     return str(getattr(step, "promise", ""))
 
 
@@ -66,9 +64,7 @@ def bare_name_of(scenario: Any) -> str:
 
 
 def name_of(scenario: Any) -> str:
-    """Return a scenario's display name. A row of an outline gets its values appended if the name has no
-    placeholder.
-    """
+    """Return a scenario's display name. An outline's row gets its values appended if the name has no placeholder."""
     name, row = bare_name_of(scenario), scenario._row
     if row is None or "<" in str(scenario.parent.name):
         return name

@@ -118,7 +118,7 @@ class HoldfastListener(AllureListener):  # type: ignore[misc]
         self._was_selected = True
         self.causes: list[str] = []  # from the diagnosis of the platform after the running scenario has failed
         self.meanwhile: list[str] = []  # other events from that diagnosis, which may be unrelated
-        self.known_defects: list[str] = []  # known defects of the running scenario's promises
+        self.known_defects: list[str] = []  # of the running scenario's promises
         self.corrections: list[Callable[[TestResult], None]] = []  # applied to its result; see `EarlierStep`
         self.outages: list[str] = []  # console lines for the most recently finished scenario
         self._description_fragments: list[str] = []  # HTML to append to the running scenario's description
@@ -217,9 +217,7 @@ class HoldfastListener(AllureListener):  # type: ignore[misc]
             self._apply_outcome(result, _apply_advice(result, outcome, advice))
             for correct in self.corrections:
                 correct(result)
-            self.outages = [
-                outage_console_line(failure) for failure in fault_outages_of(_to_dict(result), results_dir())
-            ]
+            self.outages = [outage_console_line(outage) for outage in fault_outages_of(_to_dict(result), results_dir())]
             self.outages += [restore.line for restore in restores_of(_to_dict(result), results_dir())]
             if outcome.status in RED:
                 self._attach_full_message(scenario.exception if scenario.hook_failed else None)

@@ -133,7 +133,7 @@ class RunReport:
 
     def counts(self, subject: str | None = None) -> dict[PromiseVerdict, int]:
         """Return the number of promises with each verdict, for the target with this id or for all targets."""
-        counts = Counter(promised.verdict for promised in self.promises if subject in (None, promised.subject.id))
+        counts = Counter(report.verdict for report in self.promises if subject in (None, report.subject.id))
         return {verdict: counts[verdict] for verdict in VERDICTS}
 
     def inconclusive_checks_note(self, subject: str) -> str:
@@ -142,14 +142,15 @@ class RunReport:
         The counts by verdict hide these checks, because their promises count as broken.
         """
         inconclusive: set[int] = set()
-        for promised in self.promises:
-            if promised.subject.id == subject and promised.verdict == "broken":
-                inconclusive.update(id(result) for result in promised.judged.results if result.status == "broken")
+        for report in self.promises:
+            if report.subject.id == subject and report.verdict == "broken":
+                # Allure's status "broken" means inconclusive.
+                inconclusive.update(id(result) for result in report.judged.results if result.status == "broken")
         if not inconclusive:
             return ""
         if len(inconclusive) == 1:
-            return "1 check of a broken promise is inconclusive"
-        return f"{len(inconclusive)} checks of broken promises are inconclusive"
+            return "a broken promise also has 1 inconclusive check"
+        return f"broken promises also have {len(inconclusive)} inconclusive checks"
 
     @property
     def rerun_notice(self) -> str:
@@ -185,8 +186,8 @@ def promise_verdict(judged: PromiseResults) -> PromiseVerdict:
 def headline(verdict: RunVerdict) -> str:
     """Return one sentence that sums up the run, such as "2 promises are broken"."""
     for state in ("broken", "not known"):
-        if standings := [judged.verdict_phrase for judged in verdict.judged if judged.state == state]:
-            return f"{_STOPPED}; {tally(standings)}" if verdict.stop_messages else tally(standings)
+        if phrases := [judged.verdict_phrase for judged in verdict.judged if judged.state == state]:
+            return f"{_STOPPED}; {tally(phrases)}" if verdict.stop_messages else tally(phrases)
     if verdict.other_errors:
         return _STOPPED if verdict.stop_messages else "No promise is broken, but something else went wrong"
     if not verdict.checked:
@@ -276,16 +277,16 @@ def build_run_report(
     for subject_id, subject in verdict.targets_by_id.items():
         images = environment.get(IMAGES_PROPERTY_PREFIX + subject_id, "").replace(",", " ").split()
         subjects[subject_id] = replace(subject, images=images)
-    promised = []
+    promise_reports = []
     counted: set[tuple[str, str, str]] = set()
     for judged in verdict.judged:
         promise = catalogue.get(judged.id) or Promise(judged.id, judged.id)
-        promised.append(PromiseReport(promise, subjects[judged.subject], judged))
+        promise_reports.append(PromiseReport(promise, subjects[judged.subject], judged))
         counted.update(_result_key(result) for result in judged.results)
     return RunReport(
         verdict,
         subjects,
-        promised,
+        promise_reports,
         [check for check in checks if _result_key(check.result) in counted or check.outages],
         versions={name: environment[name] for name in _VERSION_PROPERTIES if name in environment},
         id=environment.get("run", ""),

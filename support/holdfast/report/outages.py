@@ -19,9 +19,8 @@ OUTAGE = "Outage"  # the label of an outage's line on the console
 # Attachment names. Stored results are read by them.
 _JUDGED_ATTACHMENT = "How long customers waited"
 _OBSERVED_ATTACHMENT = "When nobody was served"
-_LEGACY_OBSERVED_ATTACHMENT = (
-    "When customers were not served"  # written by release 16cc32e4; it repeats the judged outage
-)
+# Written by release 16cc32e4. It repeats the judged outage.
+_LEGACY_OBSERVED_ATTACHMENT = "When customers were not served"
 
 
 @dataclass(frozen=True, slots=True)
@@ -100,10 +99,10 @@ def attach_observed(outages: Sequence[PublishedOutage]) -> None:
 
 def read_fault_outages(results: Path) -> list[FaultOutage]:
     """Return every measured outage in a results folder with its fault, in run order."""
-    failures = []
+    fault_outages = []
     for raw_result in read_raw_results(results):
-        failures += fault_outages_of(raw_result, results)
-    return failures
+        fault_outages += fault_outages_of(raw_result, results)
+    return fault_outages
 
 
 def fault_outages_of(raw_result: Mapping[str, Any], results: Path) -> list[FaultOutage]:
@@ -272,10 +271,10 @@ def format_utc_date(moment: datetime) -> str:
     return f"{moment:%-d %B %Y, %H:%M} UTC"
 
 
-def outage_console_line(failure: FaultOutage) -> str:
+def outage_console_line(fault_outage: FaultOutage) -> str:
     """Return the line that the console prints for an outage, below its scenario."""
-    outage = failure.outage
+    outage = fault_outage.outage
     downtime = f"{outage.who}{_outage_suffix(outage)}: {describe_outage(outage, 'down for ')}"
     if outage.promised is not None:
         downtime += f", promised {outage.promised:g} s"
-    return labelled(OUTAGE, "; ".join([downtime, *failure.remarks]))
+    return labelled(OUTAGE, "; ".join([downtime, *fault_outage.remarks]))

@@ -131,9 +131,7 @@ def build_run(run_dir: Path, *, run_name: str, first_page: FirstPage = "") -> Pa
 
 
 def newest_results() -> Path:
-    """Return the results folder in $HOLDFAST_RUN_DIR if that is set, or else the newest, including plain
-    `behave`'s.
-    """
+    """Return the results folder in $HOLDFAST_RUN_DIR if set, or else the newest one of holdfast or plain behave."""
     if run_dir := run_dir_from_environment():
         return run_dir / "results"
     candidates = [*(reports_dir() / "runs").glob("*/results"), reports_dir() / "results"]
@@ -184,9 +182,7 @@ def _renderer_dir() -> Path:
 
 
 def install_into(install_dir: Path, *flags: str) -> None:
-    """Install the renderer into a folder with `npm ci` and these flags. Raise `Refusal` with npm's error if
-    it fails.
-    """
+    """Install the renderer into a folder with `npm ci` and these flags. Raise `Refusal` if npm fails."""
     for name in ("package.json", "package-lock.json"):
         shutil.copyfile(_CONFIG_DIR / name, install_dir / name)
     arguments = ["ci", "--omit=dev", "--ignore-scripts", "--no-audit", "--no-fund", *flags]

@@ -21,9 +21,7 @@ _TITLES = {"time": "time until the restored database accepted a write", "loss": 
 
 @dataclass(frozen=True, slots=True)
 class RestoreMeasurement:
-    """The bounds and the limit of a restore's duration or data loss, in seconds. The field names are stored
-    in results.
-    """
+    """The bounds and the limit of a restore's duration or data loss, in seconds. Results store the field names."""
 
     what: RestoreQuantity
     least: float

@@ -48,28 +48,28 @@ class ScriptResult:
         return ", ".join([f"{counts['kept']} of {len(verdicts)} {noun}{plural} kept", *others])
 
 
-def script_results(parts: Sequence[DocumentItem], verdicts: Mapping[str, PromiseVerdict]) -> list[ScriptResult]:
+def script_results(items: Sequence[DocumentItem], verdicts: Mapping[str, PromiseVerdict]) -> list[ScriptResult]:
     """Return the result of each test script that has at least one promise among `verdicts`.
 
-    `parts` are the sections of the teams' requirements documents. A section with a tag is a test script.
+    `items` are the sections of the teams' requirements documents. A section with a tag is a test script.
     """
 
-    def verdicts_of(part: DocumentItem) -> dict[str, PromiseVerdict]:
+    def verdicts_of(item: DocumentItem) -> dict[str, PromiseVerdict]:
         """Return the verdict of each promise that covers a script or test, by promise id."""
-        return {promise: verdicts.get(promise, "not run") for promise in part.promises}
+        return {promise: verdicts.get(promise, "not run") for promise in item.promises}
 
     results = []
-    for script in parts:
+    for script in items:
         if not script.tag or verdicts.keys().isdisjoint(script.promises):
             continue
-        included = [part for part in parts if part.system == script.system and part.group == script.includes]
-        # An included part with a tag is a script itself, and is listed as such.
-        tests = [ScriptResult(part, verdicts_of(part)) for part in included if not part.tag]
+        included = [item for item in items if item.system == script.system and item.group == script.includes]
+        # An included item with a tag is a script itself, and is listed as such.
+        tests = [ScriptResult(item, verdicts_of(item)) for item in included if not item.tag]
         results.append(ScriptResult(script, verdicts_of(script), tests))
     return results
 
 
 def scripts_of_run(run: RunReport, subject: str) -> list[ScriptResult]:
     """Return the results of the scripts of one system in a run."""
-    verdicts = {promised.promise.id: promised.verdict for promised in run.promises if promised.subject.id == subject}
+    verdicts = {report.promise.id: report.verdict for report in run.promises if report.subject.id == subject}
     return script_results(document_items(), verdicts)

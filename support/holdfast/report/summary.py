@@ -96,12 +96,12 @@ def _target_prefix(run: RunReport, result: ScenarioResult) -> str:
 def _skipped_lines(run: RunReport) -> list[str]:
     """Return a list item for each skip reason, so that a passing run does not hide its skipped scenarios."""
     ids_by_reason: dict[str, list[str]] = {}
-    for promised in run.promises:
-        for result in promised.judged.results:
+    for report in run.promises:
+        for result in report.judged.results:
             if result.status == "skipped" and result.message:
                 ids = ids_by_reason.setdefault(_target_prefix(run, result) + result.first_line, [])
-                if promised.promise.id not in ids:
-                    ids.append(promised.promise.id)
+                if report.promise.id not in ids:
+                    ids.append(report.promise.id)
     return [
         f"- Skipped {escape_markdown(', '.join(ids))}: {escape_markdown(reason)}"
         for reason, ids in ids_by_reason.items()
@@ -139,13 +139,13 @@ def _outage_rows(run: RunReport) -> Iterator[Sequence[str]]:
     for check in run.checks:
         prefix = _target_prefix(run, check.result)
         writes = describe_lost_writes(check.writes) if check.writes else ""
-        for failure in check.outages:
-            limit = "no limit" if failure.outage.promised is None else f"{failure.outage.promised:g} s"
-            verdict = verdict_with_symbol(failure.verdict) if failure.verdict else ""
-            writes_cell = writes if failure is check.outages[0] else ""
+        for fault_outage in check.outages:
+            limit = "no limit" if fault_outage.outage.promised is None else f"{fault_outage.outage.promised:g} s"
+            verdict = verdict_with_symbol(fault_outage.verdict) if fault_outage.verdict else ""
+            writes_cell = writes if fault_outage is check.outages[0] else ""
             yield (
-                prefix + failure.description_with_endpoint,
-                describe_outage(failure.outage),
+                prefix + fault_outage.description_with_endpoint,
+                describe_outage(fault_outage.outage),
                 limit,
                 verdict,
                 writes_cell,

@@ -35,9 +35,7 @@ VERDICT_PHRASES = (
     "has no test yet",
 )
 PROMISE_PARAMETER = "promise"  # the Allure parameter of a step that checks only one of its scenario's promises
-RERUN_COMMAND_LABEL = (
-    "again"  # the result label that holds the command to rerun a failure, with its cluster and profile
-)
+RERUN_COMMAND_LABEL = "again"  # the result label with the command that reruns a failure on its cluster and profile
 MAX_LINE_CHARS = 1000  # summaries cut a line after this many characters; the result has the full text
 _AGREED = re.compile(r"\*\*Agreed for this platform \((\S+)\): (.*?)\.\*\*")  # as runner/agreed_limits.py writes it
 _TOPOLOGY_TAG = re.compile(r"needs\.\w+\.(no_)?(leader|failover)")  # a store matches one tag of each pair
@@ -67,16 +65,12 @@ class ScenarioResult:
     is_disruptive: bool = False  # tagged @disruptive or @destructive
     user_location: str = ""  # the file and line of a user-written scenario; empty for a shipped one
     feature: str = ""
-    overridden_limits: Mapping[str, str] = field(
-        default_factory=dict
-    )  # the limits that the profile overrides, by promise id
+    overridden_limits: Mapping[str, str] = field(default_factory=dict)  # from the profile, by promise id
     history_id: str = ""  # identifies the scenario across runs
     # Status and message by promise id, if separate steps have checked the promises and one of the steps has failed.
     outcomes_by_promise: Mapping[str, tuple[str, str]] = field(default_factory=dict)
-    split_from: ScenarioResult | None = field(
-        default=None, compare=False, repr=False
-    )  # the result that this was split from
-    rerun_command: str = ""  # the command that reruns the scenario
+    split_from: ScenarioResult | None = field(default=None, compare=False, repr=False)  # see `split_by_promise`
+    rerun_command: str = ""
     topologies: frozenset[str] = frozenset()  # the store topologies that the scenario requires, such as "no_leader"
     # The fields of `message` and of the messages in `outcomes_by_promise`. Earlier releases have not stored them.
     explanations: Mapping[str, Explanation] = field(default_factory=dict, compare=False, repr=False)
@@ -129,9 +123,7 @@ class PromiseResults:
 
     @property
     def state(self) -> State:
-        """The promise's verdict. One failed scenario breaks it; otherwise one inconclusive scenario makes it
-        inconclusive.
-        """
+        """The promise's verdict, which is that of its worst scenario. Broken is worse than inconclusive."""
         statuses = Counter(result.status for result in self.results)
         if statuses["failed"]:
             return "broken"
@@ -171,9 +163,7 @@ class RunVerdict:
     """The verdicts of a run, one for each promise and target, and the errors that belong to no promise."""
 
     judged: Sequence[PromiseResults]
-    other_errors: Sequence[ScenarioResult] = field(
-        default_factory=tuple
-    )  # failures and errors that belong to no promise
+    other_errors: Sequence[ScenarioResult] = field(default_factory=tuple)
 
     def count(self, *states: State) -> int:
         """Return the number of promises that are in one of these states."""
@@ -261,30 +251,30 @@ class RunVerdict:
             return [*lines, *self.stop_messages]
 
         checks = self.checks
-        standings = [judged.verdict_phrase for judged in self.judged]
+        phrases = [judged.verdict_phrase for judged in self.judged]
         line = "no check was run"
         if checks:
             checks_are = "check is" if len(checks) == 1 else "checks are"
             if all(result.is_smoke_test for result in checks):
                 checks_are = f"quick {checks_are}"
                 # Smoke tests cover few promises in full, so the number of kept ones says nothing about the platform.
-                standings = [standing for standing in standings if standing != "is kept"]
+                phrases = [phrase for phrase in phrases if phrase != "is kept"]
             passed = sum(result.status == "passed" for result in checks)
             line = f"{passed} of {len(checks)} {checks_are} green"
-        if standings:
-            line += f"; {tally(standings)}"
+        if phrases:
+            line += f"; {tally(phrases)}"
         return [line, *self.stop_messages]
 
 
-def tally(standings: Sequence[str]) -> str:
+def tally(phrases: Sequence[str]) -> str:
     """Count verdict phrases such as "is kept", and return a text like "60 promises are kept, 2 are broken"."""
-    counts = Counter(standings)
+    counts = Counter(phrases)
     clauses: list[str] = []
-    for standing in VERDICT_PHRASES:
-        count = counts[standing]
+    for phrase in VERDICT_PHRASES:
+        count = counts[phrase]
         if not count:
             continue
-        verb, rest = standing.split(" ", 1)
+        verb, rest = phrase.split(" ", 1)
         noun = "promise"
         if count > 1:
             noun, verb = "promises", _PLURAL_VERBS[verb]
@@ -415,6 +405,7 @@ def parse_result(raw_result: Mapping[str, Any]) -> ScenarioResult:
     promises = sorted({value for name, value in labels if name == "requirement"})
     message = str(raw_result.get("statusDetails", {}).get("message", ""))
     label_values = dict(labels)
+    outcomes = {} if explanation_in(raw_result).stop else _outcomes_by_promise(raw_result.get("steps", ()))
     return ScenarioResult(
         str(raw_result["name"]),
         str(raw_result["status"]),
@@ -431,9 +422,7 @@ def parse_result(raw_result: Mapping[str, Any]) -> ScenarioResult:
         feature=str(label_values.get("feature", "")),
         overridden_limits=dict(_AGREED.findall(str(raw_result.get("description", "")))),
         history_id=str(raw_result.get("historyId", "")),
-        outcomes_by_promise={}
-        if explanation_in(raw_result).stop
-        else _outcomes_by_promise(raw_result.get("steps", ())),
+        outcomes_by_promise=outcomes,
         rerun_command=str(label_values.get(RERUN_COMMAND_LABEL, "")),
         topologies=required_topologies(tag for name, tag in labels if name == "tag"),
         explanations=explanations_by_message(raw_result),

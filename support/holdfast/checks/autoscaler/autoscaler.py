@@ -54,13 +54,11 @@ class AutoscalerView:
     conditions: Mapping[str, str] = field(default_factory=dict)  # those that are not True, with the reason
     desired: int = 0
     pod_metrics: PodMetrics = field(default_factory=PodMetrics)
-    ready_pods: Sequence[str] = ()  # ready ones
+    ready_pods: Sequence[str] = ()
 
     def __str__(self) -> str:
-        metrics = (
-            ", ".join(f"{RESOURCE_TITLES.get(name, name)} {value}" for name, value in self.current_metrics.items())
-            or "none"
-        )
+        values = [f"{RESOURCE_TITLES.get(name, name)} {value}" for name, value in self.current_metrics.items()]
+        metrics = ", ".join(values) or "none"
         return f"current metrics: {metrics}; {self.minimum} to {self.maximum} replicas allowed; {self.desired} desired"
 
 
@@ -243,23 +241,32 @@ def _is_same_target(actual: str, wanted: str) -> bool:
     return quantity(actual) == quantity(wanted)
 
 
-def required_replicas(use: Mapping[str, float], request: float, expected: Autoscaler, slack: float = 1.0) -> int:
+def required_replicas(
+    total_usage: Mapping[str, float], cpu_request: float, expected: Autoscaler, slack: float = 1.0
+) -> int:
     """Return how many replicas the profile's targets require at this total usage, within its replica bounds.
 
-    `request` is one pod's CPU request in cores. A `slack` below 1 allows for the HPA's tolerance.
+    `cpu_request` is that of one pod, in cores. A `slack` below 1 allows for the HPA's tolerance.
     """
-    replicas_by_resource = {CPU: use.get(CPU, 0.0) / (request * expected.cpu_percent / 100)}  # percent
+    replicas_by_resource = {CPU: total_usage.get(CPU, 0.0) / (cpu_request * expected.cpu_percent / 100)}  # percent
     if expected.memory_average:
-        replicas_by_resource[MEMORY] = use.get(MEMORY, 0.0) / quantity(expected.memory_average)
+        replicas_by_resource[MEMORY] = total_usage.get(MEMORY, 0.0) / quantity(expected.memory_average)
     return min(max(math.ceil(max(replicas_by_resource.values()) * slack), expected.min), expected.max)
 
 
-def expected_replicas(use: Mapping[str, float], request: float, expected: Autoscaler, size: int) -> int:
-    """Return the replica count that the HPA must scale up to at this usage, or `size` if that is within its
-    tolerance.
+def expected_replicas(
+    total_usage: Mapping[str, float], cpu_request: float, expected: Autoscaler, current_replicas: int
+) -> int:
+    """Return the replica count that the HPA must scale up to at this usage.
+
+    If the usage is within the HPA's tolerance, that is the current count.
     """
-    wanted = required_replicas(use, request, expected)
-    return wanted if required_replicas(use, request, expected, HPA_TOLERANCE_FACTOR) > size else size
+    wanted = required_replicas(total_usage, cpu_request, expected)
+    return (
+        wanted
+        if required_replicas(total_usage, cpu_request, expected, HPA_TOLERANCE_FACTOR) > current_replicas
+        else current_replicas
+    )
 
 
 def requested_cores(system: Installation) -> float:

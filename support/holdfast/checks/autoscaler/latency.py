@@ -52,9 +52,8 @@ def read_latency(world: World) -> Latency:
     journal = load_peak.traffic.stop()
     since = journal.marks[load_peak.injection.before]
     attempts = [attempt for attempt in journal.attempts(load_peak.traffic.leading) if attempt.planned >= since]
-    pauses = measure_unobserved_time(
-        journal.attempts(load_peak.traffic.leading), 1 / journal.planned_rates[load_peak.traffic.leading]
-    )
+    probe = load_peak.traffic.leading
+    pauses = measure_unobserved_time(journal.attempts(probe), 1 / journal.planned_rates[probe])
     if journal.interrupted or pauses.invalidates_measurement:
         raise Unknown(f"the observer itself was late or interrupted ({pauses}; {journal.end_reason})")
     latency = summarize_latency(attempts, load_peak.samples, load_peak.began, load_peak.traffic.run.to_suite_time)

@@ -67,9 +67,10 @@ def _target_cores(replicas: float, request: float, autoscaler: Autoscaler) -> fl
 
 
 def is_failing(traffic: Traffic, until: float) -> bool:
-    """Return whether most of the latest steady requests have failed or are still in flight.
+    """Return whether most of the scenario's recent requests have failed or are still in flight.
 
-    Failures cost little CPU, so `additional_rate` would ask for more and more load.
+    The load generator's requests do not count. Failures cost little CPU, so `additional_rate` would ask for more and
+    more load.
     """
     attempts = traffic.run.attempts(traffic.leading)
     latest = [

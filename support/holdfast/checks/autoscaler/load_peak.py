@@ -197,9 +197,9 @@ def evaluate_scale_up(world: World) -> ScaleUp:
         (sample for sample in load_peak.samples_under_load if required and len(sample.ready) >= size), None
     )
     delay = _scale_up_delay(load_peak, size, first_complete.at) if first_complete else None
-    quota_problems = pod_quota_shortfalls(
-        read_quota(load_peak.system), load_peak.system.profile.autoscaler.max - len(load_peak.samples[-1].living)
-    )
+    quota = read_quota(load_peak.system)
+    pods_to_maximum = load_peak.system.profile.autoscaler.max - len(load_peak.samples[-1].living)
+    quota_problems = pod_quota_shortfalls(quota, pods_to_maximum)
     scale_up = ScaleUp(load_peak, required, delay, _idle_new_pods(load_peak), quota_problems)
     _attach_scale_up(scale_up)
     return scale_up
@@ -213,11 +213,9 @@ def _scale_up_delay(load_peak: LoadPeak, size: int, until: float) -> float:
     """
     bounds, since, longest = load_peak.system.profile.autoscaler, until, 0.0
     for sample in load_peak.samples_under_load:
-        required = (
-            expected_replicas(sample.use, load_peak.cpu_request, bounds, sample.desired)
-            if sample.use
-            else sample.desired
-        )
+        required = sample.desired
+        if sample.use:
+            required = expected_replicas(sample.use, load_peak.cpu_request, bounds, sample.desired)
         since = min(since, sample.at) if required >= size else until
         longest = max(longest, min(sample.at, until) - since)
     return min(until - load_peak.began, longest + load_peak.settings.metrics_lag)
@@ -238,14 +236,8 @@ def _replicas_required_by_peak(load_peak: LoadPeak) -> int:
     required_at_end = required_replicas(use, load_peak.cpu_request, bounds, HPA_TOLERANCE_FACTOR)
     # Usage may fall just below the threshold after the scale-up, if the CPUs have become faster.
     # No slack here: the HPA may act before it must, and the load stops rising as soon as it has.
-    most_required = max(
-        (
-            required_replicas(sample.use, load_peak.cpu_request, bounds)
-            for sample in load_peak.samples_under_load
-            if sample.use
-        ),
-        default=0,
-    )
+    usages = [sample.use for sample in load_peak.samples_under_load if sample.use]
+    most_required = max((required_replicas(usage, load_peak.cpu_request, bounds) for usage in usages), default=0)
     return max(required_at_end, min(most_required, load_peak.max_desired))
 
 
@@ -286,9 +278,8 @@ def scaled_up_within(limit: float) -> ComplaintMatcher[ScaleUp]:
             )
         elif scale_up.grown_after is None:
             most = max(len(sample.ready) for sample in load_peak.samples_under_load)
-            problems.append(
-                f"only {most} of {max(scale_up.required, load_peak.max_desired)} replicas became ready during the load peak"
-            )
+            wanted = max(scale_up.required, load_peak.max_desired)
+            problems.append(f"only {most} of {wanted} replicas became ready during the load peak")
         elif scale_up.grown_after > limit:
             problems.append(f"{scale_up.grown_after:.0f} s passed until {scale_up.required} replicas were ready")
         problems += [f"the new pod {name} was ready and served no request" for name in scale_up.idle]
@@ -309,11 +300,8 @@ def _describe_load_errors(load_peak: LoadPeak) -> str:
         raise Unknown("the load generator reported no result")
     verdict = load_peak.result.judge()
     if verdict.kind not in ("kept", "broken"):
-        raise Unknown(
-            f"the load test is not usable: {verdict}; {'; '.join(scaling_problems(load_peak.samples_under_load))}".rstrip(
-                "; "
-            )
-        )
+        obstacles = "; ".join(scaling_problems(load_peak.samples_under_load))
+        raise Unknown(f"the load test is not usable: {verdict}; {obstacles}".rstrip("; "))
     errors = sorted({attempt.error for attempt in load_peak.result.attempts if not attempt.ok})
     return "" if verdict.kept else f"{verdict.reason}: {'; '.join(errors[:3])}"  # three show the pattern
 
@@ -333,6 +321,7 @@ def _attach_scale_up(scale_up: ScaleUp) -> None:
     load_peak, budget = scale_up.load_peak, scale_up.load_peak.settings.scale_up_budget()
     when = "never" if scale_up.grown_after is None else f"{scale_up.grown_after:.0f} s"
     result = load_peak.result
+    rate_steps = ", then ".join(str(load.plan.rate) for load in load_peak.loads)
     rows = [
         ("grown after", when, str(budget)),
         (
@@ -340,11 +329,7 @@ def _attach_scale_up(scale_up: ScaleUp) -> None:
             f"{len(load_peak.initial_pods)} to {load_peak.max_desired}",
             f"usage and target require {scale_up.required}; {_describe_peak_cpu(load_peak)}",
         ),
-        (
-            "load",
-            str(result.judge()) if result else "unknown",
-            f"{', then '.join(f'{load.plan.rate}' for load in load_peak.loads)} more requests a second",
-        ),
+        ("load", str(result.judge()) if result else "unknown", f"{rate_steps} more requests a second"),
     ]
     if scale_up.grown_after is not None and scale_up.grown_after > budget.seconds:
         rows.append(("remark", "slower than its settings allow", str(budget)))
@@ -416,11 +401,9 @@ def stays_at_min_replicas() -> ComplaintMatcher[ScaleDown]:
             raise Unknown("minReplicas was not reached")
         require_continuous_samples(load_peak)
         least = min(min(sample.desired, len(sample.living)) for sample in load_peak.samples)
-        problems = (
-            [f"there were only {least} replicas, the profile's minimum is {min_replicas}"]
-            if least < min_replicas
-            else []
-        )
+        problems = []
+        if least < min_replicas:
+            problems.append(f"there were only {least} replicas, the profile's minimum is {min_replicas}")
         late = [
             sample
             for sample in load_peak.samples

@@ -57,15 +57,8 @@ def assert_hpa_corrects(world: World, limit: float) -> None:
     reason = f"A replica count of {manual_scale.size} set by hand was not corrected within {limit:g} s"
     sample = world.eventually(lambda _: manual_scale.sampler.take_sample(), matcher, left, reason)
     took = SYSTEM_CLOCK.now() - manual_scale.at
-    attach_measurements(
-        [
-            (
-                "corrected after",
-                f"{took:.1f} s",
-                f"set to {manual_scale.size}, now {sample.desired}; {limit:g} s promised",
-            )
-        ]
-    )
+    details = f"set to {manual_scale.size}, now {sample.desired}; {limit:g} s promised"
+    attach_measurements([("corrected after", f"{took:.1f} s", details)])
 
 
 def is_within_bounds(bounds: Autoscaler) -> ComplaintMatcher[ScalingSample]:

@@ -23,9 +23,9 @@ class LoadPeak:
     system: Installation
     traffic: Traffic
     settings: ScalingSettings
-    cpu_request: float  # CPU request of one pod, in cores
+    cpu_request: float  # of one pod, in cores
     sampler: Sampler
-    initial_pods: frozenset[str]  # pods at the beginning
+    initial_pods: frozenset[str]
     loads: list[LoadRun] = field(default_factory=list)  # steps of the load peak; all of them end with it
     began: float = 0.0  # when the first load was asked for
     ended: float = 0.0  # when it was seen to have ended
@@ -44,7 +44,6 @@ class LoadPeak:
 
     @property
     def samples_under_load(self) -> list[ScalingSample]:
-        """The samples taken during the load peak."""
         return [sample for sample in self.samples if self.began <= sample.at <= self.ended]
 
     @property

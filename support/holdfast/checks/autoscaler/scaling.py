@@ -20,12 +20,12 @@ _MAX_STEPS = 100  # more than any realistic scale-down takes
 class ScalingSettings:
     """The settings that determine how fast the HPA scales, in seconds."""
 
-    metrics_resolution: float  # metrics resolution
+    metrics_resolution: float
     period: float  # HPA sync period
     pod_ready: float
     start_delay: float
     window: float  # scale-down stabilization window
-    scale_down_policies: Sequence[Json]  # scale-down policies
+    scale_down_policies: Sequence[Json]
     disabled: bool  # scale-down is disabled
     exists: bool = True  # whether there is an HPA at all
 

@@ -46,9 +46,7 @@ def describe_blocked_requests(proxy: CallProxy, incident: Incident, limit: float
 
 
 def describe_sequential_calls(proxy: CallProxy, requests: Collection[str]) -> Sequence[str]:
-    """Return a message for each pair of GET calls to different services that could have run in parallel,
-    but did not.
-    """
+    """Return a message for each pair of GET calls to different services that ran in sequence, not in parallel."""
     messages: dict[str, None] = {}  # a set that keeps its order
     calls: list[tuple[Json, str]] = []
     for service in proxy.routes:

@@ -17,9 +17,8 @@ from holdfast.scenario.platform.installation import Installation
 _RECENT_S = 600  # seconds of log that are read: the longest scenario is shorter
 # HTTP statuses of a plan as gRPC codes: INTERNAL, UNAVAILABLE, UNAVAILABLE.
 _GRPC_CODES = {"arg=500": "arg=13", "arg=502": "arg=14", "arg=503": "arg=14"}
-_BAD_REQUEST_MARKER = (
-    '"method":"<BADREQ>"'  # in the line of a connection that ended before its request; such a line is no JSON
-)
+# Marks the log line of a connection that ended before its request. Such a line is not valid JSON.
+_BAD_REQUEST_MARKER = '"method":"<BADREQ>"'
 _HTTP_ONLY = ("kind=cut", "kind=malformed")
 
 
@@ -29,7 +28,7 @@ class CallProxy:
 
     system: Installation
     place: ContainerRef
-    control_port: int  # control port
+    control_port: int
     routes: Mapping[str, str]  # profile entry -> route name
     grpc: Collection[str] = ()  # those of these routes that speak gRPC
 
@@ -62,9 +61,7 @@ class CallProxy:
 
 
 def find_proxy(system: Installation) -> CallProxy:
-    """Find the system's fault proxy. Raise Unknown unless the profile names one and exactly one of its pods
-    is ready.
-    """
+    """Find the profile's fault proxy. Raise Unknown unless there is one, with exactly one ready pod."""
     section = system.profile.fault_proxy
     if section is None:
         raise Unknown("the profile names no fault proxy")

@@ -54,17 +54,14 @@ def victims(services: Iterable[str]) -> list[Victim]:
 
 
 def timed_fault_action(service: str, plan: str) -> TimedFaultAction:
-    """Return a step action that applies the proxy's fault `plan` to every call to a service, for the step's
-    duration.
-    """
+    """Return a step action that applies the proxy's fault `plan` to every call to a service for some time."""
     return run(inject_call_fault, service, plan).hitting(calls_to(service))
 
 
 def _next_calls_action(service: str, number: int, plan: str) -> OneOffFaultAction:
     """Return a step action that applies the proxy's fault `plan` to the next `number` calls to a service."""
-    return run(inject_call_fault, service, f"{plan},count={number}", NEXT_CALL_TIMEOUT_S).hitting(
-        calls_to(service, NEXT_CALL_TIMEOUT_S)
-    )
+    action = run(inject_call_fault, service, f"{plan},count={number}", NEXT_CALL_TIMEOUT_S)
+    return action.hitting(calls_to(service, NEXT_CALL_TIMEOUT_S))
 
 
 def delay(world: World, service: str, late: float, seconds: float) -> None:
@@ -92,9 +89,8 @@ def inject_call_fault(world: World, service: str, plan: str, seconds: float) -> 
         return [f"the repaired {service} was still not called after {limit:g} s"] if not_called_since else []
 
     fault_injector = injector(world)
-    for earlier in [
-        injection for injection in fault_injector.active_injections if injection.fault.target == fault.target
-    ]:  # one plan per route
+    on_same_route = [active for active in fault_injector.active_injections if active.fault.target == fault.target]
+    for earlier in on_same_route:  # a route can have only one plan
         fault_injector.end(earlier)
     incident.inject_workload_fault(world, fault, aftermath=report_if_not_called_again)
     world.register(f"check that the fault affected a call to the {service}", await_affected_call, keepable=False)

@@ -79,7 +79,7 @@ class StoredConfiguration(Inspection):
             name, _, key = path.partition("/")
             value = self.secrets.get(name, {}).get(key, "")
             if len(value) < length:
-                yield f"{key} can be guessed: it has {len(value)} characters instead of {length}"
+                yield f"{key} can be guessed: it has {len(value)} characters, and needs at least {length}"
 
     def _describe_missing_secret(self, name: str, key: str) -> str:
         if effect := self.effects.get(f"{name}/{key}"):

@@ -42,9 +42,8 @@ class PodEnvironment:
 
     def secrets_used(self) -> set[tuple[str, str]]:
         """Return (Secret, key) for each secret that the pod references in a variable or mounts."""
-        return {
-            (reference["name"], reference["key"]) for reference in secret_references(self.spec).values()
-        } | self._mounted_secret_keys()
+        in_variables = {(reference["name"], reference["key"]) for reference in secret_references(self.spec).values()}
+        return in_variables | self._mounted_secret_keys()
 
     def _mounted_secret_keys(self) -> set[tuple[str, str]]:
         keys = set()

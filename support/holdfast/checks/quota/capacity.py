@@ -45,7 +45,8 @@ class QuotaLine:
         return (self.hard - self.need) * _PERCENT / self.hard if self.hard else Decimal(-_PERCENT)
 
     def __str__(self) -> str:
-        return f"{self.name}: {self.need.normalize():f} of {self.hard.normalize():f} needed, {self.percent_free:.1f} % left"
+        need, hard = self.need.normalize(), self.hard.normalize()
+        return f"{self.name}: {need:f} of {hard:f} needed, {self.percent_free:.1f} % left"
 
 
 @dataclass(frozen=True, slots=True)
@@ -88,12 +89,11 @@ def compare_with_quota(demands: Sequence[WorkloadDemand], quota: ResourceQuota) 
         for name, amount in demand.per_pod.items():
             need[name] += amount * demand.pods  # type: ignore[assignment]  # a Counter counts Decimals as well
     used = quota.used
-    return [
-        QuotaLine(
-            name, Decimal(need[_canonical_resource(name)]) if name in _COMPUTED else used.get(name, Decimal(0)), hard
-        )
-        for name, hard in quota.hard.items()
-    ]
+    lines = []
+    for name, hard in quota.hard.items():
+        needed = Decimal(need[_canonical_resource(name)]) if name in _COMPUTED else used.get(name, Decimal(0))
+        lines.append(QuotaLine(name, needed, hard))
+    return lines
 
 
 def _canonical_resource(resource: str) -> str:

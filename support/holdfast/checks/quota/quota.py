@@ -326,13 +326,10 @@ def has_default_resources(profile: Profile) -> ComplaintMatcher[AdmissionAttempt
     def complaints(attempt: AdmissionAttempt) -> list[str]:
         if attempt.created is None:
             return [f"the pod was refused: {attempt.refusal}"]
-        actual, expected = (
-            attempt.created["spec"]["containers"][0].get("resources", {}),
-            expected_container_sizes(profile),
-        )
+        actual = attempt.created["spec"]["containers"][0].get("resources", {})
+        expected = expected_container_sizes(profile)
         problems = _differences("its limit", amounts(actual.get("limits")), amounts(expected.default))
-        return problems + _differences(
-            "its request", amounts(actual.get("requests")), amounts(expected.default_request)
-        )
+        problems += _differences("its request", amounts(actual.get("requests")), amounts(expected.default_request))
+        return problems
 
     return without_complaints("the profile's default resources for a pod that sets none", complaints)

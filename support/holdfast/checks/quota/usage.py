@@ -34,7 +34,7 @@ class Usage:
     running: Mapping[str, frozenset[str]]  # pods and their containers
     pod_metrics: Sequence[PodUsage]
     api_service_error: str  # why the APIService is not Available; empty when it is
-    error: str = ""  # why there are none
+    error: str = ""  # why the pod metrics could not be listed
 
     def __str__(self) -> str:
         ages = [pod_usage.age for pod_usage in self.pod_metrics]

@@ -95,9 +95,9 @@ def _correlate_with_terminations(system: Installation, failed_at: Sequence[float
     for workload in system.profile.site.workloads:
         stop_times = []
         for event in events:
-            if _workload_of_pod(system, event["involvedObject"]["name"]) == workload and (
-                timestamp := last_timestamp(event)
-            ):
+            if _workload_of_pod(system, event["involvedObject"]["name"]) != workload:
+                continue
+            if timestamp := last_timestamp(event):
                 stop_times.append(datetime.fromisoformat(timestamp).timestamp() - clock_offset)
         coinciding = 0
         for end in failed_at:
@@ -125,9 +125,8 @@ def _workload_of_pod(system: Installation, pod: str) -> str:
 def _early_exit_findings(system: Installation, workload: str) -> list[str]:
     """Return a finding if the workload's pods can exit before every proxy has dropped their endpoints."""
     pod, name = _pod_spec(system, workload), system.profile.entry(workload).container
-    main = [container for container in pod["containers"] if container["name"] == name] or containers_without_sidecars(
-        pod
-    )[:1]
+    named = [container for container in pod["containers"] if container["name"] == name]
+    main = named or containers_without_sidecars(pod)[:1]
     setting = rules.early_exit({**pod, "containers": main})  # a sidecar's hook delays only the sidecar
     return [rules.NO_PRE_STOP.found(f"{the(workload)} has {setting}").of(workload)] if setting else []
 

@@ -41,7 +41,7 @@ class Handshake:
 
     address: str
     chain: Sequence[x509.Certificate] = ()  # leaf first
-    verify_error: str = ""  # why a browser would refuse it; empty: it would not
+    verify_error: str = ""  # why a browser would reject the certificate; empty if it is trusted
 
     def complaints(self, now: datetime, days: int) -> list[str]:
         """Return the reasons why the certificate is not trusted now, or will not be in `days` days."""
@@ -61,7 +61,7 @@ class Certificates:
 
     handshakes: Sequence[Handshake]
     now: datetime
-    causes: Callable[[], Sequence[str]] = list  # asked only when something is wrong
+    causes: Callable[[], Sequence[str]] = list  # called only if the check fails
     unreached: Sequence[str] = ()  # addresses that could not be connected to, each with its error
 
 

@@ -27,9 +27,7 @@ class GenericSystem(SiteInstallation):
         return visitors.start_website_traffic(self, doing)
 
     def client_errors(self) -> list[str]:
-        """Request the profile's page, and return a message if that fails. Only applies if the profile
-        promises `web`.
-        """
+        """Request the profile's page, and return a message if that fails. Skip this unless `promises` has `web`."""
         if not (self.profile.web and "web" in self.profile.promises):
             return []
         problem = page_problem(open_page(self.website, self.profile.site), self.profile.site)

@@ -52,10 +52,8 @@ def paths_of_other_backends(system: Installation, site: Web) -> dict[str, str]:
     if site.service or len(site.workloads) < 2:
         return {}
     routes = routes_in({kind: try_list(system.cluster, kind, system.namespace) or [] for kind in _ROUTE_KINDS})
-    page_services, path_by_workload = (
-        {route.service for route in routes_for_request(routes, site.hostname, site.page)},
-        {},
-    )
+    page_services = {route.service for route in routes_for_request(routes, site.hostname, site.page)}
+    path_by_workload = {}
     for workload in site.workloads:
         services = set(system.service_reader.services_of(workload))
         paths = [route.path for route in routes_for_host(routes, site.hostname) if route.service in services]

@@ -34,7 +34,7 @@ class PageResponses(TimedResponses):
     late_headline: ClassVar[str] = "A customer did not get the page of the website"
     site: Web
     pages: Mapping[str, HttpResponse]  # by ingress address: the first wrong response, else the slowest
-    causes: Callable[[], Sequence[str]]  # asked only when something was wrong
+    causes: Callable[[], Sequence[str]]  # called only if the check fails
 
     def late_or_failed(self, limit: float) -> Sequence[str]:
         """Return messages, causes first, if an address served the wrong page or took more than `limit` seconds."""
@@ -53,7 +53,10 @@ def request_at_every_address(system: Installation) -> PageResponses:
     Raise Unknown if the observer is blocked, or if the system is not described by its profile alone.
     """
     if not isinstance(system, GenericSystem):
-        raise Unknown(f"{system.profile.title} has its own binding, which cannot request its page per address")
+        raise Unknown(
+            "this step works only for a website that is described by its profile alone, "
+            f"but {system.profile.title} has its own Python `Installation` class"
+        )
     site = system.profile.site
     pod_counts = [
         len({endpoint.ip for endpoint in system.service_reader.endpoints_of(service)})

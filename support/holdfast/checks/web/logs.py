@@ -19,7 +19,7 @@ class ContainerLog:
     part: str  # the entry of the profile, or the pod's name when it belongs to none
     title: str  # display name
     pod: str
-    is_application: bool  # of the system's own services
+    is_application: bool  # False for third-party software, such as a database
     text: str = field(repr=False)
 
     def lines(self) -> Iterator[str]:

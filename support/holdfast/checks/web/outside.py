@@ -144,8 +144,9 @@ def _describe_untested_path(system: Installation) -> str:
     if not skipped:
         return ""
     return (
-        f"requests to {describe_website(system)} come from inside the cluster and {skipped}, so errors that it causes are "
-        "not seen: set `from_outside` in the profile to also send requests from the machine that runs holdfast"
+        f"requests to {describe_website(system)} come from inside the cluster and {skipped}, "
+        "so errors that it causes are not seen: "
+        "set `from_outside` in the profile to also send requests from the machine that runs holdfast"
     )
 
 

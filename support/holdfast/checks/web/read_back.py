@@ -191,11 +191,9 @@ def _warn_of_undetectable_duplicates(traffic: JourneyTraffic) -> None:
     for record in traffic.records.values():
         if record.detects_duplicates:
             continue
-        also = (
-            ", nor a loss whose key was given to somebody else's record"
-            if record.key_of(record.reference_session)
-            else ""
-        )
+        also = ""
+        if record.key_of(record.reference_session):
+            also = ", nor a loss whose key was given to somebody else's record"
         attach_caveat(
             f'A second copy of what "{record.write.sentence}" writes would not have been found{also}: '
             "read it back by its {id}."

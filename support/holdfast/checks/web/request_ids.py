@@ -89,8 +89,10 @@ def contain_no_id_of(request_ids: Collection[str]) -> ComplaintMatcher[Mapping[s
         forms.update(encoded_forms(request_id[:_PREFIX_LENGTH]))
 
     def complaints(logs: Mapping[str, str]) -> list[str]:
-        if not forms or not any(logs.values()):
-            raise Unknown("there is no request ID to look for, or no log could be read")
+        if not forms:
+            raise Unknown("there is no request ID to look for")
+        if not any(logs.values()):
+            raise Unknown("no log could be read")
         return [f"the ID is in the log of {pod}" for pod, text in logs.items() if any(form in text for form in forms)]
 
     return without_complaints("no such request ID in any log", complaints)

@@ -40,8 +40,10 @@ def contain_no_secret(secrets: Mapping[str, str]) -> ComplaintMatcher[Sequence[C
         kinds.update(dict.fromkeys(_searchable_forms(value, kind), kind))
 
     def complaints(logs: Sequence[ContainerLog]) -> list[str]:
-        if not any(log.text for log in logs) or not secrets:
-            raise Unknown("no log could be read, or there is no secret to search for")
+        if not any(log.text for log in logs):
+            raise Unknown("no log could be read")
+        if not secrets:
+            raise Unknown("there is no secret to search for")
         leaks: Counter[str] = Counter()
         for log in logs:
             for kind, line in _lines_with_secrets(log, kinds):

@@ -44,18 +44,19 @@ class SoakMetrics:
     late: MetricsByPod
 
 
-def run_soak_test(world: World, doing: str, seconds: float) -> SoakMetrics:
-    """Run the kind of traffic that the phrase `doing` names for `seconds`, and return the pods' resource usage.
+def run_soak_test(world: World, traffic_kind: str, seconds: float) -> SoakMetrics:
+    """Send traffic for `seconds` after its warm-up, and return the pods' resource usage early on and at the end.
 
-    The time counts from the end of the warm-up. Raise Unknown if it is too long. If most requests fail, the traffic
-    ends early: with a Refusal in the first tenth of the time, and later with Broken.
+    `traffic_kind` is a step's phrase, such as "looking at pages". Raise Unknown if `seconds` exceeds the longest
+    supported test. If most requests fail, the test ends early. In the first tenth of the time that is inconclusive
+    (Refusal), because the request rate may be too high. Later it breaks the promise (Broken).
     """
     if seconds > _LONGEST_S:
         raise Unknown(
             f"the traffic runs for {_LONGEST_S / 60:g} minutes at most: repeat the scenario for a longer soak test"
         )
     system = world.installation
-    traffic = system.customers(doing)
+    traffic = system.customers(traffic_kind)
     traffic_guard.start_traffic(world, traffic)
     traffic.warm_up(world.suite.limits.warm_up)
     traffic.run.keep_rate()
@@ -67,25 +68,27 @@ def run_soak_test(world: World, doing: str, seconds: float) -> SoakMetrics:
     _keep_traffic_until(world, started_at + _WARM_UP_SHARE * seconds)
     guard_of(world).require_running()
     early_usage = _scrape_all_pods(system)
-    if braked := _keep_traffic_until(world, started_at + seconds):
+    if emergency_stop := _keep_traffic_until(world, started_at + seconds):
         guard_of(world).allow_failures()  # this is no overload, because the system has handled the same rate until now
         elapsed = SYSTEM_CLOCK.now() - started_at
         headline = f"The system stopped serving after {elapsed:.0f} s of a load that it had handled at first."
-        observation = f"{braked.failed} of the last {braked.of} attempts failed or hung: {braked.error}"
+        observation = (
+            f"{emergency_stop.failed} of the last {emergency_stop.of} attempts failed or hung: {emergency_stop.error}"
+        )
         raise Broken(Explanation(headline, observations=[observation]))
-    endurance = SoakMetrics(early_usage, _scrape_all_pods(system))
+    metrics = SoakMetrics(early_usage, _scrape_all_pods(system))
     rows = []
-    for pod, resource, unit, first, last, _ in _resource_changes(endurance):
+    for pod, resource, unit, first, last, _ in _resource_changes(metrics):
         rows.append((pod, resource, f"{first:.0f}{unit}", f"{last:.0f}{unit}"))
     attach_table(f"Resources of each pod over {seconds:g} s", ["pod", "resource", "first", "last"], rows)
-    return endurance
+    return metrics
 
 
 def _keep_traffic_until(world: World, until: float) -> EmergencyStop | None:
     """Wait until the given time. If the observer aborts the traffic because most requests fail, return its report."""
-    while not (braked := guard_of(world).read_emergency_stop()) and (now := SYSTEM_CLOCK.now()) < until:
+    while not (emergency_stop := guard_of(world).read_emergency_stop()) and (now := SYSTEM_CLOCK.now()) < until:
         wait_until(world, min(until, now + _POLL_INTERVAL_S), "The wait during the soak test timed out")
-    return braked
+    return emergency_stop
 
 
 def _scrape_all_pods(system: Installation) -> MetricsByPod:
@@ -103,14 +106,9 @@ def _resource_changes(metrics: SoakMetrics) -> Iterator[tuple[str, str, str, flo
     for name in sorted(metrics.early.keys() & metrics.late.keys()):
         for metric, (resource, divisor, unit, slack) in _RESOURCES.items():
             if metric in metrics.early[name] and metric in metrics.late[name]:
-                yield (
-                    name,
-                    resource,
-                    unit,
-                    metrics.early[name][metric] / divisor,
-                    metrics.late[name][metric] / divisor,
-                    slack,
-                )
+                first = metrics.early[name][metric] / divisor
+                last = metrics.late[name][metric] / divisor
+                yield name, resource, unit, first, last, slack
 
 
 def has_no_leak() -> ComplaintMatcher[SoakMetrics]:

@@ -155,7 +155,7 @@ TRAFFIC_KINDS: Mapping[str, tuple[Callable[[SiteInstallation, float], Traffic], 
 }
 
 
-def start_website_traffic(system: SiteInstallation, doing: str) -> Traffic:
+def start_website_traffic(system: SiteInstallation, traffic_kind: str) -> Traffic:
     """Start the continuous traffic that a step's phrase names, such as "looking at pages"."""
-    begin, rate = TRAFFIC_KINDS[doing]
-    return outside.start_with_outside_traffic(system, partial(begin, system), system.pace(rate))
+    start_traffic, rate = TRAFFIC_KINDS[traffic_kind]
+    return outside.start_with_outside_traffic(system, partial(start_traffic, system), system.pace(rate))

@@ -60,7 +60,7 @@ def measure_window(traffic: Traffic, attempts: Sequence[Attempt], since: float, 
     probe_names = {attempt.probe for attempt in attempts}
     rates = [rate for name, rate in traffic.run.journal.lowest_rates.items() if name in probe_names]
     planned_pause = 1 / max(rates, default=inf)
-    blind_s = sum(pause for pause in pauses if pause > planned_pause + _MAX_PAUSE_S)
+    unobserved_s = sum(pause for pause in pauses if pause > planned_pause + _MAX_PAUSE_S)
     needed = traffic.specification.min_requests_in_effect
     rows = [
         ("in effect for", f"{until - since:.1f} s"),
@@ -68,7 +68,7 @@ def measure_window(traffic: Traffic, attempts: Sequence[Attempt], since: float, 
         ("longest pause between two", f"{max(pauses) * 1000:.0f} ms"),
     ]
     attach_table("While the fault was in effect", ["figure", "value"], rows)
-    return FaultWindow(len(starts), until - since, blind_s, needed, traffic.rate_limit())
+    return FaultWindow(len(starts), until - since, unobserved_s, needed, traffic.rate_limit())
 
 
 def await_end(world: World) -> float:

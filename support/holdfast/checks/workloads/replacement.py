@@ -175,11 +175,9 @@ def await_all_replicas(world: World, workload_name: str, within: float = _REPLAC
     def complaints(state: WorkloadState) -> list[str]:
         problems = state.complaints()
         scaled_to_one = problems and state.desired == 1 < state.wanted
-        return (
-            [f"there is only one replica of {the(workload_name)}: spec.replicas is 1", *problems]
-            if scaled_to_one
-            else problems
-        )
+        if scaled_to_one:
+            return [f"there is only one replica of {the(workload_name)}: spec.replicas is 1", *problems]
+        return problems
 
     matcher: ComplaintMatcher[WorkloadState] = without_complaints("all replicas ready", complaints)
     reason = f"{workload_name} does not have all its replicas again"
@@ -303,10 +301,9 @@ def allows_one_eviction_at_a_time() -> ComplaintMatcher[EvictionResults]:
     """
 
     def complaints(results: EvictionResults) -> list[str]:
-        if doubts := [
-            evictions.inconclusive_reason() for evictions in results.evictions if evictions.inconclusive_reason()
-        ]:
-            raise Unknown("; ".join(doubts))
+        reasons = [evictions.inconclusive_reason() for evictions in results.evictions]
+        if any(reasons):
+            raise Unknown("; ".join(filter(None, reasons)))
         problems: list[str] = []
         for evictions in results.evictions:
             problems.extend(evictions.problems())

@@ -159,24 +159,16 @@ def kept_running_since(before: ContainerSnapshot) -> ComplaintMatcher[ContainerS
 
 def _termination_note(container: ContainerRestarts) -> str:
     """Return the reason and exit code of the container's last termination as a suffix for a message, or ""."""
-    return (
-        f" (ended with {container.last_termination.reason}, {container.last_termination.code})"
-        if container.last_termination
-        else ""
-    )
+    termination = container.last_termination
+    return f" (ended with {termination.reason}, {termination.code})" if termination else ""
 
 
 def _replaced_pods(before: ContainerSnapshot, now: ContainerSnapshot) -> Iterator[str]:
     """Yield a message for each workload that lost more pods between the snapshots than a scale-down explains."""
     present = now.by_key().keys()
     for workload, desired in before.desired.items():
-        gone = sorted(
-            {
-                container.pod
-                for container in before.containers
-                if container.part == workload and container.key not in present
-            }
-        )
+        containers = [container for container in before.containers if container.part == workload]
+        gone = sorted({container.pod for container in containers if container.key not in present})
         # A scale-down by the HPA is no failure.
         if len(gone) > max(0, desired - now.desired.get(workload, 0)):
             yield f"{', '.join(gone)} is gone and was replaced"

@@ -102,13 +102,8 @@ def release(world: World, workload: str = "") -> Release:
     system = world.installation
     if system.version_setting and not system.is_website:
         change = {"env": [{"name": system.version_setting, "value": _NEW_VERSION}]}
-        return _roll_out(
-            world,
-            f"version {_NEW_VERSION}",
-            _template_patch(system, change, {_VERSION_LABEL: _NEW_VERSION}, workload),
-            _NEW_VERSION,
-            workload,
-        )
+        patch = _template_patch(system, change, {_VERSION_LABEL: _NEW_VERSION}, workload)
+        return _roll_out(world, f"version {_NEW_VERSION}", patch, _NEW_VERSION, workload)
     *first, last = workloads_to_release(system, workload)
     for workload in first:
         world.things.put(restart(world, workload))
@@ -321,9 +316,8 @@ def _old_pod_problems(current: Release, state: Rollout) -> list[str]:
     """Return messages if fewer old pods than desired are still in service without a restart."""
     serving = {pod.uid: pod for pod in state.pods if pod.ready and not pod.leaving and pod.ip in state.serving}
     healthy = [pod for pod in current.old if pod.uid in serving and serving[pod.uid].restarts == pod.restarts]
-    wanted = min(
-        current.desired, desired_pod_count(state.body) + state.sibling_replicas
-    )  # the HPA may have scaled down
+    desired_now = desired_pod_count(state.body) + state.sibling_replicas
+    wanted = min(current.desired, desired_now)  # the HPA may have scaled down
     if len(healthy) >= wanted:
         return []
     gone = ", ".join(pod.name for pod in current.old if pod not in healthy)

@@ -17,17 +17,16 @@ _MAX_ITEMS = 10  # per list, because Slack truncates long messages
 _LOOKALIKES = str.maketrans("*~`", "\u2217\u223c'")
 
 
-def run_result_message(verdict: RunVerdict, failures: Sequence[FaultOutage]) -> str:
+def run_result_message(verdict: RunVerdict, fault_outages: Sequence[FaultOutage]) -> str:
     """Return the chat message for a finished run: its verdict, each issue with its cause, and the downtimes."""
     issue_items = [
         _format_issue(issue)
         for issue in (*issues_with_status(verdict, "failed"), *issues_with_status(verdict, "broken"))
     ]
     outage_items = []
-    for failure in sorted(failures, key=lambda failure: -failure.outage.least):
-        outage_items.append(
-            f"• {escape_slack(failure.description_with_endpoint)}: {format_outage_duration(failure.outage)} ({format_outage_limit(failure.outage)})"
-        )
+    for fault_outage in sorted(fault_outages, key=lambda fault_outage: -fault_outage.outage.least):
+        fault, outage = escape_slack(fault_outage.description_with_endpoint), fault_outage.outage
+        outage_items.append(f"• {fault}: {format_outage_duration(outage)} ({format_outage_limit(outage)})")
     blocks = [[f"*{headline(verdict)}*", *(f"{escape_slack(line)}." for line in verdict.lines())]]
     if issue_items:
         blocks.append(_truncate_list(issue_items))

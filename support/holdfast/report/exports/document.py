@@ -36,7 +36,7 @@ def document_of(run: RunReport, changes: RunComparison, *, finished: bool) -> Js
             {"id": subject.id, "name": subject.name, "kind": subject.kind, "images": list(subject.images)}
             for subject in run.subjects.values()
         ],
-        "promises": [_promise_to_json(promised) for promised in run.promises],
+        "promises": [_promise_to_json(promise_report) for promise_report in run.promises],
         "checks": [_check_to_json(check, changes) for check in run.checks],
         "issues": [_issue_to_json(issue) for issue in all_issues],
         "changes": [
@@ -51,15 +51,15 @@ def document_without_results(reason: str, *, finished: bool) -> Json:
     return document_of(RunReport(RunVerdict([]), {}, [], []), RunComparison(), finished=finished) | {"notes": [reason]}
 
 
-def _promise_to_json(promised: PromiseReport) -> Json:
+def _promise_to_json(promise_report: PromiseReport) -> Json:
     return {
-        "id": promised.promise.id,
-        "subject": promised.subject.id,
-        "title": promised.promise.title,
-        "limit": None if promised.promise.limit in ("", "none") else promised.promise.limit,
-        "agreed": promised.overridden_limits or None,
-        "verdict": promised.verdict,
-        "why": promised.why or None,
+        "id": promise_report.promise.id,
+        "subject": promise_report.subject.id,
+        "title": promise_report.promise.title,
+        "limit": None if promise_report.promise.limit in ("", "none") else promise_report.promise.limit,
+        "agreed": promise_report.overridden_limits or None,
+        "verdict": promise_report.verdict,
+        "why": promise_report.why or None,
     }
 
 
@@ -92,14 +92,14 @@ def _restore_to_json(restore: RestoreMeasurement) -> Json:
     }
 
 
-def _outage_to_json(failure: FaultOutage, trend: Sequence[TrendPoint]) -> Json:
+def _outage_to_json(fault_outage: FaultOutage, trend: Sequence[TrendPoint]) -> Json:
     return {
-        "fault": failure.description,
-        "way_in": failure.outage.who,
-        **_bounds_to_json(failure.outage),
-        "limit_s": failure.outage.promised,
-        "verdict": failure.verdict,
-        "risk": failure.outage.risk or None,
+        "fault": fault_outage.description,
+        "way_in": fault_outage.outage.who,
+        **_bounds_to_json(fault_outage.outage),
+        "limit_s": fault_outage.outage.promised,
+        "verdict": fault_outage.verdict,
+        "risk": fault_outage.outage.risk or None,
         "trend": [
             {
                 "started": _format_timestamp(datetime.fromtimestamp(point.run_start_ms / 1000, UTC)),

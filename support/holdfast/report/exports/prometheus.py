@@ -80,11 +80,8 @@ def _measurement_samples(checks: Iterable[Json]) -> Iterator[_Sample]:
         for figure, bounds in (check.get("restore") or {}).items():
             restore_labels = labels | {"figure": figure}
             yield "restore_lower_bound_seconds", restore_labels, bounds["lower_s"]
-            yield (
-                "restore_upper_bound_seconds",
-                restore_labels,
-                "+Inf" if bounds["upper_s"] is None else bounds["upper_s"],
-            )
+            upper_s = "+Inf" if bounds["upper_s"] is None else bounds["upper_s"]
+            yield "restore_upper_bound_seconds", restore_labels, upper_s
             yield "restore_limit_seconds", restore_labels, bounds["limit_s"]
         for outage in check["outages"]:
             labels = unique_labels(**scenario_labels, fault=outage["fault"], way_in=outage["way_in"])
@@ -94,9 +91,7 @@ def _measurement_samples(checks: Iterable[Json]) -> Iterator[_Sample]:
 
 
 def _clean_label(value: str) -> str:
-    """Put a label value on one line and replace `#`, which GitLab's metrics report reads as a comment even
-    in quotes.
-    """
+    """Put a label value on one line, and replace `#`, which GitLab reads as a comment even inside quotes."""
     return replace_control_characters(" ".join(value.split())).replace("#", "\N{FULLWIDTH NUMBER SIGN}")
 
 

@@ -21,8 +21,9 @@ _HEADINGS = ("Failure", "Customers waited", "Over the runs", "Confirmed writes")
 _LIMIT_POSITION_PERCENT = 60  # of a bar's full width
 _TREND_STEP_PX = 10  # the width of one run in a trend
 _TREND_HEIGHT_PX = 34  # the height of the largest value
-MEASUREMENT_NOTE = """An observer inside the cluster tried again and again through each failure. A wait lies between two bounds: the
-solid part of a bar is certain, the pale part is possible, and the line is the limit. Earlier runs stand to the left."""
+MEASUREMENT_NOTE = """An observer inside the cluster tried again and again through each failure. A wait lies between
+two bounds: the solid part of a bar is certain, the pale part is possible, and the line is the limit. Earlier runs stand
+to the left."""
 
 
 def render_impact_table(run: RunReport, subject: str, changes: RunComparison) -> str:
@@ -34,11 +35,11 @@ def render_impact_table(run: RunReport, subject: str, changes: RunComparison) ->
         title = link(check.result, escape_capitalised(_fault_title(check)))
         if title_counts[_fault_title(check)] > 1:
             title += small(escape_text(f"In the check: {check.result.name}"))
-        if check.verdict != "kept" and check.verdict not in {failure.verdict for failure in check.outages}:
+        if check.verdict != "kept" and check.verdict not in {fault_outage.verdict for fault_outage in check.outages}:
             title += small(f"For another reason than the wait:{verdict_badge(check.verdict)}")
         outage_cells = []
-        for failure, points in zip(check.outages, changes.trends(check.outages), strict=True):
-            outage_cells.append((_render_outage(failure, check), _render_trend(points, check)))
+        for fault_outage, points in zip(check.outages, changes.trends(check.outages), strict=True):
+            outage_cells.append((_render_outage(fault_outage, check), _render_trend(points, check)))
         if not outage_cells:
             outage_cells.append((small("not measured"), ""))
         rows.append((title, *outage_cells[0], _render_lost_writes(check)))
@@ -48,26 +49,26 @@ def render_impact_table(run: RunReport, subject: str, changes: RunComparison) ->
 
 def _fault_title(check: ScenarioReport) -> str:
     """Return the description of a scenario's fault, or else the scenario's name."""
-    return check.fault or next((failure.fault for failure in check.outages), check.result.name)
+    return check.fault or next((fault_outage.fault for fault_outage in check.outages), check.result.name)
 
 
-def _render_outage(failure: FaultOutage, check: ScenarioReport) -> str:
+def _render_outage(fault_outage: FaultOutage, check: ScenarioReport) -> str:
     """Render an outage's duration and how it was measured. If it has a limit, add its verdict and a bar."""
-    outage, verdict = failure.outage, failure.verdict
-    differs_from_title = failure.fault != _fault_title(check)
+    outage, verdict = fault_outage.outage, fault_outage.verdict
+    differs_from_title = fault_outage.fault != _fault_title(check)
     if outage.another:
         basis = "a further outage"
     elif outage.after:
         basis = f"counted from when {outage.after}"
-    elif not verdict and any(other.outage.after and other.fault == failure.fault for other in check.outages):
+    elif not verdict and any(other.outage.after and other.fault == fault_outage.fault for other in check.outages):
         basis = "the whole outage, counted from the failure"
     elif outage.successes_between:
         basis = "from the first failure to the last"
     else:
         basis = "" if verdict or outage.is_pause else "the longest time in which none was served"
-    remarks = [", ".join(filter(None, [outage.who, basis])), *failure.remarks]
+    remarks = [", ".join(filter(None, [outage.who, basis])), *fault_outage.remarks]
     if differs_from_title:
-        remarks.insert(0, f"when {failure.fault}")
+        remarks.insert(0, f"when {fault_outage.fault}")
     cell = f"<b>{describe_outage(outage)}</b>, {format_outage_limit(outage)}"
     if verdict:
         cell += f" {verdict_badge(verdict)}{_render_bar(outage, css_class_of(verdict))}"
@@ -119,8 +120,5 @@ def _render_lost_writes(check: ScenarioReport) -> str:
     """Render how many confirmed writes were lost, in bold if any were."""
     if not check.writes:
         return small("not counted")
-    return (
-        f"<b>{escape_text(describe_lost_writes(check.writes))}</b>"
-        if check.writes.lost
-        else escape_text(describe_lost_writes(check.writes))
-    )
+    description = escape_text(describe_lost_writes(check.writes))
+    return f"<b>{description}</b>" if check.writes.lost else description

@@ -19,7 +19,7 @@ from holdfast.report.page.markup import (
     verdict_badge,
 )
 
-_NO_ADVICE = "The evidence below: no change is known for this."
+_NO_ADVICE = "holdfast knows no fix for this. See the evidence below."
 
 
 def render_cards(run: RunReport, issues: Iterable[Issue], status: str) -> Iterator[str]:
@@ -43,12 +43,8 @@ def _card_rows(issue: Issue, run: RunReport) -> Iterator[tuple[str, str]]:
     checks = [check for check in run.checks if check.result.uuid in uuids]
     yield "When", "".join(f"<p>{escape_capitalised(fault)}.</p>" for fault in run.faults_behind(issue.results))
     yield PROMISED, _render_promises(issue, run)
-    yield (
-        "Writes",
-        "".join(
-            f"<p>{describe_lost_writes(check.writes)}</p>" for check in checks if check.writes and check.writes.lost
-        ),
-    )
+    losses = [check.writes for check in checks if check.writes and check.writes.lost]
+    yield "Writes", "".join(f"<p>{describe_lost_writes(writes)}</p>" for writes in losses)
     for reason in issue.reasons:
         if reason.label in (WHY, KNOWN, SEEN, MEANWHILE):
             yield reason.label, render_message(reason.text)
@@ -67,12 +63,12 @@ def _render_promises(issue: Issue, run: RunReport) -> str:
     for result in issue.results:
         affected.update((promise_id, result.subject) for promise_id in result.promises)
     paragraphs = []
-    for promised in run.promises:
-        if (promised.promise.id, promised.subject.id) in affected:
-            title = promised.promise.title
-            if promised.overridden_limits:
-                title += f" Agreed here: {promised.overridden_limits}."
-            paragraphs.append(f"<p>{escape_text(title)}{render_promise_ids([promised.promise.id])}</p>")
+    for report in run.promises:
+        if (report.promise.id, report.subject.id) in affected:
+            title = report.promise.title
+            if report.overridden_limits:
+                title += f" Agreed here: {report.overridden_limits}."
+            paragraphs.append(f"<p>{escape_text(title)}{render_promise_ids([report.promise.id])}</p>")
     return "".join(paragraphs)
 
 

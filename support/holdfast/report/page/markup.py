@@ -61,7 +61,8 @@ def verdict_badge(verdict: PromiseVerdict, count: int | None = None) -> str:
     label = verdict_label(verdict)
     if count is not None:
         label = f"{count} {label}"
-    return f'<span class="mark {css_class_of(verdict)}"><i aria-hidden="true">{VERDICT_SYMBOLS[verdict]}</i> {label}</span>'
+    symbol = f'<i aria-hidden="true">{VERDICT_SYMBOLS[verdict]}</i>'
+    return f'<span class="mark {css_class_of(verdict)}">{symbol} {label}</span>'
 
 
 def section(title: str, parts: Iterable[str]) -> str:

@@ -28,14 +28,14 @@ def render_matrices(run: RunReport, subject: str) -> Iterator[str]:
     Yield nothing if no fault was injected.
     """
     faults = {check.result.uuid: check.fault for check in run.checks if check.fault}
-    promises = [promised for promised in run.promises if promised.subject.id == subject]
+    promises = [report for report in run.promises if report.subject.id == subject]
     columns: dict[str, Column] = {}
     # A promise that many faults test comes last, so that the faults of each other promise are adjacent.
-    for promised in sorted(promises, key=lambda promised: len(promised.judged.results) > _MAX_COLUMNS):
-        for result in promised.judged.results:
+    for report in sorted(promises, key=lambda report: len(report.judged.results) > _MAX_COLUMNS):
+        for result in report.judged.results:
             if result.uuid in faults:
                 column = columns.setdefault(faults[result.uuid], {})
-                column.setdefault(promised.promise.id, []).append(result)
+                column.setdefault(report.promise.id, []).append(result)
     names = list(columns)
     table_count = ceil(len(names) / _MAX_COLUMNS)
     for index in range(table_count):
@@ -47,26 +47,26 @@ def render_matrices(run: RunReport, subject: str) -> Iterator[str]:
 def _render_matrix(promises: Sequence[PromiseReport], columns: Mapping[str, Column]) -> str:
     """Render a table with a column for each fault, and a row for each promise that any of them tests."""
     rows = []
-    for promised in promises:
+    for report in promises:
         row_results: list[ScenarioResult] = []
         cells = []
         for column in columns.values():
-            results = column.get(promised.promise.id, [])
+            results = column.get(report.promise.id, [])
             row_results += results
             cells.append(_render_worst_verdict(results))
         if row_results:
-            rows.append([_render_row_title(promised, row_results), *cells])
+            rows.append([_render_row_title(report, row_results), *cells])
     return table("matrix", ["Promise", *map(escape_capitalised, columns)], rows)
 
 
-def _render_row_title(promised: PromiseReport, row_results: Sequence[ScenarioResult]) -> str:
+def _render_row_title(report: PromiseReport, row_results: Sequence[ScenarioResult]) -> str:
     """Render a promise's title, and its overall verdict if no result in the row has that verdict.
 
     A row of passes must not hide that another scenario has broken the promise.
     """
-    is_verdict_shown = promised.verdict in {VERDICT_BY_STATUS[result.status] for result in row_results}
-    note = "" if is_verdict_shown else f"With its other checks: {verdict_badge(promised.verdict)}"
-    return escape_text(promised.promise.title) + render_promise_ids([promised.promise.id]) + small(note)
+    is_verdict_shown = report.verdict in {VERDICT_BY_STATUS[result.status] for result in row_results}
+    note = "" if is_verdict_shown else f"With its other checks: {verdict_badge(report.verdict)}"
+    return escape_text(report.promise.title) + render_promise_ids([report.promise.id]) + small(note)
 
 
 def _render_worst_verdict(results: Sequence[ScenarioResult]) -> str:

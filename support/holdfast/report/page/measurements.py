@@ -8,17 +8,17 @@ from holdfast.report.metrics import LatencyStats, RunUsage, WorkloadUsage
 from holdfast.report.model import RunReport, restore_rows
 from holdfast.report.page.markup import escape_text, small, table
 
-_LATENCY_NOTE = """Measured inside the cluster, each request from the moment at which it was to begin. Customers come at
-a pace of their own: the number a second is no limit of the system, unless some requests fail."""
+_LATENCY_NOTE = """Response times are measured inside the cluster, from each request's scheduled start. holdfast sets
+the request rate, so the responses per second do not show the system's capacity unless some requests fail."""
 _MIB = 2**20  # bytes
 
 
-def render_latencies(answers: Sequence[LatencyStats]) -> str:
+def render_latencies(latencies: Sequence[LatencyStats]) -> str:
     """Render a table of latency, throughput and error rate for each kind of traffic and phase."""
-    if not answers:
+    if not latencies:
         return "<p>Not measured: nobody came often enough in this run to tell.</p>"
     headings = ("", "Requests", "Answered a second", "On average", "95 % within", "99 % within", "Failed")
-    return f'{table("numbers", headings, map(_latency_cells, answers))}<p class="soft">{_LATENCY_NOTE}</p>'
+    return f'{table("numbers", headings, map(_latency_cells, latencies))}<p class="soft">{_LATENCY_NOTE}</p>'
 
 
 def _latency_cells(stats: LatencyStats) -> Sequence[str]:

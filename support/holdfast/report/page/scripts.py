@@ -14,7 +14,7 @@ _WORST_FIRST = {"failed": 0, "broken": 1, "passed": 2}
 
 def render_scripts(run: RunReport, subject: str) -> str:
     """Render the results of a system's test scripts as HTML. Return "" if its catalogue names no scripts."""
-    promises = {promised.promise.id: promised for promised in run.promises if promised.subject.id == subject}
+    promises = {report.promise.id: report for report in run.promises if report.subject.id == subject}
     return "".join(_render_script(script, promises) for script in scripts_of_run(run, subject))
 
 
@@ -50,5 +50,5 @@ def _render_test(test: ScriptResult, promises: Mapping[str, PromiseReport]) -> s
 
 
 def _render_untested(result: ScriptResult) -> str:
-    """Render a note on what holdfast does not test of this script, or return "" if it tests everything."""
+    """Render a note on which parts of a team's original test script holdfast does not cover, or return ""."""
     return small(escape_text(f"Not tested: {result.part.untested}")) if result.part.untested else ""

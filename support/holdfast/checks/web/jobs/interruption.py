@@ -41,9 +41,7 @@ class WorkerInterruption:
 
     ended_at: float = 0.0  # when the last affected worker was gone, on holdfast's clock
     interrupted_jobs: list[BackgroundJob] = field(default_factory=list)  # those that were running when a worker was hit
-    killed_after_grace: dict[str, int] = field(
-        default_factory=dict
-    )  # pod -> the grace period at whose end it was killed
+    killed_after_grace: dict[str, int] = field(default_factory=dict)  # pod name -> its grace period in seconds
 
 
 @dataclass(slots=True)
@@ -143,9 +141,7 @@ class _TerminationWatcher:
         return bodies.keys().isdisjoint(pod.uid for pod in self.old)
 
     def _record_interrupted_jobs(self, pod: Pod) -> None:
-        """Record the jobs that this terminating pod is running, and the unfinished ones that it may have
-        been running.
-        """
+        """Record the jobs that this terminating pod is running, and unfinished ones that it may have been running."""
         since, earlier = SYSTEM_CLOCK.now(), [job for job in self.running if not job.worker or _runs_in_pod(job, pod)]
         interrupted = [job for job in self.jobs.running(self.jobs.pending) if _runs_in_pod(job, pod)]
         self.jobs.poll(earlier)

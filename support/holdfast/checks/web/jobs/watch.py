@@ -29,7 +29,8 @@ from holdfast.verdicts.ledger import format_write_id
 MIN_JOBS = 3  # jobs before a fault and after it: each costs the workers real work, so there is no sample of hundreds
 _POLL_INTERVAL_S = 0.5
 _TRIAL_S = 10.0  # of jobs that show whether the workers keep up
-_BACKLOG_FACTOR, _SLACK_S = 2, 3.0  # a job is held up when it takes this multiple of the first one's time, plus so long
+# A job counts as backlogged if it takes longer than this multiple of the first job's time, plus the slack.
+_BACKLOG_FACTOR, _SLACK_S = 2, 3.0
 _JOBS_PER_S = 20  # the most that are polled, so that a backlog does not turn into a load test
 _PARALLEL_REQUESTS = 8
 
@@ -194,12 +195,8 @@ def _run_trial_jobs(jobs: JobTracker) -> None:
             seen_running = bool(jobs.running(jobs.pending))
         return has_backlog() or sum(job.done < inf for job in jobs.all[:count]) == count
 
-    if (
-        not jobs.poll_until(
-            is_decided, count * background.every_s + _BACKLOG_FACTOR * jobs.traffic.visibility_timeout_s
-        )
-        or has_backlog()
-    ):
+    timeout_s = count * background.every_s + _BACKLOG_FACTOR * jobs.traffic.visibility_timeout_s
+    if not jobs.poll_until(is_decided, timeout_s) or has_backlog():
         headline = f"The workers do not keep up with a job every {background.every_s:g} s, so no fault was injected."
         observations = [f"{len(jobs.all) - len(jobs.pending)} of {len(jobs.all)} jobs are done"]
         if jobs.poll_error:
