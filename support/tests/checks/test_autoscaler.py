@@ -72,7 +72,7 @@ def test_the_plan_does_not_show_its_headers() -> None:
 
 
 @pytest.mark.parametrize(("text", "number"), [("150m", 0.15), ("280Mi", 280 * 2**20), ("2", 2), ("12n", 1.2e-8)])
-def test_quantities(text: str, number: float) -> None:
+def test_kubernetes_quantities_are_parsed(text: str, number: float) -> None:
     assert autoscaler.quantity(text) == pytest.approx(number)
 
 
@@ -220,14 +220,26 @@ CASES: dict[str, Callable[[], Case]] = {
     "has grown": lambda: Case(
         load_peak.scaled_up_within(120),
         GROWTH,
-        (replace(GROWTH, load_peak=peak_with(max_desired=4)), "4 replicas were desired, usage and target require 5: 800m"),
-        (replace(GROWTH, grown_after=None, load_peak=peak_with(samples_under_load=[SAMPLE, QUOTA])), "quota forbids further pods"),
+        (
+            replace(GROWTH, load_peak=peak_with(max_desired=4)),
+            "4 replicas were desired, usage and target require 5: 800m",
+        ),
+        (
+            replace(GROWTH, grown_after=None, load_peak=peak_with(samples_under_load=[SAMPLE, QUOTA])),
+            "quota forbids further pods",
+        ),
         (
             replace(GROWTH, grown_after=None, load_peak=peak_with(samples_under_load=[SAMPLE, QUOTA])),
             "only 4 of 5 replicas became ready",
         ),
-        (replace(GROWTH, load_peak=peak_with(max_desired=3, settings=replace(SETTINGS, exists=False))), "there is no HPA"),
-        (replace(GROWTH, required=0, load_peak=peak_with(samples_under_load=[BLIND], max_desired=3)), "metrics API not available"),
+        (
+            replace(GROWTH, load_peak=peak_with(max_desired=3, settings=replace(SETTINGS, exists=False))),
+            "there is no HPA",
+        ),
+        (
+            replace(GROWTH, required=0, load_peak=peak_with(samples_under_load=[BLIND], max_desired=3)),
+            "metrics API not available",
+        ),
         (replace(GROWTH, grown_after=130.0), "130 s passed"),
         (replace(GROWTH, idle=["e"]), "the new pod e was ready and served no request"),
         (replace(GROWTH, load_peak=peak_with(max_desired=7)), "there were 7 replicas, the profile's maximum is 5"),
@@ -265,7 +277,7 @@ def test_a_matcher_accepts_what_is_promised(name: str) -> None:
 @pytest.mark.parametrize(
     ("name", "number"), [(name, number) for name in CASES for number in range(len(CASES[name]().bad))]
 )
-def test_a_matcher_refuses_what_is_broken_and_says_why(name: str, number: int) -> None:
+def test_a_matcher_rejects_a_violation_with_its_reason(name: str, number: int) -> None:
     case = CASES[name]()
     bad, text = case.bad[number]
     assert not case.matcher.matches(bad)
@@ -279,8 +291,11 @@ UNKNOWN: dict[str, tuple[Callable[[], ComplaintMatcher[Any]], Any]] = {
     ),
     "no load": (lambda: load_peak.scaled_up_within(120), replace(GROWTH, load_peak=peak_with(result=None))),
     "too little load": (lambda: load_peak.scaled_up_within(120), replace(GROWTH, required=3)),
-    "nobody looked": (lambda: load_peak.scaled_up_within(120), replace(GROWTH, load_peak=peak_with(longest_sample_gap=16.0))),
-    "nobody looked while it shrank": (
+    "a gap in the samples": (
+        lambda: load_peak.scaled_up_within(120),
+        replace(GROWTH, load_peak=peak_with(longest_sample_gap=16.0)),
+    ),
+    "a gap in the samples during scale-down": (
         load_peak.stays_at_min_replicas,
         load_peak.ScaleDown(peak_with(samples=FALLING.samples, longest_sample_gap=16.0)),
     ),
@@ -337,7 +352,7 @@ def attempt(at: float, *, good: bool = True, by: str = "", late: float = 0.0) ->
 
 
 def test_latency_counts_from_the_scheduled_start_and_failures_name_pods() -> None:
-    seen = latency.summarize_latency(
+    summary = latency.summarize_latency(
         [
             attempt(9, late=3.0),
             attempt(20, good=False),
@@ -348,21 +363,22 @@ def test_latency_counts_from_the_scheduled_start_and_failures_name_pods() -> Non
         5.0,
         lambda moment: moment,
     )
-    assert seen.p95 == pytest.approx(3.1)
-    assert [failure.suspects for failure in seen.failures] == [
+    assert summary.p95 == pytest.approx(3.1)
+    assert [failure.suspects for failure in summary.failures] == [
         "starting or stopping: d, e",
         "django-z",
         "not responding: e",
     ]
-    assert seen.failures[0].at == 15.0
-    assert seen.not_listening == ["e"]
+    assert summary.failures[0].at == 15.0
+    assert summary.not_listening == ["e"]
 
 
 def test_the_chart_shows_load_replicas_and_latency() -> None:
     points = [ChartPoint(at / 2, OK if at % 9 else FAIL, 0.02) for at in range(-10, 100)]
     chart = GrowthChart(
         "A rush <of> customers", [ChartSeries("customers", points), ChartSeries("the rush", points[20:80])],
-        [ReplicaPoint(0, 3, 3), ReplicaPoint(20, 5, 4, 5), ReplicaPoint(40, 3, 3, 3)], 3, 5, 30, 2, {40: "smallest size again"},
+        [ReplicaPoint(0, 3, 3), ReplicaPoint(20, 5, 4, 5), ReplicaPoint(40, 3, 3, 3)],
+        3, 5, 30, 2, {40: "smallest size again"},
     )  # fmt: skip
     svg = growth_chart(chart)
     for text in ("A rush &lt;of&gt; customers", "desired", "serving", "not answered", "smallest size again"):
@@ -374,7 +390,7 @@ def test_the_chart_shows_load_replicas_and_latency() -> None:
 @pytest.mark.parametrize("way", ["scaleUp", "scaleDown"])
 def test_disabled_scaling_differs_from_the_profile(way: str) -> None:
     body = {**HPA, "spec": {**HPA["spec"], "behavior": {way: {"selectPolicy": "Disabled"}}}}
-    told = autoscaler.matches_profile(AGREED, "Deployment django").complaints(
+    problems = autoscaler.matches_profile(AGREED, "Deployment django").complaints(
         autoscaler.parse_autoscaler(body, FRESH, [])
     )
-    assert told == [f"{way} is switched off (selectPolicy: Disabled)"]
+    assert problems == [f"{way} is switched off (selectPolicy: Disabled)"]

@@ -59,16 +59,16 @@ def running(tmp_path_factory: pytest.TempPathFactory) -> Iterator[ProxyCluster]:
 
 @pytest.fixture
 def scene(running: ProxyCluster, monkeypatch: pytest.MonkeyPatch) -> Iterator[Any]:
-    made = Scene(running)
+    scene = Scene(running)
 
     def let_happen(_: Any, fault: Any, aftermath: Callable[[float], Sequence[str]]) -> None:
-        made.aftermath = aftermath
-        made.runner.inject(fault, alongside=bool(made.runner.open))
+        scene.aftermath = aftermath
+        scene.runner.inject(fault, alongside=bool(scene.runner.open))
 
     monkeypatch.setattr(incident, "inject_workload_fault", let_happen)
-    monkeypatch.setattr(proxy_faults, "injector", lambda _: made.runner)
-    yield made
-    made.runner.end_all()
+    monkeypatch.setattr(proxy_faults, "injector", lambda _: scene.runner)
+    yield scene
+    scene.runner.end_all()
 
 
 @pytest.mark.parametrize(
@@ -155,12 +155,15 @@ def test_a_proxy_that_knows_no_such_service_is_noticed(running: ProxyCluster, sc
 
 
 def test_a_service_that_had_to_wait_for_another_one_is_named(running: ProxyCluster, scene: Any) -> None:
-    proxy, told = find_proxy(running.installation), [f"the {PRICE} was only called when the {STOCK} had answered"]
+    proxy, expected = find_proxy(running.installation), [f"the {PRICE} was only called when the {STOCK} had answered"]
     proxy_faults.delay(scene, STOCK, 0.2, 20)
     running.call(STOCK, request="in-turn")
     running.call(PRICE, request="in-turn")
     eventually(
-        lambda _: describe_sequential_calls(proxy, ["in-turn"]), equal_to(told), HUNG_S, "The calls must be in the log"
+        lambda _: describe_sequential_calls(proxy, ["in-turn"]),
+        equal_to(expected),
+        HUNG_S,
+        "The calls must be in the log",
     )
     proxy_faults.delay(scene, STOCK, 2.0, 20)
     with ThreadPoolExecutor() as pool:
@@ -241,9 +244,9 @@ QUERY = span("query", "look", "stock", 13, 30, span_kind="client", db_system="po
     ],
 )
 def test_a_trace_shows_each_service_that_was_called(spans: list[dict[str, Any]], complaint: str) -> None:
-    found = "; ".join(is_complete_trace().complaints(trace(*spans)))
-    assert complaint in found
-    assert bool(complaint) == bool(found)
+    message = "; ".join(is_complete_trace().complaints(trace(*spans)))
+    assert complaint in message
+    assert bool(complaint) == bool(message)
 
 
 def test_a_trace_is_found_by_the_id_of_its_request() -> None:

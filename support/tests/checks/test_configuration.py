@@ -82,17 +82,19 @@ def test_random_text_is_a_secret(value: str) -> None:
 
 def test_a_short_signing_key_is_named() -> None:
     short = kept(secrets={"app-secrets": {"DJANGO_SECRET_KEY": LONG[:47]}})
-    told = "DJANGO_SECRET_KEY can be guessed: it has 47 characters instead of 50"
-    assert mismatch(conforms_to_profile(), short) == told
+    message = "DJANGO_SECRET_KEY can be guessed: it has 47 characters, and needs at least 50"
+    assert mismatch(conforms_to_profile(), short) == message
 
 
 @pytest.mark.parametrize("encode", [lambda text: text, lambda text: f"url://u:{text}@h", configuration.to_base64])
 def test_a_secret_in_a_setting_is_named_but_not_shown(encode: Callable[[str], str]) -> None:
     matcher = configuration.has_no_secret_in_config_maps()
     assert matcher.matches(KEPT)
-    told = mismatch(matcher, kept(settings={"app-config": {"LOG_LEVEL": encode(SECRETS["redis-secrets"]["password"])}}))
-    assert "setting LOG_LEVEL of app-config holds the secret redis-secrets/password" in told
-    assert LONG not in told
+    message = mismatch(
+        matcher, kept(settings={"app-config": {"LOG_LEVEL": encode(SECRETS["redis-secrets"]["password"])}})
+    )
+    assert "setting LOG_LEVEL of app-config holds the secret redis-secrets/password" in message
+    assert LONG not in message
 
 
 def test_no_secrets_at_all_prove_nothing() -> None:

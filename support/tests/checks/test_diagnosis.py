@@ -102,13 +102,13 @@ def shop(
     database.manager.timing = failover_settings
     database.history.return_value = [[1, 2, "no recovery target", "now", "db-0"]]
     parts = WorkloadReader(cast(Any, cluster), profile)
-    made = SimpleNamespace(
+    system = SimpleNamespace(
         cluster=cluster, profile=profile, namespace=NS, components=[database], parts=parts, clients=ClientTimeouts
     )
-    made.own = JewelryShopSettings(**profile.own)
-    made.observer = SimpleNamespace(refusing=lambda places: {(ip, port) for ip, port in places if port != 8080})
-    made.service_reader = ServiceReader(cast(Any, cluster), profile, parts)
-    return cast(JewelryShop, made)
+    system.own = JewelryShopSettings(**profile.own)
+    system.observer = SimpleNamespace(refusing=lambda places: {(ip, port) for ip, port in places if port != 8080})
+    system.service_reader = ServiceReader(cast(Any, cluster), profile, parts)
+    return cast(JewelryShop, system)
 
 
 @pytest.mark.parametrize("area", ["growth", "failover", "fences"])
@@ -190,29 +190,29 @@ def test_a_system_may_do_without_network_policies() -> None:
 
 
 def test_a_job_that_gets_the_requests_of_customers_is_one_clear_cause() -> None:
-    told = "the Service nginx-service also leads to pod a-migration, which does not belong to the Deployment nginx"
-    assert [told] == [
+    message = "the Service nginx-service also leads to pod a-migration, which does not belong to the Deployment nginx"
+    assert [message] == [
         cause for cause in diagnosis.known_causes(shop(strangers=["a-migration"])) if "a-migration" in cause
     ]
 
 
 def test_a_service_that_leads_to_a_port_where_nobody_listens_is_one_clear_cause() -> None:
-    told = "nginx-service routes to port 8001, where no process listens: 10.0.0.1"
-    assert [told] == [cause for cause in diagnosis.known_causes(shop(target=8001)) if "listens" in cause]
+    message = "nginx-service routes to port 8001, where no process listens: 10.0.0.1"
+    assert [message] == [cause for cause in diagnosis.known_causes(shop(target=8001)) if "listens" in cause]
 
 
 def test_an_unready_pod_is_reported_with_its_probe_failure() -> None:
-    system, told = shop(), "Readiness probe failed: HTTP probe failed with statuscode: 404"
+    system, message = shop(), "Readiness probe failed: HTTP probe failed with statuscode: 404"
     lists, objects = cast(Any, system.cluster).lists, cast(Any, system.cluster).objects
     objects["deployments", "nginx"] = {"metadata": {"creationTimestamp": NOW.isoformat()}, "spec": {"replicas": 3}}
     lists["replicasets"][0]["metadata"]["labels"] = {}
     lists["pods"][0]["status"]["conditions"][0]["status"] = "False"
     lists["events"] = [
-        {"message": told, "lastTimestamp": "2026-01-01T00:00:09Z"},
+        {"message": message, "lastTimestamp": "2026-01-01T00:00:09Z"},
         {"message": "Readiness probe failed: connection refused", "lastTimestamp": "2026-01-01T00:00:01Z"},
         {"message": "Liveness probe failed: connection refused", "lastTimestamp": "2026-01-01T00:00:11Z"},
     ]
-    assert [cause for cause in diagnosis.known_causes(system) if "nginx-1" in cause] == [f"nginx-1: {told}"]
+    assert [cause for cause in diagnosis.known_causes(system) if "nginx-1" in cause] == [f"nginx-1: {message}"]
 
 
 def test_a_missing_metrics_api_is_named_too() -> None:
@@ -251,7 +251,7 @@ def test_a_failing_check_does_not_hide_other_causes() -> None:
     assert "no member may take over: the failover is paused" in diagnosis.known_causes(system)
 
 
-def test_what_the_run_has_broken_itself_is_not_called_the_cause() -> None:
+def test_an_injected_fault_is_not_reported_as_the_cause() -> None:
     red = AllureOutcome(FAILED, Explanation("It stayed in service.", observations=["it is ready"], details=["more"]))
     explanation = with_diagnosis(red, [], meanwhile=["database has 0 of 1 replicas"]).explanation
     assert explanation.causes == ()

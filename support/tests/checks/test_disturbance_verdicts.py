@@ -47,7 +47,7 @@ def test_drain_obstacles_are_reported(error: ApiError | None, verdict: type[Exce
         maintenance.assert_node_drained(with_(drain({OWN: error})), 300)
 
 
-def test_a_drain_is_judged_by_when_it_was_done_not_by_when_that_is_asked() -> None:
+def test_a_drain_is_judged_by_its_completion_time() -> None:
     maintenance.assert_node_drained(with_(drain({}, ago=400, took=59)), 60)
     with raises_explained(Broken, observation="was empty after 61 s"):
         maintenance.assert_node_drained(with_(drain({}, ago=400, took=61)), 60)

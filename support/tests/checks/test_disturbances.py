@@ -137,7 +137,9 @@ def rules_of(fault: Any, cloud: Cloud) -> list[Json]:
         ("every instance of the website", "network", ["notes-0", "notes-1"], {*EVERYBODY}),
     ],
 )
-def test_who_is_cut_off_from_whom(scenario: Any, cloud: Cloud, victim: str, whom: str, hit: Any, lost: Any) -> None:
+def test_a_partition_selects_the_expected_peers(
+    scenario: Any, cloud: Cloud, victim: str, whom: str, hit: Any, lost: Any
+) -> None:
     VICTIMS[victim].inject_timed(scenario(), f"is cut off from the {whom}", 30)
     assert sorted(cloud.plans()) == hit
     rules = cloud.plans()[hit[0]]["rules"]
@@ -289,9 +291,7 @@ def test_a_pod_that_would_stay_in_its_service_cannot_stand_for_a_lost_node(
         lost_nodes.node_loss_fault(scenario(), "two", 60, "power-off")
 
 
-def test_the_zone_with_most_of_the_website_is_lost_and_what_only_it_had_is_the_cause(
-    scenario: Any, cloud: Cloud
-) -> None:
+def test_the_busiest_zone_is_lost_and_single_zone_workloads_are_blamed(scenario: Any, cloud: Cloud) -> None:
     cloud.move("one", "notes-1")
     watch(world := scenario())
     assert failure_domains.lose_zone(world, 60).causes == ["every pod was in the lost zone a: server"]

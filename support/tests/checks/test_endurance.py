@@ -56,19 +56,19 @@ def test_memory_may_grow_a_little_and_not_more() -> None:
 
 def test_no_group_of_customers_hides_another() -> None:
     """Ten customers of one group are turned away, and nobody of the other."""
-    found = [*attempts("old-open"), *attempts("new-open", 1.0)]
-    traffic: Any = customers(found)
+    all_attempts = [*attempts("old-open"), *attempts("new-open", 1.0)]
+    traffic: Any = customers(all_attempts)
     traffic.groups = {"old-open": "old", "new-open": "new"}
-    seen = statistics_of(traffic, found, FAULT, 150, ())
-    told = mismatch(served.has_error_rate_at_most(0.1), seen)
+    statistics = statistics_of(traffic, all_attempts, FAULT, 150, ())
+    told = mismatch(served.has_error_rate_at_most(0.1), statistics)
     assert "new customers: 10 of 900 requests failed" in told
     assert "old customers" not in told
-    assert served.were_served_within(99, 0.1).matches(seen)
+    assert served.were_served_within(99, 0.1).matches(statistics)
     assert "old customers: 100 % of the requests took up to 0.05 s" in mismatch(
-        served.were_served_within(100, 0.01, "old"), seen
+        served.were_served_within(100, 0.01, "old"), statistics
     )
     with raises_explained(Unknown, headline="no invited customers"):
-        served.were_served_within(100, 1, "invited").matches(seen)
+        served.were_served_within(100, 1, "invited").matches(statistics)
 
 
 def proxy(*lines: Mapping[str, object]) -> Any:

@@ -122,7 +122,7 @@ def test_the_load_ends_by_itself_and_its_token_is_in_the_secret_only() -> None:
 
 
 @pytest.mark.process
-def test_a_machine_without_a_registry_puts_the_generator_together_and_runs_it(
+def test_the_load_generator_is_built_and_run_without_a_registry(
     monkeypatch: pytest.MonkeyPatch, tmp_path: Path
 ) -> None:
     program, given, cluster = tmp_path / "built", tmp_path / "parts", FakeCluster()
@@ -145,11 +145,14 @@ def test_a_machine_without_a_registry_puts_the_generator_together_and_runs_it(
     for name, architecture, taints in (("virtual", "amd64", [{"effect": "NoSchedule"}]), ("one", "arm64", [])):
         metadata = {"name": name, "labels": {"kubernetes.io/arch": architecture}}
         cluster.put("nodes", node_object(name) | {"metadata": metadata, "spec": {"taints": taints}})
-    made = load_generator.install_load_generator(
+    generator = load_generator.install_load_generator(
         cluster.as_cluster(), ObserverSection(image="python:3.11"), ProgressReporter()
     )
-    assert (len(made.parts), made.node_selector) == (len(list(given.iterdir())), {"kubernetes.io/arch": "arm64"})
-    assert len(made.parts) > 3
+    assert (len(generator.parts), generator.node_selector) == (
+        len(list(given.iterdir())),
+        {"kubernetes.io/arch": "arm64"},
+    )
+    assert len(generator.parts) > 3
     start = loading._START.replace(loading._PARTS, str(given)).replace(loading._PROGRAM, str(tmp_path))
     plans = {"LOAD_PLAN_0": "none", "LOAD_PLAN_1": "all", "JOB_COMPLETION_INDEX": "1"}
     plans |= dict.fromkeys(("HTTP_PROXY", "https_proxy"), "http://proxy.invalid")
@@ -197,7 +200,7 @@ def test_the_load_is_over_when_its_own_container_has_ended(sidecar: str, own: st
     assert load.has_finished() == (own == "terminated")
 
 
-def test_a_load_that_finds_no_room_says_so() -> None:
+def test_an_unschedulable_load_pod_is_reported() -> None:
     fake = FakeJobs()
     load = LoadRun(fake.as_cluster(), PLAN, GENERATOR, "r1")
     full = {"type": "PodScheduled", "status": "False", "message": "0/3 nodes are available: 3 Insufficient cpu"}
@@ -254,12 +257,16 @@ def test_an_endpoint_that_is_not_listening_differs_from_a_busy_one() -> None:
         def list(self, kind: str, *which: object) -> list[Any]:
             return []
 
-    told = {"1": "", "2": "no answer came (not connected: [Errno 111] Connect call failed)", "3": "no answer in 1 s"}
+    errors_by_ip = {
+        "1": "",
+        "2": "no answer came (not connected: [Errno 111] Connect call failed)",
+        "3": "no answer in 1 s",
+    }
     asked: list[str] = []
 
     def exchange(ip: str, within: float) -> str:
         asked.append(ip)
-        return told[ip]
+        return errors_by_ip[ip]
 
     system: Any = SimpleNamespace(
         profile=SHOP,
@@ -272,7 +279,7 @@ def test_an_endpoint_that_is_not_listening_differs_from_a_busy_one() -> None:
     sampler = samples.Sampler(system, 0.1)
     seen = sampler.take_sample()
     assert (seen.unresponsive, seen.not_listening) == (["b", "c"], ["b"])
-    told["2"] = ""
+    errors_by_ip["2"] = ""
     assert (sampler.take_sample().unresponsive, sampler.take_sample().not_listening) == (["c"], [])
     assert asked == ["1", "2", "3", "2", "3", "3"]
     assert sampler.answered == {"a", "b"}

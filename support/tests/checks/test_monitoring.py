@@ -40,11 +40,11 @@ DETAILED, READY = "/health/detailed/", "/health/ready/"
 
 def pages(*changes: tuple[str, int, Mapping[str, Any]], seconds: float = 0.1) -> health_pages.HealthPages:
     """The pages of one instance, all well but for the changed ones."""
-    told = {path: (200, body) for path, body in BODIES.items()}
-    told |= {path: (status, {**BODIES[path], **body}) for path, status, body in changes}
+    responses = {path: (200, body) for path, body in BODIES.items()}
+    responses |= {path: (status, {**BODIES[path], **body}) for path, status, body in changes}
     answers = {
         path: HttpResponse("GET", path, status, json.dumps(body), seconds=seconds)
-        for path, (status, body) in told.items()
+        for path, (status, body) in responses.items()
     }
     return health_pages.HealthPages(
         [health_pages.PodHealthPages("django-a", answers)], "1.0.0", ["worker-a", "worker-b"]
@@ -321,9 +321,9 @@ def test_logs_without_secrets_are_accepted() -> None:
 )
 def test_a_secret_in_any_spelling_is_found_and_not_shown(text: Any, words: str) -> None:
     matcher = secrets_in_logs.contain_no_secret(SECRETS)
-    said = mismatch(matcher, [journal({}, text)])
-    assert words in said
-    assert "correct-horse" not in said
+    message = mismatch(matcher, [journal({}, text)])
+    assert words in message
+    assert "correct-horse" not in message
 
 
 def test_missing_logs_or_secrets_are_inconclusive() -> None:

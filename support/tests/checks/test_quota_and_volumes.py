@@ -78,8 +78,8 @@ def test_an_additional_stricter_rule_is_reported() -> None:
     agreed = budget_of(seen_quota())
     stricter = {"spec": {"limits": [{"type": "Container", "max": {"memory": "512Mi"}}]}}
     both = replace(agreed, ranges=[stricter, *agreed.ranges])
-    said = "the max of a container has memory 536870912 and 1073741824 in different LimitRanges"
-    assert said in mismatch(conforms_to_profile(), both)
+    message = "the max of a container has memory 536870912 and 1073741824 in different LimitRanges"
+    assert message in mismatch(conforms_to_profile(), both)
     assert conforms_to_profile().matches(replace(agreed, ranges=[*agreed.ranges] * 2))
 
 
@@ -144,11 +144,11 @@ def test_surge_pods_during_a_rollout(strategy: Any, size: int, further: int) -> 
 def test_effective_resources_of_one_pod() -> None:
     small = {"resources": {"requests": {"cpu": "50m"}, "limits": {"cpu": "1", "memory": "320Mi"}}}
     first = {"resources": {"limits": {"cpu": "2", "memory": "64Mi"}}}
-    found = capacity.pod_resources({"containers": [small, {}], "initContainers": [first]}, budget_of(seen_quota()))
-    assert found["requests.cpu"] == Decimal("2")  # the first step has a limit only
-    assert found["requests.memory"] == (320 + 32) * 1024**2
-    assert found["limits.cpu"] == Decimal("2")
-    assert found["limits.memory"] == (320 + 128) * 1024**2
+    resources = capacity.pod_resources({"containers": [small, {}], "initContainers": [first]}, budget_of(seen_quota()))
+    assert resources["requests.cpu"] == Decimal("2")  # the first step has a limit only
+    assert resources["requests.memory"] == (320 + 32) * 1024**2
+    assert resources["limits.cpu"] == Decimal("2")
+    assert resources["limits.memory"] == (320 + 128) * 1024**2
 
 
 def test_every_quota_resource_is_compared_with_its_need() -> None:
@@ -178,7 +178,7 @@ def test_a_resource_without_headroom_is_reported(lines: Any, words: str) -> None
     assert words in mismatch(matcher, capacity.ResourceNeed(lines))
 
 
-def test_of_a_cronjob_one_run_takes_room_however_many_have_finished() -> None:
+def test_a_cronjob_counts_once_towards_the_quota() -> None:
     api, place = FakeApi(), PROFILE.cluster.namespace
     for part in PROFILE.entries.values():
         spec = {"replicas": 1, "strategy": {"type": "Recreate"}, "template": {"spec": {}}}
@@ -268,6 +268,6 @@ def test_a_quota_without_room_for_more_pods_is_reported(
     hard: dict[str, str], used: dict[str, str], more: int, found: list[str]
 ) -> None:
     body = {"metadata": {"name": "q"}, "spec": {"hard": hard}, "status": {"hard": hard, "used": used}}
-    seen = quota.pod_quota_shortfalls(budget_of(body), more)
-    assert len(seen) == len(found)
-    assert all(message.startswith(begin) for message, begin in zip(seen, found, strict=True))
+    shortfalls = quota.pod_quota_shortfalls(budget_of(body), more)
+    assert len(shortfalls) == len(found)
+    assert all(message.startswith(begin) for message, begin in zip(shortfalls, found, strict=True))

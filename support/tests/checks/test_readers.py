@@ -124,23 +124,26 @@ def system_of(memory: Memory) -> Any:
     )
 
     def the(_: type, name: str) -> Any:
-        made: Any = workload_class_for(PROFILE, name)(system, name)
-        vars(made)["sql"] = SimpleNamespace(value=lambda *_: "/var/lib/postgresql/data/pgroot")
-        return made
+        store: Any = workload_class_for(PROFILE, name)(system, name)
+        vars(store)["sql"] = SimpleNamespace(value=lambda *_: "/var/lib/postgresql/data/pgroot")
+        return store
 
     system.the = the
     return system
 
 
-_REDIS_REPLIES = {"CONFIG": ["dir", "/var/lib/redis"], "INFO": "# Server\r\nconfig_file:/var/lib/redis/sentinel.conf\r\n"}
+_REDIS_REPLIES = {
+    "CONFIG": ["dir", "/var/lib/redis"],
+    "INFO": "# Server\r\nconfig_file:/var/lib/redis/sentinel.conf\r\n",
+}
 
 
 def test_the_environment_is_read_from_the_running_pod(memory: Memory) -> None:
-    seen = in_use.read_running_configuration(system_of(memory))
-    assert len(seen.pods) == len(PROFILE.entries)
-    assert seen.pods[0].environment == {"REDIS_PASSWORD": "hidden-value-1", "LOG_LEVEL": "INFO", "EMPTY": ""}
-    assert seen.versions is VERSIONS
-    assert "hidden-value-1" not in repr(seen)
+    result = in_use.read_running_configuration(system_of(memory))
+    assert len(result.pods) == len(PROFILE.entries)
+    assert result.pods[0].environment == {"REDIS_PASSWORD": "hidden-value-1", "LOG_LEVEL": "INFO", "EMPTY": ""}
+    assert result.versions is VERSIONS
+    assert "hidden-value-1" not in repr(result)
 
 
 def test_an_unreadable_environment_is_inconclusive(memory: Memory) -> None:
@@ -153,11 +156,11 @@ def test_an_unreadable_environment_is_inconclusive(memory: Memory) -> None:
 
 
 def test_secrets_are_read_but_never_printed(memory: Memory) -> None:
-    seen = configuration.read_configuration(system_of(memory))
-    assert seen.secrets["redis-secrets"] == {"password": "hidden-value-1"}
-    assert seen.secrets["app-secrets"] == {}
-    assert ("redis-secrets", "password") in seen.required
-    assert "hidden-value-1" not in repr(seen)
+    result = configuration.read_configuration(system_of(memory))
+    assert result.secrets["redis-secrets"] == {"password": "hidden-value-1"}
+    assert result.secrets["app-secrets"] == {}
+    assert ("redis-secrets", "password") in result.required
+    assert "hidden-value-1" not in repr(result)
 
 
 def world_of(memory: Memory) -> Any:
@@ -167,12 +170,12 @@ def world_of(memory: Memory) -> Any:
 
 def test_the_quota_test_pod_never_runs_and_is_always_deleted(memory: Memory) -> None:
     world = world_of(memory)
-    seen = quota.try_to_create_pod(world, "does not say what it needs")
-    assert seen.created
-    assert seen.created["spec"]["nodeSelector"]
-    assert seen.left_behind == [seen.created["metadata"]["name"]]
+    result = quota.try_to_create_pod(world, "does not say what it needs")
+    assert result.created
+    assert result.created["spec"]["nodeSelector"]
+    assert result.left_behind == [result.created["metadata"]["name"]]
     world.clean_ups.run()
-    assert memory.deleted == list(seen.left_behind)
+    assert memory.deleted == list(result.left_behind)
 
 
 @pytest.mark.parametrize(
@@ -184,15 +187,15 @@ def test_the_quota_test_pod_never_runs_and_is_always_deleted(memory: Memory) -> 
     ],
 )
 def test_the_quota_test_pod_exceeds_the_limit(memory: Memory, demand: str, containers: list[Json]) -> None:
-    seen = quota.try_to_create_pod(world_of(memory), demand)
-    assert seen.created
-    assert [container["resources"]["limits"] for container in seen.created["spec"]["containers"]] == containers
+    result = quota.try_to_create_pod(world_of(memory), demand)
+    assert result.created
+    assert [container["resources"]["limits"] for container in result.created["spec"]["containers"]] == containers
 
 
 def test_a_rejected_quota_test_pod_leaves_nothing(memory: Memory) -> None:
     memory.refusal = ApiError(403, "Forbidden", "maximum memory usage per Container is 1Gi")
-    seen = quota.try_to_create_pod(world_of(memory), "needs more memory than one instance may have")
-    assert is_rejected_because(QUOTA_EXCEEDED).matches(seen), mismatch(is_rejected_because(QUOTA_EXCEEDED), seen)
+    result = quota.try_to_create_pod(world_of(memory), "needs more memory than one instance may have")
+    assert is_rejected_because(QUOTA_EXCEEDED).matches(result), mismatch(is_rejected_because(QUOTA_EXCEEDED), result)
 
 
 @pytest.mark.parametrize("status", [429, 504])
@@ -208,7 +211,7 @@ def test_without_permission_to_create_pods_the_quota_test_is_inconclusive(memory
         quota.try_to_create_pod(world_of(memory), "does not say what it needs")
 
 
-def test_a_claim_is_seen_with_its_users_and_their_folders(memory: Memory) -> None:
+def test_a_claim_is_read_with_its_pods_and_data_folders(memory: Memory) -> None:
     holder = pod("cache", 0, volumes=[{"name": "data", "persistentVolumeClaim": {"claimName": "data-redis-0"}}])
     holder["spec"]["containers"][0]["volumeMounts"] = [{"name": "data", "mountPath": "/var/lib/redis"}]
     memory.objects["pods"] = [holder]
@@ -220,13 +223,13 @@ def test_a_claim_is_seen_with_its_users_and_their_folders(memory: Memory) -> Non
     others = ("data-redis-7", "backups", "backups-0")
     memory.objects["persistentvolumeclaims"] = [body, *({**body, "metadata": {"name": name}} for name in others)]
     system = system_of(memory)
-    seen = volumes.read_claims(system)
-    claims = {claim.name: claim for claim in seen.claims}
+    result = volumes.read_claims(system)
+    claims = {claim.name: claim for claim in result.claims}
     assert claims["data-redis-0"].complaints() == []
     assert claims["data-redis-1"].complaints() == [
         "cache data is not on a persistent volume: claim data-redis-1 is missing"
     ]
-    assert seen.unused == ["data-redis-7"], "a claim of a backup is mounted only while its Job runs"
+    assert result.unused == ["data-redis-7"], "a claim of a backup is mounted only while its Job runs"
     system.subject = "cache"
     assert volumes.read_claims(system).unused == [], "a general promise allows what a scale-down has left"
 

@@ -130,8 +130,8 @@ def seen_at_noon(restarted: int, lasted: float, since: float, sidecar: str = "si
 
 @pytest.mark.parametrize("since", [0, 7, 14.9])
 def test_a_crash_looping_pod_is_not_ready_between_crashes(since: float) -> None:
-    told = ["db-0 keeps restarting: sidecar (Error, exit code 1)"]
-    assert seen_at_noon(restarted=5, lasted=15, since=since) == told
+    expected = ["db-0 keeps restarting: sidecar (Error, exit code 1)"]
+    assert seen_at_noon(restarted=5, lasted=15, since=since) == expected
 
 
 @pytest.mark.parametrize(

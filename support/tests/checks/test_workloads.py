@@ -85,13 +85,13 @@ def test_an_untested_workload_is_inconclusive() -> None:
 # ---------------------------------------------------------------- releases
 
 NOTHING: Any = None
-STORY = rollout.Release(NOTHING, NOTHING, 0.0, [POD, OTHER], 2, "2.0.0")
+RELEASE = rollout.Release(NOTHING, NOTHING, 0.0, [POD, OTHER], 2, "2.0.0")
 BODY = {"spec": {"replicas": 2}, "status": {"conditions": [{"type": "Progressing", "reason": "ReplicaSetUpdated"}]}}
 ROLLOUT = rollout.Rollout(BODY, [POD, OTHER], frozenset({POD.ip, OTHER.ip}))
 
 
 def test_old_pods_in_service_are_enough() -> None:
-    assert rollout._old_pod_problems(STORY, ROLLOUT) == []
+    assert rollout._old_pod_problems(RELEASE, ROLLOUT) == []
     assert ROLLOUT.reason == "ReplicaSetUpdated"
 
 
@@ -107,21 +107,21 @@ def test_old_pods_in_service_are_enough() -> None:
     ],
 )
 def test_an_old_pod_that_does_not_serve_is_reported(seen: rollout.Rollout) -> None:
-    assert rollout._old_pod_problems(STORY, seen) == ["1 of 2 old pods serve (django-2 do not)"]
+    assert rollout._old_pod_problems(RELEASE, seen) == ["1 of 2 old pods serve (django-2 do not)"]
 
 
 def test_a_replacement_that_cannot_start_is_reported_with_its_cause() -> None:
     trouble = "cannot start: key app-password missing in Secret postgres-secrets"
     seen = replace(ROLLOUT, pods=[POD, replace(OTHER, uid="new", trouble=trouble)])
-    assert rollout._new_pod_problems(STORY, seen) == [f"replacement pod {trouble}"]
+    assert rollout._new_pod_problems(RELEASE, seen) == [f"replacement pod {trouble}"]
 
 
 def test_every_instance_must_report_the_version() -> None:
-    matcher, told = rollout.all_report_version("2.0.0"), rollout.PodVersions({"a": "2.0.0", "b": "2.0.0"}, 2, [])
-    assert matcher.matches(told)
-    assert "b reports 1.0.0" in mismatch(matcher, replace(told, reported={"a": "2.0.0", "b": "1.0.0"}))
-    assert "1 of 2 pods" in mismatch(matcher, replace(told, reported={"a": "2.0.0"}))
-    assert "a of the former version still serves" in mismatch(matcher, replace(told, old=["a"]))
+    matcher, versions = rollout.all_report_version("2.0.0"), rollout.PodVersions({"a": "2.0.0", "b": "2.0.0"}, 2, [])
+    assert matcher.matches(versions)
+    assert "b reports 1.0.0" in mismatch(matcher, replace(versions, reported={"a": "2.0.0", "b": "1.0.0"}))
+    assert "1 of 2 pods" in mismatch(matcher, replace(versions, reported={"a": "2.0.0"}))
+    assert "a of the former version still serves" in mismatch(matcher, replace(versions, old=["a"]))
 
 
 LONG = HttpResponse("GET", "/export", 200, "sku\nRING\n# end 20\n", {}, 8.0)
@@ -227,13 +227,13 @@ def requests(looks: int, answer: HttpResponse) -> exports.LongRequests:
     return exports.LongRequests(system, store, [POD])
 
 
-def test_long_requests_follow_each_other_until_the_instance_leaves() -> None:
-    made = requests(3, LONG)
-    made.start()
-    made._running[0].result()
-    assert made.responses == {"django-1": [LONG] * 3}
-    made.stop()
-    made.stop()
+def test_long_requests_repeat_until_the_pod_terminates() -> None:
+    long_requests = requests(3, LONG)
+    long_requests.start()
+    long_requests._running[0].result()
+    assert long_requests.responses == {"django-1": [LONG] * 3}
+    long_requests.stop()
+    long_requests.stop()
 
 
 def test_an_unknown_defect_of_a_release_names_the_known_ones() -> None:

@@ -62,12 +62,12 @@ def texts(svg: str) -> list[str]:
 def test_the_chart_names_the_fault_and_the_primaries(svg: str) -> None:
     shown = texts(svg)
     assert CHART.title in shown
-    assert "db-0 led before, db-2 leads now" in shown
+    assert "primary before: db-0, primary now: db-2" in shown
     assert {"holdfast-2 loses power", "db-2 takes over", "seconds from the fault"} <= set(shown)
     assert "sales <at> the entrance" in shown, "names are escaped"
 
 
-def test_bounds_limit_and_bar_are_labelled_lengths(svg: str) -> None:
+def test_outage_bounds_and_limits_are_labelled_with_their_duration(svg: str) -> None:
     shown = texts(svg)
     for name, length in (
         ("away", "21.40 to 22.10 s"),
@@ -78,7 +78,7 @@ def test_bounds_limit_and_bar_are_labelled_lengths(svg: str) -> None:
         assert length in shown
 
 
-def test_limit_and_bar_are_measured_from_the_last_success_like_the_upper_bound() -> None:
+def test_limits_are_drawn_from_the_last_success() -> None:
     spans = {name: span for name, _, span, _ in _duration_brackets(CHART)}
     assert spans["promised at most"] == ChartInterval(-0.2, 29.8)
     assert spans["its settings allow"] == ChartInterval(-0.2, 28.8)

@@ -100,23 +100,23 @@ def test_events_come_in_the_order_in_which_they_happened() -> None:
 def test_pod_and_node_tables_show_reasons() -> None:
     killed = {"lastState": {"terminated": {"reason": "OOMKilled", "exitCode": 137, "finishedAt": stamp(5)}}}
     waiting = {"state": {"waiting": {"reason": "CrashLoopBackOff", "message": "back-off 10s"}}}
-    found = named(
+    attachments = named(
         collect_diagnostics(FakeCluster(pods=[pod("db-0", restarts=2, ready=False, **killed, **waiting)]), "shop")
     )
-    assert "CrashLoopBackOff" in found["pods"]
-    assert "main was OOMKilled, exit code 137" in found["pods"]
-    assert "0 of 1" in found["pods"]
-    assert "Ready is Unknown: NodeStatusUnknown" in found["nodes"]
-    assert "node.kubernetes.io/unreachable" in found["nodes"]
-    assert "MemoryPressure" not in found["nodes"]
+    assert "CrashLoopBackOff" in attachments["pods"]
+    assert "main was OOMKilled, exit code 137" in attachments["pods"]
+    assert "0 of 1" in attachments["pods"]
+    assert "Ready is Unknown: NodeStatusUnknown" in attachments["nodes"]
+    assert "node.kubernetes.io/unreachable" in attachments["nodes"]
+    assert "MemoryPressure" not in attachments["nodes"]
 
 
 def test_logs_of_present_and_former_containers_are_redacted() -> None:
     cluster = FakeCluster(pods=[pod("db-0", restarts=1), pod("db-1")], log="password=hunter22", previous="old words")
-    found = named(collect_diagnostics(cluster, "shop", since_s=60))
-    assert found["log of db-0 / main"] == "password=[redacted]"
-    assert found["log of db-0 / main before its restart"] == "old words"
-    assert "log of db-1 / main before its restart" not in found
+    attachments = named(collect_diagnostics(cluster, "shop", since_s=60))
+    assert attachments["log of db-0 / main"] == "password=[redacted]"
+    assert attachments["log of db-0 / main before its restart"] == "old words"
+    assert "log of db-1 / main before its restart" not in attachments
     assert ("db-0", True, None) in cluster.asked
     assert ("db-1", False, 60) in cluster.asked
 
@@ -131,11 +131,11 @@ def test_only_selected_pods_are_collected_each_once() -> None:
 def test_unhealthy_pods_come_first_and_omitted_logs_are_listed() -> None:
     pods = [pod(f"db-{number}") for number in range(5)] + [pod("db-9", ready=False)]
     ticks = iter(range(100))
-    found = collect_diagnostics(FakeCluster(pods=pods), "shop", within=3, clock=lambda: float(next(ticks)))
-    logs = [attachment.name for attachment in found if attachment.name.startswith("log of")]
+    attachments = collect_diagnostics(FakeCluster(pods=pods), "shop", within=3, clock=lambda: float(next(ticks)))
+    logs = [attachment.name for attachment in attachments if attachment.name.startswith("log of")]
     assert logs == ["log of db-9 / main", "log of db-0 / main"]
-    assert found[-1].name == "logs left out"
-    assert found[-1].body.splitlines() == [
+    assert attachments[-1].name == "logs left out"
+    assert attachments[-1].body.splitlines() == [
         "Logs left out, because collection stops after 3 s or 600 kB:",
         *(f"db-{n} / main" for n in range(1, 5)),
     ]
@@ -151,15 +151,15 @@ def test_a_long_log_keeps_its_end_and_says_so() -> None:
 
 def test_all_logs_together_are_bounded() -> None:
     pods = [pod(f"db-{number:02}") for number in range(40)]
-    found = collect_diagnostics(FakeCluster(pods=pods, log="y" * 100_000), "shop")
-    assert sum(len(attachment.body) for attachment in found) < 700_000
-    assert "logs left out" in named(found)
+    attachments = collect_diagnostics(FakeCluster(pods=pods, log="y" * 100_000), "shop")
+    assert sum(len(attachment.body) for attachment in attachments) < 700_000
+    assert "logs left out" in named(attachments)
 
 
 def test_api_errors_are_not_raised() -> None:
     refused = Forbidden(403, "Forbidden", "pods is forbidden")
-    found = named(collect_diagnostics(FakeCluster(events=refused, nodes=refused, pods=refused), "shop"))
-    assert found == {
+    attachments = named(collect_diagnostics(FakeCluster(events=refused, nodes=refused, pods=refused), "shop"))
+    assert attachments == {
         "events": "could not be read: Forbidden (403): pods is forbidden",
         "nodes": "could not be read: Forbidden (403): pods is forbidden",
         "pods": "could not be read: Forbidden (403): pods is forbidden",
@@ -179,6 +179,6 @@ def test_a_log_that_is_gone_is_left_out_and_one_that_fails_is_named() -> None:
 
 
 def test_empty_events_and_logs_get_a_note() -> None:
-    found = named(collect_diagnostics(FakeCluster(pods=[pod("db-0")], log=""), "shop"))
-    assert found["events, in order"] == "none in the last 300 s"
-    assert found["log of db-0 / main"] == "(no log output in this period)"
+    attachments = named(collect_diagnostics(FakeCluster(pods=[pod("db-0")], log=""), "shop"))
+    assert attachments["events, in order"] == "none in the last 300 s"
+    assert attachments["log of db-0 / main"] == "(no log output in this period)"

@@ -76,9 +76,9 @@ def three_scenarios() -> None:
             steps.append(
                 step(status, "What the restore cost", asdict(RestoreMeasurement(what, 1.0, 2.0, 60.0, "kept")))
             )
-        told = result(status) | {"name": ODD, "historyId": status, "uuid": status, "steps": steps}
-        told["statusDetails"] = {} if status == "passed" else {"message": str(DOWN), "explanation": to_json(DOWN)}
-        (folders.results_dir() / f"{status}-result.json").write_text(json.dumps(told))
+        raw_result = result(status) | {"name": ODD, "historyId": status, "uuid": status, "steps": steps}
+        raw_result["statusDetails"] = {} if status == "passed" else {"message": str(DOWN), "explanation": to_json(DOWN)}
+        (folders.results_dir() / f"{status}-result.json").write_text(json.dumps(raw_result))
 
 
 @pytest.mark.parametrize(

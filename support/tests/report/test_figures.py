@@ -26,8 +26,8 @@ def test_percentiles_are_computed_over_all_responses(tmp_path: Path) -> None:
     for number, took in enumerate((slow, quick)):
         (tmp_path / f"{number}.json").write_text(json.dumps(asdict(LatencyStats("sales", "always", 5.0, number, took))))
         attached = [{"name": "How long answers took", "source": f"{number}.json"}]
-        told = {"name": f"{number}", "status": "passed", "stop": number, "attachments": attached}
-        (tmp_path / f"{number}-result.json").write_text(json.dumps(told))
+        body = {"name": f"{number}", "status": "passed", "stop": number, "attachments": attached}
+        (tmp_path / f"{number}-result.json").write_text(json.dumps(body))
     (both,) = read_latencies(tmp_path)
     assert (both.served, both.failed, both.seconds, both.average) == (1000, 1, 10.0, 19.9)
     assert (both.percentile_ms(95), both.percentile_ms(99), both.percentile_ms(100)) == (10, 10, 1000)
@@ -62,12 +62,12 @@ def measured(folder: Path, connect: Callable[[], Cluster], profiles: Mapping[str
     return read_resource_usage(folder)
 
 
-def test_a_part_that_was_missing_from_a_sample_is_no_larger_than_the_total() -> None:
+def test_usage_of_an_intermittent_workload_stays_within_the_total() -> None:
     web, cache = (0.4, 90.0), (0.1, 10.0)
-    found = _summarize_usage(
+    summaries = _summarize_usage(
         [{"web": web, "cache": cache, "altogether": (0.5, 100.0)}, {"cache": cache, "altogether": cache}]
     )
-    assert [(usage.part, usage.memory) for usage in found] == [("cache", 10), ("web", 45), ("altogether", 55)]
+    assert [(usage.part, usage.memory) for usage in summaries] == [("cache", 10), ("web", 45), ("altogether", 55)]
 
 
 def test_usage_of_a_workload_is_summed_over_its_pods(tmp_path: Path) -> None:
@@ -79,8 +79,8 @@ def test_usage_of_a_workload_is_summed_over_its_pods(tmp_path: Path) -> None:
         ("somebody", "0", "1Gi"),
     ):
         used = [{"name": "one", "usage": {"cpu": cores, "memory": memory}}]
-        told = {"metadata": {"name": name}, "timestamp": "2026-01-01T00:00:00Z", "containers": used}
-        cluster.put("podmetrics", told, SHOP.cluster.namespace)
+        body = {"metadata": {"name": name}, "timestamp": "2026-01-01T00:00:00Z", "containers": used}
+        cluster.put("podmetrics", body, SHOP.cluster.namespace)
     seen = measured(tmp_path, cluster.as_cluster, {"jewelry-shop": SHOP})
     assert seen.samples == 1
     assert [(usage.part, usage.most_cores, usage.memory / 2**30) for usage in seen.parts] == [

@@ -266,7 +266,7 @@ def test_two_checks_of_one_failure_are_told_apart() -> None:
 def test_missing_measurements_are_explained() -> None:
     rendered = page(KEPT)
     assert "Not measured: nothing was broken on purpose" in rendered
-    unmeasured = render(run_with(KEPT), used=RunUsage(missing="the account may not <look>"))
+    unmeasured = render(run_with(KEPT), usage=RunUsage(missing="the account may not <look>"))
     assert "Not measured: nobody came often enough" in unmeasured
     assert "Not measured: the account may not &lt;look&gt;." in unmeasured
 
@@ -301,7 +301,7 @@ def test_identical_failures_share_a_card_and_a_fix_but_are_both_counted() -> Non
         "prove b &&\nprove c",
     ]
     assert (rendered.count("Refused."), rendered.count("[no-copy] The same as above.")) == (1, 1)
-    assert "1 broken ○ 1 not run 2 checks of broken promises are inconclusive" in words_of(rendered)
+    assert "1 broken ○ 1 not run broken promises also have 2 inconclusive checks" in words_of(rendered)
 
 
 def test_a_later_error_appears_once_and_does_not_hide_the_observations() -> None:

@@ -271,9 +271,9 @@ def test_a_self_explanatory_error_has_no_stack_trace_anywhere(mixture: Run) -> N
     for name in ("Is refused", "May not look", "Is not known"):
         assert "trace" not in mixture.results[name]["statusDetails"]
         assert "Traceback" not in junit[name]
-        told = mixture.console.split(f"Scenario: {name}\n")[1].split("Scenario:")[0]
-        assert "Traceback" not in told
-        assert mixture.results[name]["statusDetails"]["message"] in told
+        output = mixture.console.split(f"Scenario: {name}\n")[1].split("Scenario:")[0]
+        assert "Traceback" not in output
+        assert mixture.results[name]["statusDetails"]["message"] in output
     assert 'File "' not in junit["Is refused before it begins"]
     assert "Traceback" in junit["Breaks in a step"], "an error of the suite itself"
 
@@ -368,7 +368,7 @@ def test_an_error_before_the_first_scenario_is_reported(tmp_path: Path) -> None:
     ]
 
 
-def test_a_run_that_never_began_is_reported_also_when_nobody_said_why(tmp_path: Path) -> None:
+def test_a_run_that_never_began_is_reported_without_a_known_reason(tmp_path: Path) -> None:
     run = behave(tmp_path, kind="before_all_silent")
     assert run.code == 1
     assert run.results["The run as a whole"]["statusDetails"]["message"].startswith("The run ended before its first")

@@ -140,9 +140,9 @@ def test_the_renderer_loads_beside_the_scenarios_and_the_verdict_does_not_wait_f
 def test_the_chat_has_the_verdict_also_without_a_report(test: Test, monkeypatch: pytest.MonkeyPatch) -> None:
     failing = MagicMock(side_effect=Refusal("Node is missing.", "Get it.", ExitCode.BUILD_FAILED))
     monkeypatch.setattr(conclusion, "build_report", failing)
-    (told,) = test(1, result("failed")).chat
-    assert told.startswith("*1 promise is broken*")
-    assert told.endswith("There is no report. Node is missing. Get it.")
+    (message,) = test(1, result("failed")).chat
+    assert message.startswith("*1 promise is broken*")
+    assert message.endswith("There is no report. Node is missing. Get it.")
 
 
 def test_the_chat_is_notified_once_when_faults_begin(test: Test, monkeypatch: pytest.MonkeyPatch) -> None:
@@ -163,10 +163,10 @@ def test_the_chat_is_notified_once_when_faults_begin(test: Test, monkeypatch: py
 
 
 def test_the_chat_gets_its_own_markup() -> None:
-    told = messages.run_result_message(
+    message = messages.run_result_message(
         verdict(KEPT, LOST), [FaultOutage("the database | its machine crashes", KEPT, WAITED)]
     )
-    assert told.splitlines() == [
+    assert message.splitlines() == [
         "*1 promise is broken*",
         "1 of 2 checks are green; 1 promise is kept, 1 is broken.",
         "",
@@ -179,9 +179,11 @@ def test_the_chat_gets_its_own_markup() -> None:
 
 
 def test_a_message_stays_short_with_many_failures() -> None:
-    told = messages.run_result_message(verdict(*(replace(LOST, message=f"{n} {'x' * 100_000}") for n in range(50))), [])
-    assert len(told) < 12_000
-    assert told.endswith("The report has 40 more.")
+    message = messages.run_result_message(
+        verdict(*(replace(LOST, message=f"{n} {'x' * 100_000}") for n in range(50))), []
+    )
+    assert len(message) < 12_000
+    assert message.endswith("The report has 40 more.")
 
 
 @pytest.mark.parametrize(
@@ -190,12 +192,12 @@ def test_a_message_stays_short_with_many_failures() -> None:
 def test_names_and_messages_cause_no_formatting_or_mentions(sign: str) -> None:
     red = result_with(Explanation(f"a {sign} b", causes=[f"c {sign}"]), subject=f"one {sign}")
     judged, failures = verdict(KEPT, red), [FaultOutage(f"d {sign}", red, WAITED)]
-    for told in (
+    for message in (
         summary(run_with(red, KEPT, failures=failures)),
         messages.run_result_message(judged, failures),
         messages.escape_slack(sign),
     ):
-        assert sign not in told
+        assert sign not in message
 
 
 def test_ordinary_words_stay_readable() -> None:

@@ -88,7 +88,12 @@ def test_a_run_of_general_features_lists_no_scripts():
 
 def test_the_catalogue_claims_nothing_for_what_has_never_run():
     page, console = conclusion.catalogue_page(None, "none"), conclusion.render_catalogue_text()
-    assert "proved by" not in page + console
+    statuses = {re.fullmatch(r"\S+ +(.+?) +\d+ scenarios .*", line)[1] for line in console.splitlines()}
+    own_tests = {"covered by holdfast's own tests", "partly covered by holdfast's own tests"}
+    assert statuses == {"never checked", *own_tests}
+    last_results = re.findall(r"</ul></td><td>([^<]*)", page)
+    assert len(last_results) == len(promises())
+    assert set(last_results) == {"not checked", *own_tests}
     assert re.search(r"HF-09 +partly covered", console)
     for word in ("k3d", "setup-kind", "pdb", "GitHub Actions", "docker-compose", "7.5 minutes", "24 hours", "race det"):
         rows = re.findall(rf"<tr><td>[^<]*{word}.*?</tr>", page)

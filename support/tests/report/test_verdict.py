@@ -89,9 +89,9 @@ def test_a_run_passes_only_with_a_check_and_nothing_broken_or_inconclusive() -> 
 
 
 def test_an_error_outside_the_scenarios_fails_the_run() -> None:
-    found = verdict(result("passed", "JS-1"), result("broken", message="The run was stopped."))
-    assert not found.green
-    assert "The run was stopped." in found.failure_reasons
+    run_verdict = verdict(result("passed", "JS-1"), result("broken", message="The run was stopped."))
+    assert not run_verdict.green
+    assert "The run was stopped." in run_verdict.failure_reasons
 
 
 def about(subject: str, status: str, *ids: str) -> ScenarioResult:
@@ -100,19 +100,19 @@ def about(subject: str, status: str, *ids: str) -> ScenarioResult:
 
 def test_a_promise_is_kept_when_it_is_kept_for_every_subject() -> None:
     told = [about("orders", "passed", "PG-1"), about("users", "failed", "PG-1"), about("users", "passed", "PG-2")]
-    found = judge({"PG-1": "postgres", "PG-2": "postgres", "JS-1": "shop"}, {"PG-1": 1, "PG-2": 1}, told)
-    assert found.lines() == [
+    run_verdict = judge({"PG-1": "postgres", "PG-2": "postgres", "JS-1": "shop"}, {"PG-1": 1, "PG-2": 1}, told)
+    assert run_verdict.lines() == [
         "orders: 1 of 1 check is green; 1 promise is kept, 1 was not run",
         "users: 1 of 2 checks are green; 1 promise is kept, 1 is broken",
     ]
-    assert (found.for_promise("PG-1").state, found.for_promise("PG-2").state) == ("broken", "kept in part")
-    assert found.failure_reasons == "PG-1 for users broken: Why."
+    assert (run_verdict.for_promise("PG-1").state, run_verdict.for_promise("PG-2").state) == ("broken", "kept in part")
+    assert run_verdict.failure_reasons == "PG-1 for users broken: Why."
 
 
 def test_a_system_that_is_not_deployed_does_not_count() -> None:
     absent = ScenarioResult("x", "skipped", ["JS-1"], "not delivered", folder="shop")
-    found = judge({"PG-1": "postgres", "JS-1": "shop"}, {"PG-1": 1}, [absent, about("orders", "passed", "PG-1")])
-    assert found.lines() == ["1 of 1 check is green; 1 promise is kept"]
+    run_verdict = judge({"PG-1": "postgres", "JS-1": "shop"}, {"PG-1": 1}, [absent, about("orders", "passed", "PG-1")])
+    assert run_verdict.lines() == ["1 of 1 check is green; 1 promise is kept"]
 
 
 def test_results_are_read_from_a_folder(tmp_path: Path) -> None:
@@ -129,7 +129,7 @@ def test_a_result_with_an_empty_label_is_read(tmp_path: Path) -> None:
     assert [(parsed.status, parsed.promises) for parsed in read_results(tmp_path)] == [("failed", ["PG-115"])]
 
 
-def test_of_a_scenario_that_was_run_again_the_last_result_counts(tmp_path: Path) -> None:
+def test_the_last_attempt_of_a_scenario_counts(tmp_path: Path) -> None:
     for stop, status, scenario in ((7, "failed", "a"), (9, "passed", "a"), (8, "failed", "b"), (3, "passed", "b")):
         told = {"name": scenario, "status": status, "stop": stop, "historyId": scenario}
         (tmp_path / f"{stop}-result.json").write_text(json.dumps(told))
@@ -156,8 +156,8 @@ def test_every_part_of_the_owners_documents_has_a_promise_that_is_checked_or_is_
 
 def test_what_the_report_says_of_the_document() -> None:
     told = [ScenarioResult("x", "passed", ["JS-101", "JS-201"], folder="jewelry-shop", subject="jewelry-shop")]
-    found = judge({promise.id: promise.system for promise in promises().values()}, {}, told)
-    assert conclusion.coverage_lines(found)[1].startswith(
+    run_verdict = judge({promise.id: promise.system for promise in promises().values()}, {}, told)
+    assert conclusion.coverage_lines(run_verdict)[1].startswith(
         "E2E groups with a checked promise: 3 of 18; not checked: 3. Service"
     )
 

@@ -129,9 +129,9 @@ def world_of(tmp_path: Path, home: Home, text: str) -> World:
         faults=lambda: fake(runner=runner),
         check_lease=lambda: None,
     )
-    made = World(suite, "notes", "notes")
-    made.installation = installation_for(made)
-    return made
+    world = World(suite, "notes", "notes")
+    world.installation = installation_for(world)
+    return world
 
 
 class Run:
@@ -174,12 +174,12 @@ def test_a_generic_feature_tests_only_its_website(world: World) -> None:
     ],
 )
 def test_a_website_is_reached_as_its_customers_reach_it(tmp_path: Path, home: Home, change: str, asked: str) -> None:
-    made = world_of(tmp_path, home, PROFILE.replace("notes:8000", change))
-    visits = ingress_nodes.request_at_every_address(made.installation)
+    world = world_of(tmp_path, home, PROFILE.replace("notes:8000", change))
+    visits = ingress_nodes.request_at_every_address(world.installation)
     assert visits.late_or_failed(2) == []
-    seen: Any = made.installation.observer
-    assert seen.asked[0] == ("GET", asked, change.partition('"')[0])
-    assert seen.asked[1][1] == f"{asked}start", "the page to which the first one leads"
+    observer: Any = world.installation.observer
+    assert observer.asked[0] == ("GET", asked, change.partition('"')[0])
+    assert observer.asked[1][1] == f"{asked}start", "the page to which the first one leads"
 
 
 def test_every_ingress_node_serves_the_page(tmp_path: Path, home: Home) -> None:
@@ -189,29 +189,29 @@ def test_every_ingress_node_serves_the_page(tmp_path: Path, home: Home) -> None:
         ]
         spec = {"nodeName": name, "containers": [{"ports": [{"hostPort": 80}]}]}
         home.put("pods", ready_pod(f"any-controller-{name}") | {"spec": spec}, "projectcontour")
-    made = world_of(tmp_path, home, PROFILE.replace("notes:8000", "notes.example.org"))
-    seen: Any = made.installation.observer
-    seen.broken = lambda url: "10.5.0.1" in url
-    told = ingress_nodes.request_at_every_address(made.installation).late_or_failed(2)
-    assert len(told) == 1
-    assert told[0].startswith("through two: / was answered 503")
+    world = world_of(tmp_path, home, PROFILE.replace("notes:8000", "notes.example.org"))
+    observer: Any = world.installation.observer
+    observer.broken = lambda url: "10.5.0.1" in url
+    problems = ingress_nodes.request_at_every_address(world.installation).late_or_failed(2)
+    assert len(problems) == 1
+    assert problems[0].startswith("through two: / was answered 503")
 
 
 def test_the_cause_of_an_outage_is_listed_first(world: World) -> None:
-    seen: Any = world.installation.observer
-    seen.broken, seen.silent = lambda _: True, {("10.0.0.0", 8000), ("10.0.0.1", 8000)}
-    told = ingress_nodes.request_at_every_address(world.installation).late_or_failed(2)
-    assert told[0] == "notes routes to port 8000, where no process listens: 10.0.0.0, 10.0.0.1"
-    assert told[1].startswith("through the Service notes: ")
+    observer: Any = world.installation.observer
+    observer.broken, observer.silent = lambda _: True, {("10.0.0.0", 8000), ("10.0.0.1", 8000)}
+    problems = ingress_nodes.request_at_every_address(world.installation).late_or_failed(2)
+    assert problems[0] == "notes routes to port 8000, where no process listens: 10.0.0.0, 10.0.0.1"
+    assert problems[1].startswith("through the Service notes: ")
 
 
 def test_one_wrong_response_is_found_and_a_foreign_endpoint_is_named(world: World, home: Home) -> None:
     stranger = {"addresses": ["10.0.0.9"], "targetRef": {"name": "maintenance"}}
     home.objects["endpointslices", SPACE, "notes-x"]["endpoints"].append(stranger)
-    seen: Any = world.installation.observer
-    seen.broken = lambda _: len(seen.asked) == 41
-    told = ingress_nodes.request_at_every_address(world.installation).late_or_failed(2)
-    assert told[0] == "the Service notes also leads to pod maintenance, which the profile does not know"
+    observer: Any = world.installation.observer
+    observer.broken = lambda _: len(observer.asked) == 41
+    problems = ingress_nodes.request_at_every_address(world.installation).late_or_failed(2)
+    assert problems[0] == "the Service notes also leads to pod maintenance, which the profile does not know"
 
 
 @pytest.mark.parametrize(
@@ -229,10 +229,10 @@ def test_a_network_policy_is_named_only_if_it_shuts_customers_out(
 ) -> None:
     spec = {"podSelector": {"matchLabels": {"app": selected}}, "ingress": rules}  # not on the observer's way
     home.put("networkpolicies", {"metadata": {"name": "lock"}, "spec": spec}, SPACE)
-    seen: Any = world.installation.observer
-    seen.ask_http = lambda *_, **__: HttpAnswer(0, {}, "", 5.0, "time is over")
-    told = ingress_nodes.request_at_every_address(world.installation).late_or_failed(2)
-    assert (told[0] == "the NetworkPolicy lock admits nothing from other namespaces to front") is named
+    observer: Any = world.installation.observer
+    observer.ask_http = lambda *_, **__: HttpAnswer(0, {}, "", 5.0, "time is over")
+    problems = ingress_nodes.request_at_every_address(world.installation).late_or_failed(2)
+    assert (problems[0] == "the NetworkPolicy lock admits nothing from other namespaces to front") is named
 
 
 def test_an_error_page_is_no_page(world: World) -> None:
@@ -248,10 +248,10 @@ def test_an_error_page_is_no_page(world: World) -> None:
 def test_a_selector_that_fits_no_pod_is_named(world: World, home: Home) -> None:
     home.objects["services", SPACE, "notes"]["spec"]["selector"] = {"app": "fornt"}
     home.objects["endpointslices", SPACE, "notes-x"]["endpoints"] = []
-    seen: Any = world.installation.observer
-    seen.broken = lambda _: True
-    told = ingress_nodes.request_at_every_address(world.installation).late_or_failed(2)
-    assert told[0] == "notes has no endpoints: no pod has the labels of its selector, app=fornt"
+    observer: Any = world.installation.observer
+    observer.broken = lambda _: True
+    problems = ingress_nodes.request_at_every_address(world.installation).late_or_failed(2)
+    assert problems[0] == "notes has no endpoints: no pod has the labels of its selector, app=fornt"
 
 
 def test_an_instance_of_the_website_is_one_of_each_workload_that_serves_it(world: World, home: Home) -> None:
@@ -268,9 +268,9 @@ def test_maintenance_evicts_two_pods_of_each_website_workload(world: World, home
     home.eviction_statuses = {"front-1": 429, "notes-1": 429}
     home.put("poddisruptionbudgets", {"metadata": {"name": "all"}, "spec": {"selector": {}}}, SPACE)
     watch(world)
-    seen = replacement.evict_two_pods_of_each(world)
-    assert seen.parts == ["front", "server"]
-    assert replacement.allows_one_eviction_at_a_time().matches(seen)
+    results = replacement.evict_two_pods_of_each(world)
+    assert results.parts == ["front", "server"]
+    assert replacement.allows_one_eviction_at_a_time().matches(results)
     with raises_explained(Unknown, headline="no workload.*two pods"):
         replacement.allows_one_eviction_at_a_time().matches(replacement.EvictionResults([], []))
 
@@ -294,7 +294,7 @@ def test_requests_count_only_after_the_preparation_for_the_fault(world: World, d
     assert looked[0], "who is turned away during the look at everything would be booked on the fault"
 
 
-def test_who_receives_requests_is_known_without_a_service_in_the_profile(world: World) -> None:
+def test_endpoints_are_found_without_a_service_in_the_profile(world: World) -> None:
     assert hung_pod.ready_endpoint_ips(world.installation) == {"10.0.0.0", "10.0.0.1"}
 
 

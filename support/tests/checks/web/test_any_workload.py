@@ -192,7 +192,7 @@ def test_the_next_replica_set_of_an_unknown_kind_is_found_too(tmp_path: Path, ho
     assert world.installation.profile.entry("server").selector == "app=notes"
 
 
-def test_an_owner_of_nothing_has_nobody_elses_pods(tmp_path: Path, home: Home) -> None:
+def test_a_workload_without_pods_is_not_given_foreign_ones(tmp_path: Path, home: Home) -> None:
     world = served_by(tmp_path, home, "owner: Rollout/notes")
     assert (pods(world), world.installation.parts.state("server").exists) == ([], False)
 

@@ -56,11 +56,11 @@ def test_a_termination_explains_only_failures_that_coincide_with_it(
     home.now = lambda: datetime(2001, 1, 1, 0, 1, tzinfo=UTC)  # type: ignore[method-assign]
     event = {"reason": "Killing", "involvedObject": {"name": pod}, "lastTimestamp": "2001-01-01T00:00:00Z"}
     home.put("events", {"metadata": {"name": "one"}, **event}, SPACE)
-    told = [
+    expected = [
         "requests were cut off while a pod terminated: 2 of 3 within 5 s after a pod of the server was told to stop",
         "the server has no preStop hook",
     ]
-    assert causes_of_errors(world, CUT, [SYSTEM_CLOCK.now() - ago for ago in failed_ago]) == told * named
+    assert causes_of_errors(world, CUT, [SYSTEM_CLOCK.now() - ago for ago in failed_ago]) == expected * named
 
 
 def test_what_was_checked_before_a_drain_comes_first_and_once(world: World, home: Home) -> None:

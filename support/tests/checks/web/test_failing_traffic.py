@@ -111,11 +111,11 @@ def site(tmp_path, monkeypatch):
     monkeypatch.setattr(runs, "_TRIED_S", 0.5)
     monkeypatch.setattr(ramp, "PEAK_SHARE", float("inf"))  # the ramp allows the planned rate, on a host of any speed
     with ExitStack() as stack:
-        made = Site(tmp_path, lambda handler: stack.enter_context(running_http_server(handler, None)))
-        yield made
-        for going in filter(None, (world.find_traffic() for world in made.worlds)):
+        website = Site(tmp_path, lambda handler: stack.enter_context(running_http_server(handler, None)))
+        yield website
+        for going in filter(None, (world.find_traffic() for world in website.worlds)):
             going.stop_all()
-    made.home.loop.call_soon_threadsafe(made.home.loop.stop)
+    website.home.loop.call_soon_threadsafe(website.home.loop.stop)
 
 
 def until(condition):
@@ -156,7 +156,7 @@ def test_no_fault_while_some_requests_keep_failing(site, fault):
     assert len(site.asked) < 50 * WITHIN_S / 4, "it has not waited for the warm-up's limit"
 
 
-def test_no_fault_after_a_failure_while_the_guards_are_at_work(site, monkeypatch):
+def test_no_fault_after_a_failure_during_the_safety_checks(site, monkeypatch):
     world, precheck = site.visited(), RolloutFault.precheck
     monkeypatch.setattr(RolloutFault, "precheck", lambda *told: fail_once(site, world) or precheck(*told))
     assert not refused(site, world, rollout.release).caused_by_own_load
@@ -192,14 +192,14 @@ def test_a_fault_without_a_warm_up_or_marks_is_refused_too(site):
 
 
 @pytest.mark.parametrize("fault", FAULTS)
-def test_an_early_failure_that_a_row_of_successes_follows_refuses_nothing(site, fault):
+def test_an_early_failure_followed_by_successes_allows_the_fault(site, fault):
     world = site.visited()
     fail_once(site, world)
     FAULTS[fault](world)
     assert site.broken()
 
 
-def test_what_a_fault_makes_fail_neither_ends_the_traffic_nor_refuses_the_next_fault(site, monkeypatch):
+def test_failures_during_a_fault_stop_neither_traffic_nor_the_next_fault(site, monkeypatch):
     monkeypatch.setattr(runs, "TICK_S", 0.05)
     world = site.visited()
     FAULTS["a lost pod"](world)

@@ -86,7 +86,9 @@ class Queue:
         if self.now > min(self.killed, inf if self.ignores_sigterm else self.sigterm_at + self.takes) + 1:
             return []
         until = (EPOCH + timedelta(seconds=int(min(self.killed, 1e6)))).isoformat()
-        leaving = {"deletionTimestamp": until, "deletionGracePeriodSeconds": self.grace} if self.now > self.sigterm_at else {}
+        leaving = (
+            {"deletionTimestamp": until, "deletionGracePeriodSeconds": self.grace} if self.now > self.sigterm_at else {}
+        )
         status = {"containerStatuses": [{"name": "worker", "state": {"running": {}}}]}
         return [{"metadata": {"uid": "u", **leaving}, "status": status}]
 
@@ -109,7 +111,12 @@ def world_of(monkeypatch):
             profile=fake(entry=lambda _: fake(container="")),
         )
         world = fake(things=Things(), installation=system, suite=fake(check_lease=lambda: None))
-        customer = fake(actions={"runs": Action(get="/{id}")}, name="customer", build_payload=list, run_in_sessions=queue.run_in_sessions)
+        customer = fake(
+            actions={"runs": Action(get="/{id}")},
+            name="customer",
+            build_payload=list,
+            run_in_sessions=queue.run_in_sessions,
+        )
         traffic = fake(writes=queue.writes, records={0: queue}, customer=customer, stop_all=queue.stop_all)
         traffic.run, traffic.visibility_timeout_s, traffic.ledger = fake(to_suite_time=float, mark=str), 10.0, "hf12"
         traffic.rule_out_pagination = queue.rule_out_pagination
@@ -228,7 +235,10 @@ def test_the_clean_up_waits_for_results_and_names_those_that_may_still_come(worl
     [
         ({"begins": lambda job: 3 * job}, "not keep up.* 1 s"),
         ({"takes": 0}, '"runs" never succeeded'),
-        ({"run_in_sessions": lambda _, jobs, *__, **___: [fake(step=-1, values={})] * len(jobs)}, "for a job that is done"),
+        (
+            {"run_in_sessions": lambda _, jobs, *__, **___: [fake(step=-1, values={})] * len(jobs)},
+            "for a job that is done",
+        ),
     ],
 )
 def test_no_fault_is_injected_unless_workers_keep_up_and_a_job_is_seen_running(world_of, change, message):

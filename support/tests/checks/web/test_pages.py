@@ -53,8 +53,8 @@ def pages(answers: Mapping[str, tuple[int, str]]) -> type[BaseHTTPRequestHandler
 
 def really(url: str, *, headers: Mapping[str, str], **_: Any) -> HttpAnswer:
     assert urlsplit(url).hostname in ("127.0.0.1", "::1")
-    told = asyncio.run(run_query({"kind": "http", "url": url, "headers": headers}))
-    return HttpAnswer(told["status"], told["headers"], told["text"], 0.0, told["error"])
+    response = asyncio.run(run_query({"kind": "http", "url": url, "headers": headers}))
+    return HttpAnswer(response["status"], response["headers"], response["text"], 0.0, response["error"])
 
 
 def system_of(folder: Path, site: str, home: Home | None = None) -> Any:
@@ -95,8 +95,8 @@ def test_a_bare_ipv6_ingress_address_gets_brackets(tmp_path: Path) -> None:
 def test_the_page_has_the_status_that_the_profile_names(tmp_path: Path, agreed: int, status: int, told: str) -> None:
     with running_http_server(pages({"/": (status, "/sign-in")}), None) as port:
         system = system_of(tmp_path, at(port, f", status: {agreed}"))
-        found = "".join(ingress_nodes.request_at_every_address(system).late_or_failed(2))
-        assert (told in found, bool(found)) == (True, bool(told))
+        message = "".join(ingress_nodes.request_at_every_address(system).late_or_failed(2))
+        assert (told in message, bool(message)) == (True, bool(told))
         if not told:
             assert [list(probe.expect_status) for probe in probes(system)] == [[agreed]]
 
@@ -110,8 +110,8 @@ def test_a_redirect_to_https_is_followed_on_the_same_host_only(tmp_path: Path, n
         running_http_server(pages({"/": (308, f"https://{name}:{secure}/")}), None) as plain,
     ):
         system = system_of(tmp_path, at(plain))
-        found = "".join(ingress_nodes.request_at_every_address(system).late_or_failed(2))
-        assert (told in found, bool(found)) == (True, bool(told))
+        message = "".join(ingress_nodes.request_at_every_address(system).late_or_failed(2))
+        assert (told in message, bool(message)) == (True, bool(told))
         if not told:
             assert [list(probe.urls) for probe in probes(system)] == [[f"https://127.0.0.1:{secure}/start"]]
 

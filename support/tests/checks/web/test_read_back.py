@@ -81,9 +81,9 @@ def told(seen: LedgerVerdict) -> str:
 @pytest.mark.parametrize("echo", ["", "You asked for {}."])
 def test_everything_is_found_once_whatever_else_a_page_says(notes: Notes, write: dict[str, Any], echo: str) -> None:
     notes.echo = echo
-    seen = notes.written(write).ledger()
-    assert has_every_write_once(FEW).matches(seen), told(seen)
-    assert seen.stored == len(notes.notes) - 1  # the first was the trial
+    ledger = notes.written(write).ledger()
+    assert has_every_write_once(FEW).matches(ledger), told(ledger)
+    assert ledger.stored == len(notes.notes) - 1  # the first was the trial
 
 
 @pytest.mark.parametrize("write", [BY_NAME, IN_LIST])
@@ -104,13 +104,13 @@ def test_a_loss_is_reported_with_server_assigned_ids(notes: Notes) -> None:
     assert len(scenario.ledger().lost) == 2
 
 
-def test_what_was_surely_refused_must_not_be_there(notes: Notes) -> None:
+def test_a_rejected_write_that_was_stored_is_reported(notes: Notes) -> None:
     scenario = notes.written(BY_NAME)
     notes.confirms = 409
     scenario.wait_for_attempts(1)
-    seen = scenario.ledger()
-    assert seen.phantom
-    assert "stored although rejected" in told(seen)
+    ledger = scenario.ledger()
+    assert ledger.phantom
+    assert "stored although rejected" in told(ledger)
 
 
 def test_too_few_writes_are_inconclusive(notes: Notes) -> None:
@@ -192,6 +192,6 @@ def test_any_field_name_is_accepted(notes: Notes, name: str) -> None:
         ({"id": "order.id", "read": "/orders"}, r"`read` must contain \{id\}"),
     ],
 )
-def test_a_template_by_which_nothing_can_be_found_is_refused(change: dict[str, Any], said: str) -> None:
+def test_a_write_template_without_an_id_is_rejected(change: dict[str, Any], said: str) -> None:
     with pytest.raises(ValueError, match=said):
         Write(**{"path": "/notes", "body": {"key": "{id}"}, "read": "/notes/{id}", **change})

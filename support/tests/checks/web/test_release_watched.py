@@ -16,8 +16,7 @@ from typing import Any
 import pytest
 
 from holdfast.base.errors import Unknown
-from holdfast.checks import sample
-from holdfast.checks import served as judged
+from holdfast.checks import sample, served
 from holdfast.checks.web.causes import causes_of_errors
 from holdfast.checks.workloads import fault_window, rollout
 from holdfast.kube.rollouts import rollout_downtime_cause
@@ -101,7 +100,7 @@ def world(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[World]:
 
 
 def complaints(world: World, percent: float = 0) -> str:
-    return "; ".join(judged.has_error_rate_at_most(percent).complaints(judged.collect_statistics(world)))
+    return "; ".join(served.has_error_rate_at_most(percent).complaints(served.collect_statistics(world)))
 
 
 def test_a_failure_between_two_steady_requests_is_found(world: World, monkeypatch: pytest.MonkeyPatch) -> None:
@@ -120,10 +119,10 @@ def test_a_failure_between_two_steady_requests_is_found(world: World, monkeypatc
 
     monkeypatch.setattr(Site, "refused", staticmethod(refused))
     world.things.put(rollout.release(world))
-    told = complaints(world)
-    assert told.startswith("1 of "), "no pod was seen to terminate, so that is no cause"
-    assert "holdfast itself" not in told
-    assert judged.collect_statistics(world).failed == 0, "a share is taken of the steady ones"
+    message = complaints(world)
+    assert message.startswith("1 of "), "no pod was seen to terminate, so that is no cause"
+    assert "holdfast itself" not in message
+    assert served.collect_statistics(world).failed == 0, "a share is taken of the steady ones"
 
 
 def test_an_outage_during_the_rollback_is_reported(world: World, monkeypatch: pytest.MonkeyPatch) -> None:
@@ -131,11 +130,11 @@ def test_an_outage_during_the_rollback_is_reported(world: World, monkeypatch: py
     home.objects["deployments", SPACE, "notes"]["spec"]["strategy"] = {"rollingUpdate": {"maxUnavailable": "100%"}}
     monkeypatch.setattr(Site, "refused", staticmethod(lambda _: len(home.releases) == 2))
     world.things.put(rollout.release(world))
-    told = complaints(world)
-    assert told.startswith(
+    message = complaints(world)
+    assert message.startswith(
         "all old pods are terminated before a new one starts (maxUnavailable: 100% with replicas: 2)"
     )
-    assert "while holdfast itself rolled the release back" in told
+    assert "while holdfast itself rolled the release back" in message
     assert rollout.open_releases(world) == []
 
 
@@ -148,8 +147,8 @@ def test_a_release_that_has_failed_is_rolled_back_without_a_full_sample(
     monkeypatch.setattr(own_load, "_BACKOFF_DELAY_S", 0.2)
     monkeypatch.setattr(Site, "refused", staticmethod(lambda _: len(home.releases) == 1))
     world.things.put(release_without_image(world, home) if stuck else rollout.release(world))
-    result = judged.collect_statistics(world, only_none_failed=True, percent=0)
-    assert not judged.has_error_rate_at_most(0).matches(result)
+    result = served.collect_statistics(world, only_none_failed=True, percent=0)
+    assert not served.has_error_rate_at_most(0).matches(result)
     assert result.needed == 0
     assert rollout.open_releases(world) == []
 
@@ -170,33 +169,33 @@ def test_a_release_is_in_effect_until_its_last_old_pod_is_gone(world: World) -> 
     metadata = home.objects["pods", SPACE, "notes-0"]["metadata"]
     metadata["deletionTimestamp"] = "2026-01-01T00:00:00Z"
     threading.Timer(0.7, metadata.pop, ["deletionTimestamp"]).start()
-    seen = judged.collect_statistics(world)
-    assert seen.effect
-    assert seen.effect.seconds >= 0.7 + 0.5
-    assert NEEDED <= seen.effect.requests < seen.all_requests.requests
-    assert seen.all_requests.failed == 0
+    statistics = served.collect_statistics(world)
+    assert statistics.effect
+    assert statistics.effect.seconds >= 0.7 + 0.5
+    assert NEEDED <= statistics.effect.requests < statistics.all_requests.requests
+    assert statistics.all_requests.failed == 0
 
 
-def test_a_version_that_cannot_start_is_in_effect_until_it_is_taken_back(world: World) -> None:
+def test_a_defective_release_is_in_effect_until_its_rollback(world: World) -> None:
     world.things.put(release_without_image(world, world.suite.cluster))
     assert rollout.is_stuck(world)
-    seen = judged.collect_statistics(world)
-    assert seen.effect
-    assert seen.effect.requests > NEEDED
-    assert (seen.all_requests.failed, rollout.is_stuck(world)) == (0, False)
+    statistics = served.collect_statistics(world)
+    assert statistics.effect
+    assert statistics.effect.requests > NEEDED
+    assert (statistics.all_requests.failed, rollout.is_stuck(world)) == (0, False)
 
 
-def seen_with(until: float, *, pause: float = 0.0, failed: int = 0) -> judged.RequestStatistics:
+def seen_with(until: float, *, pause: float = 0.0, failed: int = 0) -> served.RequestStatistics:
     """Ten requests a second, 3000 in all; the fault is in effect from 30 s on."""
     made = [attempt for attempt in attempts("sales") if not 31 < attempt.start < 31 + pause]
     looking = customers(made)
     looking.leading = "sales"
-    return judged.RequestStatistics(
+    return served.RequestStatistics(
         3000, failed, [], 0.1, 3000, effect=fault_window.measure_window(looking, made, 30.0, until)
     )
 
 
-@pytest.mark.parametrize("matcher", [judged.has_error_rate_at_most(0), judged.has_no_gap_longer_than(1)])
+@pytest.mark.parametrize("matcher", [served.has_error_rate_at_most(0), served.has_no_gap_longer_than(1)])
 def test_too_few_requests_while_the_fault_is_in_effect_are_never_green(matcher: Any) -> None:
     assert matcher.matches(seen_with(40.0))
     with raises_explained(Unknown, headline=r"21 of 30 requests.* 2\.0 s"):
@@ -206,7 +205,7 @@ def test_too_few_requests_while_the_fault_is_in_effect_are_never_green(matcher: 
 
 
 def test_a_failed_request_counts_however_small_the_sample() -> None:
-    assert not judged.has_error_rate_at_most(0).matches(seen_with(32.0, failed=1))
+    assert not served.has_error_rate_at_most(0).matches(seen_with(32.0, failed=1))
 
 
 @pytest.mark.parametrize(
