@@ -14,7 +14,8 @@ A step such as "again and again a customer places an order" passes through these
 Terms used throughout: {id} is a unique name that holdfast generates for each record, and sends with the request.
 A record's key is the identifier that the website assigns, such as an order number. A kept value is one that an action
 extracts from a response with `keep`. The read-back action (`confirmed_by`) checks that a record exists, and the undo
-action (`undone_by`) deletes it.
+action (`undone_by`) deletes it. A write's outcome is `ok` (confirmed), `fail` (certainly not stored) or `info` (it may
+or may not be stored).
 
 `drafting/` writes actions from an OpenAPI document or a recording, for `holdfast init`. `validation.py` and
 `write_estimates.py` check steps and estimate their writes without a cluster.

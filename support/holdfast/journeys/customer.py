@@ -37,15 +37,12 @@ Session = Mapping[str, Any]
 ACTION = "Action"
 EXPECTED = "Expected"
 
-ONE_TIME_ATTEMPT = (
-    "000000"  # the attempt number in the {id} of a one-time action; a counter after it keeps the {id} unique
-)
+# The attempt number in the {id} of a one-time action. A counter after it keeps the {id} unique.
+ONE_TIME_ATTEMPT = "000000"
 _RATE_LIMIT_WAIT_S = 65.0  # rate limits are often counted per minute
 _BATCH_SIZE = 200  # records in the first query to the observer, and in every query that modifies data
 _MAX_BATCH_CHARS = 1024 * 1024  # later read batches grow to this size, because each one fetches a whole list again
-_BATCH_CUTOFF_S = (
-    5.0  # a batch starts no further record after this time, because Ctrl-C is handled only between batches
-)
+_BATCH_CUTOFF_S = 5.0  # a batch starts no record after this time, because Ctrl-C is handled only between batches
 _MAX_CONSECUTIVE_TIMEOUTS = 4  # after this many records without a response, the website counts as unresponsive
 _INTERRUPTED_TIMEOUT_S = 2.0  # the request timeout after Ctrl-C
 _GATEWAY_TIMEOUT = 504
@@ -86,9 +83,7 @@ class Customer:
 
     @property
     def available_values(self) -> dict[str, Any]:
-        """The placeholder values available to this customer. The customer's values override those of other
-        customers.
-        """
+        """The scenario's shared placeholder values, overridden by this customer's own."""
         return {**self.shared.values, **self.values, "prefix": self.shared.prefix, "customer": self.name}
 
     def script(self, *, repeated: bool = False) -> Script:
@@ -128,9 +123,7 @@ class Customer:
         self.system.clean_up("wait until the website is ready", lambda: await_website(self.system))
 
     def forced_sign_ins(self) -> list[Attempt]:
-        """Return the attempts, among those fetched so far, that signed in again because the website rejected the
-        session.
-        """
+        """Return the attempts so far that had to sign in again because the website rejected the session."""
         return [attempt for attempt in self._sign_in_attempts() if attempt.facts["signed_in"] == "refused"]
 
     def _sign_in_attempts(self) -> list[Attempt]:
@@ -184,7 +177,7 @@ class Customer:
     def perform(self, steps: Sequence[Step], attempt: str = ONE_TIME_ATTEMPT) -> ActionResult:
         """Have the observer send these requests, until one fails.
 
-        The customer's session changes only if the observer has renewed the sign-in; `update_session` takes over the rest.
+        This changes the customer's session only if the sign-in was renewed. Call `update_session` to apply the rest.
         Raises Unknown if a request has failed for a reason that says nothing about the website.
         """
         query = {"kind": "actions", "seq": attempt, **self.build_payload(steps)}
@@ -197,9 +190,7 @@ class Customer:
         return result
 
     def _raise_if_inconclusive(self, result: ActionResult, steps: Sequence[Step]) -> None:
-        """Raise Unknown if a request failed because of a missing value, an unreadable response, DNS or a
-        rate limit.
-        """
+        """Raise Unknown if a request failed for a missing value, an unreadable response, DNS or a rate limit."""
         if result.no_value:
             raise Unknown(missing_value_message(steps[result.step]["sentence"], result.no_value, self.actions))
         if result.failure == NetworkFailure.UNREADABLE:
@@ -246,8 +237,8 @@ class Customer:
     ) -> list[ActionResult]:
         """Have the observer run the payload's steps once in each session, in batches. Return a result per session.
 
-        `read_only` means that the steps only read. If the website stops responding, the remaining sessions are skipped and
-        get the last failure as their result. After Ctrl-C, timeouts are short, and the first timeout skips the rest.
+        Set `read_only` if the steps change nothing. If the website stops responding, the remaining sessions are skipped
+        and get the last failure as their result. After Ctrl-C, timeouts are short, and the first one skips the rest.
         """
         if self.traffic and self.traffic.run.journal.safe_concurrency:
             concurrency = min(concurrency, self.traffic.run.journal.safe_concurrency)

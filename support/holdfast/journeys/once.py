@@ -1,6 +1,4 @@
-"""Performs a script once, explains an unexpected response, and registers the clean-up of the records that
-it creates.
-"""
+"""Performs a script once, explains an unexpected response, and registers the clean-up of its records."""
 
 from __future__ import annotations
 
@@ -26,14 +24,16 @@ def perform(customer: Customer, script: Script, sentence: str) -> None:
 
     Raises Broken for an unexpected response, and Unknown if the customer could not sign in.
     """
-    shares = [customer.system.left_data.track(describe_leftover_records(customer, write)) for write in script.writes]
+    leftover_counters = [
+        customer.system.left_data.track(describe_leftover_records(customer, write)) for write in script.writes
+    ]
     started_at = SYSTEM_CLOCK.now()
     result = customer.perform(script.steps)
-    for number, share in enumerate(shares):
+    for number, leftover_counter in enumerate(leftover_counters):
         write = result.writes.get(str(number))
-        share.set_remaining(*count_outcomes([write] if write else []))
+        leftover_counter.set_remaining(*count_outcomes([write] if write else []))
     customer.update_session(result, script)
-    _register_removals(customer, script, result, shares, started_at)
+    _register_removals(customer, script, result, leftover_counters, started_at)
     _attach_requests(script, result)
     if result.step < 0:
         return
@@ -66,9 +66,16 @@ def _is_rejected_sign_in(customer: Customer, step: Step, status: int) -> bool:
 
 
 def _register_removals(
-    customer: Customer, script: Script, result: ActionResult, shares: Sequence[LeftoverCounter], started_at: float
+    customer: Customer,
+    script: Script,
+    result: ActionResult,
+    leftover_counters: Sequence[LeftoverCounter],
+    started_at: float,
 ) -> None:
-    """Record the changes that the script has made, and register a clean-up for each write that can be undone."""
+    """Register a clean-up for each write of the script that has an undo action.
+
+    Also log the script's modifying requests, so that a clean-up knows whether a later one has changed its record.
+    """
     changes = customer.shared.changes
     next_change_by_write: dict[int, int] = {}
     for step in _passed_steps(script, result):
@@ -85,11 +92,11 @@ def _register_removals(
         # A copy of the customer, because later steps change the values that name this record.
         records = Records(replace(customer, values=customer.available_values), script, action)
         next_change = next_change_by_write.get(number, len(changes))
-        remove = partial(_remove_record, records, SentWrite(write, started_at), shares[number], next_change)
+        remove = partial(_remove_record, records, SentWrite(write, started_at), leftover_counters[number], next_change)
         customer.system.clean_up(f'remove what "{action.sentence}" has written', remove)
 
 
-def _remove_record(records: Records, written: SentWrite, share: LeftoverCounter, next_change: int) -> None:
+def _remove_record(records: Records, written: SentWrite, leftover_counter: LeftoverCounter, next_change: int) -> None:
     """Delete the record of one write during clean-up.
 
     The scenario's later modifying requests, from index `next_change` on, may already have deleted it, or hidden it from
@@ -101,5 +108,5 @@ def _remove_record(records: Records, written: SentWrite, share: LeftoverCounter,
     undone_keys = (keys.key_for(session) for step, session in later_changes if step["sentence"] == undo_sentence)
     written.undone = reads_back_by_id(records) and keys.key_for(written.session) in undone_keys
     written.may_be_hidden = bool(later_changes) and not written.undone
-    for caveat in RecordRemoval(records, [written], share).run():
+    for caveat in RecordRemoval(records, [written], leftover_counter).run():
         attach_caveat(caveat)

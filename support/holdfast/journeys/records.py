@@ -74,17 +74,11 @@ class Records:
     # the search term). If the two are equal, only the read-back action's expectations show whether a record exists.
     count_when_stored: int = 0
     count_when_absent: int = 0
-    status_when_absent: int = (
-        0  # the HTTP status for a nonexistent record, if that response looks like a rejected session
-    )
+    status_when_absent: int = 0  # the HTTP status for a nonexistent record, if it looks like a rejected session
     public: bool = False  # whether a guest's record is visible without the guest's cookies
-    baseline_positions: tuple[duplicates.PositionCounts, duplicates.PositionCounts] = (
-        {},
-        {},
-    )  # where the {id} occurs, for `count_when_stored` and for `count_when_absent`
-    reference_session: Session = field(
-        default_factory=dict
-    )  # the reference record used for calibration; empty before that
+    # Where the {id} occurs in the response: for a stored record, and for one that was never written.
+    baseline_positions: tuple[duplicates.PositionCounts, duplicates.PositionCounts] = ({}, {})
+    reference_session: Session = field(default_factory=dict)  # of the record used for calibration; empty before that
 
     @property
     def visibility_timeout_s(self) -> float:
@@ -170,8 +164,9 @@ class Records:
         return replace(records, public=without_cookies.step < 0 and without_cookies.count == when_stored.count)
 
     def _wait_until_visible(self, session: Session, when_absent: ActionResult) -> ActionResult:
-        """Poll a confirmed record until the result differs from that for a nonexistent one. Raises Unknown
-        on timeout.
+        """Poll a confirmed record until the result differs from that for a nonexistent one.
+
+        Raises Unknown on timeout.
         """
 
         def complaints(result: ActionResult) -> list[str]:
@@ -255,12 +250,12 @@ class Records:
         return result.count > control.count or (result.step < 0 and control.step >= 0)
 
     def remove(
-        self, writes: Sequence[Mapping[str, Any]], share: LeftoverCounter | None = None, skipped: int = 0
+        self, writes: Sequence[Mapping[str, Any]], leftover_counter: LeftoverCounter | None = None, skipped: int = 0
     ) -> int:
         """Delete the records of these writes. Return how many may remain because the response with their key was lost.
 
-        `share`, the count of leftover test data, is set to what remains, plus the `skipped` records that the caller has
-        chosen not to delete. Raises Unknown if a deletion fails.
+        `leftover_counter` is set to the records that remain, plus the `skipped` ones that the caller has chosen not
+        to delete. Raises Unknown if a deletion fails.
         """
         needed_names = sorted(script.used_placeholders(self.write.undo))
         without_key = 0
@@ -268,9 +263,9 @@ class Records:
             writes, without_key = self._recover_keys(writes, needed_names)
         failures = self._remove_groups(self._group_by_removal(writes, needed_names))
         remaining = list(chain.from_iterable(failure.writes for failure in failures))
-        if share:
+        if leftover_counter:
             confirmed, unknown = count_outcomes(remaining)
-            share.set_remaining(confirmed, unknown + skipped + without_key)
+            leftover_counter.set_remaining(confirmed, unknown + skipped + without_key)
         if failures:
             headline = deletion_failure_headline(remaining, self.customer.shared.prefix)
             raise Unknown(_explain_failure(headline, failures[0].result, self.write.undo))
@@ -290,8 +285,9 @@ class Records:
         return list(groups.values())
 
     def _remove_groups(self, groups: list[_Writes]) -> list[_FailedRemoval]:
-        """Delete each group of records, retrying while the number of failures falls. Return the last
-        round's failures.
+        """Delete each group of records, retrying while the number of failures falls.
+
+        Return the last round's failures.
         """
         undo = self.write.undo
         results: list[ActionResult] = []
@@ -315,9 +311,7 @@ class Records:
         return failures
 
     def _still_stored(self, failures: Sequence[_FailedRemoval]) -> list[_FailedRemoval]:
-        """Return the failed deletions whose records are still visible. The other records may never have
-        been stored.
-        """
+        """Return the failed deletions whose records are still visible. The other records may never have been stored."""
         sessions: list[Session] = []
         for failure in failures:
             sessions.extend(write["session"] for write in failure.writes)
@@ -352,7 +346,11 @@ class Records:
         return resolved, remaining
 
     def _can_look_up_keys(self, needed_names: Sequence[str]) -> bool:
-        """Return whether the read-back action can find a record, and the values needed to delete it, by {id} alone."""
+        """Return whether a record can still be deleted after the response to its write was lost.
+
+        For that, the read-back action must find it by the {id} that holdfast generated, and must not take the values
+        for the delete request (`needed_names`, such as an order number) from another record.
+        """
         if not self.write.read or self.kept_names & script.used_placeholders(self.write.read):
             return False
         if self.reads_from_list:
@@ -406,9 +404,10 @@ class Records:
         return [results[index] for index in range(len(sessions))]
 
     def _read_individually(self, sessions: Sequence[Session], *, with_positions: bool) -> list[ActionResult]:
-        """Read each record in the session that wrote it, or in the customer's session if it needs no cookies.
+        """Read each record back with its own request, using the cookies that wrote it if it is private.
 
-        A session's first response is discarded: it may have a flash message that names the record, stored or not.
+        The first read in a session is discarded, because a flash message such as "Order saved" could make a lost record
+        look stored. With `with_positions`, each result also says where the record's {id} occurs in the response.
         """
         steps = [{**step, "closely": with_positions} for step in self.write.read]
         if self.public or not any("cookies" in session for session in sessions):
@@ -464,8 +463,8 @@ def deletion_failure_headline(writes: Iterable[Mapping[str, Any]], prefix: str) 
     confirmed, unknown = count_outcomes(writes)
     if not confirmed:
         return f"up to {unknown} records of unconfirmed writes could not be deleted; their names begin with {prefix}"
-    doubt = f". Whether {unknown} more writes are stored is unknown" if unknown else ""
-    return f"{confirmed} written records could not be deleted; their names begin with {prefix}{doubt}"
+    uncertainty = f". Whether {unknown} more writes are stored is unknown" if unknown else ""
+    return f"{confirmed} written records could not be deleted; their names begin with {prefix}{uncertainty}"
 
 
 def _mark_shared_pages(undo: Sequence[Step]) -> list[Step]:

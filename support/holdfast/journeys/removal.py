@@ -220,14 +220,13 @@ class RecordRemoval:
             first_key, last_key = self._reusable_keys[unverified[0]], self._reusable_keys[unverified[-1]]
             key_range = first_key if first_key == last_key else f"{first_key} to {last_key}"
             yield (
-                f'{len(unverified)} records of "{self.records.write.sentence}" were not deleted: if any were lost, '
-                f"their keys ({key_range}) may now belong to other users' records. {self._remedy()}"
+                f'{len(unverified)} records of "{self.records.write.sentence}" were not deleted. A fault may have lost '
+                f"them, and a database can reuse a lost record's key, so their keys ({key_range}) may now belong to "
+                f"other users' records. {self._remedy()}"
             )
 
     def _remedy(self) -> str:
-        """Return advice on how to change the profile so that holdfast can recognise its records before
-        deleting them.
-        """
+        """Return advice on changing the profile so that holdfast can recognise its own records."""
         write = self.records.write
         if is_write_shorthand(self.records.customer, write):
             return "Put {id} into `write.body`, and set `write.read` to a path whose response contains it."

@@ -46,9 +46,7 @@ _MAX_REQUEST_RATE = 100.0  # per second; limited because each record must be rea
 _INGRESS_RATE = 5.0  # journeys per second at each ingress address
 _DEFAULT_CUSTOMER = [("customer", "customer")]
 _MIN_RELEASE_SAMPLE = 300  # attempts to observe from the start of a rollout if none fails: 30 s at the default rate
-_PAGINATION_CHECK_ATTEMPTS = (
-    3  # attempts that `rule_out_pagination` may make per writing action, including rejected ones
-)
+_PAGINATION_CHECK_ATTEMPTS = 3  # the most that `rule_out_pagination` makes per writing action, even if rejected
 _RESERVED_ATTEMPTS = 100  # a sample stays this far below the limit, because attempts continue until the traffic stops
 _ATTEMPT_MARGIN_S = 2.0  # added to the timeouts of one attempt
 _MAX_ATTEMPT_S = 25.0  # the traffic must be able to stop within 30 s
@@ -77,8 +75,9 @@ class JourneyTraffic(Traffic):
         return max([VISIBILITY_TIMEOUT_S, *(records.visibility_timeout_s for records in self.records.values())])
 
     def estimate_attempts(self, since: float) -> tuple[int, int]:
-        """Estimate the number of attempts since the start time `since`, as (so far, final total if holdfast is killed
-        now).
+        """Estimate how many attempts the traffic has made since it started at the time `since`.
+
+        Return that number, and the total that it would reach if holdfast were killed now.
         """
         assert self.customer is not None
         assert self.probe is not None
@@ -156,8 +155,8 @@ class JourneyTraffic(Traffic):
         """
         if not self.records:
             return None
-        if forgotten := sum(map(self.count_lost_sessions, self.records)):
-            raise Unknown(f"{forgotten} written records cannot be read back: {_SESSIONS_LOST}")
+        if lost_sessions := sum(map(self.count_lost_sessions, self.records)):
+            raise Unknown(f"{lost_sessions} written records cannot be read back: {_SESSIONS_LOST}")
         confirmed: list[loss_detection.ConfirmedJourneyWrite] = []
         for write_index in self.records:
             confirmed.extend(self._confirmed_writes(write_index))
@@ -248,7 +247,9 @@ def start(customer: Customer, template: Script, title: str, rate: float) -> Jour
     Raises Unknown if the trial fails, or if a write cannot be read back.
     """
     system = customer.system
-    shares = [system.left_data.track(describe_leftover_records(customer, write)) for write in template.writes]
+    leftover_counters = [
+        system.left_data.track(describe_leftover_records(customer, write)) for write in template.writes
+    ]
     trials: list[ActionResult] = []
     started_at = SYSTEM_CLOCK.now()
     journey = _choose_id_variant(customer, template, trials)
@@ -256,7 +257,7 @@ def start(customer: Customer, template: Script, title: str, rate: float) -> Jour
     # The traffic has a copy of the customer, because a later step may sign out, or in to another account.
     repeater = replace(customer, values=dict(customer.values))
     records = [Records(repeater, journey, write) for write in journey.writes]
-    cleanup = _Cleanup(records, shares, trials, started_at)
+    cleanup = _Cleanup(records, leftover_counters, trials, started_at)
     cleanup.register(system)  # before anything raises: a failed trial may have written too
     _require_success(trial, journey.steps, title)
     unique_ids.reject_constant_idempotency_key(journey.steps)
@@ -274,8 +275,8 @@ def start(customer: Customer, template: Script, title: str, rate: float) -> Jour
     allowed = 0  # no limit for a journey that changes nothing
     if journey.writes or any(unique_ids.modifies_data(step) for step in journey.steps):
         allowed = max(1, limit - len(trials) - _PAGINATION_CHECK_ATTEMPTS * len(readable))
-    for share in shares:
-        share.count = lambda: (1, limit)
+    for counter in leftover_counters:
+        counter.count = lambda: (1, limit)
     system.left_data.record()
     run = system.observer.start(ProbePlan([probe], MAX_PROBE_RUN_S, yields=True, most=allowed))
     spec = TrafficSpec(
@@ -298,8 +299,8 @@ def start(customer: Customer, template: Script, title: str, rate: float) -> Jour
     cleanup.traffic = traffic
     repeater.share_session_with(traffic)
     customer.traffic = traffic
-    for share in shares:
-        share.count = partial(traffic.estimate_attempts, SYSTEM_CLOCK.now())
+    for counter in leftover_counters:
+        counter.count = partial(traffic.estimate_attempts, SYSTEM_CLOCK.now())
     return traffic
 
 
@@ -335,7 +336,7 @@ class _Cleanup:
 
     # Both lists have an item for each write of the script.
     records: list[Records]
-    shares: Sequence[LeftoverCounter]
+    leftover_counters: Sequence[LeftoverCounter]
     trials: Sequence[ActionResult]
     started_at: float
     traffic: JourneyTraffic | None = None  # None until it has started
@@ -359,13 +360,13 @@ class _Cleanup:
     def _count(self, write_index: int) -> None:
         """Update the count of leftover test data with the records that this action has written."""
         writes = [written.write for written in self._sent_writes(write_index) if not written.lost]
-        self.shares[write_index].set_remaining(*count_outcomes(writes))
+        self.leftover_counters[write_index].set_remaining(*count_outcomes(writes))
 
     def _remove(self, write_index: int) -> None:
         """Delete this action's records, and add a warning to the report for any that are skipped."""
-        for caveat in RecordRemoval(
-            self.records[write_index], self._sent_writes(write_index), self.shares[write_index]
-        ).run():
+        writes = self._sent_writes(write_index)
+        removal = RecordRemoval(self.records[write_index], writes, self.leftover_counters[write_index])
+        for caveat in removal.run():
             attach_caveat(caveat)
 
     def _report_lost_sessions(self, write_index: int) -> None:
@@ -374,14 +375,14 @@ class _Cleanup:
         needed_names = script.used_placeholders(records.write.undo)
         if "prefix" in needed_names and "id" not in needed_names:
             return  # an action that removes by {prefix} alone has removed them too
-        forgotten = self.traffic.count_lost_sessions(write_index) if self.traffic else 0
-        if not forgotten:
+        lost_sessions = self.traffic.count_lost_sessions(write_index) if self.traffic else 0
+        if not lost_sessions:
             return
-        least, most = self.shares[write_index].count()
-        self.shares[write_index].set_remaining(least, most - least + forgotten)
+        least, most = self.leftover_counters[write_index].count()
+        self.leftover_counters[write_index].set_remaining(least, most - least + lost_sessions)
         if records.write.undo:
             prefix = records.customer.shared.prefix
-            headline = f"{forgotten} written records could not be deleted; their names begin with {prefix}"
+            headline = f"{lost_sessions} written records could not be deleted; their names begin with {prefix}"
             raise Unknown(Explanation(headline, details=[Detail("", f"{_SESSIONS_LOST.capitalize()}.")]))
 
     def _sent_writes(self, write_index: int) -> list[SentWrite]:
@@ -415,7 +416,10 @@ def _choose_id_variant(customer: Customer, template: Script, trials: list[Action
 def start_default_journey(
     system: Installation, actions: Mapping[str, Action], journey: Journey, rate: float, min_timeout_s: float = 0.0
 ) -> JourneyTraffic:
-    """Start the profile's journey, with timeouts of at least `min_timeout_s` seconds. Raises Unknown as `start` does."""
+    """Start the profile's journey as traffic, with request timeouts of at least `min_timeout_s` seconds.
+
+    Raises Unknown if its setup or its trial run fails, or if a write cannot be read back.
+    """
     customer = Customer(system, actions)
     for sentence in journey.first:
         try:

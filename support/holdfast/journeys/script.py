@@ -66,10 +66,8 @@ class Script:
     steps: list[Step] = field(default_factory=list)
     writes: list[WritingAction] = field(default_factory=list)
     sign_in: list[Step] = field(default_factory=list)  # empty unless this script signs in
-    sign_in_choice: tuple[SignInCertainty, str] = (
-        SignInCertainty.NONE,
-        "",
-    )  # the current sign-in: how certain it is, and the name of its action
+    # The action that currently counts as the sign-in, as (certainty, action name).
+    sign_in_choice: tuple[SignInCertainty, str] = (SignInCertainty.NONE, "")
     earlier_sign_in: Sequence[Step] = ()  # the steps with which the customer signed in before this script
     _action_start: int = 0  # the index of the first step of the latest top-level action
 
@@ -88,7 +86,7 @@ class Script:
         action = self.actions[call.name]
         start = len(self.steps)
         writes = list(enclosing_writes)
-        previous_claim, previous_sign_in = self.sign_in_choice, self.sign_in
+        previous_choice, previous_sign_in = self.sign_in_choice, self.sign_in
         values = [*given, *call.values.items()]
         values += [(name, value) for name, value in action.values.items() if name not in dict(values)]
         uses_id = action.creates or {"id", "uuid"} & set(placeholders([values, action.model_dump()]))
@@ -114,12 +112,13 @@ class Script:
         if signs_out(call.name, action):
             self._record_sign_out()
             return
-        claim = self._detect_sign_in(call.name, self.steps[start:])
+        certainty = self._detect_sign_in(call.name, self.steps[start:])
         if action.sign_in is False:
-            self._set_sign_in(previous_claim, previous_sign_in)
-        elif replaces_sign_in((claim, call.name), previous_claim, self.actions):
+            self._set_sign_in(previous_choice, previous_sign_in)
+        elif replaces_sign_in((certainty, call.name), previous_choice, self.actions):
             self._set_sign_in(
-                (claim, call.name), self._collect_sign_in_steps(start, explicit=claim == SignInCertainty.EXPLICIT)
+                (certainty, call.name),
+                self._collect_sign_in_steps(start, explicit=certainty == SignInCertainty.EXPLICIT),
             )
 
     def _build_writing_action(self, call: ActionMatch, values: PlaceholderValues) -> WritingAction:
@@ -169,9 +168,9 @@ class Script:
             start -= 1
         return [step for step in self.steps[start:end] if not step["writes"]]
 
-    def _set_sign_in(self, claim: tuple[SignInCertainty, str], sign_in_steps: list[Step]) -> None:
+    def _set_sign_in(self, choice: tuple[SignInCertainty, str], sign_in_steps: list[Step]) -> None:
         """Make these steps the script's sign-in, and mark them as such for the observer."""
-        self.sign_in_choice, self.sign_in = claim, sign_in_steps
+        self.sign_in_choice, self.sign_in = choice, sign_in_steps
         for step in self.steps:
             if not any(step is sign_in_step for sign_in_step in sign_in_steps):
                 step["grants"] = ""

@@ -67,20 +67,23 @@ def _keeps_credentials(action: Action) -> bool:
 def replaces_sign_in(
     new: tuple[SignInCertainty, str], old: tuple[SignInCertainty, str], actions: Mapping[str, Action]
 ) -> bool:
-    """Return whether the action `new` should replace `old` as the customer's sign-in.
+    """Return whether holdfast should replay the action `new`, instead of `old`, when it has to sign in again.
 
-    Each is a pair of (certainty, action name). An action replaces itself, because it may sign in as another user.
+    Each is a pair of (certainty, action name). If the profile marks any action with `sign_in: true`, only marked ones
+    count. Otherwise `new` wins if it is more certain, or if it is the same action again, perhaps for another user.
     """
-    if new[0] == SignInCertainty.EXPLICIT:
+    new_certainty, old_certainty = new[0], old[0]
+    if new_certainty == SignInCertainty.EXPLICIT:
         return True
-    if new[0] == SignInCertainty.NONE or any(action.sign_in for action in actions.values()):
+    if new_certainty == SignInCertainty.NONE or any(action.sign_in for action in actions.values()):
         return False
-    return new[0] > old[0] or new == old
+    return new_certainty > old_certainty or new == old
 
 
 def signs_out(name: str, action: Action) -> bool:
-    """Return whether the action signs the customer out. A path with a placeholder is taken to end another user's
-    session.
+    """Return whether the action signs the customer out.
+
+    A path with a placeholder is taken to end another user's session.
     """
     if action.sign_in or any(status >= 400 for status in action.expect.status):
         return False
@@ -98,12 +101,12 @@ def signs_out(name: str, action: Action) -> bool:
     )
 
 
-def is_signed_in(claim: tuple[SignInCertainty, str], actions: Mapping[str, Action]) -> bool:
-    """Return whether the customer is certainly signed in after the action in `claim`, a pair of (certainty, name).
+def is_signed_in(choice: tuple[SignInCertainty, str], actions: Mapping[str, Action]) -> bool:
+    """Return whether the customer is certainly signed in after the action in `choice`, a pair of (certainty, name).
 
     A registration, or a GET that only fetches a CSRF token, can look like a sign-in but does not count.
     """
-    certainty, action_name = claim
+    certainty, action_name = choice
     if certainty != SignInCertainty.INFERRED:
         return certainty != SignInCertainty.NONE
     action = actions[action_name]

@@ -79,9 +79,8 @@ def _check_columns(columns: Sequence[str], definitions: list[dict[str, Any]], ca
     used = {name for name in placeholders(definitions) if ":" not in name} - set(sentences.BUILT_IN)
     for column in columns:
         if column not in used:
-            raise Unknown(
-                f'the table has the column "{column}", which the action does not use{sentences.did_you_mean(column, used)}'
-            )
+            suggestion = sentences.did_you_mean(column, used)
+            raise Unknown(f'the table has the column "{column}", which the action does not use{suggestion}')
     for column in columns:
         if any(column in call.values for call in calls):
             raise Unknown(f'the table has the column "{column}", but the text of the step already sets that value')

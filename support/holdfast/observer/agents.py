@@ -130,8 +130,9 @@ def install(
 
 
 def describe_footprint(cluster: Cluster, source: ObserverSection, profiles: Collection[Profile]) -> str:
-    """Return a sentence on how many nodes will run the observer, and how many must pull its image. Raises
-    `ApiError`.
+    """Return a sentence on how many nodes will run the observer, and how many must pull its image.
+
+    Raises `ApiError`.
     """
     placement = Placement.from_cluster(cluster, profiles)
     name = token.usable_name(cluster, workload_for(profiles).name_for(source))

@@ -73,8 +73,9 @@ class InstalledDistribution:
         return not any(map(_NATIVE.search, self.paths))
 
     def pure_files(self) -> dict[str, bytes]:
-        """Return the package's Python, data and version metadata files by path, without native code. Raises
-        `Refusal`.
+        """Return the package's Python, data and version metadata files by path, without native code.
+
+        Raises `Refusal`.
         """
         if not self.paths:
             sentence = f"The package {self.name} cannot be sent to a pod: it is editable, or has no list of its files."

@@ -24,9 +24,7 @@ class _DnsEntry:
 
 
 class HostLoop(asyncio.SelectorEventLoop):
-    """An event loop with a DNS cache and Happy Eyeballs, so that slow DNS or broken IPv6 do not look like
-    an outage.
-    """
+    """An event loop with a DNS cache and Happy Eyeballs, so that slow DNS or broken IPv6 do not look like an outage."""
 
     def __init__(self) -> None:
         super().__init__()
@@ -42,8 +40,9 @@ class HostLoop(asyncio.SelectorEventLoop):
         proto: int = 0,
         flags: int = 0,
     ) -> list[Any]:
-        """Return cached addresses, refreshing them in the background. Raises gaierror if there are none, or
-        only stale.
+        """Resolve a name from the cache, and refresh the cache in the background.
+
+        Raises gaierror if the name does not resolve, or if DNS has not responded for 30 seconds.
         """
         arguments, now = (host, port, family, type, proto, flags), self.time()
         entry = self._dns_cache.setdefault(arguments, _DnsEntry())
@@ -59,8 +58,9 @@ class HostLoop(asyncio.SelectorEventLoop):
         return entry.addresses
 
     async def create_connection(self, protocol_factory: Any, host: Any = None, port: Any = None, **options: Any) -> Any:
-        """Connect, racing addresses only if the host has IPv4 and IPv6. Racing would hide a load balancer's
-        dead IP.
+        """Open a connection. If `host` has both IPv4 and IPv6 addresses, try them in parallel (Happy Eyeballs).
+
+        Otherwise try its addresses one by one, because parallel tries would hide a dead IP address of a load balancer.
         """
         if host and len({address[0] for address in await self.getaddrinfo(host, port, type=socket.SOCK_STREAM)}) > 1:
             options.setdefault("happy_eyeballs_delay", _HAPPY_EYEBALLS_S)

@@ -71,9 +71,7 @@ class HostNetwork:
         return ""
 
     def record_failure(self, at: float, error: str) -> None:
-        """Record a request without a response. It is a local problem if all errnos in `error` are local or
-        from DNS.
-        """
+        """Record a request without a response. It is a local problem if all errnos in `error` are local or from DNS."""
         errnos = [int(code) for code in re.findall(r"\[Errno (-?\d+)\]", error)]  # those of DNS are negative
         if self._beats and at > self._beats[0] and errnos and all(code < 0 or code in _LOCAL_ERRNOS for code in errnos):
             self._confirmed_problem = self._confirmed_problem or f"it could not send a request ({error})"

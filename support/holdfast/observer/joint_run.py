@@ -19,7 +19,7 @@ from holdfast.observer.on_host import HostAgent
 from holdfast.observer.plan import ProbePlan
 from holdfast.observer.run import AgentConnection, ObserverError, ProbeRun
 
-_MOST_FROM_HOST = 100.0  # requests per second: each has a new connection, and a NAT has few ports
+_MAX_HOST_RATE = 100.0  # requests per second: each has a new connection, and a NAT has few ports
 _TIME_FIELDS = ("at", "deadline", "planned", "start", "sent", "end", "slowed_at", "raised_at")
 _WITHIN_S = 10.0
 _SUSPENDED_S = 2.0  # by which the cluster's clock has gained on the host's: more than two clocks drift in a run
@@ -82,17 +82,15 @@ class _MergedAgents:
         clock: ClockReading,
     ) -> None:
         self.node = cluster_reader.agent.node
-        self._in_cluster, self._on_host, self._host, self._network, self._clock = (
-            cluster_reader,
-            host_reader,
-            host,
-            network,
-            clock,
-        )
+        self._in_cluster = cluster_reader
+        self._on_host = host_reader
+        self._host = host
+        self._network = network
+        self._clock = clock
         self._host_rate = sum(host_reader.rates.values())
         self._pending_lines: list[JournalEvent] = []
         self._ended = False
-        self._other_doubt = ""  # a doubt that is not about the host's network
+        self._block_or_sleep_reason = ""  # a firewall blocks the local machine, or it was suspended
         self._host_403_streak, self._cluster_got_403 = 0, False
         self._marks: list[JournalEvent] = []  # held back until the host's lines before them have been read, too
 
@@ -110,7 +108,7 @@ class _MergedAgents:
         """
         host_body = body
         if path.endswith("/pace") and body:
-            share = max(self._host_rate, min(body["most"] / 2, _MOST_FROM_HOST))
+            share = max(self._host_rate, min(body["most"] / 2, _MAX_HOST_RATE))
             host_body, body = body | {"most": share}, body | {"most": max(0.0, body["most"] - share)}
         if path.endswith("/mark"):
             self._network.watch()
@@ -151,21 +149,22 @@ class _MergedAgents:
                     other.agent.call("POST", f"runs/{run}/stop", {}, within)
 
     def _check_reliability(self, line: JournalEvent, *, from_host: bool) -> None:
-        """Check a journal line for signs that the host's measurements are unreliable, and queue a `doubt`
-        event if so.
+        """Check a journal line for problems of the machine that runs holdfast: its network, a firewall, or sleep.
+
+        These make its measurements unreliable, so any change is added to the merged journal as a `doubt` event.
         """
-        before = self._doubt
+        before = self._unreliable_reason
         if from_host:
             self._update_network_monitor(line)
-        if not self._other_doubt:
-            self._other_doubt = self._detect_firewall_block(line, from_host=from_host)
-        if not self._other_doubt and not from_host:
-            self._other_doubt = self._detect_suspension(line)
-        if self._doubt != before:
-            self._pending_lines.append({"event": "doubt", "reason": self._doubt})
+        if not self._block_or_sleep_reason:
+            self._block_or_sleep_reason = self._detect_firewall_block(line, from_host=from_host)
+        if not self._block_or_sleep_reason and not from_host:
+            self._block_or_sleep_reason = self._detect_suspension(line)
+        if self._unreliable_reason != before:
+            self._pending_lines.append({"event": "doubt", "reason": self._unreliable_reason})
 
     def _detect_suspension(self, line: JournalEvent) -> str:
-        """Return a message if the host has been asleep, or an empty string.
+        """Return a message if the machine that runs holdfast has been asleep, or an empty string.
 
         Its clock stops during sleep, so its own journal has no gap, but the cluster's lines seem to be from the future.
         """
@@ -175,7 +174,7 @@ class _MergedAgents:
         return "the machine that runs holdfast was suspended, and sent no request meanwhile: keep it awake"
 
     def _detect_firewall_block(self, line: JournalEvent, *, from_host: bool) -> str:
-        """Return a message if only the host keeps getting HTTP 403, as from a firewall's rate limit, or ""."""
+        """Return a message if only the local agent keeps getting HTTP 403, as from a firewall, or an empty string."""
         if not line.get("status"):
             return ""
         forbidden = line["status"] == _FORBIDDEN and line["outcome"] != "ok"
@@ -191,7 +190,10 @@ class _MergedAgents:
         )
 
     def _update_network_monitor(self, line: JournalEvent) -> None:
-        """Report a response, a failure or the end from the host's journal to the monitor of the host's network."""
+        """Pass the outcome of a request by the local agent to the monitor that detects local network problems.
+
+        If the journal line marks the end of the run, stop that monitor.
+        """
         if line["event"] == "end":
             self._network.record_response(self._clock.to_local_time(line["at"]))
             self._network.close()
@@ -201,10 +203,10 @@ class _MergedAgents:
             self._network.record_failure(self._clock.to_local_time(line["end"]), line.get("error", ""))
 
     @property
-    def _doubt(self) -> str:
-        """Why the host's measurements cannot be trusted, or an empty string if they can."""
-        if self._other_doubt or not self._network.local_problem:
-            return self._other_doubt
+    def _unreliable_reason(self) -> str:
+        """Why the measurements from the machine that runs holdfast cannot be trusted, or an empty string."""
+        if self._block_or_sleep_reason or not self._network.local_problem:
+            return self._block_or_sleep_reason
         return (
             f"the machine that runs holdfast had network problems: {self._network.local_problem}; "
             "run the test again, or use a machine with a stable connection"
@@ -216,14 +218,12 @@ class _MergedAgents:
             yield self._marks.pop(0)
         if self._in_cluster.end and self._on_host.end and not self._ended:
             self._ended = True
-            reasons = (self._in_cluster.end["reason"], self._on_host.end["reason"], self._doubt or "over")
+            reasons = (self._in_cluster.end["reason"], self._on_host.end["reason"], self._unreliable_reason or "over")
             yield self._in_cluster.end | {"reason": next((reason for reason in reasons if reason != "over"), "over")}
 
     @contextlib.contextmanager
     def _tolerate_dead_host_agent(self) -> Iterator[None]:
-        """Suppress an `ObserverError` if the local agent's process has died, and record that in the journal
-        instead.
-        """
+        """If the local agent's process has died, record that in the journal instead of raising `ObserverError`."""
         try:
             yield
         except ObserverError:

@@ -97,11 +97,12 @@ class LeftoverTracker:
                 self.write()
 
     def write(self) -> None:
-        """Write the record if a count has changed. After an `ApiError`, the background thread retries
-        within seconds.
+        """Write the record if a count has changed.
+
+        After an `ApiError`, the background thread retries within seconds.
         """
         with self._lock:
-            counts = [share.count() for share in self.shares]
+            counts = [counter.count() for counter in self.shares]
             ended = self._closed.is_set()
             least = sum(minimum for minimum, _ in counts)
             most = sum(maximum for _, maximum in counts)
@@ -113,9 +114,8 @@ class LeftoverTracker:
                 **self._description, run=self._run, at=at, least=reported[0], most=reported[1], ended=ended
             )
             self.record = record if most else None
-            text = json.dumps(
-                {**asdict(record), "text": _format_notice(self._namespace, [record])}
-            )  # for the janitor's log
+            notice = _format_notice(self._namespace, [record])  # for the janitor's log
+            text = json.dumps({**asdict(record), "text": notice})
             _write_record(self._cluster, self._namespace, self._key, text if most else None)
             self._written = (least, most)
 
@@ -178,9 +178,8 @@ def _find_live_runs(cluster: Cluster, runs: set[str]) -> set[str]:
         ages = {
             run: min((entry.heartbeat_age_s for entry in entries if entry.run == run), default=_DEAD_S) for run in runs
         }
-        alive |= {
-            run for run in runs if ages[run] < previous_ages.get(run, -_DEAD_S) - 1
-        }  # the clock has whole seconds
+        # Allow for one second of error, because the API server's clock has only whole seconds.
+        alive |= {run for run in runs if ages[run] < previous_ages.get(run, -_DEAD_S) - 1}
         runs = {run for run in runs - alive if ages[run] < _DEAD_S}
         previous_ages = ages
         SYSTEM_CLOCK.sleep(_POLL_S if runs else 0.0)

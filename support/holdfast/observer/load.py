@@ -56,7 +56,7 @@ class Generator:
     """The load generator, as installed in the namespace `holdfast`."""
 
     source: ObserverSection  # an image with Python, which reassembles the binary
-    node_selector: Mapping[str, str]  # the node selector
+    node_selector: Mapping[str, str]
     parts: Sequence[str]  # the ConfigMaps with the binary's chunks, in order
 
 
@@ -150,8 +150,9 @@ class LoadRun:
         return next(filter(None, reasons), "no request has been made yet")
 
     def has_finished(self) -> bool:
-        """Return whether the load has finished or failed, even if a sidecar keeps its Job running. Raises
-        `ApiError`.
+        """Return whether the load has finished or failed, even if a sidecar keeps its Job running.
+
+        Raises `ApiError`.
         """
         status = self._cluster.get("jobs", self.name, NAMESPACE).get("status", {})
         if any(

@@ -143,9 +143,7 @@ class Observer:
         return {}
 
     def _fetch_agent_state(self, pod: Json) -> dict[str, Any]:
-        """Return the agent's status, after uploading its code if needed; {} if unreachable. Raises
-        `BundleRejected`.
-        """
+        """Return the agent's status, after uploading its code if needed; {} if unreachable. Raises `BundleRejected`."""
         try:
             return self._client_for_pod(pod).call("GET", "clock", None, _PROXY_S)
         except BundleRejected:
@@ -260,8 +258,9 @@ class Observer:
         return list(result["answers"])
 
     def refusing(self, places: Collection[tuple[str, int]], within: float = 3.0) -> set[tuple[str, int]]:
-        """Return the (host, port) pairs that refuse TCP connections. A timeout, as from a NetworkPolicy, does not
-        count.
+        """Return the (host, port) pairs that refuse TCP connections.
+
+        A timeout, as from a NetworkPolicy, does not count.
         """
         addresses = list(places)
         queries = [{"kind": "tcp", "host": host, "port": port} for host, port in addresses]
@@ -310,9 +309,7 @@ class Observer:
         return list(self._any_agent().call("POST", "ask", batch, within * rounds + _OVERHEAD_S)["answers"])
 
     def _any_agent(self) -> AgentClient:
-        """Return a ready agent. It is cached briefly: queries come in bursts, and a lookup costs as much as
-        a query.
-        """
+        """Return a ready agent. It is cached briefly: queries come in bursts, and a lookup costs as much as a query."""
         if self._cached_agent is None or SYSTEM_CLOCK.now() > self._cached_agent[0] + _AGENT_CACHE_S:
             self._cached_agent = (SYSTEM_CLOCK.now(), self._agent(None))
         return self._cached_agent[1]
@@ -466,9 +463,7 @@ def http_answer(result: Mapping[str, Any]) -> HttpAnswer:
 
 
 def require_http_answer(result: Mapping[str, Any]) -> HttpAnswer:
-    """Convert the raw result of an HTTP query. Raise `Unknown` if it was too large: status 0 would blame
-    the server.
-    """
+    """Convert the raw result of an HTTP query. Raise `Unknown` if it was too large: status 0 would blame the server."""
     if result.get("failure") == NetworkFailure.UNREADABLE and not result["status"]:
         raise Unknown(result["error"])
     return http_answer(result)

@@ -26,10 +26,10 @@ class Placement:
     @classmethod
     def from_cluster(cls, cluster: Cluster, profiles: Collection[Profile]) -> Placement:
         """List the cluster's nodes, and find those that run each profile's pods. Raises `ApiError`."""
-        hosting: dict[str, set[str]] = {}
+        nodes_by_namespace: dict[str, set[str]] = {}
         for profile in profiles:
-            hosting.setdefault(profile.cluster.namespace, set()).update(_nodes_of_pods(cluster, profile))
-        return cls(cluster.list("nodes"), hosting)
+            nodes_by_namespace.setdefault(profile.cluster.namespace, set()).update(_nodes_of_pods(cluster, profile))
+        return cls(cluster.list("nodes"), nodes_by_namespace)
 
     @property
     def profile_nodes(self) -> set[str]:

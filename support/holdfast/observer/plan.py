@@ -9,11 +9,10 @@ from typing import Any, Literal, Protocol
 from holdfast.base.compat import keep_old_fields
 from holdfast.observer.writer_limits import WriterLimits, current_limits
 
-MAX_PROBE_RUN_S = (
-    900.0  # a run then ends by itself, even if holdfast has died; the longest observation takes ten minutes
-)
+# After this time a run ends by itself, even if holdfast has died. The longest observation takes ten minutes.
+MAX_PROBE_RUN_S = 900.0
 # Slow traffic to a website outlasts the `seconds` of its plan while holdfast reads its journal, up to this time.
-# A store's writers never do: after LONGEST_S, their data may expire or be removed as a leftover.
+# A store's writers never do: after MAX_PROBE_RUN_S, their data may expire or be removed as a leftover.
 _LONGEST_SLOW_S = 12 * 3600.0
 
 Spec = dict[str, Any]

@@ -68,9 +68,7 @@ class Presence:
             self._cluster.patch("configmaps", CONFIG_MAP, {"data": {self._key: None}}, NAMESPACE)
 
     def renew(self) -> list[HeartbeatEntry]:
-        """Send a heartbeat, and return all other entries. Raises `ApiError`; `NotFound` if the namespace is
-        missing.
-        """
+        """Send a heartbeat, and return all other entries. Raises `ApiError`; `NotFound` if the namespace is missing."""
         with self._lock:
             entry_json = json.dumps({**self._entry, "at": self._cluster.now().timestamp()})
             by_key = _parse_entries(self._cluster, self._write(entry_json))
@@ -78,18 +76,18 @@ class Presence:
             return [entry for key, entry in by_key.items() if key != self._key]
 
     def use(self, workload: str) -> list[HeartbeatEntry]:
-        """Mark a workload as in use so that nobody removes it, wait for running removals, and return the other live
-        runs.
+        """Protect a workload from being uninstalled while this process uses it, and return the other live runs.
 
-        Raises `ApiError` or `NotInstalled`.
+        This waits for any uninstall that is in progress. Raises `ApiError` or `NotInstalled`.
         """
         self._entry["uses"] = sorted({*self._entry["uses"], workload})
         return self.wait_for_removals()
 
     def wait_for_removals(self, only: Collection[str] | None = None) -> list[HeartbeatEntry]:
-        """Wait until all removals, or `only` the named ones, have finished. Return the other live entries.
+        """Wait until no other process is uninstalling holdfast's workloads, and return the other live entries.
 
-        Raises `ApiError`, or `NotInstalled` after two minutes.
+        With `only`, wait just for the processes with these run names. Raises `ApiError`, or `NotInstalled` after two
+        minutes.
         """
         deadline = Deadline(_REMOVAL_S)
         while True:
@@ -153,9 +151,10 @@ def installing(cluster: Cluster, namespaces: Collection[str]) -> Iterator[Presen
 
 @contextlib.contextmanager
 def removing(cluster: Cluster, *, in_turn: bool = False) -> Iterator[list[HeartbeatEntry]]:
-    """Announce a removal, and yield the live runs. Until the block ends, no run starts to use a workload.
+    """Keep test runs from starting to use the observer or janitor, so that the block can uninstall them safely.
 
-    With `in_turn`, first wait for earlier removals, and raise `NotInstalled` on timeout. Raises `ApiError`.
+    Yield the runs that are already active. With `in_turn`, first wait for other processes that are uninstalling, and
+    raise `NotInstalled` if they take over two minutes. Raises `ApiError`.
     """
     with _with_heartbeat(Presence(cluster, f"removal-{secrets.token_hex(3)}", removes=True)) as presence:
         others = presence.renew()

@@ -33,8 +33,6 @@ class FetchedFacts:
             more = batch["more"]
 
     def for_attempt(self, attempt: Attempt) -> dict[str, Any]:
-        """Return an attempt's sensitive results; {} if it has none, or the agent restarted before they were
-        fetched.
-        """
+        """Return an attempt's sensitive results; {} if it has none, or the agent restarted before they were fetched."""
         text = self._texts.get((attempt.probe, attempt.seq))
         return dict(json.loads(text)[-1]) if text else {}

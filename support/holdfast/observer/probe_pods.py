@@ -84,7 +84,10 @@ class ProbePods:
         return ProbePod(title, namespace, name)
 
     def add_with_open_egress(self, title: str, namespace: str, name_part: str) -> ProbePod:
-        """Create a probe pod with a NetworkPolicy that allows all its egress. No other policy selects it by label."""
+        """Create a probe pod, and a NetworkPolicy that allows all its egress.
+
+        The pod has none of the application's labels, so no policy that selects pods by those labels applies to it.
+        """
         return self._add_with_policy(title, namespace, name_part, {"policyTypes": ["Egress"], "egress": [{}]})
 
     def add_isolated(self, title: str, namespace: str, name_part: str) -> ProbePod:
@@ -116,9 +119,7 @@ class ProbePods:
         return {pod.name: str(self._read_pod(pod)["status"]["podIP"]) for pod in pods}
 
     def _needs_pull_secret_copy(self, namespace: str) -> bool:
-        """Return whether the pull secret must be copied here, since a pod can use only Secrets of its own
-        namespace.
-        """
+        """Return whether the pull secret must be copied here, since a pod can use only Secrets of its own namespace."""
         return bool(self.source.pull_secret) and namespace != NAMESPACE
 
     def _prepare_image_source(self, namespace: str, name: str) -> ObserverSection:

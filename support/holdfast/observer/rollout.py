@@ -78,9 +78,8 @@ def await_ready(
         has_started = any(pod["status"].get("startTime") for pod in pods)
         grace_s = _KUBELET_S if any(pod["spec"].get("nodeName") for pod in pods) else _PLACED_S
         idle = fail_fast and not has_started and elapsed_s > grace_s
-        if (idle or (not pods and elapsed_s > REFUSED_S)) and (
-            message := pod_rejection_reason(instance.cluster, _read_workload(instance))
-        ):
+        may_be_rejected = idle or (not pods and elapsed_s > REFUSED_S)
+        if may_be_rejected and (message := pod_rejection_reason(instance.cluster, _read_workload(instance))):
             if policy := denial_message(message):
                 raise admission_denied_error(role, policy)
             raise NotInstalled(f"holdfast's {role} may not run in the namespace {NAMESPACE}: {message}")
@@ -116,11 +115,11 @@ def _read_rollout(instance: SharedWorkload, role: str, nodes: Collection[str], e
     reasons = {
         node: _find_permanent_failure(instance, role, pods[node], elapsed_s) for node in sorted(pods.keys() - ready)
     }
-    hopeless = {node: reason for node, reason in reasons.items() if reason}
-    awaited = {*nodes} - ready - hopeless.keys()
-    if awaited and instance.kind == DAEMONSETS:  # a node that is off, unreachable or removed starts no pod
-        awaited &= {node["metadata"]["name"] for node in instance.cluster.list("nodes") if is_ready(node)}
-    return AgentRollout(pods, ready, hopeless, awaited)
+    cannot_start = {node: reason for node, reason in reasons.items() if reason}
+    pending = {*nodes} - ready - cannot_start.keys()
+    if pending and instance.kind == DAEMONSETS:  # a node that is off, unreachable or removed starts no pod
+        pending &= {node["metadata"]["name"] for node in instance.cluster.list("nodes") if is_ready(node)}
+    return AgentRollout(pods, ready, cannot_start, pending)
 
 
 def _target_node(instance: SharedWorkload, pod: Json) -> str:
@@ -135,8 +134,9 @@ def _find_permanent_failure(instance: SharedWorkload, role: str, pod: Json, elap
     prefix = f"holdfast's {role} is not running, because"
     for condition in pod["status"].get("conditions", []):
         if condition.get("reason") == "Unschedulable" and not _may_get_new_node(instance, pod, elapsed_s):
-            remedy = "It needs a Linux node with room for its requests"
-            remedy += "." if instance.kind == DAEMONSETS else ", and no taint that your pods do not tolerate by name."
+            remedy = "It needs a Linux node with room for its requests."
+            if instance.kind != DAEMONSETS:
+                remedy += " It can use a tainted worker node only if your own pods tolerate each taint by name."
             return PodsUnschedulable(
                 f"{prefix} it cannot be scheduled ({condition.get('message', '').rstrip('.')}). {remedy}"
             )
@@ -144,7 +144,7 @@ def _find_permanent_failure(instance: SharedWorkload, role: str, pod: Json, elap
         waiting = (container.get("state") or {}).get("waiting", {})
         reason, message = waiting.get("reason", ""), str(waiting.get("message"))
         if "Image" in reason and (elapsed_s > _PULL_S or _PERMANENT_PULL_ERROR.search(message)):
-            return NotInstalled(f"{prefix} no node can pull its image ({message}). {_OTHER_IMAGE}")
+            return NotInstalled(f"{prefix} its image cannot be pulled ({message}). {_OTHER_IMAGE}")
         termination = (container.get("lastState") or {}).get("terminated", {})
         if (
             reason == "CrashLoopBackOff"

@@ -72,8 +72,8 @@ class ProbeRun:
 
     def sources(self) -> Sequence[tuple[AgentConnection, int]]:
         """Return each underlying agent with the journal bytes read so far, so that another reader can follow them."""
-        joined = getattr(self._agent, "sources", None)
-        return joined() if joined else [(self._agent, self._journal.bytes_read)]
+        merged_sources = getattr(self._agent, "sources", None)
+        return merged_sources() if merged_sources else [(self._agent, self._journal.bytes_read)]
 
     @property
     def journal(self) -> Journal:
@@ -103,9 +103,7 @@ class ProbeRun:
         self._agent.call("POST", f"runs/{self.name}/pace", {"most": most, "dense": dense}, self._within)
 
     def keep_rate(self) -> None:
-        """Turn backoff off, so that a load test keeps its rate even if the target struggles. Raises
-        `ObserverError`.
-        """
+        """Turn backoff off, so that a load test keeps its rate even if the target struggles. Raises `ObserverError`."""
         self._agent.call("POST", f"runs/{self.name}/keep-rate", {}, self._within)
 
     def brake(self, *, armed: bool) -> None:
@@ -136,9 +134,8 @@ class ProbeRun:
         chunk = self._agent.lines(self.name, self._journal.bytes_read, min(self._within, _READ_S))
         self._journal.feed(chunk)
         self._has_unfetched_facts |= b'"facts"' in chunk
-        if (
-            self.private and self._has_unfetched_facts
-        ):  # at once: the agent has little memory, and loses it at a restart
+        # Fetch them at once, because the agent has little memory and loses them if it restarts.
+        if self.private and self._has_unfetched_facts:
             self.private.fetch(self._within)
             self._has_unfetched_facts = False
         return len(chunk)

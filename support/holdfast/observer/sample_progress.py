@@ -1,4 +1,4 @@
-"""Shows on the console how far a long wait for requests has come."""
+"""Shows progress on the console while holdfast waits for enough requests to reach a verdict."""
 
 from __future__ import annotations
 

@@ -23,9 +23,7 @@ _BYTES = 32
 
 
 def usable_name(cluster: Cluster, name: str) -> str:
-    """Return the observer's name, with the suffix "-c" if RBAC forces its token into a ConfigMap. Raises
-    `ApiError`.
-    """
+    """Return the observer's name, with the suffix "-c" if RBAC forces its token into a ConfigMap. Raises `ApiError`."""
     try:
         cluster.get("secrets", f"{name}-token", NAMESPACE)
     except Forbidden:

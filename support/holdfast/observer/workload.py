@@ -122,8 +122,8 @@ class OwnWorkload:
         self, dry_run_cluster: Cluster, name: str, source: ObserverSection, prepare: Callable[[Json], None]
     ) -> Json:
         """Create the workload's objects as server-side dry runs, and return its manifest. Raises `ApiError`."""
-        *prerequisites, workload = self._objects(source, name)
-        for body in prerequisites:
+        *supporting_objects, workload = self._objects(source, name)
+        for body in supporting_objects:
             _apply(dry_run_cluster, body)
         prepare(workload)
         workload = _deep_merge(workload, {"spec": no_pods_patch(self.kind)}) if self.kind == DAEMONSETS else workload
@@ -136,8 +136,8 @@ class OwnWorkload:
     ) -> Json:
         """Create the workload, scaled to zero, and what it needs. If it exists, prompt its controller to retry."""
         cluster = instance.cluster
-        *prerequisites, workload = self._objects(source, instance.name)
-        for body in prerequisites:
+        *supporting_objects, workload = self._objects(source, instance.name)
+        for body in supporting_objects:
             _apply(cluster, body)
         prepare(workload)
         with contextlib.suppress(Conflict):
@@ -192,7 +192,7 @@ class OwnWorkload:
 
     def _objects(self, source: ObserverSection, name: str = _NAME_PLACEHOLDER) -> list[Json]:
         """Return all objects to create, in order: the prerequisites, the ConfigMap with the code, and the workload."""
-        *prerequisites, workload = self._render_manifest(source, name)
+        *supporting_objects, workload = self._render_manifest(source, name)
         config_map = {
             "apiVersion": "v1",
             "kind": "ConfigMap",
@@ -201,7 +201,7 @@ class OwnWorkload:
         }
         if files := self._package_files():
             config_map["binaryData"] = {"packages.zip": base64.b64encode(distributions.zip_files(files)).decode()}
-        return [*prerequisites, config_map, workload]
+        return [*supporting_objects, config_map, workload]
 
 
 def _apply(cluster: Cluster, body: Json) -> None:

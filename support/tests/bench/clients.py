@@ -23,6 +23,7 @@ from holdfast.verdicts.attempts import Journal
 from holdfast.verdicts.gaps import find_success_gaps, longest_success_gap
 
 _ROUNDS, _HEALTHY_S, _FROZEN_S = 5, 1.5, 1.0
+# This program also runs in older checkouts, so it uses old names, which `old_names.txt` keeps working.
 _AGENT = """
 import asyncio, json, pathlib, ssl, sys, time
 from holdfast.observer.agent import browser, probes, runs, web

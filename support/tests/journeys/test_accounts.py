@@ -23,9 +23,9 @@ def signed_in(lab: Lab) -> list[str]:
 
 
 def only_their_own(lab: Lab) -> None:
-    def hook(asked: ShopRequest) -> ShopResponse | None:
-        user = lab.shop.sessions.get(asked.headers.get("authorization", "").removeprefix("Bearer "))
-        return ShopResponse(403) if asked.method == "DELETE" and user == "bob" else None
+    def hook(request: ShopRequest) -> ShopResponse | None:
+        user = lab.shop.sessions.get(request.headers.get("authorization", "").removeprefix("Bearer "))
+        return ShopResponse(403) if request.method == "DELETE" and user == "bob" else None
 
     lab.shop.hook = hook
 

@@ -35,8 +35,8 @@ FEATURE = """Feature: Orders
 
 
 def told(monkeypatch, actions, feature="", **site):
-    own = [("features/own.feature", parse_feature(feature))] if feature else []
-    monkeypatch.setattr(write_estimates, "features_that_may_run", lambda: own)
+    user_features = [("features/own.feature", parse_feature(feature))] if feature else []
+    monkeypatch.setattr(write_estimates, "features_that_may_run", lambda: user_features)
     monkeypatch.setattr(write_estimates, "is_user_feature", bool)
     web = {"shop": {"url": "http://shop", "actions": actions, **site}}
     return write_estimates.describe_write_estimates(
@@ -109,9 +109,9 @@ def test_a_list_is_not_fetched_for_each_session(lab):
     ],
 )
 def test_a_sample_grows_only_if_that_can_decide_the_verdict(monkeypatch, failed, percent, largest, awaited):
-    made = [Attempt("writes", n, n, n, n, "fail" if n < failed else "ok") for n in range(300)]
-    traffic, asked = Traffic(fake(attempts=lambda: made), "", "writes"), []
+    attempts = [Attempt("writes", n, n, n, n, "fail" if n < failed else "ok") for n in range(300)]
+    traffic, sample_sizes = Traffic(fake(attempts=lambda: attempts), "", "writes"), []
     monkeypatch.setattr(Traffic, "largest_sample", lambda *_: largest)
-    monkeypatch.setattr(sample, "await_requests", lambda _, taken, **__: asked.append(taken.needed))
+    monkeypatch.setattr(sample, "await_requests", lambda _, taken, **__: sample_sizes.append(taken.needed))
     sample.enlarge(SimpleNamespace(traffic=traffic), SampleStart(0.0, 300, by_fault=True), percent)
-    assert asked == awaited
+    assert sample_sizes == awaited

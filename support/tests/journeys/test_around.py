@@ -22,8 +22,8 @@ from support.tests.observer.pod import output_in_pod
 ASK = """
 import asyncio, json, sys
 from holdfast.observer.agent import server, queries
-told = asyncio.run(queries.ask(json.loads(sys.argv[1])))
-print(told["step"], told["values"]["order"], told["came"])
+result = asyncio.run(queries.run_query(json.loads(sys.argv[1])))
+print(result["step"], result["values"]["order"], result["came"])
 """
 STORE = {"statefulset": "db", "account": {"secret": "a/b"}}
 
@@ -33,19 +33,19 @@ STORE = {"statefulset": "db", "account": {"secret": "a/b"}}
 def test_the_agent_needs_only_its_bundle(lab: Lab, tmp_path: Path, actions: dict[str, Any]) -> None:
     system = lab.scenario(actions).world.installation
     customer = Customer(system, system.profile.site.actions)
-    made = customer.script()
+    journey = customer.script()
     for sentence in ("signs in", "orders 2 rings", "sees the order"):
-        made.add(script.parse_action_call(customer.actions, sentence))
-    question = json.dumps({"kind": "actions", "seq": "", "within": 60, **customer.build_payload(made.steps)})
-    assert output_in_pod(tmp_path, "-c", ASK, question) == "-1 1"
+        journey.add(script.parse_action_call(customer.actions, sentence))
+    query = json.dumps({"kind": "actions", "seq": "", "within": 60, **customer.build_payload(journey.steps)})
+    assert output_in_pod(tmp_path, "-c", ASK, query) == "-1 1"
 
 
 def test_the_check_signs_in_and_writes_nothing(lab: Lab) -> None:
     journey = {"first": ["signs in", "orders 1 ring"], "again": "sees the order"}
     system: Any = lab.scenario(API, journey=journey).world.installation
-    wrong, told = _test_website(system)
-    assert (wrong, told.split("; ")[1:3]) == ([], ["secret:clerk/password can be read", "a customer signs in"])
-    assert told.endswith('; not tested: "orders {pieces} ring(s)", "sees the order", "cancels the order"')
+    problems, messages = _test_website(system)
+    assert (problems, messages.split("; ")[1:3]) == ([], ["secret:clerk/password can be read", "a customer signs in"])
+    assert messages.endswith('; not tested: "orders {pieces} ring(s)", "sees the order", "cancels the order"')
     assert lab.shop.request_lines("POST") == ["POST /api/login"]
     stale = with_action_keys(API, "signs in", json={"user": "clerk", "password": "{secret:clerk/former}"})
     system = lab.scenario(stale, journey=journey).world.installation
@@ -72,15 +72,16 @@ def test_wb_111_runs_once_for_each_store_that_a_website_uses() -> None:
     stores = {"postgres": {"orders": STORE, "users": STORE}, "redis": {"sessions": {"statefulset": "redis"}}}
     profile = Profile.model_validate({"promises": ["web"], "cluster": {"namespace": "x"}, "web": web, **stores})
     feature = parse_file(str(project_dir() / "features/web/what_it_depends_on.feature"))
-    found = expand_for_targets([feature], {"team": profile})
+    expanded = expand_for_targets([feature], {"team": profile})
     crashes = [
-        next(step.name for step in feature.walk_scenarios()[0].steps if step.step_type == "when") for feature in found
+        next(step.name for step in feature.walk_scenarios()[0].steps if step.step_type == "when")
+        for feature in expanded
     ]
-    assert list(zip((target_of_feature(feature).entry for feature in found), crashes, strict=True)) == [
+    assert list(zip((target_of_feature(feature).entry for feature in expanded), crashes, strict=True)) == [
         ("shop", 'the database "orders" that it uses crashes'),
         ("shop", 'the cache "sessions" that it uses crashes'),
         ("office", 'the database "users" that it uses crashes'),
         ("flyer", "the database or cache that it uses crashes"),
     ]
     assert [name for name in uses if narrow_profile(profile, name).unmet_need("web.uses")] == ["flyer"]
-    assert len({feature.name for feature in found}) == len(found)
+    assert len({feature.name for feature in expanded}) == len(expanded)

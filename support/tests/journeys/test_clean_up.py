@@ -31,8 +31,8 @@ def left(lab: Lab) -> list[str]:
 def stored_but(lab: Lab, told: ShopResponse) -> None:
     """Orders are stored, and answered so."""
 
-    def hook(asked: ShopRequest) -> ShopResponse | None:
-        return told if asked.line == "POST /api/orders" and lab.shop.respond(asked) else None
+    def hook(request: ShopRequest) -> ShopResponse | None:
+        return told if request.line == "POST /api/orders" and lab.shop.respond(request) else None
 
     lab.shop.hook = hook
 

@@ -20,8 +20,8 @@ def test_a_journey_that_fails_now_and_then_ends_the_warm_up_and_is_cleaned_up(la
     monkeypatch.setattr("holdfast.scenario.traffic.watch._MAX_FAILING_SECONDS", 2)
     scenario, turns = signed_in(lab, API), iter(range(1, 10**6))
     scenario.world.suite.limits = Limits(warm_up=WITHIN_S)
-    lab.shop.hook = lambda asked: (
-        ShopResponse(409, "sold") if asked.line == "POST /api/orders" and not next(turns) % 5 else None
+    lab.shop.hook = lambda request: (
+        ShopResponse(409, "sold") if request.line == "POST /api/orders" and not next(turns) % 5 else None
     )
     scenario.repeats("Ann", "orders 1 ring")
     with pytest.raises(TrafficFails) as caught:
@@ -34,10 +34,10 @@ def test_a_journey_that_fails_now_and_then_ends_the_warm_up_and_is_cleaned_up(la
     ("last", "count", "told"), [("open", 5, ""), ("open", 40, "no response for 4 s"), ("info", 1, "timed out")]
 )
 def test_no_fault_while_the_latest_writes_to_a_store_fail_or_hang(lab, last, count, told):
-    made = [Attempt(DIRECT, seq, seq / 10, seq / 10, seq / 10 + 0.01, "ok") for seq in range(200 + count)]
-    made[200:] = [replace(attempt, outcome=last, error="timed out") for attempt in made[200:]]
+    attempts = [Attempt(DIRECT, seq, seq / 10, seq / 10, seq / 10 + 0.01, "ok") for seq in range(200 + count)]
+    attempts[200:] = [replace(attempt, outcome=last, error="timed out") for attempt in attempts[200:]]
     journal = Journal()
-    journal.warm_up_ended_at, journal.attempts = 0.0, lambda _="": made
+    journal.warm_up_ended_at, journal.attempts = 0.0, lambda _="": attempts
     run = fake(journal=journal, read=lambda: journal, brake=lambda **_: None, stop=lambda _: journal)
     guard = guard_of(lab.scenario(API).world)
     guard.traffic = Writers(run, "ledger", DIRECT, members=fake(name="orders", entry=fake(has_leader=True)))

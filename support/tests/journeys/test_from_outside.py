@@ -48,19 +48,19 @@ def asking(lab, balancer, actions=None, **more):
 def test_what_fails_only_at_the_balancer_breaks_the_promise_and_is_named(lab, balancer, monkeypatch):
     monkeypatch.setenv("http_proxy", "http://127.0.0.1:1")
     balancer.pages = {"GET /": redirect_to("/start"), "GET /start": ShopResponse()}
-    going = asking(lab, balancer).start_default_traffic("looking at pages")
-    going.run.wait_confirmed(2, OUTSIDE, WITHIN_S)
-    since = going.run.mark("fault")
+    traffic = asking(lab, balancer).start_default_traffic("looking at pages")
+    traffic.run.wait_confirmed(2, OUTSIDE, WITHIN_S)
+    since = traffic.run.mark("fault")
     balancer.pages["GET /start"] = ShopResponse(502, "no healthy backend")
-    going.run.wait_confirmed(10**6, OUTSIDE, WITHIN_S, unless=lambda: len(going.failures()) > 2)
-    going.run.wait_confirmed(2, going.leading, WITHIN_S, since)
-    journal = going.stop()
+    traffic.run.wait_confirmed(10**6, OUTSIDE, WITHIN_S, unless=lambda: len(traffic.failures()) > 2)
+    traffic.run.wait_confirmed(2, traffic.leading, WITHIN_S, since)
+    journal = traffic.stop()
 
-    assert journal.planned_rates == {going.leading: 10, OUTSIDE: 10}, "together they keep most_per_second"
-    assert {attempt.probe for attempt in going.failures()} == {OUTSIDE}
-    assert (going.beside, len(set(going.titles.values()))) == ([OUTSIDE], 2)
-    seen = served.statistics_of(going, served._attempts_of_all_groups(going, journal), since, 2, ())
-    (complaint,) = served.has_error_rate_at_most(1).complaints(seen)
+    assert journal.planned_rates == {traffic.leading: 10, OUTSIDE: 10}, "together they keep most_per_second"
+    assert {attempt.probe for attempt in traffic.failures()} == {OUTSIDE}
+    assert (traffic.beside, len(set(traffic.titles.values()))) == ([OUTSIDE], 2)
+    statistics = served.statistics_of(traffic, served._attempts_of_all_groups(traffic, journal), since, 2, ())
+    (complaint,) = served.has_error_rate_at_most(1).complaints(statistics)
     assert complaint.startswith("outside customers:")
     assert "no healthy backend" in complaint
 
@@ -157,12 +157,12 @@ class Scripted:
 @pytest.fixture
 def both(monkeypatch):
     """The suite's clock stands at `now`; the API server has answered at the moments in `network._beats`."""
-    made = SimpleNamespace(inner=Scripted(1000.0), host=Scripted(-50.0), network=HostNetwork(str), now=0.0)
-    monkeypatch.setattr(host_network, "time", SimpleNamespace(monotonic=lambda: made.now))
+    agents = SimpleNamespace(inner=Scripted(1000.0), host=Scripted(-50.0), network=HostNetwork(str), now=0.0)
+    monkeypatch.setattr(host_network, "time", SimpleNamespace(monotonic=lambda: agents.now))
     monkeypatch.setattr(HostNetwork, "_beat", lambda _: None)
     plan = ProbePlan([HttpProbe(OUTSIDE, 10, [])], 60)
-    made.run = joint_run.add_host_probes(ProbeRun("r", made.inner, 1), made.host, plan, made.network)
-    return made
+    agents.run = joint_run.add_host_probes(ProbeRun("r", agents.inner, 1), agents.host, plan, agents.network)
+    return agents
 
 
 def test_the_journal_has_one_clock_and_waits_for_both_agents(both):
@@ -185,8 +185,8 @@ def test_the_agents_share_the_request_limit(both, most, inner, host):
 
 
 def test_an_emergency_stop_of_one_agent_stops_the_other(both):
-    seen = {"probe": OUTSIDE, "failed": 9, "of": 9, "error": "", "well_at_first": True, "ever_served": True}
-    both.host.write("braked", at=0.0, **seen)
+    brake_event = {"probe": OUTSIDE, "failed": 9, "of": 9, "error": "", "well_at_first": True, "ever_served": True}
+    both.host.write("braked", at=0.0, **brake_event)
     assert both.run.read().emergency_stop.probe == OUTSIDE
     assert both.inner.calls == [("stop", {})]
 
@@ -278,8 +278,8 @@ def test_only_a_response_from_the_api_server_counts_as_a_heartbeat(monkeypatch):
     ],
 )
 def test_the_host_connects_to_the_configured_address_and_name(keys, base, name):
-    found, site = Web.model_validate({"url": "https://shop.test", **keys}).seen_from_outside()
-    assert (found, site.host) == (base, name)
+    actual, site = Web.model_validate({"url": "https://shop.test", **keys}).seen_from_outside()
+    assert (actual, site.host) == (base, name)
 
 
 @pytest.mark.parametrize(
@@ -331,6 +331,6 @@ def test_from_outside_is_suggested_if_the_observer_bypasses_a_balancer(keys, obj
     system.profile = SimpleNamespace(site=site, web={"shop": site})
     system.website = SimpleNamespace(base=f"http://{site.address}")
     system.observer = SimpleNamespace(ask_dns=lambda _: [IP])
-    found = skipped_balancer(system)
-    assert found.startswith(told) if told else not found
+    suggestion = skipped_balancer(system)
+    assert suggestion.startswith(told) if told else not suggestion
     assert ["`from_outside`" in message for message in outside.check_outside_access(system)] == [True] * bool(told)

@@ -31,7 +31,7 @@ def test_a_query_in_another_language_needs_no_data(lab: Lab) -> None:
     assert lab.shop.request_lines("POST") == ["POST /search"]
 
 
-def test_the_fields_of_a_batch_are_no_placeholders(lab: Lab) -> None:
+def test_the_fields_of_a_batch_are_not_mistaken_for_placeholders(lab: Lab) -> None:
     lab.shop.pages["POST /graphql"] = ShopResponse(200, [{"data": {"notes": []}}])
     once(lab, post="/graphql", json=[{"query": "{notes{id}}"}])
     assert lab.shop.last("POST /graphql").json == [{"query": "{notes{id}}"}]

@@ -72,14 +72,14 @@ def test_after_ctrl_c_a_store_is_waited_for_and_a_website_is_not(monkeypatch, st
     monkeypatch.setattr(interrupted, "SYSTEM_CLOCK", SimpleNamespace(now=iter((0, 60)).__next__))
     database = SimpleNamespace(name="orders", problems=lambda _: store)
     system = SimpleNamespace(is_website=True, workloads=[database], profile=SimpleNamespace(kind_of=bool))
-    waiting, seen = interrupted.InterruptedWait(system), SystemHealth(["the website does not serve"])
-    assert waiting.check(seen, Deadline(1)) is seen
+    waiting, health = interrupted.InterruptedWait(system), SystemHealth(["the website does not serve"])
+    assert waiting.check(health, Deadline(1)) is health
     if ends:
         with pytest.raises(Refusal, match="does not serve") as refusal:
-            waiting.check(seen, Deadline(1))
+            waiting.check(health, Deadline(1))
         assert refusal.value.exit_code == ExitCode.INTERRUPTED
     else:
-        assert waiting.check(seen, Deadline(1)) is seen
+        assert waiting.check(health, Deadline(1)) is health
 
 
 def test_a_website_that_fails_now_and_then_is_read_and_cleaned_up(lab):
@@ -89,8 +89,8 @@ def test_a_website_that_fails_now_and_then_is_read_and_cleaned_up(lab):
     }
     references = {f"/api/orders/{order['id']}": order["reference"] for order in lab.shop.orders}
 
-    def flaky(asked):
-        which = asked.method, asked.query.get("reference") or references.get(asked.path)
+    def flaky(request):
+        which = request.method, request.query.get("reference") or references.get(request.path)
         failures[which] = failures.get(which, 0) - 1
         return ShopResponse(500) if failures[which] >= 0 else None
 

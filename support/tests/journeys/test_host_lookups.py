@@ -45,13 +45,13 @@ class Site:
 def site(monkeypatch):
     with running_shop() as shop:
         shop.pages = {"GET /": ShopResponse()}
-        made = Site(shop.port)
-        monkeypatch.setattr(socket, "getaddrinfo", made.getaddrinfo)
+        fake_site = Site(shop.port)
+        monkeypatch.setattr(socket, "getaddrinfo", fake_site.getaddrinfo)
         monkeypatch.setattr(host_loop, "_FRESH_S", 0.0)
-        yield made
-        made.answering.set()
-        made.loop.run_until_complete(made.loop.shutdown_default_executor())
-        made.loop.close()
+        yield fake_site
+        fake_site.answering.set()
+        fake_site.loop.run_until_complete(fake_site.loop.shutdown_default_executor())
+        fake_site.loop.close()
 
 
 def test_a_hanging_resolver_is_not_an_outage_and_is_queried_once(site):

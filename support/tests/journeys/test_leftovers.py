@@ -36,10 +36,10 @@ def leave(cluster, prefix, run="r1", namespace="x", count=3):
 
 @pytest.mark.parametrize("how", ["does", "repeats"])
 def test_the_leftover_entry_exists_from_before_the_first_write_until_clean_up(lab, how):
-    scenario, seen = signed_in(lab, API), []
-    lab.shop.hook = lambda asked: seen.append(notices(lab)) if asked.line == "POST /api/orders" else None
+    scenario, snapshots = signed_in(lab, API), []
+    lab.shop.hook = lambda request: snapshots.append(notices(lab)) if request.line == "POST /api/orders" else None
     getattr(scenario, how)("Ann", "orders 1 ring")
-    (notice,) = seen[0]
+    (notice,) = snapshots[0]
     assert re.sub(r"\(.*UTC\)", "(then)", notice) == (
         'Test data in the website "shop" of the namespace x, left by the killed run r7 (then): about 1 records of '
         f'"orders 1 ring", whose names begin with {(prefix := left(lab)[1][:10])}. Remove them with the requests of '
@@ -77,7 +77,7 @@ def test_a_finished_run_reports_how_many_records_it_has_not_removed(lab, why):
         stored_but(lab, ShopResponse(0))
         scenario.wait_for_attempts()
     scenario.world.traffic.stop()
-    lab.shop.hook = lambda asked: ShopResponse(409) if why == "refused" and asked.method == "DELETE" else None
+    lab.shop.hook = lambda request: ShopResponse(409) if why == "refused" and request.method == "DELETE" else None
     scenario.world.clean_ups.run(keep=why == "kept on purpose")
     (notice,) = notices(lab)
     assert "not removed by the run r7" in notice
@@ -206,5 +206,5 @@ def test_a_store_clears_only_its_own_notices(lab):
     for end in ends:
         end()
     of("orders", "uninstall").forget_removed("tables", -60.0, prefix="a-")
-    told = [re.search(r'the store "(\w+)".* begin with (.*?)\. ', notice).groups() for notice in notices(lab)]
-    assert sorted(told) == [("orders", "b-1"), ("users", "a-2")]
+    reported = [re.search(r'the store "(\w+)".* begin with (.*?)\. ', notice).groups() for notice in notices(lab)]
+    assert sorted(reported) == [("orders", "b-1"), ("users", "a-2")]

@@ -92,9 +92,9 @@ def test_the_examples_of_the_manual_pass_beside_a_team_s_own_steps(made: Path) -
     for name, text in {"manual": blocks(MANUAL, "gherkin")[0], "sound": SOUND}.items():
         (made / f"features/{name}.feature").write_text(text)
     (made / "steps/robot_steps.py").write_text(OWN_STEP)
-    code, told = holdfast(made, "test", "--dry-run")
-    assert (code, "All steps are defined." in told) == (0, True), told
-    assert "The website works again after its database or cache has crashed" in told
+    code, output = holdfast(made, "test", "--dry-run")
+    assert (code, "All steps are defined." in output) == (0, True), output
+    assert "The website works again after its database or cache has crashed" in output
 
 
 def test_a_fault_of_the_first_website_does_not_test_the_journey_of_another(made: Path) -> None:
@@ -106,10 +106,10 @@ def test_a_fault_of_the_first_website_does_not_test_the_journey_of_another(made:
     faults = [*wrong, "a new version of the forum is released", "the leading database crashes"]
     scenarios = (f"@disruptive\nScenario: {fault}\nGiven again and again Ann posts\nWhen {fault}\n" for fault in faults)
     (made / "features/two.feature").write_text("".join(["Feature: Two\n", *scenarios]))
-    code, told = holdfast(made, "test", "--dry-run", "features/two.feature")
+    code, output = holdfast(made, "test", "--dry-run", "features/two.feature")
     (made / "features/two.feature").unlink()
-    assert (code, re.findall(r'two.feature:\d+: "(.*?)"', told)) == (ExitCode.USAGE, wrong), told
-    assert 'the first website, "shop", but the customers use "board". Put that first' in told
+    assert (code, re.findall(r'two.feature:\d+: "(.*?)"', output)) == (ExitCode.USAGE, wrong), output
+    assert 'the first website, "shop", but the customers use "board". Put that first' in output
 
 
 def test_a_dry_run_reports_each_invalid_step(made: Path) -> None:
@@ -119,33 +119,35 @@ def test_a_dry_run_reports_each_invalid_step(made: Path) -> None:
         text += f"@disruptive\nScenario: Number {number}\n{steps}\n"
         wanted[len(text.partition(f"Number {number}\n")[0].splitlines()) + len(re.findall("(?m)^[A-Z]", steps))] = why
     (made / "features/wrong.feature").write_text(text)
-    code, told = holdfast(made, "test", "--dry-run", "features/wrong.feature")
+    code, output = holdfast(made, "test", "--dry-run", "features/wrong.feature")
     (made / "features/wrong.feature").unlink()
-    found = {int(line): why for line, why in re.findall(r"(?m)^ *features/wrong.feature:(\d+): (.*)", told)}
-    assert (code, sorted(found)) == (ExitCode.USAGE, sorted(wanted)), told
-    assert [why for line, why in wanted.items() if why not in found[line]] == []
+    errors_by_line = {int(line): why for line, why in re.findall(r"(?m)^ *features/wrong.feature:(\d+): (.*)", output)}
+    assert (code, sorted(errors_by_line)) == (ExitCode.USAGE, sorted(wanted)), output
+    assert [why for line, why in wanted.items() if why not in errors_by_line[line]] == []
 
 
 def test_a_misspelt_step_suggests_the_closest_action(made: Path) -> None:
     profile(made)
     steps = "When the new customer signs in\nGiven a customer orders 1 ring again and again"
     (made / "features/near.feature").write_text(f"Feature: Near\nScenario: One\n{steps}\n")
-    _, told = holdfast(made, "test", "--dry-run", "features/near.feature")
+    _, output = holdfast(made, "test", "--dry-run", "features/near.feature")
     (made / "features/near.feature").unlink()
-    first = re.findall(r"Similar steps:\n +(.*)", told)
-    assert first == ["When the customer signs in", "Given again and again the customer orders {pieces} ring(s)"], told
+    first = re.findall(r"Similar steps:\n +(.*)", output)
+    assert first == ["When the customer signs in", "Given again and again the customer orders {pieces} ring(s)"], output
 
 
 def test_the_actions_are_listed(made: Path) -> None:
     profile(made, more=MORE)
-    code, told = holdfast(made, "steps", "action")
-    assert (code, "SiteAction is one of\n    signs in\n    orders {pieces} ring(s)\n" in told) == (0, True), told
+    code, output = holdfast(made, "steps", "action")
+    assert (code, "SiteAction is one of\n    signs in\n    orders {pieces} ring(s)\n" in output) == (0, True), output
 
 
 def test_profile_check_reports_an_error_without_a_cluster(made: Path) -> None:
     profile(made, more="pays: {post: '/pay/{ordr}'}")
-    code, told = holdfast(made, "profile", "check")
-    assert (code, "'pays' uses {ordr}" in told, "did you mean 'order'" in told) == (ExitCode.USAGE, True, True), told
+    code, output = holdfast(made, "profile", "check")
+    assert (code, "'pays' uses {ordr}" in output, "did you mean 'order'" in output) == (ExitCode.USAGE, True, True), (
+        output
+    )
 
 
 @pytest.mark.parametrize(

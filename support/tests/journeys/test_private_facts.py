@@ -25,7 +25,7 @@ def numbers(told: dict[str, Any]) -> list[int]:
 
 
 def test_facts_are_kept_until_later_ones_are_requested(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(private, "_PIECE", 150)
+    monkeypatch.setattr(private, "_BATCH_BYTES", 150)
     held = PrivateFacts("mine")
     for seq in range(3):
         held.add("writes", seq, {"0": "x" * 100})
@@ -47,7 +47,7 @@ def test_a_wrong_key_neither_reads_nor_discards_facts(lab: Lab) -> None:
 
 
 def test_the_journal_has_only_the_outcomes(lab: Lab, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(private, "_PIECE", 1)
+    monkeypatch.setattr(private, "_BATCH_BYTES", 1)
     scenario = going(lab, FORMS, EACH, "")
     journal = scenario.world.traffic.stop()
     assert {json.dumps(attempt.facts) for attempt in journal.attempts()} == {'{"0": "ok"}'}
@@ -55,7 +55,7 @@ def test_the_journal_has_only_the_outcomes(lab: Lab, monkeypatch: pytest.MonkeyP
 
 
 def test_a_full_memory_ends_the_run_and_loses_nothing(lab: Lab, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(private, "_ROOM", 1)
+    monkeypatch.setattr(private, "_MAX_BUFFER_BYTES", 1)
     scenario = lab.scenario(API)
     scenario.repeats("a customer", EACH)
     assert "no memory left for customer sessions" in scenario.world.traffic.run.wait_end(WITHIN_S).end_reason

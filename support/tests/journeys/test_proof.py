@@ -22,8 +22,8 @@ LISTED = with_action_keys(API, "sees the order", get="/api/orders", expect={"con
 def shown_as(lab, page):
     """`page` gets the orders that the shop would list, and returns what is shown."""
 
-    def hook(asked):
-        return ShopResponse(200, page(lab.shop.respond(asked).body)) if asked.line == "GET /api/orders" else None
+    def hook(request):
+        return ShopResponse(200, page(lab.shop.respond(request).body)) if request.line == "GET /api/orders" else None
 
     lab.shop.hook = hook
 
@@ -127,11 +127,11 @@ def test_a_repeated_id_within_a_record_is_distinguished_from_a_duplicate(lab, pa
     assert wrong(scenario.ledger()) == {"doubled": ["writes-000003"]}
 
 
-def test_copies_of_all_records_are_not_taken_for_growth(lab):
+def test_duplicates_are_detected_even_if_every_record_is_duplicated(lab):
     scenario = stopped(lab, API)
     lab.shop.orders *= 2
-    seen = scenario.ledger()
-    assert len(seen.duplicates) == seen.confirmed
+    verdict = scenario.ledger()
+    assert len(verdict.duplicates) == verdict.confirmed
 
 
 @pytest.mark.parametrize(("path", "decides"), [("$[?@.quantity == 2]", True), ("$[0].lines", False)])

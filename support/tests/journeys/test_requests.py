@@ -98,7 +98,7 @@ def test_the_clean_up_shows_its_progress(lab: Lab, monkeypatch: pytest.MonkeyPat
     assert any(text.startswith("removing test records: 0 of ") for text in shown)
 
 
-def test_a_write_with_basic_authentication_is_no_sign_in(lab: Lab) -> None:
+def test_a_write_with_basic_authentication_is_not_a_sign_in(lab: Lab) -> None:
     actions = with_action_keys(API, "orders {pieces} ring(s)", basic="clerk:{secret:clerk/password}")
     lab.shop.pages["POST /api/orders"] = ShopResponse(409, {"error": "out of stock"})
     with pytest.raises(Broken) as broken:
@@ -337,13 +337,13 @@ def test_a_website_that_hangs_up_is_broken(lab: Lab) -> None:
 
 
 def test_a_rate_limit_is_waited_for_unless_it_is_expected_or_too_long(lab: Lab) -> None:
-    lab.shop.hook = lambda asked: (
-        ShopResponse(429) if asked.path == "/x" and len(lab.shop.request_lines("GET /x")) < 3 else ShopResponse()
+    lab.shop.hook = lambda request: (
+        ShopResponse(429) if request.path == "/x" and len(lab.shop.request_lines("GET /x")) < 3 else ShopResponse()
     )
     once(lab, get="/x", expect={"status": 429})
     once(lab, get="/x")
     assert len(lab.shop.request_lines("GET /x")) == 3
-    lab.shop.hook = lambda asked: ShopResponse(429, "", [("Retry-After", "600")]) if asked.path == "/x" else None
+    lab.shop.hook = lambda request: ShopResponse(429, "", [("Retry-After", "600")]) if request.path == "/x" else None
     with raises_explained(Unknown, headline="raise its rate limit"):
         once(lab, get="/x")
 

@@ -26,10 +26,10 @@ THEIRS = "of a real customer"
 
 @pytest.fixture
 def caveats(monkeypatch):
-    found = []
+    attached = []
     for module in (once, repeated):
-        monkeypatch.setattr(module, "attach_caveat", found.append)
-    return found
+        monkeypatch.setattr(module, "attach_caveat", attached.append)
+    return attached
 
 
 def struck(scenario, over=inf):
@@ -64,14 +64,14 @@ def test_a_late_record_is_waited_for(lab, monkeypatch):
     scenario, looks = stopped(lab, API), itertools.count()
     monkeypatch.setattr("holdfast.journeys.records.VISIBILITY_TIMEOUT_S", 60.0)
     late = of(lab, 1)[0]["reference"]
-    lab.shop.hook = lambda asked: ShopResponse(200, []) if late in repr(asked) and not next(looks) else None
+    lab.shop.hook = lambda request: ShopResponse(200, []) if late in repr(request) and not next(looks) else None
     assert (scenario.run_clean_ups(), lab.shop.orders) == ([], [])
     assert next(looks) > 1
 
 
 def test_nothing_is_removed_by_its_number_while_it_cannot_be_read(lab):
     scenario = stopped(lab, API)
-    lab.shop.hook = lambda asked: ShopResponse(503, "") if asked.line.startswith("GET") else None
+    lab.shop.hook = lambda request: ShopResponse(503, "") if request.line.startswith("GET") else None
     (complaint,) = scenario.run_clean_ups()
     assert "written records could not be deleted; their names begin with" in complaint
     assert lab.shop.request_lines("DELETE") == []
@@ -117,7 +117,7 @@ def test_all_records_are_removed_if_deletion_uses_the_generated_id(lab):
 @pytest.mark.parametrize(
     "more", [{"headers": {"Idempotency-Key": "{uuid}"}}, {"query": {"reason": "{id}"}}], ids=["header", "query"]
 )
-def test_an_id_beside_the_number_does_not_make_it_safe(lab, more):
+def test_deleting_by_a_reusable_key_is_unsafe_even_if_the_id_is_sent_too(lab, more):
     scenario = struck(ordered(lab, with_action_keys(UNREAD, "cancels the order", **more)))
     assert (scenario.run_clean_ups(), lab.shop.request_lines("DELETE")) == ([], [])
 
@@ -200,8 +200,8 @@ def test_which_faults_may_lose_a_write(lab, name):
     fault, hit, may = FAULTS[name]
     site = {"url": "http://shop", "workloads": ["app"], "background": {"workers": ["worker"]}}
     workloads = {name: {"deployment": name, "port": 80} for name in ("app", "worker", "app-db")}
-    told = {"promises": ["web"], "cluster": {"namespace": "x"}, "web": {"shop": site}, "workloads": workloads}
-    world = lab.scenario_of(Profile.model_validate(told)).world
+    document = {"promises": ["web"], "cluster": {"namespace": "x"}, "web": {"shop": site}, "workloads": workloads}
+    world = lab.scenario_of(Profile.model_validate(document)).world
     world.things.put(
         Injector(world, None, None, {}, {}, has_injected=True, injected=[InjectedFault(fault, hit, 100.0)])
     )
@@ -212,12 +212,12 @@ def test_the_injector_notes_when_each_fault_was_over(monkeypatch):
     for name in ("safety", "history", "guard_of", "attach_text"):
         monkeypatch.setattr(fault_injection, name, mock.Mock())
     runner = mock.Mock(**{"inject.side_effect": lambda fault, *_, **__: fake(fault=fault, remedies=(), proof="")})
-    made = Injector(mock.MagicMock(), runner, mock.Mock(hit_pods=set()), {}, {})
-    made.inject(fake(seconds=0, target=""), [], [], calm=1)
-    lasting = made.inject(fake(seconds=60, target=""), [], [], calm=1)
-    assert [injected.ended_at < inf for injected in made.injected] == [True, False]
-    made.end(lasting)
+    injector = Injector(mock.MagicMock(), runner, mock.Mock(hit_pods=set()), {}, {})
+    injector.inject(fake(seconds=0, target=""), [], [], calm=1)
+    lasting = injector.inject(fake(seconds=60, target=""), [], [], calm=1)
+    assert [injected.ended_at < inf for injected in injector.injected] == [True, False]
+    injector.end(lasting)
     runner.inject.side_effect = Refusal("No.", "Wait.", 2)
     with pytest.raises(Refusal):
-        made.inject(fake(seconds=0, target=""), [], [], calm=1)
-    assert [injected.ended_at < inf for injected in made.injected] == [True, True]
+        injector.inject(fake(seconds=0, target=""), [], [], calm=1)
+    assert [injected.ended_at < inf for injected in injector.injected] == [True, True]

@@ -24,9 +24,9 @@ PASSWORD = PASSWORDS["clerk"]
 
 @pytest.fixture
 def attached(monkeypatch: pytest.MonkeyPatch) -> list[str]:
-    found: list[str] = []
-    monkeypatch.setattr(allure, "attach", lambda body, *_: found.append(body))
-    return found
+    bodies: list[str] = []
+    monkeypatch.setattr(allure, "attach", lambda body, *_: bodies.append(body))
+    return bodies
 
 
 def shown(lab: Lab, *texts: Any) -> list[str]:
@@ -36,11 +36,11 @@ def shown(lab: Lab, *texts: Any) -> list[str]:
     return [secret for secret in hidden if any(secret[: len(secret) // 2] in str(text) for text in texts)]
 
 
-def echo(asked: ShopRequest, padding: int = 0) -> ShopResponse:
+def echo(request: ShopRequest, padding: int = 0) -> ShopResponse:
     """A debug page, in words that no pattern of the redactor knows."""
-    values = [header.split()[-1] for name in ("authorization", "x-key") if (header := asked.headers[name])]
-    told = f"oops {'.' * padding} {' '.join([*values, *asked.cookies.values()])} {asked.body.decode()}"
-    return ShopResponse(500, told, [("Set-Cookie", "visit=; Max-Age=0")])
+    values = [header.split()[-1] for name in ("authorization", "x-key") if (header := request.headers[name])]
+    echoed = f"oops {'.' * padding} {' '.join([*values, *request.cookies.values()])} {request.body.decode()}"
+    return ShopResponse(500, echoed, [("Set-Cookie", "visit=; Max-Age=0")])
 
 
 @pytest.mark.parametrize("way", WAYS)
@@ -88,7 +88,7 @@ def test_traffic_errors_leak_no_secret_even_after_a_new_sign_in(lab: Lab, way: s
 
 @pytest.mark.parametrize("way", WAYS)
 def test_a_failed_read_back_or_removal_leaks_no_secret(lab: Lab, way: str) -> None:
-    lab.shop.hook = lambda asked: echo(asked) if asked.query or asked.method == "DELETE" else None
+    lab.shop.hook = lambda request: echo(request) if request.query or request.method == "DELETE" else None
     with raises_explained(Unknown, headline="cannot be read back") as unknown:
         going(lab, WAYS[way], "signs in and orders 1 ring", "")
     (error,) = lab.scenarios[-1].run_clean_ups()
@@ -121,7 +121,7 @@ def test_the_journal_has_no_session(lab: Lab, way: str) -> None:
 
 def test_a_token_kept_by_another_action_is_masked(lab: Lab) -> None:
     lab.shop.pages["POST /keys"] = ShopResponse(201, {"value": "made-up-for-one-test"})
-    lab.shop.hook = lambda asked: echo(asked) if asked.method == "GET" else None
+    lab.shop.hook = lambda request: echo(request) if request.method == "GET" else None
     gets, uses = {"post": "/keys", "keep": {"mine": "$.value"}}, {"get": "/", "headers": {"X-Key": "{mine}"}}
     with raises_explained(Broken, observation=r"oops \[redacted\]"):
         lab.scenario({"gets a key": gets, "uses it": uses}).does("Ann", "gets a key and uses it")

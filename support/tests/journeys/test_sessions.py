@@ -57,13 +57,13 @@ def test_a_get_that_changes_something_is_not_sent(lab: Lab, leaves: dict[str, An
 
 def test_sessions_that_only_one_pod_knows_fail_before_the_fault(lab: Lab) -> None:
     turn = itertools.cycle([None, ShopResponse(401)])
-    lab.shop.hook = lambda asked: next(turn) if asked.query else None
+    lab.shop.hook = lambda request: next(turn) if request.query else None
     with raises_explained(Broken, headline="although no fault was injected"):
         signed_in(lab)
 
 
 def test_an_account_with_one_session_at_a_time_is_judged_by_that_one(lab: Lab) -> None:
-    lab.shop.hook = lambda asked: lab.shop.sessions.clear() if asked.method == "POST" else None
+    lab.shop.hook = lambda request: lab.shop.sessions.clear() if request.method == "POST" else None
     assert sessions.count_ended_sessions(signed_in(lab)) == sessions.SignedOut(0, 1, "")
 
 
@@ -81,9 +81,11 @@ def test_a_website_that_is_down_is_inconclusive(lab: Lab) -> None:
 
 
 def test_a_token_that_expires_as_announced_does_not_break_the_promise(lab: Lab) -> None:
-    def announces(asked: ShopRequest) -> ShopResponse | None:
+    def announces(request: ShopRequest) -> ShopResponse | None:
         return (
-            ShopResponse(200, lab.shop.respond(asked).body | {"expires_in": 0.001}) if asked.method == "POST" else None
+            ShopResponse(200, lab.shop.respond(request).body | {"expires_in": 0.001})
+            if request.method == "POST"
+            else None
         )
 
     lab.shop.hook = announces

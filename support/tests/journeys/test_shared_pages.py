@@ -27,10 +27,10 @@ def test_a_page_is_fetched_afresh_for_a_record_that_it_lacks(lab):
 def test_the_page_is_fetched_per_record_after_a_rejected_removal(lab):
     scenario, tokens = stopped(lab, looked_up(), 10), []
 
-    def each_page_allows_one(asked):
-        if asked.line == "GET /api/orders":
+    def each_page_allows_one(request):
+        if request.line == "GET /api/orders":
             tokens.append(1)
-        return ShopResponse(409) if asked.method == "DELETE" and not (tokens and tokens.pop()) else None
+        return ShopResponse(409) if request.method == "DELETE" and not (tokens and tokens.pop()) else None
 
     lab.shop.hook, records = each_page_allows_one, len(lab.shop.orders)
     assert (scenario.run_clean_ups(), lab.shop.orders) == ([], [])

@@ -87,10 +87,10 @@ NOW = 1_800_000_000
     ],
 )
 def test_only_the_sign_in_steps_are_replayed(more: dict[str, Any], done: str, repeated: str) -> None:
-    made = Script({name: Action.model_validate(action) for name, action in (ACTIONS | more).items()})
+    journey = Script({name: Action.model_validate(action) for name, action in (ACTIONS | more).items()})
     for sentence in done.split(", "):
-        made.add(parse_action_call(made.actions, sentence))
-    assert [step["target"] for step in made.sign_in] == repeated.split()
+        journey.add(parse_action_call(journey.actions, sentence))
+    assert [step["target"] for step in journey.sign_in] == repeated.split()
 
 
 def test_later_steps_go_on_with_the_new_token_of_the_traffic_and_their_own_headers(lab: Lab) -> None:
@@ -104,7 +104,7 @@ def test_later_steps_go_on_with_the_new_token_of_the_traffic_and_their_own_heade
     assert (len(lab.shop.request_lines("POST /api/login")), len(lab.shop.request_lines("POST /pay"))) == (2, 1)
 
 
-def test_a_refused_payment_is_no_refused_sign_in(lab: Lab) -> None:
+def test_a_rejected_payment_is_not_mistaken_for_a_rejected_sign_in(lab: Lab) -> None:
     lab.shop.pages["POST /pay"] = ShopResponse(402)
     with raises_explained(Broken, observation="status 402"):
         lab.scenario(ACTIONS).does("Ann", "pays")
@@ -113,19 +113,19 @@ def test_a_refused_payment_is_no_refused_sign_in(lab: Lab) -> None:
 @pytest.fixture
 def clock(lab: Lab, monkeypatch: pytest.MonkeyPatch) -> SimpleNamespace:
     """The agent's wall clock, before a shop whose tokens last 1,000 s, or until the next one is given."""
-    found = SimpleNamespace(now=NOW, given=NOW, monotonic=time.monotonic)
-    found.time = lambda: found.now
+    fake_time = SimpleNamespace(now=NOW, given=NOW, monotonic=time.monotonic)
+    fake_time.time = lambda: fake_time.now
 
-    def expiring(asked: ShopRequest) -> ShopResponse | None:
-        if asked.path != "/api/login":
-            return ShopResponse(401) if found.now > found.given + 1000 else None
+    def expiring(request: ShopRequest) -> ShopResponse | None:
+        if request.path != "/api/login":
+            return ShopResponse(401) if fake_time.now > fake_time.given + 1000 else None
         lab.shop.sessions.clear()
-        found.given = found.now
-        return ShopResponse(200, lab.shop.respond(asked).body | {"expires_in": 1000})
+        fake_time.given = fake_time.now
+        return ShopResponse(200, lab.shop.respond(request).body | {"expires_in": 1000})
 
     lab.shop.hook = expiring
-    monkeypatch.setattr(sign_in, "time", found)
-    return found
+    monkeypatch.setattr(sign_in, "time", fake_time)
+    return fake_time
 
 
 @pytest.mark.parametrize("actions", [API, BY_HEADER])
@@ -155,18 +155,18 @@ def test_a_single_step_renews_an_expired_token_unless_it_has_signed_out(lab: Lab
 def test_a_write_that_was_accepted_is_not_sent_again_after_a_renewal(lab: Lab, clock: SimpleNamespace) -> None:
     scenario, expiring = lab.scenario(API | {"pays": {"post": "/pay", "follow": True}}), lab.shop.hook
 
-    def receipt(asked: ShopRequest) -> ShopResponse | None:
-        if asked.path == "/pay":
+    def receipt(request: ShopRequest) -> ShopResponse | None:
+        if request.path == "/pay":
             return redirect_to("/receipt")
-        return ShopResponse(401) if asked.path == "/receipt" else expiring(asked)
+        return ShopResponse(401) if request.path == "/receipt" else expiring(request)
 
     lab.shop.hook = receipt
     customer = Customer(scenario.world.installation, scenario.world.suite.profile.site.actions)
-    made = customer.script().add(parse_action_call(customer.actions, "signs in"))
-    customer.update_session(customer.perform(made.steps), made)
+    journey = customer.script().add(parse_action_call(customer.actions, "signs in"))
+    customer.update_session(customer.perform(journey.steps), journey)
     clock.now += 950
-    told = customer.build_payload(customer.script().add(parse_action_call(customer.actions, "pays")).steps)
-    done = asyncio.run(Performer(told).perform(told["steps"], 60, patient=False))
+    payload = customer.build_payload(customer.script().add(parse_action_call(customer.actions, "pays")).steps)
+    done = asyncio.run(Performer(payload).perform(payload["steps"], 60, patient=False))
     assert (done.status, len(lab.shop.request_lines("POST /pay")), len(lab.shop.request_lines("POST /api/login"))) == (
         401,
         1,
@@ -176,8 +176,10 @@ def test_a_write_that_was_accepted_is_not_sent_again_after_a_renewal(lab: Lab, c
 
 @pytest.mark.parametrize(("lasts", "sign_ins"), [(2.5, 2), (1, 1)])
 def test_renewals_are_two_seconds_apart(lab: Lab, clock: SimpleNamespace, lasts: float, sign_ins: int) -> None:
-    lab.shop.hook = lambda asked: (
-        ShopResponse(200, lab.shop.respond(asked).body | {"expires_in": lasts}) if asked.path == "/api/login" else None
+    lab.shop.hook = lambda request: (
+        ShopResponse(200, lab.shop.respond(request).body | {"expires_in": lasts})
+        if request.path == "/api/login"
+        else None
     )
     scenario = going(lab, API)
     clock.now += 1.9

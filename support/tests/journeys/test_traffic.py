@@ -42,9 +42,14 @@ def going(lab: Lab, actions: dict[str, Any], again: str = "orders 2 rings", firs
     return scenario
 
 
-def wrong(seen: LedgerVerdict) -> dict[str, list[str]]:
-    found = {"lost": seen.lost, "doubled": seen.duplicates, "altered": seen.altered, "phantom": seen.phantom}
-    return {name: list(some) for name, some in found.items() if some}
+def wrong(verdict: LedgerVerdict) -> dict[str, list[str]]:
+    by_kind = {
+        "lost": verdict.lost,
+        "doubled": verdict.duplicates,
+        "altered": verdict.altered,
+        "phantom": verdict.phantom,
+    }
+    return {name: list(some) for name, some in by_kind.items() if some}
 
 
 def of(lab: Lab, attempt: int) -> list[dict[str, Any]]:
@@ -65,11 +70,11 @@ def test_a_healthy_shop_passes_and_a_loss_is_found_even_after_sessions_have_ende
     lab: Lab, kind: str, *, in_the_loop: bool
 ) -> None:
     scenario = going(lab, KINDS[kind], *(("signs in and orders 2 rings", "") if in_the_loop else ()))
-    seen = scenario.ledger()
-    assert (wrong(seen), scenario.errors(), seen.confirmed) == ({}, set(), len(lab.shop.orders) - 1)
+    verdict = scenario.ledger()
+    assert (wrong(verdict), scenario.errors(), verdict.confirmed) == ({}, set(), len(lab.shop.orders) - 1)
     assert (
         len(lab.shop.request_lines("POST /api/login") + lab.shop.request_lines("POST /login/"))
-        == 1 + in_the_loop * seen.confirmed
+        == 1 + in_the_loop * verdict.confirmed
     )
     lab.shop.orders.remove(*of(lab, 2))
     lab.shop.sessions.clear()
@@ -86,7 +91,7 @@ def test_attempts_do_not_pile_up_before_a_shop_that_is_slower_than_their_rate(la
 
 
 @pytest.mark.parametrize("kind", ["token", "forms", "list"])
-def test_a_second_copy_is_found(lab: Lab, kind: str) -> None:
+def test_a_duplicate_record_is_detected(lab: Lab, kind: str) -> None:
     scenario = going(lab, KINDS[kind])
     scenario.ledger()
     lab.shop.orders += of(lab, 1)
@@ -101,7 +106,7 @@ def test_an_altered_record_is_found(lab: Lab, kind: str) -> None:
     assert wrong(scenario.ledger()) == {"altered": ["writes-000001"]}
 
 
-def test_a_number_that_was_given_again_does_not_hide_a_loss(lab: Lab) -> None:
+def test_a_reused_key_does_not_hide_a_loss(lab: Lab) -> None:
     scenario = going(lab, BY_NUMBER)
     scenario.ledger()
     of(lab, 1)[0]["reference"] = "of a later order"
@@ -135,7 +140,7 @@ def test_the_step_passes_or_fails_and_warns_if_it_cannot_detect_duplicates(
     assert re.findall(r"hf[0-9a-f]{8}(\d{6})\d{3}", explanation.advice.look_at[0].text) == ["000001"]
 
 
-def test_the_ledger_is_read_after_a_release_which_is_no_incident(lab: Lab) -> None:
+def test_the_ledger_is_read_after_a_rollout_without_an_incident(lab: Lab) -> None:
     scenario = going(lab, API)
     scenario.wait_for_successes()
     world = scenario.world
@@ -156,24 +161,24 @@ def test_the_ledger_is_read_after_a_release_which_is_no_incident(lab: Lab) -> No
 def test_only_a_refused_write_that_is_there_is_a_phantom(lab: Lab, status: int, *, stored: bool) -> None:
     scenario, hit = going(lab, API), []
 
-    def fails(asked: ShopRequest) -> ShopResponse:
-        hit.append(stored and lab.shop.respond(asked))
+    def fails(request: ShopRequest) -> ShopResponse:
+        hit.append(stored and lab.shop.respond(request))
         return ShopResponse(status)
 
     meanwhile(lab, scenario, fails)
-    seen = scenario.ledger()
+    verdict = scenario.ledger()
     phantoms, unknown = (len(hit) * stored, 0) if status == 409 else (0, len(hit))
-    assert (wrong(seen).keys() - {"phantom"}, len(seen.phantom)) == (set(), phantoms)
-    assert (seen.unknown_stored, seen.unknown_absent) == ((unknown, 0) if stored else (0, unknown))
+    assert (wrong(verdict).keys() - {"phantom"}, len(verdict.phantom)) == (set(), phantoms)
+    assert (verdict.unknown_stored, verdict.unknown_absent) == ((unknown, 0) if stored else (0, unknown))
     assert len(scenario.errors()) == 1
 
 
 def test_a_write_that_was_confirmed_counts_although_a_later_step_failed(lab: Lab) -> None:
     scenario, lost = going(lab, API, "orders 2 rings and sees the order"), []
 
-    def forgets(asked: ShopRequest) -> ShopResponse | None:
-        lost.extend([asked] * (asked.method == "POST"))
-        return ShopResponse(201, {"id": 0}) if asked.method == "POST" else None
+    def forgets(request: ShopRequest) -> ShopResponse | None:
+        lost.extend([request] * (request.method == "POST"))
+        return ShopResponse(201, {"id": 0}) if request.method == "POST" else None
 
     meanwhile(lab, scenario, forgets)
     assert len(scenario.ledger().lost) == len(lost) > 0
@@ -194,10 +199,10 @@ def test_each_row_of_a_table_is_a_write_of_its_own(lab: Lab) -> None:
 def paying(lab: Lab, **expect: Any) -> dict[str, Any]:
     """Orders are paid for under the same {id}."""
 
-    def pays(asked: ShopRequest) -> ShopResponse | None:
-        if asked.path != "/pay":
+    def pays(request: ShopRequest) -> ShopResponse | None:
+        if request.path != "/pay":
             return None
-        next(order for order in lab.shop.orders if order["reference"] == asked.json)["paid"] = True
+        next(order for order in lab.shop.orders if order["reference"] == request.json)["paid"] = True
         return ShopResponse()
 
     lab.shop.hook = pays
@@ -208,7 +213,7 @@ def paying(lab: Lab, **expect: Any) -> dict[str, Any]:
 def test_a_second_write_to_one_record_is_not_taken_for_the_first(lab: Lab) -> None:
     scenario = going(lab, paying(lab, json={"$.paid": True}), "orders 2 rings and pays")
     pays = lab.shop.hook
-    meanwhile(lab, scenario, lambda asked: ShopResponse(402) if asked.path == "/pay" else pays(asked))
+    meanwhile(lab, scenario, lambda request: ShopResponse(402) if request.path == "/pay" else pays(request))
     assert wrong(scenario.ledger()) == {}
     del of(lab, 1)[0]["paid"]
     assert wrong(scenario.ledger()) == {"lost": ["writes-2-000001"]}
@@ -224,8 +229,8 @@ def test_a_reading_action_that_cannot_see_the_second_write_is_refused(lab: Lab) 
 
 @pytest.mark.parametrize("reading", [{"get": "/"}, {"get": "/echo?q={id}", "expect": {"contains": "{id}"}}])
 def test_a_read_back_that_always_succeeds_is_rejected(lab: Lab, reading: dict[str, Any]) -> None:
-    lab.shop.hook = lambda asked: (
-        ShopResponse(200, f"Nothing about {asked.query['q']}") if asked.path == "/echo" else None
+    lab.shop.hook = lambda request: (
+        ShopResponse(200, f"Nothing about {request.query['q']}") if request.path == "/echo" else None
     )
     with raises_explained(Unknown, observation="not distinguish.*never written"):
         going(lab, {**API, "sees the order": reading})
@@ -235,12 +240,14 @@ def test_a_read_back_that_always_succeeds_is_rejected(lab: Lab, reading: dict[st
 def test_a_flash_message_is_not_mistaken_for_the_record(lab: Lab, *, in_the_loop: bool) -> None:
     messages: dict[str, list[str]] = {}
 
-    def flashes(asked: ShopRequest) -> ShopResponse:
-        told, mine = lab.shop.respond(asked), messages.setdefault(asked.cookies.get("visit", ""), [])
-        if asked.line == "POST /orders/new":
-            mine.append(f"{asked.form['reference'][0]} was added")
+    def flashes(request: ShopRequest) -> ShopResponse:
+        response, flash_messages = lab.shop.respond(request), messages.setdefault(request.cookies.get("visit", ""), [])
+        if request.line == "POST /orders/new":
+            flash_messages.append(f"{request.form['reference'][0]} was added")
         return (
-            ShopResponse(200, f"{messages.pop(asked.cookies['visit'])}{told.body}") if asked.path == "/orders" else told
+            ShopResponse(200, f"{messages.pop(request.cookies['visit'])}{response.body}")
+            if request.path == "/orders"
+            else response
         )
 
     lab.shop.hook = flashes
@@ -253,10 +260,10 @@ def test_a_flash_message_is_not_mistaken_for_the_record(lab: Lab, *, in_the_loop
 def test_the_cart_of_a_guest_is_read_with_the_cookie_that_came_with_it(lab: Lab) -> None:
     carts: dict[str, str] = {}
 
-    def cart(asked: ShopRequest) -> ShopResponse:
-        if asked.method == "GET":
-            return ShopResponse(200, [carts.get(asked.cookies.get("cart", ""))])
-        carts[name := f"c{len(carts)}"] = asked.json
+    def cart(request: ShopRequest) -> ShopResponse:
+        if request.method == "GET":
+            return ShopResponse(200, [carts.get(request.cookies.get("cart", ""))])
+        carts[name := f"c{len(carts)}"] = request.json
         return ShopResponse(200, "", [("Set-Cookie", f"cart={name}")])
 
     lab.shop.hook = cart
@@ -268,9 +275,9 @@ def test_the_cart_of_a_guest_is_read_with_the_cookie_that_came_with_it(lab: Lab)
 
 
 def test_a_list_for_everybody_is_not_fetched_for_each_guest(lab: Lab) -> None:
-    def sticky(asked: ShopRequest) -> ShopResponse:
-        told = lab.shop.respond(asked)
-        return ShopResponse(told.status, told.body, [("Set-Cookie", f"route={len(lab.shop.received)}")])
+    def sticky(request: ShopRequest) -> ShopResponse:
+        response = lab.shop.respond(request)
+        return ShopResponse(response.status, response.body, [("Set-Cookie", f"route={len(lab.shop.received)}")])
 
     lab.shop.public, lab.shop.hook = True, sticky
     scenario = going(lab, with_action_keys(API, "sees the order", get="/api/orders", expect=None), first="")
@@ -303,7 +310,7 @@ def test_a_redirect_to_the_sign_in_confirms_no_write(lab: Lab) -> None:
     actions = with_action_keys(FORMS, "cancels the order", delete="/api/orders/{id}")
     scenario = going(lab, with_action_keys(actions, ORDERS, expect={"status": 302}, keep=None))
     sent_away = redirect_to("/login/?next=/orders/new")
-    meanwhile(lab, scenario, lambda asked: sent_away if asked.line == "POST /orders/new" else None)
+    meanwhile(lab, scenario, lambda request: sent_away if request.line == "POST /orders/new" else None)
     assert wrong(scenario.ledger()) == {}
     assert scenario.errors() == {"orders 2 rings: status 302, a redirect to /login/"}
 
@@ -319,8 +326,8 @@ def test_records_unreadable_without_a_sign_in_are_not_declared_lost(lab: Lab, ki
 
 
 def test_a_redirect_for_a_missing_record_reveals_a_loss(lab: Lab) -> None:
-    lab.shop.hook = lambda asked: (
-        redirect_to("/") if asked.method == "GET" and lab.shop.respond(asked).status == 404 else None
+    lab.shop.hook = lambda request: (
+        redirect_to("/") if request.method == "GET" and lab.shop.respond(request).status == 404 else None
     )
     scenario = going(lab, BY_NUMBER)
     scenario.ledger()
@@ -332,14 +339,19 @@ def test_a_redirect_for_a_missing_record_reveals_a_loss(lab: Lab) -> None:
 def test_a_rate_limit_is_no_outage_and_hides_no_write(lab: Lab, limited: str) -> None:
     scenario, refused = going(lab, API, "orders 2 rings and sees the order"), list[ShopRequest]()
 
-    def limits(asked: ShopRequest) -> ShopResponse | None:
-        refused.extend([asked] * (asked.method == limited and len(refused) < 2))
-        return ShopResponse(429) if refused and refused[-1] is asked else None
+    def limits(request: ShopRequest) -> ShopResponse | None:
+        refused.extend([request] * (request.method == limited and len(refused) < 2))
+        return ShopResponse(429) if refused and refused[-1] is request else None
 
     lab.shop.hook = limits
     scenario.wait_for_successes()
-    seen = scenario.ledger()
-    assert (len(refused), scenario.errors(), wrong(seen), seen.confirmed) == (2, set(), {}, len(lab.shop.orders) - 1)
+    verdict = scenario.ledger()
+    assert (len(refused), scenario.errors(), wrong(verdict), verdict.confirmed) == (
+        2,
+        set(),
+        {},
+        len(lab.shop.orders) - 1,
+    )
     assert any("with status 429" in reason for reason in scenario.world.traffic.rate_limit()) is (limited == "POST")
 
 
@@ -357,6 +369,6 @@ def test_the_journey_of_the_profile_also_goes_through_each_ingress(lab: Lab) -> 
     traffic = scenario.start_default_traffic("writing")
     traffic.probe_ingress_nodes({"one": f"127.0.0.1:{lab.shop.port}"})
     traffic.others[0].wait_confirmed(1, "through-one", 30)
-    seen = scenario.ledger()
-    assert (wrong(seen), seen.confirmed) == ({}, len({order["reference"] for order in lab.shop.orders}) - 1)
+    verdict = scenario.ledger()
+    assert (wrong(verdict), verdict.confirmed) == ({}, len({order["reference"] for order in lab.shop.orders}) - 1)
     assert (scenario.run_clean_ups(), lab.shop.orders) == ([], [])

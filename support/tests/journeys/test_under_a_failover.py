@@ -28,37 +28,37 @@ LIMIT_S = 30.0
 
 def after(away: float) -> tuple[PostgresFailover, Any]:
     """The incident and its store."""
-    made = failover([replace(attempt, answered_by="", timeline="") for attempt in attempts(SALES, away)])
+    incident = failover([replace(attempt, answered_by="", timeline="") for attempt in attempts(SALES, away)])
     world: Any = ControlWorld()
-    made.world, store = world, world.installation.database
+    incident.world, store = world, world.installation.database
     store.unsettled.return_value = ["db-1 is not ready"]
-    assert not made.traffic.writes_directly
-    return made, store
+    assert not incident.traffic.writes_directly
+    return incident, store
 
 
 @pytest.mark.parametrize(("away", "kind"), [(5.0, "kept"), (40.0, "broken")])
-def test_the_journey_s_downtime_decides(away: float, kind: str) -> None:
-    made, _ = after(away)
-    assert made.decide(made.measure(SALES), LIMIT_S).kind == kind
+def test_the_downtime_of_the_journey_decides_the_verdict(away: float, kind: str) -> None:
+    incident, _ = after(away)
+    assert incident.decide(incident.measure(SALES), LIMIT_S).kind == kind
 
 
 def test_causes_and_metrics_need_no_direct_writes() -> None:
-    made, _ = after(40.0)
-    assert "db-1 is not ready" in made.explain(made.measure(SALES), LIMIT_S)
-    names = [figure[0] for figure in made.figures(LIMIT_S)]
+    incident, _ = after(40.0)
+    assert "db-1 is not ready" in incident.explain(incident.measure(SALES), LIMIT_S)
+    names = [figure[0] for figure in incident.figures(LIMIT_S)]
     assert (names[0], "direct writes interrupted" in names) == ("primary before", False)
 
 
 def test_another_member_must_have_taken_over() -> None:
-    made, store = after(5.0)
+    incident, store = after(5.0)
     store.leadership.return_value = fake(leader=fake(name="another"))
-    made.require_promotion(LIMIT_S, "No other database took over")
-    store.leadership.return_value = fake(leader=made.leader)
+    incident.require_promotion(LIMIT_S, "No other database took over")
+    store.leadership.return_value = fake(leader=incident.leader)
     with raises_explained(Broken, observation="no other.*took over"):
-        made.require_promotion(LIMIT_S, "No other database took over")
+        incident.require_promotion(LIMIT_S, "No other database took over")
 
 
-def test_a_result_of_an_earlier_release_has_the_whole_wait_beside_the_time_after_the_return(tmp_path: Path) -> None:
+def test_an_old_result_lists_both_the_total_downtime_and_the_downtime_after_recovery(tmp_path: Path) -> None:
     def attached(name: str, body: object) -> list[dict[str, str]]:
         (tmp_path / f"{name}.json").write_text(json.dumps(body))
         return [{"name": name, "source": f"{name}.json", "type": "application/json"}]
@@ -69,7 +69,7 @@ def test_a_result_of_an_earlier_release_has_the_whole_wait_beside_the_time_after
         {"name": "Then all is well", "status": "passed", "attachments": attached("How long customers waited", since)},
     ]
     whole = attached("When customers were not served", [asdict(PublishedOutage("journeys", 8.0, 12.0, None, 300))])
-    told = {
+    result = {
         "name": "x",
         "status": "passed",
         "historyId": "x",
@@ -78,15 +78,15 @@ def test_a_result_of_an_earlier_release_has_the_whole_wait_beside_the_time_after
         "steps": steps,
         "attachments": whole,
     }
-    (tmp_path / "x-result.json").write_text(json.dumps(told))
-    found = [(failure.description, failure.outage.most) for failure in read_fault_outages(tmp_path)]
-    assert found == [("it crashes (after the cache was back)", 9.0), ("it crashes", 12.0)]
+    (tmp_path / "x-result.json").write_text(json.dumps(result))
+    outages = [(failure.description, failure.outage.most) for failure in read_fault_outages(tmp_path)]
+    assert outages == [("it crashes (after the cache was back)", 9.0), ("it crashes", 12.0)]
 
 
 def test_a_request_that_hangs_until_the_end_does_not_make_two_outages_of_one() -> None:
     ends = {second: ("fail", second + 0.1) for second in range(2, 18)} | {10: ("ok", 18.5)}
-    made = [Attempt("w", at, at, at, ends.get(at, ("", at + 0.1))[1], ends.get(at, ("ok",))[0]) for at in range(25)]
-    assert [(gap.lower, gap.upper) for gap in find_success_gaps(made, 1.5) if gap.lower] == [
+    writes = [Attempt("w", at, at, at, ends.get(at, ("", at + 0.1))[1], ends.get(at, ("ok",))[0]) for at in range(25)]
+    assert [(gap.lower, gap.upper) for gap in find_success_gaps(writes, 1.5) if gap.lower] == [
         pytest.approx((16.0, 17.1))
     ]
 
@@ -94,7 +94,7 @@ def test_a_request_that_hangs_until_the_end_does_not_make_two_outages_of_one() -
 def test_a_caveat_of_a_passed_check_is_in_the_summary(tmp_path: Path) -> None:
     (tmp_path / "a.json").write_text(json.dumps("Doubles were not seen."))
     step = {"name": "Then all is there", "attachments": [{"name": "Caveat", "source": "a.json"}] * 2}
-    told = {"name": "x", "status": "passed", "historyId": "x", "start": 1, "stop": 2, "steps": [step]}
-    (tmp_path / "x-result.json").write_text(json.dumps(told))
+    result = {"name": "x", "status": "passed", "historyId": "x", "start": 1, "stop": 2, "steps": [step]}
+    (tmp_path / "x-result.json").write_text(json.dumps(result))
     conclusion_text = summary(read_run(tmp_path, RunVerdict([])))
     assert conclusion_text.count("- Note: Doubles were not seen.") == 1

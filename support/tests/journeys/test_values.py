@@ -126,7 +126,7 @@ def test_graphql_braces_are_distinguished_from_placeholders(lab: Lab, body: str,
     assert sent(lab, f"{{post: /, values: {{n: 3}}, {body}}}", {"data": {}}).json == json
 
 
-def test_a_search_is_no_graphql(lab: Lab) -> None:
+def test_a_search_query_is_not_mistaken_for_graphql(lab: Lab) -> None:
     assert sent(lab, '{post: /, json: {query: "{id}"}}', REFUSED).json["query"].startswith("hf")
 
 

@@ -29,8 +29,8 @@ CART = """<form method=post action=/cart><input name=n value=1><button name=go v
 <button name=go value=pay formaction=/pay formenctype=TEXT/PLAIN>Pay</button><button name=look formmethod=get></form>"""
 
 
-def parts(asked: ShopRequest) -> list[tuple[str, str | None, str | None, bytes]]:
-    whole: Any = message_from_bytes(f"Content-Type: {asked.headers['content-type']}\r\n\r\n".encode() + asked.body)
+def parts(request: ShopRequest) -> list[tuple[str, str | None, str | None, bytes]]:
+    whole: Any = message_from_bytes(f"Content-Type: {request.headers['content-type']}\r\n\r\n".encode() + request.body)
     return [
         (
             part.get_param("name", header="content-disposition"),
@@ -68,8 +68,13 @@ def parts(asked: ShopRequest) -> list[tuple[str, str | None, str | None, bytes]]
 def test_a_form_submits_the_same_fields_as_a_browser(page: str, given: dict[str, list[str]], sent: str) -> None:
     form = HtmlPage(page).form_with(given)
     assert form
-    made = form.submission_with(given)
-    assert " ".join(filter(None, (made.method, made.action, made.enctype, *map("=".join, made.fields)))) == sent
+    submission = form.submission_with(given)
+    assert (
+        " ".join(
+            filter(None, (submission.method, submission.action, submission.enctype, *map("=".join, submission.fields)))
+        )
+        == sent
+    )
 
 
 def test_a_form_uses_the_base_url_and_charset_of_its_page(lab: Lab) -> None:
@@ -129,7 +134,7 @@ def test_a_form_is_multipart_where_its_header_says_so(lab: Lab) -> None:
     ],
 )
 def test_a_kept_link_is_relative_to_its_response(lab: Lab, answer: ShopResponse, where: Any, target: str) -> None:
-    lab.shop.hook = lambda asked: answer if asked.method == "POST" else ShopResponse()
+    lab.shop.hook = lambda request: answer if request.method == "POST" else ShopResponse()
     actions = {"starts": {"post": "/api/jobs/", "keep": {"link": where}}}
     lab.scenario(actions | {"looks": {"get": "{link}?q={q}", "values": {"q": "a&b"}}}).does("Ann", "starts and looks")
     assert lab.shop.received[-1].target == target
@@ -172,7 +177,9 @@ def test_a_write_follows_a_redirect_unless_it_is_done(method: str, status: int, 
         ("DELETE", 301, "?lang=en", "GET"),
     ],
 )
-def test_a_write_whose_query_is_changed(method: str, status: int, query: str, then: str) -> None:
+def test_how_a_write_follows_a_redirect_that_changes_its_query_string(
+    method: str, status: int, query: str, then: str
+) -> None:
     assert links.redirect_request(method, "http://shop/orders?id=7&lang=en", status, query)[0] == then
 
 
@@ -244,7 +251,7 @@ def test_traffic_ends_at_an_unreadable_response(lab: Lab) -> None:
     lab.shop.pages["GET /x"] = ShopResponse()
     scenario.repeats("Ann", "looks")
     lab.shop.pages["GET /x"] = ShopResponse(200, "\x0b\x02", [("Content-Encoding", "br")])
-    seen = len(lab.shop.received)
-    eventually(lambda _: len(lab.shop.received), greater_than(seen), WITHIN_S, "It must ask again")
+    request_count = len(lab.shop.received)
+    eventually(lambda _: len(lab.shop.received), greater_than(request_count), WITHIN_S, "It must ask again")
     journal = scenario.world.traffic.stop()
     assert (journal.interrupted, "compressed with br" in journal.end_reason) == (True, True)

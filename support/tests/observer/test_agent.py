@@ -27,11 +27,14 @@ REFUSED = (ResponsePattern(400, 499), ResponsePattern(503, 503, "outcome", "not_
 
 
 def sale(port: int, within: float = 0.5) -> Probe:
-    urls, told = [f"http://127.0.0.1:{port}/sales/"], {"id": "id", "sale_number": "sale_number", "total": "total"}
+    urls, response_facts = (
+        [f"http://127.0.0.1:{port}/sales/"],
+        {"id": "id", "sale_number": "sale_number", "total": "total"},
+    )
     turns, wrote = {"item": ["ring"]}, {"item": "{item}", "quantity": "1"}
     body = {"item": "{item}", "notes": "{note}"}
     spec = WriteProbe(
-        "sale", 20, urls, {"Host": "shop"}, body, told, "r7", turns, wrote, rejected=REFUSED, within=within
+        "sale", 20, urls, {"Host": "shop"}, body, response_facts, "r7", turns, wrote, rejected=REFUSED, within=within
     )
     return probe_from(spec.spec())
 
@@ -129,10 +132,10 @@ def test_an_http_write_carries_its_ledger_id() -> None:
 
     assert attempted(sale, talk).outcome == "ok"
     assert b"POST /sales/ HTTP/1.1\r\nhost: shop\r\n" in seen[0]
-    found = read_note(json.loads(seen[1])["notes"])
-    assert found
-    assert (found.ledger, found.client, found.seq) == ("r7", "sale", 3)
-    assert found.checksum == sale(CLOSED_PORT).intent(3)["checksum"]
+    ledger_id = read_note(json.loads(seen[1])["notes"])
+    assert ledger_id
+    assert (ledger_id.ledger, ledger_id.client, ledger_id.seq) == ("r7", "sale", 3)
+    assert ledger_id.checksum == sale(CLOSED_PORT).intent(3)["checksum"]
 
 
 @pytest.mark.parametrize(
@@ -166,9 +169,9 @@ def test_the_outcome_of_a_read(talk: ConnectionHandler, outcome: str) -> None:
 )
 def test_the_outcome_of_submitting_a_job(talk: ConnectionHandler, outcome: str) -> None:
     def make(port: int) -> Probe:
-        url, told = f"http://127.0.0.1:{port}/jobs/", {"id": "id"}
+        url, response_facts = f"http://127.0.0.1:{port}/jobs/", {"id": "id"}
         spec = WriteProbe(
-            "jobs", 2, [url], {}, {"pace_ms": 0}, told, expect_status=(202,), rejected=REFUSED, within=0.3
+            "jobs", 2, [url], {}, {"pace_ms": 0}, response_facts, expect_status=(202,), rejected=REFUSED, within=0.3
         )
         return probe_from(spec.spec())
 
@@ -188,8 +191,8 @@ def redis(answers: Mapping[str, str]) -> ConnectionHandler:
                 length = int((await reader.readuntil(b"\r\n"))[1:])
                 words.append((await reader.readexactly(length + 2))[:-2].decode())
             port = str(writer.get_extra_info("sockname")[1])
-            told = {"SENTINEL": f"*2\r\n$9\r\n127.0.0.1\r\n${len(port)}\r\n{port}\r\n", "AUTH": "+OK\r\n", **answers}
-            writer.write(told.get(words[0], "").encode())
+            replies = {"SENTINEL": f"*2\r\n$9\r\n127.0.0.1\r\n${len(port)}\r\n{port}\r\n", "AUTH": "+OK\r\n", **answers}
+            writer.write(replies.get(words[0], "").encode())
             await writer.drain()
 
     return talk
@@ -252,10 +255,10 @@ def opening(monkeypatch: pytest.MonkeyPatch, *connections: FakeConnection | Exce
     waiting = list(connections)
 
     async def connect(account: PostgresLogin, within: float, statement_s: float) -> FakeConnection:
-        found = waiting.pop(0)
-        if isinstance(found, Exception):
-            raise found
-        return found
+        next_connection = waiting.pop(0)
+        if isinstance(next_connection, Exception):
+            raise next_connection
+        return next_connection
 
     monkeypatch.setattr(PostgresConnection, "open", connect)
 
@@ -288,23 +291,23 @@ def test_a_sql_write_without_a_connection_has_certainly_failed(
 
 
 def test_extra_writes_use_the_newest_connection_until_it_breaks_or_is_old(monkeypatch: pytest.MonkeyPatch) -> None:
-    made = [FakeConnection(f"db-{number}") for number in range(4)]
-    opening(monkeypatch, *made)
+    connections = [FakeConnection(f"db-{number}") for number in range(4)]
+    opening(monkeypatch, *connections)
     monkeypatch.setattr(postgres_probe, "time", clock := SimpleNamespace(monotonic=lambda: 0.0))
     monkeypatch.setattr(postgres_probe.DirectProbe, "_check_tcp", AsyncMock(return_value=""))
     probe = direct()
 
     async def story() -> list[str]:
-        seen = [(await probe.extra(seq)).answered_by for seq in range(2)]
+        servers = [(await probe.extra(seq)).answered_by for seq in range(2)]
         clock.monotonic = lambda: 0.1
-        seen += [(await probe.attempt(2)).answered_by, (await probe.extra(3)).answered_by]
-        made[1].answer = StatementTimedOut("no answer")
-        seen += [(await probe.extra(4)).outcome]
+        servers += [(await probe.attempt(2)).answered_by, (await probe.extra(3)).answered_by]
+        connections[1].answer = StatementTimedOut("no answer")
+        servers += [(await probe.extra(4)).outcome]
         clock.monotonic = lambda: 0.7
-        return [*seen, (await probe.extra(5)).answered_by]
+        return [*servers, (await probe.extra(5)).answered_by]
 
     assert asyncio.run(story()) == ["db-0", "db-0", "db-1", "db-1", "info", "db-2"]
-    assert [connection.closed for connection in made[:3]] == [True, True, False]
+    assert [connection.closed for connection in connections[:3]] == [True, True, False]
 
 
 def test_a_database_that_is_slow_to_accept_gets_no_flood_of_connections() -> None:

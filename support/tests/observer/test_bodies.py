@@ -63,5 +63,5 @@ def test_the_status_is_returned_even_if_the_body_is_too_long(monkeypatch: pytest
         return {"kind": "several", "at_once": 1, "questions": asked}
 
     answers = run_with_server(lambda port: queries.run_query(several(port)), talk)["answers"]
-    seen = [(answer["status"], answer["text"], answer["failure"]) for answer in answers]
-    assert seen == [(200, "", "unreadable"), (200, "plain", ""), (200, "", "unreadable")]
+    summaries = [(answer["status"], answer["text"], answer["failure"]) for answer in answers]
+    assert summaries == [(200, "", "unreadable"), (200, "plain", ""), (200, "", "unreadable")]

@@ -12,17 +12,22 @@ REFUSED = (0.01, "status 503")
 
 
 def braked(answer, rate=50.0, waits=0.0):
-    """When it brakes within a minute, and what it has seen. `answer`: start, number -> seconds and error."""
+    """Simulate a minute of traffic, and return when the brake triggers and its report, or (None, None).
+
+    `answer` maps an attempt's start time and number to its latency and error.
+    """
     brake, events = Brake({"looks": waits}), []
     for seq in range(int(60 * rate)):
         seconds, error = answer(seq / rate, seq)
         events += [(seq / rate, "begun", (seq,)), (seq / rate + seconds, "ended", (seq, error))]
     events += [(number * TICK_S, "tick", ()) for number in range(1, int(60 / TICK_S))]
-    for at, what, told in sorted(events):
-        if what != "tick":
-            getattr(brake, what)("looks", *told, at)
-        elif seen := brake.tick(at):
-            return at, seen
+    for at, event, arguments in sorted(events):
+        if event == "begun":
+            brake.record_start("looks", *arguments, at)
+        elif event == "ended":
+            brake.record_end("looks", *arguments, at)
+        elif report := brake.tick(at):
+            return at, report
     return None, None
 
 
@@ -33,14 +38,14 @@ def braked(answer, rate=50.0, waits=0.0):
     ids=["errors", "silence", "a queue that grows"],
 )
 def test_the_brake_triggers_within_seconds(rate, trouble, within):
-    at, seen = braked(lambda start, _: QUICK if start < 10 else trouble(start - 10), rate)
+    at, report = braked(lambda start, _: QUICK if start < 10 else trouble(start - 10), rate)
     assert 10 < at <= 10 + within
-    assert (seen["well_at_first"], 2 * seen["failed"] > seen["of"]) == (True, True)
+    assert (report["well_at_first"], 2 * report["failed"] > report["of"]) == (True, True)
 
 
 def test_the_brake_reports_a_target_that_never_succeeded():
-    at, seen = braked(lambda *_: REFUSED)
-    assert (at, seen["well_at_first"], seen["ever_served"], seen["error"]) == (2.0, False, False, "status 503")
+    at, report = braked(lambda *_: REFUSED)
+    assert (at, report["well_at_first"], report["ever_served"], report["error"]) == (2.0, False, False, "status 503")
 
 
 @pytest.mark.parametrize(
@@ -76,6 +81,6 @@ def test_a_journey_may_wait_as_long_as_its_actions_say():
 
 @pytest.mark.parametrize(("outcome", "failing"), [("ok", False), ("fail", True), ("open", True)])
 def test_a_load_spike_stops_growing_once_most_requests_fail_or_hang(outcome, failing):
-    made = [Attempt("looks", at, at, at, at, outcome if at > 55 else "ok") for at in range(61)]
-    traffic = fake(run=fake(attempts=lambda _: made, to_suite_time=float), leading="looks")
+    attempts = [Attempt("looks", at, at, at, at, outcome if at > 55 else "ok") for at in range(61)]
+    traffic = fake(run=fake(attempts=lambda _: attempts, to_suite_time=float), leading="looks")
     assert is_failing(traffic, 60.0) is failing

@@ -59,7 +59,7 @@ def test_the_index_finds_the_same_record_ids_as_a_scan(form):
     alone, shared = ParsedBody(reply), ParsedBody(reply)
     shared.shared = True
     for record_id in (name(1), name(3), name(9), key, "ring"):
-        seen = [
+        results = [
             (
                 document.count(record_id),
                 document.locations_of(record_id),
@@ -68,7 +68,7 @@ def test_the_index_finds_the_same_record_ids_as_a_scan(form):
             )
             for document in (alone, shared)
         ]
-        assert seen[0] == seen[1]
+        assert results[0] == results[1]
     assert shared.count(name(3)) == 2 * shared.count(name(1)) > 0
 
 
@@ -99,7 +99,7 @@ def test_the_work_is_linear_in_the_number_of_records(monkeypatch, path, wanted):
         for number in range(length):
             answer = StepResponse("http://shop/rows", reply)
             answer.document = cache.document_of(reply)
-            assert list(expectations._at_path(answer, path, wanted, values(number))) == []
+            assert list(expectations._json_path_differences(answer, path, wanted, values(number))) == []
         return len(work)
 
     assert work_for(80) < 4.5 * work_for(20)

@@ -67,15 +67,15 @@ def test_only_a_bare_ipv6_address_gets_brackets(host: str, written: str) -> None
 @pytest.mark.parametrize("host", LOOPBACKS)
 @pytest.mark.parametrize(("status", "outcome"), [(200, "ok"), (503, "fail")])
 def test_a_page_is_checked_over_ipv4_and_ipv6(host: str, status: int, outcome: str) -> None:
-    seen = looked(http(status), host)
-    assert (seen.outcome, seen.status) == (outcome, status)
+    result = looked(http(status), host)
+    assert (result.outcome, result.status) == (outcome, status)
 
 
 @pytest.mark.parametrize("host", LOOPBACKS)
 def test_a_cache_is_queried_over_ipv4_and_ipv6(host: str) -> None:
     question = {"kind": "redis", "host": host, "commands": [["PING"]]}
-    told = run_with_server(lambda port: run_query(question | {"port": port}), redis({"PING": "+PONG\r\n"}), host)
-    assert (told["error"], told["answers"]) == ("", ["PONG"])
+    result = run_with_server(lambda port: run_query(question | {"port": port}), redis({"PING": "+PONG\r\n"}), host)
+    assert (result["error"], result["answers"]) == ("", ["PONG"])
 
 
 @pytest.mark.parametrize(("headers", "name"), [({}, "holdfast"), ({"User-Agent": "Mozilla/5.0"}, "Mozilla/5.0")])
@@ -92,8 +92,8 @@ def test_an_answer_that_ends_with_its_connection_is_read_to_its_end(last: bytes,
 
 def test_an_endless_body_does_not_fill_the_agents_memory(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(bodies, "LONGEST_BODY", 10)
-    seen = looked(in_pieces(*[b"12345"] * 5))
-    assert seen.error.startswith("holdfast cannot read the response: it has more than")
+    result = looked(in_pieces(*[b"12345"] * 5))
+    assert result.error.startswith("holdfast cannot read the response: it has more than")
 
 
 def replied(raw: bytes, headers: dict[str, str] | None = None) -> web.Reply:
@@ -165,7 +165,7 @@ def test_an_answer_beyond_the_limit_is_not_the_servers_fault(monkeypatch: pytest
     ],
     ids=["nothing", "half a head", "half a body", "bad header", "half a gzip"],
 )
-def test_a_request_with_a_bad_answer_may_have_arrived(raw: bytes, error: str) -> None:
+def test_a_request_with_a_malformed_response_may_have_arrived(raw: bytes, error: str) -> None:
     reply = replied(raw)
     assert (reply.status, reply.sent, reply.error) == (0, True, f"no answer: {error}")
 

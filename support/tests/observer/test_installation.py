@@ -67,9 +67,9 @@ def another_run(api: Nodes, namespace: str, run: str = "other") -> Iterator[None
 
 @pytest.fixture
 def api() -> Nodes:
-    made = Nodes(150)
-    made.status_of = lambda image, _: NOT_FOUND if image == ABSENT else READY
-    return made
+    nodes = Nodes(150)
+    nodes.status_of = lambda image, _: NOT_FOUND if image == ABSENT else READY
+    return nodes
 
 
 def test_of_150_nodes_only_those_of_the_profiles_pods_and_two_others_get_an_agent(api: Nodes) -> None:
@@ -82,8 +82,8 @@ def test_of_150_nodes_only_those_of_the_profiles_pods_and_two_others_get_an_agen
     api.node("n005", status={})
     api.node("n070", status={**READY, "images": [{"names": [GOOD]}]})
     api.node("n149", {CONTROL_PLANE: ""})
-    told = agents.describe_footprint(api.cluster(), ObserverSection(image=GOOD), [shop])
-    assert (told, api.mutating) == (f"The observer runs on 4 of 150 nodes; 3 of them will pull {GOOD}.", [])
+    footprint = agents.describe_footprint(api.cluster(), ObserverSection(image=GOOD), [shop])
+    assert (footprint, api.mutating) == (f"The observer runs on 4 of 150 nodes; 3 of them will pull {GOOD}.", [])
     assert install(api, shop).nodes() == ["n149", "n006", "n000", "n070"], "those that no fault aims at come first"
     assert sorted(api.agents()) == ["n000", "n006", "n070", "n149"]
     assert "none of them will pull" in agents.describe_footprint(api.cluster(), ObserverSection(image=GOOD), [shop])
@@ -174,7 +174,7 @@ def test_a_failed_installation_is_removed_and_the_working_one_stays(api: Nodes, 
     api.forbidden |= lacking
     install(api, shop := team(api, "shop", "n010"))
     before, objects = api.all("pods"), set(api.objects)
-    with pytest.raises(NotInstalled, match=r"no node can pull its image .*not found.*observer\.image"):
+    with pytest.raises(NotInstalled, match=r"its image cannot be pulled .*not found.*observer\.image"):
         install(api, shop, ABSENT)
     assert api.all("pods") == before
     assert lacking or set(api.objects) == objects
@@ -194,7 +194,7 @@ def test_a_failed_installation_that_cannot_be_removed_raises_a_refusal(api: Node
 def test_a_failed_janitor_leaves_the_working_one_and_a_new_one_replaces_it(api: Nodes) -> None:
     team(api, "shop")
     first = janitor.ensure(api.cluster(), ObserverSection(image=GOOD), "shop", NEVER)
-    with pytest.raises(NotInstalled, match="janitor is not running, because no node can pull"):
+    with pytest.raises(NotInstalled, match="janitor is not running, because its image cannot be pulled"):
         janitor.ensure(api.cluster(), ObserverSection(image=ABSENT), "shop", NEVER)
     assert [*api.all("deployments"), *api.all("roles")] == [first, first]
     second = janitor.ensure(api.cluster(), ObserverSection(image=OTHER), "shop", NEVER)
@@ -299,8 +299,8 @@ REBOOTED = {"restartCount": 2, "lastState": {"terminated": {"exitCode": 255}}}
 @pytest.mark.parametrize(
     ("status", "told"),
     [
-        (waiting("ErrImagePull", "pull access denied, repository does not exist"), "no node can pull"),
-        (waiting("ErrImagePull", "dial tcp: lookup registry.example.test: no such host"), "no node can pull"),
+        (waiting("ErrImagePull", "pull access denied, repository does not exist"), "its image cannot be pulled"),
+        (waiting("ErrImagePull", "dial tcp: lookup registry.example.test: no such host"), "its image cannot be pulled"),
         (waiting("ErrImagePull", "dial tcp: i/o timeout"), "0 of 2 ready"),
         (waiting("ErrImagePull", "429 Too Many Requests"), "0 of 2 ready"),
         (waiting("CrashLoopBackOff", **CRASHED), r"cannot start in its image \(no pq wrapper available\)"),

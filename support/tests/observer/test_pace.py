@@ -98,8 +98,8 @@ def test_429_lowers_the_steady_rate_once_for_each_burst_and_not_below_five():
 def quick_row(seconds):
     """Ten steady attempts a second, and ninety between them."""
     times = [number / 100 for number in range(int(seconds * 100))]
-    made = [Attempt(SALES, number, at, at, at + 0.005, "ok") for number, at in enumerate(times)]
-    return [replace(attempt, extra="dense") if attempt.seq % 10 else attempt for attempt in made]
+    attempts = [Attempt(SALES, number, at, at, at + 0.005, "ok") for number, at in enumerate(times)]
+    return [replace(attempt, extra="dense") if attempt.seq % 10 else attempt for attempt in attempts]
 
 
 @pytest.mark.parametrize(
@@ -164,10 +164,10 @@ def test_a_rate_limit_does_not_fail_a_website(limited):
     world = limited(20)
     visitors = look(world, 40)
     world.things.put(rollout.release(world))
-    seen = judged.collect_statistics(world)
+    statistics = judged.collect_statistics(world)
     assert Limited.refused
-    assert seen.all_requests.failed == 0
-    assert seen.requests >= 40
+    assert statistics.all_requests.failed == 0
+    assert statistics.requests >= 40
     assert visitors.run.journal.rates["looks"] <= 20
     assert "most_per_second" in visitors.rate_limit()[0]
 
@@ -214,5 +214,5 @@ def test_old_journals_make_room_oldest_first(tmp_path, monkeypatch):
     for age in range(3):
         (file := tmp_path / f"run-{age}.ndjson").write_text('{"event":"end"}\n')
         os.utime(file, (time.time() - age, time.time() - age))
-    runs.AgentRuns(tmp_path)._forget_old()
+    runs.AgentRuns(tmp_path)._delete_old_journals()
     assert sorted(file.stem for file in tmp_path.iterdir()) == ["run-0", "run-1"]

@@ -17,14 +17,14 @@ pytestmark = pytest.mark.process
 
 SIGN_IN = """
 import asyncio, sys, psycopg
-from holdfast.observer.agent.sql import Account, Connection, Late
+from holdfast.observer.agent.sql import PostgresConnection, PostgresLogin, StatementTimedOut
 
 async def story():
-    connection = await Connection.open(Account("127.0.0.1", int(sys.argv[1]), "u", "p", "d"), 5, 2)
+    connection = await PostgresConnection.open(PostgresLogin("127.0.0.1", int(sys.argv[1]), "u", "p", "d"), 5, 2)
     try:
         await connection.ask("SELECT %s", ["x"], 0.2)
-    except Late as late:
-        print(psycopg.pq.__impl__, late)
+    except StatementTimedOut as error:
+        print(psycopg.pq.__impl__, error)
 
 asyncio.run(story())
 """
@@ -32,8 +32,8 @@ asyncio.run(story())
 
 def test_the_observer_signs_in_to_a_database(tmp_path: Path) -> None:
     async def talk(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
-        """PostgreSQL until somebody is signed in, who needs no password; then it is silent."""
-        await reader.readexactly(8)  # bytes: whether the line can be secret
+        """Act as a PostgreSQL server that accepts any login, and then never responds."""
+        await reader.readexactly(8)  # the SSLRequest
         writer.write(b"N")
         await reader.readexactly(int.from_bytes(await reader.readexactly(4)) - 4)  # a length counts itself
         writer.write(b"R\0\0\0\x08\0\0\0\0" + b"Z\0\0\0\x05I")  # welcome; ready for a statement

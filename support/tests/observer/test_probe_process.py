@@ -22,9 +22,9 @@ _NOBODY_S = 5.0  # seconds that an attempt may take in which nobody answers
 
 def probe(port: int) -> ProbeProcess:
     spec = DirectProbeSpec("direct", 20, "127.0.0.1", "u", "p", "d", "r7", port=port, connect_s=_NOBODY_S).spec()
-    made = probe_or_subprocess(spec)
-    assert isinstance(made, ProbeProcess)
-    return made
+    created = probe_or_subprocess(spec)
+    assert isinstance(created, ProbeProcess)
+    return created
 
 
 async def exit_code(probe):
@@ -49,11 +49,11 @@ def test_the_subprocess_makes_the_attempt_and_returns_its_result() -> None:
     async def work() -> None:
         with socket.socket() as closed:
             closed.bind(("127.0.0.1", 0))
-            made = probe(closed.getsockname()[1])
-            await made.prepare()
+            process = probe(closed.getsockname()[1])
+            await process.prepare()
             before = time.monotonic()
-            results = await asyncio.gather(*(made.attempt(seq) for seq in range(3)))
-            await ended(made)
+            results = await asyncio.gather(*(process.attempt(seq) for seq in range(3)))
+            await ended(process)
         assert [result.outcome for result in results] == ["fail"] * 3
         assert "not connected" in results[0].error
         assert before < results[0].start < time.monotonic(), "the moment at which the other process began"
@@ -67,16 +67,16 @@ def test_a_dead_subprocess_leaves_its_attempts_indeterminate_and_sends_no_more()
         with socket.socket() as silent:  # takes connections and says nothing
             silent.bind(("127.0.0.1", 0))
             silent.listen()
-            made = probe(silent.getsockname()[1])
-            await made.prepare()
-            hanging = asyncio.create_task(made.attempt(0))
+            process = probe(silent.getsockname()[1])
+            await process.prepare()
+            hanging = asyncio.create_task(process.attempt(0))
             await asyncio.sleep(0)  # until it has been told
-            assert made._process is not None
-            os.kill(made._process.get_pid(), signal.SIGKILL)
+            assert process._process is not None
+            os.kill(process._process.get_pid(), signal.SIGKILL)
             assert (await hanging).outcome == "info"
-            assert (await made.attempt(1)).outcome == "fail"
-            await exit_code(made)  # or `close` may reap it before asyncio does, which then reports 255
-            await ended(made)
+            assert (await process.attempt(1)).outcome == "fail"
+            await exit_code(process)  # or `close` may reap it before asyncio does, which then reports 255
+            await ended(process)
 
     in_time(work())
 

@@ -110,7 +110,7 @@ def test_only_traffic_to_a_website_may_outlast_its_deadline():
     assert "longest_s" not in ProbePlan([WRITER], MAX_PROBE_RUN_S).body("run")
 
 
-def test_a_writer_that_only_detects_uptime_is_light_and_patient():
+def test_an_uptime_writer_has_a_low_rate_and_long_timeouts():
     with limit_writers(light=True), limit_writers(connections=2):
         body = ProbePlan([WRITER], MAX_PROBE_RUN_S).body("run")
     assert (body["probes"][0]["rate"], body["probes"][0]["connect_s"], body["connections"]) == (2, 5, 2)

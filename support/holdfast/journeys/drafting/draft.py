@@ -25,9 +25,7 @@ TOKEN_FIELDS = ("accesstoken", "access", "token", "authtoken", "jwt", "idtoken",
 
 
 class UnsupportedRequest(Exception):
-    """A request cannot be converted to an action. The message is the reason, to be printed after the
-    request's name.
-    """
+    """A request cannot be converted to an action. The message is the reason, to be printed after the request's name."""
 
 
 @dataclass(slots=True)
@@ -77,7 +75,7 @@ def escape_placeholders(value: Any) -> Any:
 
 
 def require_valid_action(action: Object) -> None:
-    """Raise Unusable if the drafted action does not match the profile's schema."""
+    """Raise UnsupportedRequest if the drafted action does not match the profile's schema."""
     try:
         Action.model_validate(action)
     except ValidationError as error:

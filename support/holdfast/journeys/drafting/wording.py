@@ -18,10 +18,8 @@ _VERBS = frozenset(
     unlock unpin unstar unsubscribe update upload upsert validate verify view watch write""".split()  # noqa: SIM905
 )
 _VERB_BY_METHOD = {"get": "get", "post": "create", "put": "replace", "patch": "update", "delete": "delete"}
-_VERB_REPLACEMENTS = {
-    "return": "get",
-    "destroy": "delete",
-}  # verbs that describe the server, or that no customer would use
+# Replaces verbs that describe the server, or that no customer would use.
+_VERB_REPLACEMENTS = {"return": "get", "destroy": "delete"}
 _STOP_WORDS = frozenset(
     """a an the all any one my your me new data information about as at by for from in into of on out to up with if
     whether and or""".split()  # noqa: SIM905
@@ -31,16 +29,23 @@ _MAX_LENGTH = 80
 
 
 class Nameable(Protocol):
-    """A request that needs a name. A segment of its path that has a brace is a parameter."""
+    """The parts of an API operation or a recorded request from which the name of its action is derived."""
 
     @property
-    def method(self) -> str: ...
+    def method(self) -> str:
+        """The HTTP method, in lowercase."""
+
     @property
-    def segments(self) -> Sequence[str]: ...
+    def segments(self) -> Sequence[str]:
+        """The segments of the URL path. A segment with braces is a parameter."""
+
     @property
-    def summary(self) -> str: ...
+    def summary(self) -> str:
+        """A short description, such as "Create order", or an empty string."""
+
     @property
-    def id(self) -> str: ...
+    def id(self) -> str:
+        """The OpenAPI `operationId` or the GraphQL field, such as createOrder, or an empty string."""
 
 
 def split_words(name: str) -> list[str]:

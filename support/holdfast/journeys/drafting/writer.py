@@ -115,9 +115,7 @@ def _render_comment(heading: str, lines: Sequence[str]) -> list[str]:
 
 
 def _render_entry(key: str, value: Any, indent: str) -> Iterator[str]:
-    """Yield a YAML key and its value on one line, or as a nested block if it is a mapping that is too long
-    for that.
-    """
+    """Yield a YAML key and its value on one line, or as a nested block if it is a mapping that is too long for that."""
     line = f"{indent}{_render_flow_value(key)}: {_render_block_value(value)}"
     if len(line) <= _WIDTH or not (isinstance(value, dict) and value):
         yield line
@@ -136,11 +134,8 @@ def _render_block_value(value: Any) -> str:
 def _render_flow_value(value: Any) -> str:
     """Format a value on one line in YAML's flow style, quoting strings only where needed."""
     if isinstance(value, dict):
-        return (
-            "{"
-            + ", ".join(f"{_render_flow_value(key)}: {_render_flow_value(item)}" for key, item in value.items())
-            + "}"
-        )
+        pairs = (f"{_render_flow_value(key)}: {_render_flow_value(item)}" for key, item in value.items())
+        return "{" + ", ".join(pairs) + "}"
     if isinstance(value, list):
         return f"[{', '.join(map(_render_flow_value, value))}]"
     if isinstance(value, str) and _UNQUOTED_IN_FLOW.fullmatch(value) and value.lower() not in _YAML_KEYWORDS:

@@ -97,8 +97,9 @@ class BlockingProbe(LedgerProbe, Generic[C]):
         """Close the connection, whose socket may already be shut down. Errors are ignored."""
 
     def socket_of(self, connection: C) -> socket.socket | None:
-        """Return the socket to shut down if `send` times out. Override this unless the client always times
-        out itself.
+        """Return the socket to shut down if `send` times out.
+
+        Override this unless the client always times out itself.
         """
         del connection
         return None
@@ -177,9 +178,8 @@ class BlockingProbe(LedgerProbe, Generic[C]):
             self._shut_down_socket(connection)
             return
         shutdown_timer = loop.call_later(_DISCONNECT_TIMEOUT_S, self._shut_down_socket, connection)
-        self._disconnect_threads.start(lambda: self.disconnect(connection)).add_done_callback(
-            lambda _: shutdown_timer.cancel()
-        )
+        disconnecting = self._disconnect_threads.start(lambda: self.disconnect(connection))
+        disconnecting.add_done_callback(lambda _: shutdown_timer.cancel())
 
     def _shut_down_socket(self, connection: C) -> None:
         """Shut down the connection's socket, to wake the thread that is blocked on it.

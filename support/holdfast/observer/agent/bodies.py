@@ -59,7 +59,7 @@ class BodyBuffer:
             raise BodyTooLarge(f"it has more than {LONGEST_BODY / MIB:g} MiB; {ASK_FOR_LESS}")
 
     async def add(self, chunk: bytes) -> None:
-        """Append a chunk, waiting while other bodies use up the memory budget. Raises `BodyTooLarge` if it cannot fit."""
+        """Append a chunk, waiting while other bodies use up the memory budget. Raises `BodyTooLarge`."""
         length = self.content.tell() + len(chunk)
         self.check_size(length)
         if length > _SMALL_BODY_BYTES:
@@ -79,7 +79,7 @@ class BodyBuffer:
     async def decompress(self, encodings: str) -> str:
         """Decode gzip and deflate in place, with a size limit that httpx's decoders lack.
 
-        Return the unsupported encoding that remains, such as "br", or an empty string. Raises `BadHttp` and `BodyTooLarge`.
+        Return the unsupported encoding that remains, such as "br", or "". Raises `BadHttp` and `BodyTooLarge`.
         """
         previous = ""
         for name in reversed([encoding.strip() for encoding in encodings.lower().split(",")]):
@@ -93,8 +93,9 @@ class BodyBuffer:
         return ""
 
     async def _inflate(self, compressed: bytes, name: str) -> None:
-        """Replace the content with the decompressed data. Raises `BadHttp` if it is not valid in the
-        encoding `name`.
+        """Replace the content with the decompressed data.
+
+        Raises `BadHttp` if it is not valid in the encoding `name`.
         """
         for window in (32 + zlib.MAX_WBITS, -zlib.MAX_WBITS):  # with a gzip or zlib header; and bare, as some send it
             self.content = io.BytesIO()

@@ -32,7 +32,10 @@ _AGENT_PACKAGE = "holdfast.observer.agent"  # its name in the bundle; the bootst
 
 
 def digest_of(files: Iterable[tuple[str, bytes]]) -> str:
-    """Return a hash of (path, content) pairs sorted by path. A zip file's hash would vary with the zlib version."""
+    """Return a hash of (path, content) pairs, which the caller must have sorted by path.
+
+    Hashing the zip file instead would give a result that varies with the zlib version.
+    """
     digest = hashlib.blake2b(digest_size=32)  # quicker than SHA-256, and every run hashes some megabytes
     for path, content in files:
         digest.update(f"{path}\0{len(content)}\0".encode())

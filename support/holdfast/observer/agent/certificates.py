@@ -21,9 +21,8 @@ async def fetch_certificates(query: Mapping[str, Any], within: float) -> Handsha
     result's `seen` lists the distinct outcomes. Each has `chain` (PEM, leaf first), plus OpenSSL's reason in `distrust`
     and `code` if verification failed. A failed handshake has `error`, `failure` and `connected` (whether TCP worked).
     """
-    context = await asyncio.to_thread(
-        _verifying_context, str(query["authorities"])
-    )  # takes long enough to delay probes
+    # Loading the CA certificates takes long enough to delay probes, so it runs in a thread.
+    context = await asyncio.to_thread(_verifying_context, str(query["authorities"]))
     server = str(query["host"]), int(query["port"]), str(query["name"])
     outcomes = await asyncio.gather(
         *(_fetch_and_verify_chain(server, context, within) for _ in range(int(query.get("times", 1))))
@@ -49,9 +48,8 @@ async def _fetch_and_verify_chain(
     try:
         return await _handshake(server, context, deadline)
     except ssl.SSLCertVerificationError as error:  # the handshake was aborted, so fetch the chain unverified
-        return {"distrust": error.verify_message, "code": error.verify_code} | await _handshake(
-            server, client_tls_context({}), deadline
-        )
+        unverified = await _handshake(server, client_tls_context({}), deadline)
+        return {"distrust": error.verify_message, "code": error.verify_code} | unverified
 
 
 async def _handshake(server: tuple[str, int, str], context: ssl.SSLContext, deadline: float) -> HandshakeResult:

@@ -44,9 +44,8 @@ class AuthenticatedServer(ABC):
                 f"content-length: {len(body)}\r\nconnection: close"
             )
             writer.write(head.encode() + b"\r\n\r\n" + body[:_CHUNK_BYTES])
-            for start in range(
-                _CHUNK_BYTES, len(body), _CHUNK_BYTES
-            ):  # the transport would keep a copy of all that waits
+            # Write in chunks, because the transport keeps a copy of all unsent data.
+            for start in range(_CHUNK_BYTES, len(body), _CHUNK_BYTES):
                 await writer.drain()
                 writer.write(body[start : start + _CHUNK_BYTES])
             await writer.drain()

@@ -148,8 +148,7 @@ def redacted_excerpt(text: str, secrets: Iterable[str]) -> str:
 
     text = text[:_SEARCHED_CHARS]
     for secret in sorted((candidate for candidate in hidden if candidate and candidate in text), key=len, reverse=True):
-        if _secret_forms(secret)[0] not in unescape_fully(
-            text
-        ):  # its neighbours make an escape of its first or last character
+        # The secret's first or last character may form an escape with the text next to it, and so change when decoded.
+        if _secret_forms(secret)[0] not in unescape_fully(text):
             text = text.replace(secret, MASK)
     return mask_spans(text, find_secret_spans)[:_EXCERPT_CHARS]

@@ -39,7 +39,5 @@ class DnsCache:
 
 
 def short_name(host: str) -> str:
-    """Return the first label of a DNS name, or an IPv4 address unchanged, to name the server that confirmed
-    a write.
-    """
+    """Return the first label of a DNS name, or an IPv4 address unchanged, to name the server that confirmed a write."""
     return host if host.replace(".", "").isdigit() else host.split(".", 1)[0]

@@ -151,8 +151,6 @@ class RateController:
 
     def _set_factor(self, factor: float, now: float) -> None:
         """Set the rate multiplier, clamped to all limits, and start collecting latencies afresh."""
-        self._factor, self._changed_at = (
-            max(1.0, min(factor, self._max_factor, self._ceiling, self._throttle_limit)),
-            now,
-        )
+        self._factor = max(1.0, min(factor, self._max_factor, self._ceiling, self._throttle_limit))
+        self._changed_at = now
         self._latencies.clear()

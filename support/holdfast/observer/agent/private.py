@@ -13,8 +13,8 @@ from collections.abc import Mapping
 from typing import Any
 
 BUFFER_FULL_MESSAGE = "the observer has no memory left for customer sessions: lower `most_per_second` in the profile"
-_ROOM = 32 * 2**20  # bytes of unfetched entries; the pod has 256 MiB
-_PIECE = 2**20  # bytes per response
+_MAX_BUFFER_BYTES = 32 * 2**20  # bytes of unfetched entries; the pod has 256 MiB
+_BATCH_BYTES = 2**20  # bytes per response
 
 
 class PrivateFacts:
@@ -27,7 +27,7 @@ class PrivateFacts:
 
     @property
     def is_full(self) -> bool:
-        return self._bytes > _ROOM
+        return self._bytes > _MAX_BUFFER_BYTES
 
     def add(self, probe: str, seq: int, facts: Mapping[str, Any]) -> None:
         """Queue the sensitive results of one attempt, until holdfast fetches them."""
@@ -50,7 +50,7 @@ class PrivateFacts:
         for text in self._entries:
             batch.append(text)
             size += len(text)
-            if size > _PIECE:
+            if size > _BATCH_BYTES:
                 break
         return {"facts": batch, "more": len(batch) < len(self._entries)}
 

@@ -101,9 +101,7 @@ class ProbeProcess:
 
 
 def probe_or_subprocess(spec: Mapping[str, Any]) -> Probe:
-    """Create the probe for a spec, in a subprocess if it is CPU-heavy. Raises ValueError or KeyError for a
-    bad spec.
-    """
+    """Create the probe for a spec, in a subprocess if it is CPU-heavy. Raises ValueError or KeyError for a bad spec."""
     return ProbeProcess(spec) if spec.get("own_process") else probe_from(spec)
 
 

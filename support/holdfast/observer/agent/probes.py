@@ -1,6 +1,4 @@
-"""The built-in probes. Each sends one attempt without retries, and classifies it as ok, fail or info
-(indeterminate).
-"""
+"""The built-in probes. They never retry, and classify each attempt as ok, fail or info (indeterminate)."""
 
 from __future__ import annotations
 
@@ -157,11 +155,9 @@ class WriteProbe(_Base):
         self._body, self._tls = json.dumps(spec["body"]), spec.get("tls")
         self._placeholders: dict[str, list[str]] = {name: list(values) for name, values in spec["turns"].items()}
         self._written_templates, self._response_facts = dict(spec["wrote"]), dict(spec["told"])
-        self._success_statuses, self._rejected, self._indeterminate = (
-            list(spec["done"]),
-            list(spec["refused"]),
-            list(spec["open"]),
-        )
+        self._success_statuses = list(spec["done"])
+        self._rejected = list(spec["refused"])
+        self._indeterminate = list(spec["open"])
         if not (self._urls and all(self._placeholders.values())):
             raise ValueError(f"{self.name}: a write probe needs at least one URL, and a value for each placeholder")
 
@@ -187,14 +183,11 @@ class WriteProbe(_Base):
     async def attempt(self, seq: int) -> Result:
         """Send write number `seq`, and return whether it was confirmed, rejected or is indeterminate."""
         values = {**self._placeholder_values(seq), "note": str(self._ledger_id(seq))}
-        body = _fill_placeholders(
-            self._body, {name: json.dumps(value)[1:-1] for name, value in values.items()}
-        )  # without quotes
+        json_escaped = {name: json.dumps(value)[1:-1] for name, value in values.items()}  # without the quotes
+        body = _fill_placeholders(self._body, json_escaped)
         request_id = "-".join(filter(None, (self._ledger, self.name, f"{seq:06d}")))[-64:]  # servers' length limit
-        url, headers = (
-            _fill_placeholders(self._urls[seq % len(self._urls)], values),
-            self._headers | {"x-request-id": request_id},
-        )
+        url = _fill_placeholders(self._urls[seq % len(self._urls)], values)
+        headers = self._headers | {"x-request-id": request_id}
         reply = await exchange(url, self._method, headers, body.encode(), self.within, tls=self._tls)
         return self._classify_reply(reply, seq, request_id)
 
@@ -213,9 +206,8 @@ class WriteProbe(_Base):
             member, _, timeline = reply.headers.get("x-confirmed-by", "").partition("/")
             facts = {name: str(value) for name, value in confirmed.items()} | self._written_facts(seq)
             return Result("ok", "", reply.status, member, timeline, instance, facts)
-        refused = _matches_any(self._rejected, reply.status, document) and not _matches_any(
-            self._indeterminate, reply.status, document
-        )
+        looks_rejected = _matches_any(self._rejected, reply.status, document)
+        refused = looks_rejected and not _matches_any(self._indeterminate, reply.status, document)
         return Result("fail" if refused else "info", _error_excerpt(reply, request_id), reply.status, instance=instance)
 
 
@@ -251,9 +243,8 @@ class JourneyProbe(_Base):
         error = f"{self._steps[result.step]['sentence']}: {actual}"
         if "id" in result.values:  # remove it, so that equal errors can be grouped
             error = error.replace(result.values["id"], "...")
-        status = (
-            0 if wrote and result.status == TOO_MANY_REQUESTS else result.status
-        )  # its write must stay in the journal
+        # The journal drops attempts with status 429, but one that has written something must stay in it.
+        status = 0 if wrote and result.status == TOO_MANY_REQUESTS else result.status
         outcome: AttemptOutcome = "info" if wrote else "fail"
         unreadable = result.failure == NetworkFailure.UNREADABLE
         return Result(
@@ -269,9 +260,7 @@ class LedgerProbe(_Base):
         self.ledger = str(spec["ledger"])
 
     def payload(self, seq: int) -> str:
-        """Return the content of write number `seq`, which its checksum covers. It is plain text, for people
-        to read.
-        """
+        """Return the content of write number `seq`, which its checksum covers. It is plain text, for people to read."""
         return f"row {seq:06d}"
 
     def note(self, seq: int) -> LedgerId:
@@ -293,9 +282,8 @@ _KINDS: dict[str, Callable[[Mapping[str, Any]], Probe]] = {
 def probe_from(spec: Mapping[str, Any]) -> Probe:
     """Create the probe that a spec describes. Raises ValueError or KeyError for an invalid spec."""
     name = str(spec.get("kind"))
-    kind: Callable[[Mapping[str, Any]], Probe] | None = _KINDS.get(name) or store_modules.module_attribute(
-        name, "PROBE"
-    )
+    kind: Callable[[Mapping[str, Any]], Probe] | None
+    kind = _KINDS.get(name) or store_modules.module_attribute(name, "PROBE")
     if kind is None:
         raise ValueError(f"there is no probe of the kind {spec.get('kind')!r}; built-in kinds: {', '.join(_KINDS)}")
     return kind(spec)

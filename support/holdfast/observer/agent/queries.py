@@ -83,11 +83,9 @@ async def _query_http(arguments: Mapping[str, Any], within: float) -> QueryResul
     reason = reading.unreadable_reason(reply, as_text=True)
     if not reason and json_bytes > _LONGEST_TOLD:
         reason = reading.too_large_message(len(reply.body))
-    return (
-        _without_body(_reply_to_result(reply, ""), reason)
-        if reason
-        else _reply_to_result(reply, reading.decode_body(reply))
-    )
+    if reason:
+        return _without_body(_reply_to_result(reply, ""), reason)
+    return _reply_to_result(reply, reading.decode_body(reply))
 
 
 def _without_body(result: QueryResult, reason: str) -> QueryResult:
@@ -117,7 +115,7 @@ def _reply_to_result(reply: Reply, text: str) -> QueryResult:
 
 
 async def _query_batch(arguments: Mapping[str, Any], within: float) -> QueryResult:
-    """Run a list of queries, `call_concurrently` concurrently and each with the full timeout. Return the results in order."""
+    """Run a list of queries, `at_once` at a time and each with the full timeout. Return the results in order."""
     slots, total_bytes = asyncio.Semaphore(int(arguments["at_once"])), 0
 
     async def run_batched_query(query: Mapping[str, Any]) -> QueryResult:
@@ -126,11 +124,9 @@ async def _query_batch(arguments: Mapping[str, Any], within: float) -> QueryResu
             result = await run_query({**query, "within": within})
         if text := result.get("text"):
             total_bytes += len(json.dumps(text))
-        return (
-            _without_body(result, reading.too_large_message(total_bytes))
-            if text and total_bytes > _LONGEST_TOLD
-            else result
-        )
+            if total_bytes > _LONGEST_TOLD:
+                return _without_body(result, reading.too_large_message(total_bytes))
+        return result
 
     return {"answers": await asyncio.gather(*map(run_batched_query, arguments["questions"]))}
 

@@ -1,6 +1,6 @@
 """Decodes and searches response bodies, within the memory limit of the observer's pod.
 
-Nothing here makes more than one copy of a large body. A body that would not fit is not read, and `unreadable_reason` says why.
+Nothing here makes more than one copy of a large body. A body that would not fit is not read: see `unreadable_reason`.
 """
 
 from __future__ import annotations
@@ -65,10 +65,9 @@ def charset_of(reply: EncodedResponse) -> str:
 
 
 def _is_utf8(body: bytes) -> bool:
+    chunks = (body[start : start + _CHUNK_SIZE] for start in range(0, len(body), _CHUNK_SIZE))
     try:
-        for _ in codecs.iterdecode(
-            (body[start : start + _CHUNK_SIZE] for start in range(0, len(body), _CHUNK_SIZE)), "utf-8"
-        ):
+        for _ in codecs.iterdecode(chunks, "utf-8"):
             pass
     except UnicodeError:
         return False

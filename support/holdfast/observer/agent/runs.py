@@ -28,7 +28,7 @@ _KEPT_RUNS_S = 6 * 3600.0  # seconds that the lines of an old run are kept
 _KEPT_BYTES = 200 * 2**20  # of old runs; the volume must also hold the new ones, of up to 100 MiB each
 _GRACE_S = 2.0  # seconds after the deadline of the last attempt until a run counts as ended
 _IDLE_S = 0.05  # how often to check whether extra attempts are due
-_TOO_MANY = 429
+_TOO_MANY_REQUESTS = 429
 JOURNEY_LIMIT_MESSAGE = (
     "the journey has reached the limit `most_journeys` in the profile: raise it for a scenario of this length"
 )
@@ -234,9 +234,7 @@ class AgentRun:
         return {name: rate * self._pace.steady_factor for name, rate in self._planned_rates.items()}
 
     async def _send_steady(self, probe: Probe, planned: float) -> None:
-        """Start attempts at the probe's rate from the time `planned` on, skipping those beyond the
-        connection limit.
-        """
+        """Start attempts at the probe's rate from the time `planned` on, skipping those beyond the connection limit."""
         in_flight = set[asyncio.Task[bool]]()
         while await self._sleep_unless_stopped(planned):
             if len(in_flight) + 1 <= max(1, self._connections / len(self._probes)):
@@ -311,7 +309,7 @@ class AgentRun:
             self._brake.discard_attempt(probe.name, seq)
             self._backoff.discard_attempt(probe.name, seq)
             return False
-        if self._obeys_rate_limits and result.status == _TOO_MANY:
+        if self._obeys_rate_limits and result.status == _TOO_MANY_REQUESTS:
             self._pace.record_throttling(planned, now())
             self._journal.write("throttled", **identity, rates=self._rates())
             self._brake.discard_attempt(probe.name, seq)
@@ -366,7 +364,7 @@ class AgentRuns:
         path = self._journal_path(name)
         if path.exists():
             raise ValueError(f"a probe run named {name} already exists")
-        self._forget_old()
+        self._delete_old_journals()
         run = self._create_run(name, plan, path)
         self._live[name] = run
         task = asyncio.create_task(run.execute())
@@ -401,8 +399,9 @@ class AgentRuns:
         return len(active)
 
     def clean_up_queries_of(self, test_run: str) -> list[Mapping[str, Any]]:
-        """Return the clean-up queries of a holdfast run's last probe run. It has cleaned up the earlier
-        ones itself.
+        """Return the queries that delete the test data of a holdfast run that has died.
+
+        Only its last probe run with such queries counts, because holdfast has already cleaned up the earlier ones.
         """
         clean_ups = [
             run.clean_up_queries
@@ -435,7 +434,7 @@ class AgentRuns:
             raise ValueError(f"{name!r} is not a valid run name: use up to 60 lower-case letters, digits and hyphens")
         return self._folder / f"{name}.ndjson"
 
-    def _forget_old(self) -> None:
+    def _delete_old_journals(self) -> None:
         """Delete the journals of finished runs that are too old or exceed the disk budget."""
         bytes_left = _KEPT_BYTES
         for path in sorted(self._folder.glob("*.ndjson"), key=lambda file: -file.stat().st_mtime):

@@ -56,12 +56,10 @@ class AgentServer(AuthenticatedServer):
             return json_response(200, {"now": now(), **state})
         if (method, segments) == ("POST", ["ask"]):
             arguments = parse_json_object(body)
-            response = json_response(
-                200,
-                self._runs.fetch_private_facts(arguments)
-                if arguments.get("kind") == "private"
-                else await run_query(arguments),
-            )
+            if arguments.get("kind") == "private":
+                response = json_response(200, self._runs.fetch_private_facts(arguments))
+            else:
+                response = json_response(200, await run_query(arguments))
             if len(response[2]) > _SHORT_RESPONSE_BYTES:
                 while sum(len(cached[2]) for _, cached in self._recent_responses) > _CACHED_BYTES:
                     self._recent_responses.popleft()

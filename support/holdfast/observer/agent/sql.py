@@ -98,9 +98,7 @@ class PostgresConnection:
     async def _open_host(
         cls, account: PostgresLogin, within: float, statement_s: float, session_attrs: str | None = None
     ) -> PostgresConnection:
-        """Connect to a single host. If it is a pooler that rejects the statement timeout option, connect
-        without it.
-        """
+        """Connect to a single host. If it is a pooler that rejects the statement timeout option, connect without it."""
         address = (account.host, account.port)
         options = f"-c statement_timeout={int(statement_s * 1000)}"  # in ms
         async with asyncio.timeout(within):  # libpq's own connect_timeout would make 2 s of anything shorter

@@ -56,8 +56,9 @@ def _pem_file(certificate: str, key: str) -> IO[str]:
 
 @lru_cache(_CACHE_SIZE)
 def _cached_client_context(certificate: str, key: str, authority: str, public: bool) -> ssl.SSLContext:
-    """Build a TLS client context from PEM texts. `public` adds the system's CAs; without any CA, nothing is
-    verified.
+    """Build a TLS client context from PEM texts.
+
+    `public` adds the system's CAs; without any CA, nothing is verified.
     """
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
     if authority:

@@ -41,9 +41,7 @@ class Reply:
     """A response. Status 0: there was none; `error` says why, and `sent` whether the request may have arrived."""
 
     status: int
-    headers: Mapping[str, str] = field(
-        default_factory=dict
-    )  # names in lower case; see `_merge_headers` for repeated ones
+    headers: Mapping[str, str] = field(default_factory=dict)  # names in lower case; see `_merge_headers`
     body: bytes = b""
     sent: bool = True
     error: str = ""
@@ -223,9 +221,8 @@ def _repair_head(head: bytes) -> bytes:
     """
     head = _INVALID_HEADER.sub(b"", _SPACED_NAME.sub(rb"\n\1:", head))
     is_chunked = b"chunked" in b"".join(_TRANSFER_ENCODING.findall(head)).lower()
-    return _TRANSFER_ENCODING.sub(b"", head).replace(
-        b"\n", b"\ntransfer-encoding: chunked\r\n" if is_chunked else b"\n", 1
-    )
+    after_status_line = b"\ntransfer-encoding: chunked\r\n" if is_chunked else b"\n"
+    return _TRANSFER_ENCODING.sub(b"", head).replace(b"\n", after_status_line, 1)
 
 
 def _merge_headers(headers: Iterable[tuple[bytes, bytes]]) -> dict[str, str]:

@@ -28,9 +28,8 @@ def from_openapi(file: str) -> DraftedProfile:
         if drafts.left_out:
             reason = f"none of its operations can be converted to an action; {one_line(drafts.left_out[0])}"
         raise drafting_error(file, reason, "Pass the API's main document, or fix this one.")
-    unaccented = normalize("NFKD", str_or_empty(dict_or_empty(document.root.get("info")).get("title"))).encode(
-        "ascii", "ignore"
-    )
+    document_title = str_or_empty(dict_or_empty(document.root.get("info")).get("title"))
+    unaccented = normalize("NFKD", document_title).encode("ascii", "ignore")
     title = re.findall("[a-z0-9]+", unaccented.decode().lower())
     site = "-".join(title[:2])[:40].strip("-") if title and title[0][0].isalpha() else "site"
     origin = server_address(document)[0]

@@ -104,7 +104,10 @@ class OpenApiDrafts:
             self.actions[draft.name] = draft
 
     def _draft_operation(self, operation: ApiOperation) -> Draft:
-        """Convert one API operation to an action with example values. Raises Unusable if that is not possible."""
+        """Convert one API operation to an action with example values.
+
+        Raises UnsupportedRequest if that is not possible.
+        """
         draft, examples = Draft({}), Examples(self._document)
         action = draft.action
         action[operation.method] = operation.base + self._path_template(operation, draft)

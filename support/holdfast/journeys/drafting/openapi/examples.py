@@ -47,7 +47,7 @@ _EXAMPLE_BY_FORMAT = {
 def flatten_schema(document: OpenApiDocument, raw_schema: Any, visited: list[Any] | None = None) -> Object:
     """Return a schema with `$ref` resolved, and with `allOf` and the first non-null `oneOf` or `anyOf` merged in.
 
-    The result always has `type`, `properties` and `required`. Raises Unusable for a broken reference.
+    The result always has `type`, `properties` and `required`. Raises UnsupportedRequest for a broken reference.
     """
     if visited is None:
         visited = []
@@ -193,7 +193,10 @@ class Examples:
         return nullable and flatten_schema(self.document, raw_schema)["type"] == "object"
 
     def _generate_string(self, schema: Object, name: str) -> str:
-        """Generate a string of the schema's format and length, with {id} if it fits. Raises Unusable for a file."""
+        """Generate a string of the schema's format and length, with {id} if it fits.
+
+        Raises UnsupportedRequest for a file.
+        """
         if schema.get("format") == "binary":
             raise UnsupportedRequest("it takes a file upload, which cannot be drafted from OpenAPI")
         if "pattern" in schema or re.search(r"_ids?$|Ids?$", name):

@@ -42,7 +42,7 @@ class OpenApiDocument:
     def resolve(self, node: Any) -> Object:
         """Return a node of the document as a dict, following any `$ref`. Keys next to a `$ref` override its target's.
 
-        Raises Unusable for a broken or circular reference.
+        Raises UnsupportedRequest for a broken or circular reference.
         """
         resolved = dict_or_empty(node)
         for _ in range(_MAX_REFERENCE_HOPS):
@@ -54,8 +54,9 @@ class OpenApiDocument:
         raise UnsupportedRequest("its `$ref` references are circular")
 
     def _look_up_reference(self, reference: str) -> Any:
-        """Return the node that a `$ref` points to. Raises Unusable if it is missing or outside the
-        document's folder.
+        """Return the node that a `$ref` points to.
+
+        Raises UnsupportedRequest if it is missing or outside the document's folder.
         """
         name, _, pointer = reference.partition("#")
         if _URL.match(name):
@@ -87,7 +88,7 @@ class OpenApiDocument:
 
 
 def _parse_file(file: Path) -> Any:
-    """Parse a JSON or YAML file, or raise Unreadable. The JSON parser is preferred, because it is much faster."""
+    """Parse a JSON or YAML file, or raise UnreadableYaml. The JSON parser is preferred, because it is much faster."""
     data = yaml_files.read_first_bytes(file, _MAX_BYTES + 1)
     start = data[:2000].decode(json.detect_encoding(data), errors="replace").lstrip()
     if start.startswith("<"):
@@ -113,7 +114,7 @@ def _parse_file(file: Path) -> Any:
 
 
 def _parse_yaml(file: Path) -> Any:
-    """Parse a file with a single YAML document. Raises Unreadable if it is invalid or too large."""
+    """Parse a file with a single YAML document. Raises UnreadableYaml if it is invalid or too large."""
     try:
         parsed = yaml_files.read(file, _MAX_BYTES)
     except yaml_files.TooManyValues as error:

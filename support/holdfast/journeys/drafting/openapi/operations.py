@@ -70,9 +70,7 @@ def _expand_server_url(definition: Object) -> str:
 
 
 def split_origin_and_path(url: str) -> tuple[str, str]:
-    """Split a URL into its origin, without credentials, and its path, without a trailing slash. Either may
-    be empty.
-    """
+    """Split a URL into its origin, without credentials, and its path, without a trailing slash. Either may be empty."""
     try:
         parts = urlsplit(url.strip())
         host = parts.netloc.rpartition("@")[2]
@@ -109,8 +107,9 @@ def parse_operations(document: OpenApiDocument, left_out: list[str]) -> Iterator
 def _parse_operation(
     document: OpenApiDocument, method: str, path: str, path_item: Object, definition: Object
 ) -> ApiOperation:
-    """Build an operation from its definition and the settings that it inherits. Raises Unusable if it is
-    unsupported.
+    """Build an operation from its definition and the settings that it inherits.
+
+    Raises UnsupportedRequest if it is unsupported.
     """
     if definition.get("deprecated") is True:
         raise UnsupportedRequest("it is deprecated")
@@ -121,13 +120,9 @@ def _parse_operation(
     by_location_and_name = {
         (str_or_empty(parameter.get("in")), str_or_empty(parameter.get("name"))): parameter for parameter in declared
     }
+    # In Swagger 2, the type is in the parameter itself, so the parameter is its own default schema.
     parameters = [
-        {
-            "schema": parameter,
-            **parameter,
-            "name": name,
-            "in": location,
-        }  # Swagger 2 has the type in the parameter itself
+        {"schema": parameter, **parameter, "name": name, "in": location}
         for (location, name), parameter in by_location_and_name.items()
         if name or location == "body"
     ]
@@ -153,7 +148,7 @@ def _parse_operation(
 def _choose_request_body(document: OpenApiDocument, definition: Object, parameters: list[Object]) -> tuple[str, Object]:
     """Return the media type and definition of an operation's request body, or ("", {}) if it has none.
 
-    JSON is preferred, then a form, then plain text. Raises Unusable if the operation accepts none of these.
+    JSON is preferred, then a form, then plain text. Raises UnsupportedRequest if the operation accepts none of these.
     """
     content = dict_or_empty(document.resolve(definition.get("requestBody")).get("content"))
     consumes = [

@@ -190,10 +190,8 @@ class SignInDrafter:
             password = next((name for name in fields if name.lower() in ("password", "passwd", "pass")), "")
             if user and password:
                 with suppress(UnsupportedRequest):
-                    body = dict_or_empty(Examples(self.document).generate(operation.body)) | {
-                        user: _USER,
-                        password: _PASSWORD,
-                    }
+                    example = dict_or_empty(Examples(self.document).generate(operation.body))
+                    body = example | {user: _USER, password: _PASSWORD}
                     body_key = "form" if operation.media_type == FORM else "json"
                     request = {"post": operation.base + quote_path(path), body_key: body}
                     return operation, request, self._find_token_path(operation)

@@ -4,7 +4,9 @@
 irrelevant ones, and `drafts.py` converts the rest to actions with the help of the other modules.
 
 A selector is the value of a `keep` entry. It says where to find a value in a response: a JSONPath, header, cookie, form
-field or regular expression.
+field or regular expression. A leaf is one string or number in a request or a response.
+
+The readers raise `UnreadableYaml` for any input file that cannot be parsed, whatever its format.
 """
 
 from __future__ import annotations

@@ -73,8 +73,9 @@ def is_csrf(name: str) -> bool:
 
 
 def is_random(value: str) -> bool:
-    """Return whether a value looks like a random token. UUIDs and MongoDB ObjectIds do not count: they are
-    usually ids.
+    """Return whether a value looks like a random token.
+
+    UUIDs and MongoDB ObjectIds do not count: they are usually ids.
     """
     if not re.fullmatch(r"[\w+=|.~:-][\w+/=|.~:%-]{19,}", value, re.ASCII) or "://" in value:
         return False
@@ -104,7 +105,7 @@ class CredentialVariables:
     """Assigns an environment variable to each credential of a recording."""
 
     site: str
-    placeholder_by_value: dict[str, str] = field(default_factory=dict)  # a credential's value -> its placeholder
+    placeholder_by_value: dict[str, str] = field(default_factory=dict)
 
     def placeholder_for(self, name: str, value: str) -> str:
         """Return the placeholder for a credential, such as {env:BLOG_PASSWORD}. Equal values share a placeholder."""

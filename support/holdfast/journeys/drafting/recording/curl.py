@@ -48,7 +48,7 @@ _COMMAND_PREFIXES = ("export", "local", "readonly", "sudo", "time", "env", "then
 
 
 def read(file: Path) -> Recording:
-    """Parse a file of curl commands into requests, without running it. Raises Unreadable if it has none."""
+    """Parse a file of curl commands into requests, without running it. Raises UnreadableYaml if it has none."""
     content = read_text_file(file, _MAX_MEGABYTES)
     if re.match(r'\s*\{\s*"log"', content):
         raise UnreadableYaml("it is a HAR recording, which --har reads")
@@ -89,8 +89,9 @@ class _ScriptSimulator:
         return self._new_dummy_value("{uuid}" if is_uuid else f"{{env:VALUE_{pipelines[0][0].line}}}")
 
     def run(self, pipeline: Pipeline) -> tuple[Exchange | None, str]:
-        """Simulate a pipeline. Return the exchange whose response it prints, if any, and the JSONPath that
-        jq selects.
+        """Simulate a pipeline.
+
+        Return the exchange whose response it prints, if any, and the JSONPath that jq selects.
         """
         exchange, path, stdin = None, "$", None
         for command in pipeline:
@@ -119,8 +120,9 @@ class _ScriptSimulator:
         return dummy
 
     def _set_variable(self, name: str, value: str) -> None:
-        """Simulate a variable assignment. A literal credential is replaced by a dummy, to keep it out of
-        the profile.
+        """Simulate a variable assignment.
+
+        A literal credential is replaced by a dummy, to keep it out of the profile.
         """
         placeholders = self.recording.placeholder_by_dummy
         if exchange := self.responses.get(value):
@@ -146,8 +148,9 @@ class _ScriptSimulator:
         return exchanges[-1]
 
     def _build_exchange(self, url: str, options: Options, stdin: str | None) -> Exchange:
-        """Build the request that curl would send to this URL with these options. Raises Unusable for
-        unsupported ones.
+        """Build the request that curl would send to this URL with these options.
+
+        Raises UnsupportedRequest for unsupported ones.
         """
         last_values = dict(options)
         if {"config", "upload-file", "aws-sigv4", "digest", "ntlm", "negotiate"} & last_values.keys():
@@ -201,8 +204,9 @@ class _ScriptSimulator:
         return self._read_data_file(value[1:], stdin).strip() if value[:1] == "@" and option != "data-raw" else value
 
     def _read_data_file(self, name: str, stdin: str | None) -> str:
-        """Return the content of a file that curl would send. Raises Unusable unless it is readable in the script's
-        folder.
+        """Return the content of a file that curl would send.
+
+        Raises UnsupportedRequest unless it is readable in the script's folder.
         """
         if name == "-" and stdin is not None:
             return stdin
@@ -233,7 +237,7 @@ def _parse_options(arguments: Sequence[str]) -> Iterator[tuple[str, str]]:
 
 
 def _extract_urls(options: Options) -> list[str]:
-    """Return the absolute URLs of a curl command, or raise Unusable if it has none.
+    """Return the absolute URLs of a curl command, or raise UnsupportedRequest if it has none.
 
     Backslashes that browsers put before brackets are removed, and a host from an unset variable becomes localhost.
     """

@@ -176,8 +176,9 @@ class RecordingDrafts:
         return sorted(required, key=self._exchanges.index)
 
     def _combine_actions(self, name: str, steps: Sequence[Exchange]) -> Draft:
-        """Return an action that sends these requests in order. For more than one, add a composite action
-        called `name`.
+        """Return an action that sends these requests in order.
+
+        For more than one, add a composite action called `name`.
         """
         if len(steps) == 1:
             return self._drafts[steps[0]]
@@ -185,8 +186,9 @@ class RecordingDrafts:
         return self.actions.setdefault(draft.name, draft)
 
     def _add_sign_in(self, note: str) -> list[Exchange]:
-        """Add the "signs in" action, with an optional note for the user. Return its requests, or [] if there is no
-        sign-in.
+        """Add the "signs in" action, with an optional note for the user.
+
+        Return its requests, or [] if there is no sign-in.
         """
         if not self.sign_in:
             return []

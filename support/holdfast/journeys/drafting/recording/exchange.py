@@ -69,7 +69,10 @@ class Exchange:
     skip_reason: str = ""  # why it cannot be converted to an action; empty if it can
 
     def __post_init__(self) -> None:
-        """Split the URL into origin, host, path and query. Raises Unusable unless it is a valid HTTP or HTTPS URL."""
+        """Split the URL into origin, host, path and query.
+
+        Raises UnsupportedRequest unless it is a valid HTTP or HTTPS URL.
+        """
         try:
             parts = urlsplit(self.url)
             host = parts.netloc.rpartition("@")[2].lower()
@@ -85,8 +88,9 @@ class Exchange:
         self.segments = [unquote(segment) for segment in self.path.split("/") if segment]
 
     def set_body(self, body: str, content_type: str) -> None:
-        """Parse and store the request body. JSON is detected by content, because it often has the wrong
-        Content-Type.
+        """Parse and store the request body.
+
+        JSON is detected by content, because it often has the wrong Content-Type.
         """
         if content_type.lower().startswith("multipart/form-data"):
             self._parse_multipart(body, content_type)
@@ -95,9 +99,8 @@ class Exchange:
         elif isinstance(document := parse_json_or_none(body), dict | list):
             self.json = document
             if self.graphql_operation[1] and isinstance(variables := dict_or_empty(document).get("variables"), str):
-                self.json["variables"] = parse_json_or_none(
-                    variables
-                )  # some clients send them as a JSON-encoded string
+                # Some clients send the variables as a JSON-encoded string.
+                self.json["variables"] = parse_json_or_none(variables)
         elif content_type.lower().startswith(FORM) and re.match(r"[^=\s{<]+=", body):
             self.form = parse_qs(body, keep_blank_values=True)
         else:
@@ -201,9 +204,7 @@ class Recording:
 
     exchanges: list[Exchange]
     left_out: list[str] = field(default_factory=list)
-    placeholder_by_dummy: dict[str, str] = field(
-        default_factory=dict
-    )  # the dummy value of a shell variable -> its placeholder
+    placeholder_by_dummy: dict[str, str] = field(default_factory=dict)  # a dummy stands for a shell variable's value
 
 
 def parse_json_or_none(body: str) -> Any:
@@ -222,7 +223,7 @@ def looks_like_id(segment: str) -> bool:
 def map_json_leaves(node: Any, transform: Callable[[Leaf, Any], Any], steps: JsonSteps = (), key: str = "") -> Any:
     """Return a copy of JSON data in which each string and integer is replaced by `transform(leaf, value)`.
 
-    Raises Unusable if the data is nested too deeply.
+    Raises UnsupportedRequest if the data is nested too deeply.
     """
     if len(steps) > _MAX_DEPTH:
         raise UnsupportedRequest("its JSON is nested too deeply")

@@ -9,7 +9,10 @@ from holdfast.base.yaml_files import MEGABYTE, UnreadableYaml, read_first_bytes
 
 
 def read_text_file(file: Path, max_megabytes: int) -> str:
-    """Read a text file, detecting its encoding. Raises Unreadable if it is too large, empty or an archive."""
+    """Read a text file, detecting its encoding.
+
+    Raises TooLarge if it exceeds `max_megabytes`, and UnreadableYaml if it is unreadable, empty or an archive.
+    """
     data = read_first_bytes(file, max_megabytes * MEGABYTE + 1)
     if len(data) > max_megabytes * MEGABYTE:
         raise TooLarge(f"it is larger than {max_megabytes} MB")

@@ -28,8 +28,9 @@ _SAFARI_FORM_MISSING = (
 
 
 def read(file: Path) -> Recording:
-    """Parse a HAR file into exchanges, in the order in which they started. Raises Unreadable if it is not
-    valid HAR.
+    """Parse a HAR file into exchanges, in the order in which they started.
+
+    Raises UnreadableYaml if it is not valid HAR.
     """
     content = read_text_file(file, _MOST_MEGABYTES)
     try:
@@ -89,7 +90,7 @@ def _fix_safari_redirects(entries: list[Object]) -> list[str]:
 
 
 def _parse_entry(entry: Object, request: Object, response: Object) -> Exchange:
-    """Convert one HAR entry to an exchange. Raises Unusable if its URL is not HTTP."""
+    """Convert one HAR entry to an exchange. Raises UnsupportedRequest if its URL is not HTTP."""
     exchange = Exchange(_clean_text(request.get("method")).upper() or "GET", _clean_text(request.get("url")))
     exchange.headers, exchange.response_headers = _parse_headers(request), _parse_headers(response)
     if cookies := _name_value_pairs(request.get("cookies")):
@@ -123,9 +124,8 @@ def _set_request_body(exchange: Exchange, post_data: Object) -> None:
         return
     pairs = _name_value_pairs(post_data.get("params"))
     all_text = "".join(map("".join, pairs))
-    is_encoded = (
-        content_type.startswith(FORM) and "%" in all_text and _URL_ENCODED.fullmatch(all_text)
-    )  # some tools decode them
+    # Some tools record the parameters URL-encoded, and others decode them.
+    is_encoded = content_type.startswith(FORM) and "%" in all_text and _URL_ENCODED.fullmatch(all_text)
     for parameter, (name, value) in zip(map(dict_or_empty, list_or_empty(post_data.get("params"))), pairs, strict=True):
         if (file := _clean_text(parameter.get("fileName"))) or value == "(binary)":  # Chromium's word for a file
             exchange.files.setdefault(name, []).append(file)
@@ -164,7 +164,5 @@ def _name_value_pairs(items: Any) -> list[tuple[str, str]]:
 
 
 def _clean_text(value: Any) -> str:
-    """Return a string with lone surrogates replaced, or "" for any other type. Browsers write them in
-    binary bodies.
-    """
+    """Return a string with lone surrogates replaced, or "" for any other type. Browsers write them in binary bodies."""
     return _SURROGATE.sub("\ufffd", str_or_empty(value))

@@ -45,10 +45,10 @@ def restrict_to_one_record(undo: Draft, noun: str) -> None:
 
 
 def _disable_bulk_fields(fields: Object, noun: str) -> Iterator[tuple[str, str]]:
-    """Remove, in place, the fields that could widen a deletion. Yield ("bulk" or "unknown", name) for each suspect
-    field.
+    """Remove, in place, the fields that could widen a deletion.
 
-    A JSON `true` is set to `false` instead, because the field may be required.
+    Yield ("bulk" or "unknown", name) for each suspect field. A JSON `true` is set to `false` instead, because the field
+    may be required.
     """
     for name, value in list(fields.items()):
         if isinstance(value, dict):
@@ -73,9 +73,6 @@ def _classify_field(name: str, value: Any, noun: str) -> str:
         return "bulk"
     if _HARMLESS_FIELD.search(" ".join(words)) or (words and words[0] in VERBS and not words[1:]) or name == "action":
         return ""
-    names_another = value_sources.is_id_field(name) and {wording.singular(word) for word in words[:-1]} <= {
-        noun,
-        "other",
-        "also",
-    }
-    return "bulk" if text in _ON or names_another else "unknown"
+    resource_words = {wording.singular(word) for word in words[:-1]}
+    names_another_record = value_sources.is_id_field(name) and resource_words <= {noun, "other", "also"}
+    return "bulk" if text in _ON or names_another_record else "unknown"

@@ -249,9 +249,8 @@ def _use_search_as_read_back(record: CreatedRecord, lists: list[Exchange]) -> bo
     for read in lists:
         if name := _find_search_field(record, read):
             record.expect = _build_expectation(record, read, is_search=True)
-            term = (
-                next(iter(record.id_substitutions)) + " "
-            )  # the space keeps it apart from the typed value and its template
+            # The space distinguishes the search term from the typed value, which has its own template.
+            term = next(iter(record.id_substitutions)) + " "
             record.id_substitutions[term] = ID
             record.read = Exchange("GET", f"{read.origin}{read.path}?{urlencode({name: term})}", read.headers)
             record.read.response_body, record.read.kind = read.response_body, read.kind

@@ -44,7 +44,10 @@ class RequestDrafter:
     values: ValueTemplater
 
     def draft(self, exchange: Exchange) -> Draft:
-        """Convert a recorded request to an action with placeholders. Raises Unusable if that is not possible."""
+        """Convert a recorded request to an action with placeholders.
+
+        Raises UnsupportedRequest if that is not possible.
+        """
         page = self.form_page(exchange)
         verb = "submit" if page else exchange.method.lower()
         action: Object = {verb if verb in VERBS else "get": self._url_template(page or exchange, exchange)}
@@ -93,24 +96,19 @@ class RequestDrafter:
             return None
         if not page.response_body:
             has_token = any(map(credentials.is_csrf, exchange.form))
-            return (
-                page
-                if has_token and (page.path == exchange.path or (exchange.is_page and not exchange.removes))
-                else None
-            )
+            is_plausible_source = page.path == exchange.path or (exchange.is_page and not exchange.removes)
+            return page if has_token and is_plausible_source else None
         typed = _user_entered_fields(exchange, page)
         form = page.page.form_with(typed)
         if not form or page.path_of(form.submission_with(typed).action) != exchange.path:
             return None
-        return (
-            page
-            if any(_is_hidden_token(name, values) and name in form.names for name, values in exchange.form.items())
-            else None
-        )
+        has_token = any(_is_hidden_token(name, values) and name in form.names for name, values in exchange.form.items())
+        return page if has_token else None
 
     def _url_template(self, exchange: Exchange, consumer: Exchange) -> str:
-        """Return the request's path with placeholders, for use in the action of `consumer`. Other hosts get
-        a full URL.
+        """Return the request's path with placeholders, for use in the action of `consumer`.
+
+        Other hosts get a full URL.
         """
         segments = iter(
             self.values.template_for(exchange, leaf, consumer) for leaf in exchange.leaves if leaf.place == "path"
@@ -132,17 +130,12 @@ class RequestDrafter:
         """Return a field's name with any credential in the name itself replaced by a placeholder."""
         if re.fullmatch(r"[A-Za-z_\[\]]{1,19}\d?", name):
             return name
-        is_secret = credentials.is_random(name) and not credentials.is_csrf(name)
-        return (
-            self.values.variables.placeholder_for("token", name)
-            if is_secret
-            else self.values.replace_embedded_values(exchange, name)
-        )
+        if credentials.is_random(name) and not credentials.is_csrf(name):
+            return self.values.variables.placeholder_for("token", name)
+        return self.values.replace_embedded_values(exchange, name)
 
     def _mask_json_keys(self, exchange: Exchange, node: Any) -> Any:
-        """Return a copy of JSON data with credentials in object keys replaced by placeholders, and NaN and infinity by
-        0.
-        """
+        """Return a copy of JSON data with placeholders for credentials in its keys. NaN and infinity become 0."""
         if isinstance(node, dict):
             return {
                 self._mask_field_name(exchange, name): self._mask_json_keys(exchange, child)
@@ -239,8 +232,9 @@ class RequestDrafter:
 
 
 def _is_automatic_header(exchange: Exchange, name: str, value: str) -> bool:
-    """Return whether a header can be omitted, because browsers or holdfast add it. Raises Unusable for an
-    invalid name.
+    """Return whether a header can be omitted, because browsers or holdfast add it.
+
+    Raises UnsupportedRequest for an invalid name.
     """
     if name == "accept":
         return "vnd." not in value or "text/html" in value

@@ -56,7 +56,7 @@ def select_requests(recording: Recording, max_requests: int) -> Selection:
     for index, exchange in enumerate(to_website):
         if reason := _reason_to_skip(exchange, to_website[index + 1 :]):
             left_out.append(f"{describe_masked(exchange)}: {reason}")
-        elif exchange.status not in _REDIRECTS or (exchange.writes and exchange.status < 307) or exchange.set_cookies:
+        elif not _is_plain_redirect(exchange):
             exchanges += [
                 *_missing_csrf_page(exchange, exchanges),
                 exchange,
@@ -66,6 +66,17 @@ def select_requests(recording: Recording, max_requests: int) -> Selection:
     if ignored_count := len(recording.exchanges) - len(to_website):
         left_out.append(f"requests for images, scripts, styles and other hosts: {ignored_count}")
     return Selection(origin, exchanges, list(dict.fromkeys(left_out)), hosts)
+
+
+def _is_plain_redirect(exchange: Exchange) -> bool:
+    """Return whether the request had no effect but a redirect, so that only the request after it matters.
+
+    After a 307 or 308, the browser sends a write again to the new URL. Other redirects follow a completed write.
+    """
+    if exchange.status not in _REDIRECTS:
+        return False
+    is_completed_write = exchange.writes and exchange.status < 307
+    return not (is_completed_write or exchange.set_cookies)
 
 
 def describe_masked(exchange: Exchange) -> str:
@@ -179,8 +190,9 @@ def _reason_to_skip(exchange: Exchange, later: Sequence[Exchange]) -> str:
 
 
 def _referring_page(exchange: Exchange, any_origin: bool = False) -> Exchange | None:
-    """Return a GET for the URL in the Referer header, or None. It must have the same origin, unless `any_origin` is
-    set.
+    """Return a GET for the URL in the Referer header, or None.
+
+    It must have the same origin, unless `any_origin` is set.
     """
     with suppress(UnsupportedRequest):
         page = Exchange("GET", exchange.headers.get("referer", ""), kind="document")

@@ -54,7 +54,7 @@ class ShellParser:
     def pipelines(self, in_substitution: bool = False) -> Iterator[Pipeline]:
         """Yield the script's pipelines lazily, so that the caller can apply an assignment before the next is expanded.
 
-        With `in_substitution`, stop at the parenthesis that closes a $(...). Raises Unreadable for a syntax error.
+        With `in_substitution`, stop at the parenthesis that closes a $(...). Raises UnreadableYaml for a syntax error.
         """
         start = self.position
         pipeline = [ShellCommand(self._line_number())]
@@ -154,8 +154,9 @@ class ShellParser:
         return self.output(commands)
 
     def _read_here_document(self, command: ShellCommand, delimiter: str, quoted: bool) -> None:
-        """Consume a here-document, and store it as the command's input. It is expanded unless its delimiter
-        was quoted.
+        """Consume a here-document, and store it as the command's input.
+
+        It is expanded unless its delimiter was quoted.
         """
         if not (match := self._consume(rf"(?sm)(.*?)^[ \t]*{re.escape(delimiter)}[ \t]*$")):
             raise self._unclosed_error("here-document", self.position - 1)

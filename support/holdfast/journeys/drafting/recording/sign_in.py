@@ -14,8 +14,9 @@ _TRACKING_COOKIE = re.compile(r"_g|_fb|_hj|_pk|__utm|ajs_|amp_|mp_|_?_?cf")
 
 
 def find_sign_in(exchanges: Sequence[Exchange]) -> Exchange | None:
-    """Return the first request that signs in, or None. Registering or creating a user with a password does
-    not count.
+    """Return the first request that signs in, or None.
+
+    Registering or creating a user with a password does not count.
     """
     for exchange in exchanges:
         sent = [leaf for leaf in exchange.leaves if leaf.place != "path"]
@@ -54,11 +55,9 @@ def restore_session(exchanges: Sequence[Exchange], sign_in: Exchange | None, rec
     token = next((tokens[name] for name in TOKEN_FIELDS if len(tokens.get(name, "")) > 8), "")
     later = exchanges[exchanges.index(sign_in) + 1 :]
     if not token:
-        return (
-            ""
-            if sign_in.response_body
-            else "the recording lacks this response: if it has a token, add keep and then_send"
-        )
+        if sign_in.response_body:
+            return ""
+        return "the recording lacks this response: if it has a token, add keep and then_send"
     if any(token in f"{exchange.url}{exchange.headers}" for exchange in later):
         return ""
     challenges = (

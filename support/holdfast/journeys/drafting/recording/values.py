@@ -234,11 +234,9 @@ class ValueTemplater:
         cookie = next((name for name, value in exchange.cookies.items() if value == leaf.value), "")
         if leaf.place == "header" and (cookie := cookie or _CSRF_COOKIES.get(leaf.key, "")):
             source = sign_in or page or next(reversed(earlier), None)
-            return (
-                (source, {"cookie": escape_placeholders(cookie)})
-                if source and "cookie" not in exchange.headers
-                else None
-            )
+            if not source or "cookie" in exchange.headers:
+                return None
+            return source, {"cookie": escape_placeholders(cookie)}
         name = "csrf-token" if leaf.place == "header" else leaf.key
         if not page or (page.response_body and name not in page.page.values_by_name):
             return None

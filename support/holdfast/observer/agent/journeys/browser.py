@@ -37,9 +37,9 @@ _ACCEPT_HTML, _ACCEPT_JSON = "text/html, */*;q=0.8", "application/json, */*;q=0.
 class UnexpectedResponse(Exception):
     """A response is not what the action expects. It carries descriptions of the expected and the actual response."""
 
-    def __init__(self, expected: str, came: str, answer: StepResponse | None = None) -> None:
-        super().__init__(expected, came)
-        self.expected, self.actual, self.response = expected, came, answer
+    def __init__(self, expected: str, actual: str, response: StepResponse | None = None) -> None:
+        super().__init__(expected, actual)
+        self.expected, self.actual, self.response = expected, actual, response
 
 
 @dataclass(frozen=True, slots=True)
@@ -63,8 +63,8 @@ class Browser:
     site: Mapping[str, Any]
     cookies: Cookies
     headers: dict[str, str]  # never sent to other hosts
-    deadline: float  # the deadline, on the monotonic clock
-    retries_after_429: bool = True  # whether to retry after HTTP 429
+    deadline: float  # on the monotonic clock
+    retries_after_429: bool = True
     wrote: bool = False  # whether a request that may change data was sent and not rejected
     remark: str = ""  # a hint about the last request, shown if its response is wrong
     cache: ReplyCache | None = None
@@ -106,12 +106,9 @@ class Browser:
             return value
 
     async def _build_request(self, step: Mapping[str, Any], values: Values) -> _Request:
-        """Build a step's request, with its placeholders filled in. For `submit`, this first fetches the
-        form's page.
-        """
-        target = links.render_url(
-            step["target"], values, forms.encode_query(_flatten_fields(_render_fields(step["query"], values)))
-        )
+        """Build a step's request, with its placeholders filled in. For `submit`, this first fetches the form's page."""
+        query = forms.encode_query(_flatten_fields(_render_fields(step["query"], values)))
+        target = links.render_url(step["target"], values, query)
         url = _parse_url(urljoin(self.site["url"], target) if target[:1] != "/" else self.site["url"] + target)
         action_headers = {
             name.lower(): templates.render_text(template, values) for name, template in step["headers"].items()
@@ -129,9 +126,8 @@ class Browser:
             content_type, parts = forms.encode_body(
                 [*_flatten_fields(_render_fields(step["form"], values)), *files], forms.MULTIPART
             )
-            return _Request(
-                step["method"], url, {**action_headers, "content-type": content_type}, parts
-            )  # it names the boundary
+            # This Content-Type overrides the action's, because it has the multipart boundary.
+            return _Request(step["method"], url, {**action_headers, "content-type": content_type}, parts)
         content_type, body = _encode_body(step, values)
         return _Request(step["method"], url, {"content-type": content_type, **action_headers}, body)
 
@@ -172,7 +168,7 @@ class Browser:
         return _Request("POST", _parse_url(url), {"origin": origin, **headers, "content-type": content_type}, body)
 
     def _find_form(self, page: StepResponse, given: Mapping[str, list[str]], *, signs_in: bool) -> Form:
-        """Return the form on the page that best matches the given fields. Raises `UnexpectedResponse` if there is none."""
+        """Return the form on the page that best matches the given fields, or raise `UnexpectedResponse`."""
         is_usable = page.status == 200 and (signs_in or not page.led_to_sign_in)
         if is_usable and (reason := reading.unreadable_reason(page.reply, as_page=True)):
             page, is_usable = StepResponse(page.url, unreadable_reply(reason)), False
@@ -305,9 +301,8 @@ def _unreadable_reason(response: StepResponse, step: Mapping[str, Any], values: 
     """Return why the step cannot read the body, or an empty string if it can, or does not need the body."""
     expect = step["expect"]
     body_sources = [source for source in step["keep"].values() if not (source["header"] or source["cookie"])]
-    may_have_errors = (response.reply.coding or response.document.mentions_errors) and graphql.is_graphql_step(
-        step, values
-    )
+    needs_error_check = response.reply.coding or response.document.mentions_errors
+    may_have_errors = needs_error_check and graphql.is_graphql_step(step, values)
     as_json = bool(expect["json"] or may_have_errors or any(source["json"] for source in body_sources))
     is_read = as_json or body_sources or expect["contains"] or expect["lacks"]
     if not (is_read and (response.status in expect["status"] or response.status < 400)):
@@ -366,8 +361,6 @@ def _encode_body(step: Mapping[str, Any], values: Values) -> tuple[str, bytes | 
         return "application/json", exact.dumps(templates.render_json(step["json"], values)).encode()
     if step["text"] is not None:
         return "text/plain; charset=utf-8", templates.render_text(step["text"], values).encode()
-    return (
-        forms.encode_body(_flatten_fields(_render_fields(step["form"], values)), forms.URL_ENCODED)
-        if step["form"]
-        else ("", None)
-    )
+    if step["form"]:
+        return forms.encode_body(_flatten_fields(_render_fields(step["form"], values)), forms.URL_ENCODED)
+    return "", None

@@ -52,9 +52,7 @@ class ParsedBody:
         return graphql.errors_in(self.json) if self.mentions_errors else []
 
     def unreadable_reason(self, *, as_text: bool, as_json: bool, as_page: bool) -> str:
-        """Return why the body cannot be read as text, JSON or HTML, as the flags require; an empty string
-        if it can.
-        """
+        """Return why the body cannot be read as text, JSON or HTML, as the flags require; an empty string if it can."""
         if (formats := (as_text, as_json, as_page)) not in self._unreadable_reasons:
             self._unreadable_reasons[formats] = reading.unreadable_reason(
                 self.reply, as_text=as_text, as_json=as_json, as_page=as_page

@@ -139,7 +139,7 @@ def _describe_sign_in_demand(response: StepResponse) -> Difference:
         actual = f"{urlsplit(response.url).path}, which asks to sign in"
         if response.led_away:
             actual = f"a redirect to {actual}"
-        expectation = "a text of the sign-in form with `contains`"
+        expectation = "the sign-in form: set `contains` to some text from it"
     return f"not to be asked to sign in; if that is intended, expect {expectation}", actual
 
 
@@ -160,7 +160,9 @@ def _content_differences(response: StepResponse, expect: Mapping[str, Any], valu
             actual = "another value" if "cookie" in name.lower() else header.split("?")[0]
             yield f'the header {name} with "{text}"', actual
     for path, template in expect["json"].items():
-        yield from _at_path(response, path, template if isinstance(template, dict) else {"equals": template}, values)
+        yield from _json_path_differences(
+            response, path, template if isinstance(template, dict) else {"equals": template}, values
+        )
 
 
 def _expects_errors(response: StepResponse, step: Mapping[str, Any], values: Values) -> bool:
@@ -186,7 +188,7 @@ def _expects_errors(response: StepResponse, step: Mapping[str, Any], values: Val
     return not step["confirms"] and any(text in error_text and text not in data_text for text in texts)
 
 
-def _at_path(response: StepResponse, path: str, expected: Values, values: Values) -> Iterator[Difference]:
+def _json_path_differences(response: StepResponse, path: str, expected: Values, values: Values) -> Iterator[Difference]:
     """Yield (expected, actual) for each condition, such as `{"at_least": 3}`, that a JSONPath's matches fail."""
     evaluated = response.find_json(path, values)
     matches = evaluated or []
@@ -230,10 +232,10 @@ def extract_value(response: StepResponse, source: Mapping[str, Any], values: Val
     value: Any
     if source["json"]:
         value = exact.to_wire_format(next(iter(response.find_json(source["json"], values) or ()), None))
-    elif source["header"] or source["cookie"]:
-        value = (
-            cookies.get(source["cookie"]) if source["cookie"] else response.reply.headers.get(source["header"].lower())
-        )
+    elif source["cookie"]:
+        value = cookies.get(source["cookie"])
+    elif source["header"]:
+        value = response.reply.headers.get(source["header"].lower())
     elif source["field"]:
         value = response.page.values_by_name.get(source["field"])
     else:

@@ -38,9 +38,7 @@ def has_auth_error(errors: list[Any]) -> bool:
 
 
 def is_graphql_step(step: Mapping[str, Any], values: Mapping[str, Any]) -> bool:
-    """Return whether the step sends a GraphQL request: in JSON, a form, the URL, a raw body or as a
-    persisted query.
-    """
+    """Return whether the step sends a GraphQL request: in JSON, a form, the URL, a raw body or as a persisted query."""
     return any(
         DOCUMENT.match(str(payload.get("query", ""))) or "persistedQuery" in str(payload.get("extensions", ""))
         for payload in _candidate_payloads(step, values)

@@ -76,10 +76,10 @@ class JsonPathCache:
     """The indexes and cached JSONPath results of a document that is searched for many records."""
 
     index: JsonRowIndex = field(default_factory=JsonRowIndex)
-    matches_by_path: dict[str, IndexedMatches] = field(default_factory=dict)  # by path
+    matches_by_path: dict[str, IndexedMatches] = field(default_factory=dict)
 
 
-def find(path: str, document: Any, values: Mapping[str, Any], memory: JsonPathCache | None = None) -> list[Any] | None:
+def find(path: str, document: Any, values: Mapping[str, Any], cache: JsonPathCache | None = None) -> list[Any] | None:
     """Fill a JSONPath's placeholders from `values`, and return its matches in the document.
 
     Return None if the filled path is invalid, or if the document is a scalar and the path is not `$`. Raises `NoValue`
@@ -102,12 +102,12 @@ def find(path: str, document: Any, values: Mapping[str, Any], memory: JsonPathCa
         _OPERAND.sub(bind_operand, path), values, lambda text: re.sub(r"[\"'\\\x00-\x1f]", _escape_character, text)
     )
     try:
-        if memory and query == path:
-            if path not in memory.matches_by_path:
-                memory.matches_by_path[path] = IndexedMatches(_ENVIRONMENT.findall(query, document))
-            return memory.matches_by_path[path]
+        if cache and query == path:
+            if path not in cache.matches_by_path:
+                cache.matches_by_path[path] = IndexedMatches(_ENVIRONMENT.findall(query, document))
+            return cache.matches_by_path[path]
         compiled = _ENVIRONMENT.compile(query)
-        if memory and (matches := memory.index.find(compiled, document, operands)) is not None:
+        if cache and (matches := cache.index.find(compiled, document, operands)) is not None:
             return matches
         return list(compiled.findall(document, filter_context=operands))
     except (jsonpath.JSONPathError, ArithmeticError):

@@ -14,7 +14,7 @@ JsonString = tuple[str, str | None, int]  # a JSON string, its key (None if it i
 # An {id}: the prefix, the attempt, perhaps an ingress address, and the action; or a {uuid}.
 RECORD_ID = re.compile(r"hf[\da-f]{8}[\da-z]{6}(?:e\d)?\d{3}|[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}", re.ASCII)
 _ANYWHERE = re.compile(f"(?=({RECORD_ID.pattern}))", re.ASCII)
-_CONTEXT_CHARS = 200  # characters before and after a name that are looked at
+_CONTEXT_CHARS = 200  # how far to search before and after an id
 _WORD_BOUNDARY = re.compile(r"""[\s<>"',;]""")
 _TAG = re.compile(r"<(\w+)")
 
@@ -50,7 +50,11 @@ def json_locations(texts: Iterable[JsonString], record_id: str) -> Iterator[str]
 
 
 def html_location(text: str, record_id: str, start: int) -> str:
-    """Return a label for the id at offset `start` of an HTML page: the preceding tag, and the word around the id."""
+    """Describe where the id at offset `start` occurs in an HTML page, in a form that is the same for all records.
+
+    The result is the preceding tag and the text that touches the id, with * for the id and without numbers. For
+    example, `<a href="/orders/7/ID">` gives "a /orders//*".
+    """
     end = start + len(record_id)
     before, after = text[max(0, start - _CONTEXT_CHARS) : start], text[end : end + _CONTEXT_CHARS]
     word = _WORD_BOUNDARY.split(before)[-1] + record_id + _WORD_BOUNDARY.split(after)[0]

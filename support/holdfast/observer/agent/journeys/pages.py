@@ -74,9 +74,7 @@ class Form:
         return Submission(action.strip(), "POST" if method.upper() == "POST" else "GET", enctype.lower(), fields)
 
     def _choose_button(self, given: Mapping[str, list[str]]) -> Control | None:
-        """Return the submit button that the given fields name, or else the first one. None means there is
-        no button.
-        """
+        """Return the submit button that the given fields name, or else the first one. None means there is no button."""
         buttons = [control for control in self.controls if control.kind in _BUTTONS]
         named = [control for control in buttons if control.name in given]
         with_value = [control for control in named if control.values == given[control.name]]
@@ -130,9 +128,8 @@ class HtmlPage(HTMLParser):
 
     def handle_starttag(self, tag: str, attrs: list[tuple[str, str | None]]) -> None:
         attributes = {name: value or "" for name, value in reversed(attrs)}  # of two, the first counts
-        is_error = tag not in (*_VOID_TAGS, "body", "html") and _ERROR_MARKER.search(
-            attributes.get("class", "") + attributes.get("role", "")
-        )
+        class_and_role = attributes.get("class", "") + attributes.get("role", "")
+        is_error = tag not in (*_VOID_TAGS, "body", "html") and _ERROR_MARKER.search(class_and_role)
         if tag in self._error_tags or (is_error and not self._error_tags):
             self._error_tags.append(tag)
         if tag in _INVISIBLE_TAGS:
@@ -142,9 +139,8 @@ class HtmlPage(HTMLParser):
         ):
             self._inert.append(tag)
         if self._inert or "disabled" in attributes:
-            if (
-                tag == "option" and "selected" in attributes and self._open_control and not self._is_multiple
-            ):  # as "Please choose" is
+            if tag == "option" and "selected" in attributes and self._open_control and not self._is_multiple:
+                # A disabled default option, such as "Please choose", sends no value.
                 self._open_control.values, self._has_selection = [], True
             elif tag == "input" and "disabled" not in attributes:
                 self._unsent.setdefault(attributes.get("name", ""), attributes.get("value", ""))

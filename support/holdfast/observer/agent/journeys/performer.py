@@ -88,12 +88,10 @@ class Performer:
         hidden, initial_cookies = set[str](), _cookie_values(result)
         for number, step in enumerate(steps):
             browser.wrote = False
-            browser.retries_after_429 = (patient or bool(sent_writes)) and TOO_MANY_REQUESTS not in step["expect"][
-                "status"
-            ]
-            hidden |= self._secrets_to_redact(
-                result, values, steps
-            )  # the response may delete a cookie, and echo its value
+            expects_429 = TOO_MANY_REQUESTS in step["expect"]["status"]
+            browser.retries_after_429 = (patient or bool(sent_writes)) and not expects_429
+            # Collect the secrets first, because the response may delete a cookie and echo its value.
+            hidden |= self._secrets_to_redact(result, values, steps)
             browser.cache = cache if step.get("shared", True) else None
             confirmation = ""
             try:
@@ -108,11 +106,10 @@ class Performer:
             except templates.NoValue as missing:
                 result.step, result.no_value = number, str(missing)
             except UnexpectedResponse as mismatch:
-                result.step, hidden = number, hidden | self._secrets_to_redact(result, values, steps)
-                result.expected, result.came = (
-                    redacted_excerpt(mismatch.expected, hidden),
-                    redacted_excerpt(mismatch.actual, hidden),
-                )
+                result.step = number
+                hidden |= self._secrets_to_redact(result, values, steps)
+                result.expected = redacted_excerpt(mismatch.expected, hidden)
+                result.came = redacted_excerpt(mismatch.actual, hidden)
                 result.filled = redacted_excerpt(self._describe_path_values(step, values, steps), hidden)
                 _record_response(result, mismatch.response, values, step)
             if result.step >= 0:  # an earlier value would name another record, which must not be removed
@@ -125,9 +122,8 @@ class Performer:
                 if write in sent_writes or confirmed or (result.step >= 0 and 400 <= result.status < 500):
                     lookup_session: dict[str, Any] = {"values": result.values}
                     # Without a sign-in, a record is reached by a guest's cookie or by the write's own `basic`.
-                    has_credentials = _cookie_values(result) != initial_cookies or any(
-                        request["basic"] for request in steps
-                    )
+                    has_new_cookies = _cookie_values(result) != initial_cookies
+                    has_credentials = has_new_cookies or any(request["basic"] for request in steps)
                     if signs_in or (not self.sign_in.steps and has_credentials):
                         lookup_session |= {"cookies": result.cookies, "headers": result.headers}
                     unconfirmed_outcome = "info" if write in sent_writes else "fail"
@@ -142,8 +138,9 @@ class Performer:
         return result
 
     def sign_in_again(self, within: float) -> asyncio.Task[ActionResult] | None:
-        """Start a new sign-in after the session was rejected. Return its task, or None if there are no
-        sign-in steps.
+        """Start a new sign-in after the session was rejected.
+
+        Return its task, or None if there are no sign-in steps.
         """
         return self.sign_in.start_sign_in(within)
 
@@ -198,7 +195,7 @@ def _assign_step_values(step: Step, values: ChainMap[str, Any], seq: str) -> Non
 
 
 async def _retry_step(visit: Visit, step: Step, values: ChainMap[str, Any]) -> StepResponse:
-    """Repeat a step until its response is as expected. Raises `UnexpectedResponse` once the step's `wait_s` has passed."""
+    """Repeat a step until its response is as expected. Raises `UnexpectedResponse` after the step's `wait_s`."""
     start, pause = time.monotonic(), _FIRST_PAUSE_S
     while True:
         try:
@@ -213,7 +210,7 @@ async def _retry_step(visit: Visit, step: Step, values: ChainMap[str, Any]) -> S
 
 
 async def _try_step(visit: Visit, step: Step, values: ChainMap[str, Any]) -> StepResponse:
-    """Send a step's request once, check the response, and store the values that it keeps. Raises `UnexpectedResponse`."""
+    """Send a step's request once, check the response, and extract its `keep` values. Raises `UnexpectedResponse`."""
     response, browser = await visit.send_step(step, values), visit.browser
     for expected, actual in unmet_expectations(response, step, values):
         raise UnexpectedResponse(expected, browser.remark + actual, response)
@@ -255,15 +252,15 @@ async def perform_once(query: Mapping[str, Any], within: float) -> dict[str, Any
 
 
 async def perform_for_each(query: Mapping[str, Any], within: float) -> dict[str, Any]:
-    """Handle the query `actions_for_each`: perform its `steps` in each of its `sessions`, `call_concurrently` concurrently.
+    """Handle the query `actions_for_each`: perform its `steps` in each of its `sessions`, `at_once` at a time.
 
     If the steps only read (`look`), each page is fetched once for all sessions. Otherwise only steps marked `shared`
     are, and a session for which the cached page fails fetches it again. A customer who was signed out signs in again.
     If the website stops responding, the remaining sessions are skipped, and `silent` has the last failure.
     """
     customer, slots = Performer(query), asyncio.Semaphore(query["at_once"])
-    shares = not query["look"] and any(step.get("shared") for step in query["steps"])
-    cache = ReplyCache() if query["look"] or shares else None
+    has_shared_steps = not query["look"] and any(step.get("shared") for step in query["steps"])
+    cache = ReplyCache() if query["look"] or has_shared_steps else None
     deadline, recent_failures = time.monotonic() + within, list[ActionResult]()
 
     async def perform_in_session(overrides: Session) -> dict[str, Any] | None:
@@ -274,7 +271,7 @@ async def perform_for_each(query: Mapping[str, Any], within: float) -> dict[str,
                 return None  # left for the next query
             used_cache = cache
             result = await customer.perform(query["steps"], query["each_s"], overrides, cache=used_cache)
-            if shares and used_cache is not None and result.step >= 0 and 0 < result.status < 500:
+            if has_shared_steps and used_cache is not None and result.step >= 0 and 0 < result.status < 500:
                 was_refused = not query["steps"][result.step]["shared"]  # as for a token that is good only once
                 fresh = None if was_refused else ReplyCache()
                 timeout = min(query["each_s"], deadline - time.monotonic())

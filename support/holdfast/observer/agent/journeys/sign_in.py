@@ -106,7 +106,7 @@ class Visit:
     browser: Browser
     grant: Grant
     shared: bool  # whether it uses the customer's shared session, instead of signing in itself
-    is_single_visit: bool  # whether it is a single visit, not part of continuous traffic
+    is_single_visit: bool  # False for an attempt of continuous traffic
     _requested_at: float = 0.0  # when the latest request began
     _signing_in: bool = False
 
@@ -172,8 +172,7 @@ class Visit:
         was_renewed = newest.get("at") != self.grant.get("at") and not newest["refused"]
         if not (was_renewed and session_uses_grant(self.grant, browser.cookies, browser.headers)):
             return False
-        apply_grant(
-            newest, values.maps[1], browser.cookies, browser.headers
-        )  # the first map is what the steps have kept
+        session_values = values.maps[1]  # the first map has the values that the steps have extracted
+        apply_grant(newest, session_values, browser.cookies, browser.headers)
         self.grant.update(newest)
         return True

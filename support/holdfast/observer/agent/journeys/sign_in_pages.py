@@ -38,12 +38,11 @@ _NEW_PASSWORD = re.compile(  # many websites end all sessions then
     r"\b(?:chang|updat|(?:re)?set|(?:re)?new)\w*\W?(?:\w+ )?password|password\W?(?:change|update|reset)|/password/? ",
     re.IGNORECASE,
 )
-REGISTRATION_PATTERN = (
-    re.compile(  # creates an account; a signed-in customer would be registering a device or inviting a colleague
-        r"sign(?:s|ed|ing)?[-_ ]?up\b|regist(?:er|ration)|password|activat|invit(?!es? )"
-        r"|(?:create|open)s?\W(?:\w+ )?account",
-        re.IGNORECASE,
-    )
+# Matches the creation of an account. A signed-in customer would be registering a device or inviting a colleague.
+REGISTRATION_PATTERN = re.compile(
+    r"sign(?:s|ed|ing)?[-_ ]?up\b|regist(?:er|ration)|password|activat|invit(?!es? )"
+    r"|(?:create|open)s?\W(?:\w+ )?account",
+    re.IGNORECASE,
 )
 _EXPECTS_DENIAL = re.compile(  # in a step's text
     rf"\b(?:not|no|cannot|\w+n't|must|has to|{_SIGN_IN_TERMS}"
@@ -72,7 +71,8 @@ class RedirectedResponse(Protocol):
     behind: Reply | None
 
     @property
-    def location(self) -> str: ...
+    def location(self) -> str:
+        """The Location header, or an empty string."""
 
 
 def redirect_to_inspect(response: RedirectedResponse, step: Step) -> str:
@@ -162,9 +162,8 @@ def _redirects_to_sign_in(response: RedirectedResponse, step: Step) -> bool:
 def _redirects_back_to_form(response: RedirectedResponse, step: Step) -> bool:
     """Return whether a submitted sign-in redirects to its own page, or to a path that looks like a sign-in page."""
     path = _url_path(urljoin(response.url, response.location))
-    return path in (_url_path(response.url), *step.get("sign_in_pages", ())) or bool(
-        re.search(_SIGN_IN_TERMS, path, re.IGNORECASE)
-    )
+    form_paths = (_url_path(response.url), *step.get("sign_in_pages", ()))
+    return path in form_paths or bool(re.search(_SIGN_IN_TERMS, path, re.IGNORECASE))
 
 
 def _shows_sign_in_instead(response: RedirectedResponse, step: Step) -> bool:
