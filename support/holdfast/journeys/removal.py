@@ -45,7 +45,7 @@ class RecordRemoval:
 
     records: Records
     writes: Sequence[SentWrite]
-    share: LeftoverCounter
+    leftover_counter: LeftoverCounter
     _reusable_keys: dict[SentWrite, str] = field(default_factory=dict)  # only the keys that another record could get
     _may_be_paginated: bool = False  # whether the read-back action may show only one page of a list
 
@@ -77,7 +77,9 @@ class RecordRemoval:
             if written not in gone and self._record_identity(written) not in deleted_identities
         ]
 
-        without_key = self.records.remove([written.write for written in deletable], self.share, len(remaining))
+        without_key = self.records.remove(
+            [written.write for written in deletable], self.leftover_counter, len(remaining)
+        )
         if self.records.reference_session and self.records.reads_from_list and self._can_verify_ownership:
             remaining = self._remove_page_by_page(remaining, without_key)
 
@@ -208,7 +210,7 @@ class RecordRemoval:
                 break
             remaining = [written for written in remaining if written not in visible]
             deletable = [written.write for written in candidates if written in visible]
-            self.records.remove(deletable, self.share, other_leftovers + len(remaining))
+            self.records.remove(deletable, self.leftover_counter, other_leftovers + len(remaining))
             window = 2 * len(visible) if visible else len(remaining)
         return remaining
 

@@ -75,7 +75,7 @@ class Browser:
         try:
             request = await self._build_request(step, values)
             response = await self._fetch(request, step, follow=step["follow"], until=step["expect"]["status"])
-            response.asked = str(request.url)
+            response.requested_url = str(request.url)
             if self.cache is not None:
                 response.document = self.cache.document_of(response.reply)
             if url := sign_in_pages.redirect_to_inspect(response, step):
@@ -83,7 +83,7 @@ class Browser:
                     page = await self._fetch(
                         _Request("GET", _parse_url(url), {"accept": _ACCEPT_HTML}), step, follow=True
                     )
-                    response.behind = page.reply if 200 <= page.status < 500 else None
+                    response.redirect_target = page.reply if 200 <= page.status < 500 else None
         except (httpx.InvalidURL, ValueError) as error:  # their texts may quote a token
             raise UnexpectedResponse("a valid URL in the request and its redirects", "an invalid URL") from error
         if reason := _unreadable_reason(response, step, values):
@@ -172,7 +172,7 @@ class Browser:
         is_usable = page.status == 200 and (signs_in or not page.led_to_sign_in)
         if is_usable and (reason := reading.unreadable_reason(page.reply, as_page=True)):
             page, is_usable = StepResponse(page.url, unreadable_reply(reason)), False
-        form = page.page.form_with(given) if is_usable and (given or not page.led_away) else None
+        form = page.page.form_with(given) if is_usable and (given or not page.was_redirected) else None
         if not form:
             present = "; ".join(", ".join(sorted(other.names)) for other in page.page.forms if other.names)
             if page.status == 200 and present:
@@ -198,7 +198,7 @@ class Browser:
                 str(request.url), await self._send_with_session(step, request), private=step["signs_in"]
             )
             response.led_to_sign_in = led_to_sign_in
-            response.led_away = request.url.path.rstrip("/") != first_path
+            response.was_redirected = request.url.path.rstrip("/") != first_path
             if not (follow and response.status in MOVED and response.location) or response.status in until:
                 break
             led_to_sign_in |= response.asks_to_sign_in

@@ -29,11 +29,11 @@ class StepResponse:
 
     def __init__(self, url: str, reply: Reply, *, private: bool = False) -> None:
         self.url, self.reply, self.status, self.private = url, reply, reply.status, private
-        self.led_away = False  # whether redirects have led here from another path
+        self.was_redirected = False  # whether redirects have led here from another path
         self.led_to_sign_in = False  # whether one of those redirects asked the customer to sign in
-        self.turned_away = False  # whether a step has failed because this is the sign-in page
-        self.asked = url  # the requested URL, before any redirect
-        self.behind: Reply | None = None  # the page to which it redirects, if that was fetched
+        self.unexpected_sign_in = False  # whether a step has failed because this is the sign-in page
+        self.requested_url = url  # before any redirect
+        self.redirect_target: Reply | None = None  # the page to which it redirects, if that was fetched
 
     @cached_property
     def document(self) -> ParsedBody:
@@ -72,8 +72,10 @@ class StepResponse:
     @property
     def is_sign_in(self) -> bool:
         """Whether the website demands a sign-in instead of serving the request: by page, redirect or GraphQL error."""
-        redirected = self.asks_to_sign_in or self.led_to_sign_in or (self.led_away and self.page.asks_for_password)
-        return redirected or self.turned_away or graphql.has_auth_error(self.errors)
+        redirected = (
+            self.asks_to_sign_in or self.led_to_sign_in or (self.was_redirected and self.page.asks_for_password)
+        )
+        return redirected or self.unexpected_sign_in or graphql.has_auth_error(self.errors)
 
     def contains_text(self, text: str) -> bool:
         """Return whether the body contains the text, ignoring HTML tags, escapes and differences in white space."""
@@ -114,7 +116,7 @@ def unmet_expectations(response: StepResponse, step: Mapping[str, Any], values: 
     if step["writes"] and response.asks_to_sign_in and not step["signs_in"]:
         yield "a redirect that confirms the write, not one to the sign-in page", str(response)
     if sign_in_pages.is_unexpected_sign_in(response, step):
-        response.turned_away = True
+        response.unexpected_sign_in = True
         yield _describe_sign_in_demand(response)
     if response.errors and graphql.is_graphql_step(step, values) and not _expects_errors(response, step, values):
         errors = response.errors[:_MOST_SHOWN]
@@ -137,7 +139,7 @@ def _describe_sign_in_demand(response: StepResponse) -> Difference:
         expectation = "`headers: {Location: ...}`"
     else:
         actual = f"{urlsplit(response.url).path}, which asks to sign in"
-        if response.led_away:
+        if response.was_redirected:
             actual = f"a redirect to {actual}"
         expectation = "the sign-in form: set `contains` to some text from it"
     return f"not to be asked to sign in; if that is intended, expect {expectation}", actual

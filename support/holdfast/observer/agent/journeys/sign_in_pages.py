@@ -65,10 +65,10 @@ class RedirectedResponse(Protocol):
 
     url: str
     reply: Reply
-    led_away: bool
+    was_redirected: bool
     led_to_sign_in: bool
-    asked: str
-    behind: Reply | None
+    requested_url: str
+    redirect_target: Reply | None
 
     @property
     def location(self) -> str:
@@ -119,7 +119,7 @@ def _expects_sign_in_page(response: RedirectedResponse, step: Step) -> bool:
 
     Finding the expected text there is not enough, because that page also has the website's menu.
     """
-    is_entry_page = step["keep"] or _FRONT_PAGE.fullmatch(_url_path(response.asked))
+    is_entry_page = step["keep"] or _FRONT_PAGE.fullmatch(_url_path(response.requested_url))
     if step.get("grants") or _EXPECTS_DENIAL.search(step["sentence"]) or (is_entry_page and not step.get("signed_in")):
         return True
     forms = (
@@ -156,7 +156,11 @@ def _redirects_to_sign_in(response: RedirectedResponse, step: Step) -> bool:
         and _REFUSAL.search(f"{target.path}&{target.query}")
     ):
         return True
-    return _has_sign_in_form(response.behind) if response.behind else bool(_SIGN_IN_PATH.search(target.path))
+    return (
+        _has_sign_in_form(response.redirect_target)
+        if response.redirect_target
+        else bool(_SIGN_IN_PATH.search(target.path))
+    )
 
 
 def _redirects_back_to_form(response: RedirectedResponse, step: Step) -> bool:
@@ -168,8 +172,8 @@ def _redirects_back_to_form(response: RedirectedResponse, step: Step) -> bool:
 
 def _shows_sign_in_instead(response: RedirectedResponse, step: Step) -> bool:
     """Return whether a 2xx response is the sign-in page, although another page was requested."""
-    path, requested = _url_path(response.url), _url_path(response.asked)
-    if not response.led_away:
+    path, requested = _url_path(response.url), _url_path(response.requested_url)
+    if not response.was_redirected:
         is_elsewhere = path not in step.get("sign_in_pages", ()) and not _FRONT_PAGE.fullmatch(path)
         return is_elsewhere and is_sign_in_page(response.reply)
     if _SIGN_IN_PATH.search(path):  # also one whose form is made by a script
@@ -184,7 +188,7 @@ def _shows_sign_in_instead(response: RedirectedResponse, step: Step) -> bool:
 
 def _may_end_at_sign_in(response: RedirectedResponse, step: Step) -> bool:
     """Return whether it is normal for the step to end on the sign-in page, as a sign-out or registration does."""
-    requested = urlsplit(response.asked)
+    requested = urlsplit(response.requested_url)
     if _SIGN_IN_PATH.search(requested.path) or _SIGN_IN_STEP.search(step["sentence"]):
         return not _sends_password(step)
     description = f"{step['sentence']} {requested.path.replace('_', '-')} {requested.query}"
