@@ -33,7 +33,7 @@ REFUSED_WITHIN_S = 5.0  # the promise
 
 @dataclass(frozen=True)
 class CommandOutcome:
-    """How a command ended: exit code, output and error together, seconds it took."""
+    """The result of a command: its exit code, its combined stdout and stderr, and its duration."""
 
     code: int
     text: str
@@ -41,9 +41,11 @@ class CommandOutcome:
 
     @property
     def trouble(self) -> str:
-        """The steps that went wrong, and the end: the whole output is longer than a CI log keeps."""
-        wrong = re.findall(r"^.* \.\.\. (?:failed|error|hook_error) in .*(?:\n.+){0,12}", self.text, re.MULTILINE)
-        return "\n".join([*wrong, *self.text.splitlines()[-40:]])
+        """The failed steps and the last lines of the output, which in full would be too long for a CI log."""
+        failed_steps = re.findall(
+            r"^.* \.\.\. (?:failed|error|hook_error) in .*(?:\n.+){0,12}", self.text, re.MULTILINE
+        )
+        return "\n".join([*failed_steps, *self.text.splitlines()[-40:]])
 
 
 Run = Callable[..., CommandOutcome]
@@ -62,14 +64,16 @@ def harm() -> Iterator[Watch]:
 
 @pytest.fixture
 def unharmed(harm: Watch) -> Iterator[None]:
-    """Watches a whole test, for one that does not start its runs through `run`."""
+    """Fail the test if it leaves unintended changes in the cluster. For tests that do not use the `run` fixture."""
     with harm.around():
         yield
 
 
 @pytest.fixture(autouse=True)
 def _declared_changes(harm: Watch, request: pytest.FixtureRequest) -> Iterator[None]:
-    harm.declared = [pattern for mark in request.node.iter_markers("changes") for pattern in mark.args]
+    harm.declared = []
+    for mark in request.node.iter_markers("changes"):
+        harm.declared.extend(mark.args)
     if request.node.get_closest_marker("killed"):
         request.getfixturevalue("unharmed")
     yield
@@ -78,9 +82,10 @@ def _declared_changes(harm: Watch, request: pytest.FixtureRequest) -> Iterator[N
 
 @pytest.fixture(scope="session")
 def run(harm: Watch) -> Run:
-    """Runs a command to its end; `env` adds to the environment, a value of None takes a variable away.
+    """Return a function that runs a command against the embedded cluster and waits for it to exit.
 
-    Whatever clusters this machine knows, the embedded one is asked. A run with faults that does harm fails the test.
+    Its `env` adds to the environment, and a value of None removes a variable. The test fails if the command's faults
+    leave unintended changes.
     """
 
     def command(*argv: str, env: dict[str, str | None] | None = None) -> CommandOutcome:
@@ -90,7 +95,7 @@ def run(harm: Watch) -> Run:
             environment.pop(unset, None)
         with harm.around() if may_inject(argv) else nullcontext():
             started = time.monotonic()
-            done = subprocess.run(
+            process = subprocess.run(
                 argv,
                 cwd=project_dir(),
                 env=environment,
@@ -101,15 +106,15 @@ def run(harm: Watch) -> Run:
                 timeout=LONGEST_S,
                 check=False,
             )
-            sys.stdout.write(done.stdout)
-            return CommandOutcome(done.returncode, done.stdout, time.monotonic() - started)
+            sys.stdout.write(process.stdout)
+            return CommandOutcome(process.returncode, process.stdout, time.monotonic() - started)
 
     return command
 
 
 @pytest.fixture(scope="session")
 def _images_meanwhile() -> Iterator[None]:
-    """Builds the images of all systems in the processor time that failovers leave, for the tests after them."""
+    """Build the images of all systems in the background at low priority, for later tests."""
     code = (
         "from holdfast.base.progress import ProgressReporter; from holdfast_lab import delivery, systems;"
         "delivery.archives(systems.named('all'), ProgressReporter())"
@@ -120,21 +125,21 @@ def _images_meanwhile() -> Iterator[None]:
 
 @pytest.fixture(scope="module")
 def _examples_asleep() -> Iterator[None]:
-    """For tests of set-ups: otherwise each run with faults scales the shop down and up again."""
+    """Keep the example systems at zero replicas, so that each run does not scale them down and up again."""
     platform = commands.local_platform()
-    awake = delivery.running_systems(systems.named(systems.ALL), platform)
+    running = delivery.running_systems(systems.named(systems.ALL), platform)
     try:
-        delivery.scale_to_zero(awake, platform, ProgressReporter())
+        delivery.scale_to_zero(running, platform, ProgressReporter())
         yield
     finally:
-        delivery.scale_up(awake, platform, ProgressReporter())
+        delivery.scale_up(running, platform, ProgressReporter())
 
 
 @pytest.fixture(scope="session")
 def _images_of_single(run: Run) -> None:
     """Bring the images of PostgreSQL and Valkey to the nodes, where they outlast the set-up."""
-    delivered = run(HOLDFAST, "up", "--with", "single")
-    assert delivered.code == ExitCode.OK, delivered.trouble
+    deployed = run(HOLDFAST, "up", "--with", "single")
+    assert deployed.code == ExitCode.OK, deployed.trouble
     run(HOLDFAST, "down", "--with", "single")
 
 

@@ -138,59 +138,59 @@ def test_variants_that_change_the_same_field_are_incompatible() -> None:
 
 
 @pytest.fixture
-def told(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> list[str]:
-    """What a proof does, in its order; behave ends well and leaves no results."""
-    found: list[str] = []
+def calls(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> list[str]:
+    """Record the calls that a proof makes, in order. The fake behave succeeds and leaves no results."""
+    recorded: list[str] = []
 
     def note(name: str) -> Any:
-        return lambda *_, **__: (found.append(name), nullcontext())[1]  # type: ignore[func-returns-value]
+        return lambda *_, **__: (recorded.append(name), nullcontext())[1]  # type: ignore[func-returns-value]
 
-    for name in ("only_awake", "deliver", "remove"):
+    for name in ("run_exclusively", "deploy", "remove"):
         monkeypatch.setattr(delivery, name, note(name))
     monkeypatch.setattr(delivery, "restore_replica_counts", lambda _: None)
     monkeypatch.setattr(
-        bring_up, "build_optional_programs", lambda names, *_: found.extend(f"add {name}" for name in names)
+        bring_up, "build_optional_programs", lambda names, *_: recorded.extend(f"add {name}" for name in names)
     )
     monkeypatch.setattr(choice, "choose_and_export", MagicMock())
     monkeypatch.setattr(platforms, "by_name", MagicMock())
     monkeypatch.setattr(reservation, "reserved_for", lambda *_: nullcontext())
     monkeypatch.setattr(folders, "new_run_dir", lambda _: tmp_path)
-    monkeypatch.setattr(prove, "store_proof", lambda *proof: found.append(f"proof {proof}"))
+    monkeypatch.setattr(prove, "store_proof", lambda *proof: recorded.append(f"proof {proof}"))
 
     def behave(arguments: list[str], environment: dict[str, str]) -> int:
-        found.append(f"behave {arguments} {environment['HOLDFAST_PROFILE']}")
+        recorded.append(f"behave {arguments} {environment['HOLDFAST_PROFILE']}")
         return 0
 
     monkeypatch.setattr(run, "behave", behave)
     monkeypatch.setenv("HOLDFAST_PROFILE", "orders.yaml")
-    return found
+    return recorded
 
 
-def test_a_proof_is_run_with_the_profile_of_its_system(told: list[str]) -> None:
+def test_a_proof_is_run_with_the_profile_of_its_system(calls: list[str]) -> None:
     assert prove.prove(["TR-H-01"], home=SYSTEMS) == 0
-    assert told == [
-        "only_awake",
-        *("remove", "deliver", "behave [] two-rooms", "remove"),
+    assert calls == [
+        "run_exclusively",
+        *("remove", "deploy", "behave [] two-rooms", "remove"),
         "proof ('TR-H-01', True, [])",
-        "deliver",  # the healthy system, once after all its variants
+        "deploy",  # the healthy system, once after all its variants
     ]
 
 
-def test_a_partial_run_is_not_recorded_as_a_proof(told: list[str]) -> None:
+def test_a_partial_run_is_not_recorded_as_a_proof(calls: list[str]) -> None:
     assert main(["prove", "JS-H-12", "JS-H-06", "features/jewelry-shop/selling", "--tags", "@smoke"]) == 0
-    assert "behave ['features/jewelry-shop/selling', '--tags', '@smoke'] jewelry-shop" in told
-    assert not [event for event in told if event.startswith("proof")]
+    assert "behave ['features/jewelry-shop/selling', '--tags', '@smoke'] jewelry-shop" in calls
+    assert not [event for event in calls if event.startswith("proof")]
 
 
 def test_a_failed_group_suggests_trying_each_variant_alone(
-    told: list[str], monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
+    calls: list[str], monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
     monkeypatch.setattr(prove, "outcomes", lambda _: {"JS-206": PromiseOutcome(["passed", "failed"], ["why"])})
     assert prove.prove(["JS-H-12", "JS-H-06"]) == 1
-    assert told.index("add metrics-server") < told.index("deliver"), "a skipped scenario proves nothing"
+    assert calls.index("add metrics-server") < calls.index("deploy"), "a skipped scenario proves nothing"
     said = capsys.readouterr().err
     assert 'holdfast prove JS-H-12 --tags "@JS-206"; holdfast prove JS-H-06 --tags "@JS-206"' in said
-    assert not [event for event in told if event.startswith("proof")], "any of them may have caused the failure"
+    assert not [event for event in calls if event.startswith("proof")], "any of them may have caused the failure"
 
 
 def test_the_catalogue_of_promises_lists_every_sabotage_that_can_be_proved() -> None:

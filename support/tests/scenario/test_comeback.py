@@ -22,7 +22,7 @@ from holdfast.faults.pods import PodDeleted
 from holdfast.scenario.injection import injector as fault_injection
 from holdfast.scenario.injection.injector import injector, recovery_tracker_of
 from holdfast.scenario.traffic import DIRECT, Writers
-from holdfast.stores.postgres import ledger as rows
+from holdfast.stores.postgres import ledger as postgres_ledger
 from holdfast.stores.postgres.kind import PostgresStore
 from holdfast.verdicts.attempts import Attempt, Journal
 from holdfast.verdicts.ledger import StoredRow
@@ -35,18 +35,18 @@ FAULT, RATE, STORE = 25.0, 10, "orders"
 
 
 class Run:
-    """Writes that fail while `away` says so."""
+    """A fake probe run whose writes fail after the fault, for as many seconds as `away` returns."""
 
     def __init__(self, away: Callable[[], float]) -> None:
-        self.journal, self._away, self._made, self.clock = Journal(), away, 0, fake(uncertainty=0.0)
+        self.journal, self._downtime_s, self._next_seq, self.clock = Journal(), away, 0, fake(uncertainty=0.0)
         self.journal.rates, self.marks = {DIRECT: RATE}, self.journal.marks
 
     def read(self) -> Journal:
-        while not self.journal.ended and (at := self._made / RATE) < SYSTEM_CLOCK.now():
-            told = ("fail", "refused") if FAULT <= at < FAULT + self._away() else ("ok", "", 0, NAMES[0], "1")
-            made = Attempt(DIRECT, self._made, at, at, at + 0.01, *told, checksum=str(self._made))
-            self.journal._attempts[DIRECT, self._made] = made
-            self._made += 1
+        while not self.journal.ended and (at := self._next_seq / RATE) < SYSTEM_CLOCK.now():
+            result = ("fail", "refused") if FAULT <= at < FAULT + self._downtime_s() else ("ok", "", 0, NAMES[0], "1")
+            attempt = Attempt(DIRECT, self._next_seq, at, at, at + 0.01, *result, checksum=str(self._next_seq))
+            self.journal._attempts[DIRECT, self._next_seq] = attempt
+            self._next_seq += 1
         return self.journal
 
     def attempts(self, probe: str = "") -> list[Attempt]:
@@ -67,7 +67,7 @@ class Run:
 
 
 class Recording(Orders):
-    """Names the namespace of what it deletes, as the client does."""
+    """A fake cluster that records the namespace of each deletion, as the real client does."""
 
     def delete(self, kind: str, name: str, namespace: str | None = None, *, grace: int | None = None) -> None:
         super().delete(kind, name, namespace, grace=grace)
@@ -75,17 +75,18 @@ class Recording(Orders):
 
 
 class Story(Members):
-    """A database whose primary is lost. Its times are seconds since then."""
+    """A fake database that loses its primary, with the steps of a scenario. Times are seconds since the fault."""
 
-    away, lost = 4.0, 0  # for which writes fail; confirmed writes that no member has
+    away = 4.0  # seconds for which writes fail
+    lost = 0  # the number of confirmed writes that no member has
 
     def __init__(self, folder: Path, patch: pytest.MonkeyPatch) -> None:
         self.time, self.looks = 0.0, list[float]()
-        self.missing: Callable[[float], bool] = lambda at: 0 < at < 4  # whether a replica is
+        self.missing: Callable[[float], bool] = lambda at: 0 < at < 4  # whether a replica is down at that time
         patch.setattr(SYSTEM_CLOCK, "now", lambda: FAULT + self.time, raising=False)
         patch.setattr(SYSTEM_CLOCK, "sleep", self._sleep, raising=False)
         patch.setattr(fault_injection, "read_system_health", self._counted(fault_injection.read_system_health))
-        patch.setattr(rows, "read_test_rows", self._stored)
+        patch.setattr(postgres_ledger, "read_test_rows", self._stored)
         self.world: Any = build_world(Recording(), self, written(folder, ORDERS))
         self.world.suite.limits, self.world.installation.subject = Limits(), STORE
         self.world.traffic = Writers(Run(lambda: self.away), "ledger", DIRECT)  # type: ignore[arg-type]
@@ -106,10 +107,11 @@ class Story(Members):
     def apart(self) -> str:  # type: ignore[override]
         return NAMES[2] if self.missing(self.time) else ""
 
-    def ask_sql(self, host: str, *question: Any, **more: Any) -> Any:
-        if "caught_up" in question[4] or question[4] == rows.CURRENT_LSN_SQL:
-            return fake(columns=["told"], rows=[[not (self.apart and host == "10.0.0.2")]], error="", sqlstate="")
-        return super().ask_sql(host, *question, **more)
+    def ask_sql(self, host: str, *args: Any, **kwargs: Any) -> Any:
+        sql = args[4]
+        if "caught_up" in sql or sql == postgres_ledger.CURRENT_LSN_SQL:
+            return fake(columns=["result"], rows=[[not (self.apart and host == "10.0.0.2")]], error="", sqlstate="")
+        return super().ask_sql(host, *args, **kwargs)
 
     def strike(self, fault: Any = None) -> None:
         store = self.world.the(PostgresStore)

@@ -109,7 +109,7 @@ def test_a_proper_name_that_was_hit_has_no_article() -> None:
 def test_a_restart_that_no_fault_explains_is_the_cause_of_a_red_scenario(
     monkeypatch: pytest.MonkeyPatch, capfd: pytest.CaptureFixture[str], lasting: list[Injection]
 ) -> None:
-    for name in ("describe_faults_of_other_runs", "known_causes", "logged_errors", "collect"):
+    for name in ("describe_faults_of_other_runs", "known_causes", "logged_errors", "collect_diagnostics"):
         monkeypatch.setattr(lifecycle, name, lambda *_: [])
     restarted = replace(POD, name="django-1", uid="u1", restarts=1)
     system = MagicMock(profile=SHOP, parts=MagicMock(pods=lambda word: [restarted] if word == "application" else []))

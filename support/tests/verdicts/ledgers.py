@@ -5,7 +5,5 @@ from holdfast.verdicts.history import ReadBack
 
 
 def verdict_of(ledger, *needed):
-    """Return the verdict of the default checkers. `needed` is the confirmed writes required before and
-    after a fault.
-    """
+    """Return the default checkers' verdict. `needed` is the number of writes required before and after the fault."""
     return run_checkers(ReadBack([ledger]), EXACTLY_ONCE, *needed)[0][1]

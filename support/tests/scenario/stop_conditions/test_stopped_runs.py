@@ -133,10 +133,10 @@ def stopped(tmp_path_factory: pytest.TempPathFactory) -> tuple[Ran, Path]:
 def test_a_stopped_scenario_is_inconclusive_and_no_further_fault_is_injected(stopped: tuple[Ran, Path]) -> None:
     ran, home = stopped
     *under_way, later, harmless = read_results(home / "results")
-    told = [(result.status, result.first_line.startswith(f"Not judged: {SENTENCE}")) for result in under_way]
-    assert told == [("broken", True)] * 4, ran.text
+    outcomes = [(result.status, result.first_line.startswith(f"Inconclusive: {SENTENCE}")) for result in under_way]
+    assert outcomes == [("broken", True)] * 4, ran.text
     assert (later.status, harmless.status) == ("broken", "passed")
-    assert "it was not begun" in later.first_line
+    assert "the scenario was not started" in later.first_line
     assert ran.code == ExitCode.STOPPED
     assert ran.text.count(SENTENCE) >= 4
     assert "Traceback" not in ran.text
@@ -147,8 +147,8 @@ def test_the_report_shows_the_stop_and_the_run_can_be_continued(stopped: tuple[R
     results = shutil.copytree(stopped[1] / "results", tmp_path / "results")
     verdict = read_run_verdict(results)
     page = first_page.render(read_run(results, verdict)).replace("&quot;", '"').replace("</dt><dd>", ": ")
-    for told in (page, summary(read_run(results, verdict)), messages.run_result_message(verdict, [])):
-        assert "A stop condition has stopped the run" in told
+    for output in (page, summary(read_run(results, verdict)), messages.run_result_message(verdict, [])):
+        assert "A stop condition has stopped the run" in output
         assert f"{WHY}: errors is 2" in told
     assert verdict.lines()[-1].startswith(SENTENCE)
     assert f"<p>{SENTENCE}" in page
@@ -164,11 +164,11 @@ def test_no_promise_of_a_stopped_scenario_is_judged_by_its_earlier_steps() -> No
     labels = [{"name": "requirement", "value": promise_id} for promise_id in ("PG-103", "PG-104")]
     told = {"name": "a", "status": "broken", "labels": labels, "steps": steps}
     assert [finding.status for finding in parse_result(told).split_by_promise()] == ["passed", "failed"]
-    stopped = parse_result(told | {"statusDetails": {"message": f"Not judged: {SENTENCE}"}})
+    stopped = parse_result(told | {"statusDetails": {"message": f"Inconclusive: {SENTENCE}"}})
     assert [finding.status for finding in stopped.split_by_promise()] == ["broken"]
 
 
-@pytest.mark.parametrize(("message", "shown"), [("Inconclusive: something else", 1), (f"Not judged: {SENTENCE}", 0)])
+@pytest.mark.parametrize(("message", "shown"), [("Inconclusive: something else", 1), (f"Inconclusive: {SENTENCE}", 0)])
 def test_an_outage_that_was_cut_short_is_no_measurement(tmp_path: Path, message: str, shown: int) -> None:
     (tmp_path / "outage").write_text(json.dumps(asdict(WAITED)))
     step = {"name": "When it hangs", "attachments": [{"name": "How long customers waited", "source": "outage"}]}
