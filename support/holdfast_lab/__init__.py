@@ -14,10 +14,12 @@ from holdfast.programs.optional import why_unavailable
 EMBEDDED = "embedded"
 METRICS_SERVER = "metrics-server"
 # The optional programs that `holdfast up --add` takes, each with the tag of the scenarios that need it.
-OPTIONAL_PROGRAM_TAGS = {METRICS_SERVER: "needs.metrics", "jaeger": "needs.traces", "dapr": "needs.own.dapr"}
-OPTIONAL_PROGRAM_TAGS["seaweedfs"] = (
-    ""  # never added automatically, because it changes how the set-up `cnpg` fails over
-)
+OPTIONAL_PROGRAM_TAGS = {
+    METRICS_SERVER: "needs.metrics",
+    "jaeger": "needs.traces",
+    "dapr": "needs.own.dapr",
+    "seaweedfs": "",  # never added automatically, because it changes how the set-up `cnpg` fails over
+}
 # Annotation on an example's namespace: a comma-separated list of the optional programs that it was deployed without.
 OMITTED_PROGRAMS_ANNOTATION = "holdfast.dev/without"
 

@@ -18,7 +18,7 @@ def up(
     nodes: int,
     platform: LabProvider,
     steps: ProgressReporter,
-    background_task: Callable[[], object] = tuple,
+    background_task: Callable[[], object] = lambda: None,
 ) -> None:
     """Start the cluster and deploy the systems whose required programs are available. Raises Refusal on failure.
 

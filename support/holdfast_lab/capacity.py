@@ -34,9 +34,8 @@ class SystemScheduler(Scheduler):
         others = delivery.running_systems(
             [system for system in self.all_systems if system not in under_test], self.platform
         )
-        self._scaled_down_names |= {
-            system.name for system in others
-        }  # record them first, in case a signal interrupts the scaling
+        # Record them first, in case a signal interrupts the scaling.
+        self._scaled_down_names |= {system.name for system in others}
         delivery.scale_to_zero(others, self.platform, self.steps)
         delivery.scale_up(under_test, self.platform, self.steps)
 

@@ -27,14 +27,14 @@ def up(options: Namespace) -> int:
     setups = [setup for setup in _requested_setups(options) if setup.name in options.setups or not setup.only_by_name]
     examples = systems.named(system_name) if system_name else []
     requested = [*examples, *setups]
-    platform, steps = local_platform(), ProgressReporter()
+    platform, progress = local_platform(), ProgressReporter()
     if notice := other_cluster_warning(platform):
-        steps.say(notice)
-    with reservation.reserved_for(reservation.UP, steps.say):
-        bring_up.build_optional_programs(options.add, steps)
-        bring_up.up(lambda: requested, options.nodes, platform, steps)
+        progress.say(notice)
+    with reservation.reserved_for(reservation.UP, progress.say):
+        bring_up.build_optional_programs(options.add, progress)
+        bring_up.up(lambda: requested, options.nodes, platform, progress)
     if not notice and (notice := other_cluster_warning(platform)):
-        steps.say(notice)
+        progress.say(notice)
     for name in filter(build_error, optional.NAMES):  # the user requested it explicitly, so this is an error
         raise optional.refusal_for(name)
     return ExitCode.OK
@@ -42,14 +42,14 @@ def up(options: Namespace) -> int:
 
 def down(options: Namespace) -> int:
     """Run `holdfast down`: remove the local cluster, or only the set-ups given with `--with`. Return the exit code."""
-    platform, steps = local_platform(), ProgressReporter()
+    platform, progress = local_platform(), ProgressReporter()
     if not options.setups:
         platform.down(purge=options.purge)
         return ExitCode.OK
     setups = _requested_setups(options)
-    with reservation.reserved_for("holdfast down", steps.say):
+    with reservation.reserved_for("holdfast down", progress.say):
         for setup in setups:
-            with steps.step(f"removing {setup.name}", usually_s=20):
+            with progress.step(f"removing {setup.name}", usually_s=20):
                 delivery.remove(setup, platform)
     return ExitCode.OK
 

@@ -134,9 +134,12 @@ def _scale_up(deployers: Iterable[_Deployer]) -> list[_Deployer]:
 def run_exclusively(system: ExampleSystem, platform: LabProvider, steps: ProgressReporter) -> Iterator[None]:
     """Scale every other system to zero for the duration of the block.
 
-    Afterwards, scale all set-ups to zero, and scale up the example systems that were running before.
+    Afterwards, scale up the example applications that were running before. The set-ups, which are the small test
+    fixtures that `holdfast up --with` deploys, are all scaled to zero.
     """
-    examples, setups = named(ALL, SHIPPED if system.home == SETUPS else system.home), named(ALL, SETUPS)
+    examples_folder = SHIPPED if system.home == SETUPS else system.home
+    examples = named(ALL, examples_folder)
+    setups = named(ALL, SETUPS)
     previously_running = running_systems(examples, platform)
     try:
         scale_to_zero([other for other in (*examples, *setups) if other != system], platform, steps)
@@ -238,9 +241,8 @@ class _Deployer(DeployedSystem):
     def remove(self) -> None:
         """Delete the system's namespaces, its cluster-scoped objects and its servers outside the cluster."""
         namespaces = self._all_namespaces()
-        if names := sorted(
-            namespace["name"] for namespace in namespaces if ownership.belongs_to(namespace, self.system)
-        ):
+        names = sorted(namespace["name"] for namespace in namespaces if ownership.belongs_to(namespace, self.system))
+        if names:
             ownership.require_no_foreign_workloads(self.workloads(), self.system)
             names += [
                 namespace["name"] for namespace in namespaces if ownership.is_restore_namespace(namespace, self.system)
@@ -312,10 +314,8 @@ class _Deployer(DeployedSystem):
         )
         if custom_resources:
             self._kubectl("wait", "--for=condition=Established", "customresourcedefinitions", "--all")
-            for (
-                kind,
-                name,
-            ) in self._awaited_objects:  # delete old Backups, because the operator never retries a failed one
+            # Delete old Backups, because the operator never retries a failed one.
+            for kind, name in self._awaited_objects:
                 if kind == "Backup":
                     self._kubectl_in_namespace("delete", BACKUPS, name, "--ignore-not-found")
             self._apply(custom_resources)
@@ -355,9 +355,8 @@ class _Deployer(DeployedSystem):
     def _create_secrets(self) -> None:
         """Generate missing Secret values, and copy the Secrets that restore tests need to the restore namespace."""
         existing = self._read_secrets()
-        for name, values in secret_values.generate_missing(
-            self.system.secrets, existing, self.system.namespace
-        ).items():
+        generated = secret_values.generate_missing(self.system.secrets, existing, self.system.namespace)
+        for name, values in generated.items():
             body = {
                 "apiVersion": "v1",
                 "kind": "Secret",

@@ -57,9 +57,8 @@ class DeployedSystem:
 
     def workloads(self) -> list[Object]:
         """Return the Deployments and StatefulSets in the system's namespace."""
-        items: list[Object] = json.loads(self._kubectl_in_namespace("get", "deployments,statefulsets", "-o", "json"))[
-            "items"
-        ]
+        output = self._kubectl_in_namespace("get", "deployments,statefulsets", "-o", "json")
+        items: list[Object] = json.loads(output)["items"]
         return items
 
     def workloads_of_cluster(self) -> list[Object]:
@@ -128,9 +127,8 @@ class DeployedSystem:
         A pod that has not started since its node was powered on is not ready, whatever its status says. With
         `require_scaled_up`, neither is a workload that holdfast has scaled to zero.
         """
-        items = json.loads(self._kubectl_in_namespace("get", "deployments,statefulsets,jobs,pods", "-o", "json"))[
-            "items"
-        ]
+        output = self._kubectl_in_namespace("get", "deployments,statefulsets,jobs,pods", "-o", "json")
+        items = json.loads(output)["items"]
         if any(kind == "Backup" for kind, _ in self._awaited_objects) and items:  # otherwise the CRD may be missing
             items += json.loads(self._kubectl_in_namespace("get", BACKUPS, "-o", "json"))["items"]
         objects = {(item["kind"], item["metadata"]["name"]): item for item in items}

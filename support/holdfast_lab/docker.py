@@ -210,8 +210,8 @@ class DockerProvider:
     def node_faults(self) -> ContainerNodeFaults:
         return ContainerNodeFaults(self.engine)
 
-    def up(self, nodes: int, archives: Archives = tuple) -> None:
-        """Create or restart the cluster, load the images, and install the add-ons."""
+    def up(self, nodes: int, archives: Archives = lambda: ()) -> None:
+        """Create or restart the cluster, load the images that `archives` returns, and install the add-ons."""
         self._require_tools()
         if not (root := _check_root()).present:  # check first: a cluster without images would be useless
             raise Refusal(

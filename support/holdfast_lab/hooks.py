@@ -33,9 +33,9 @@ class LabHooks(RunHooks):
     @contextmanager
     def prepared(self, where: choice.ClusterChoice, request: RunRequest, steps: ProgressReporter) -> Iterator[None]:
         """Reserve the cluster for the duration of the block, start it, and deploy what the requested run needs."""
-        folders = (
-            _selected_feature_folders(request.arguments) if request.failed_folders is None else request.failed_folders
-        )
+        folders = request.failed_folders
+        if folders is None:
+            folders = _selected_feature_folders(request.arguments)
         with reservation.reserved_for(f"the run {request.run}", steps.say):
             if request.failed_folders is None:  # a rerun of failed scenarios already has its programs
                 provision.add_programs(

@@ -65,11 +65,8 @@ class ShippedLab(Lab):
         if not program:
             return ""
         annotations = cluster.get("namespaces", namespace)["metadata"].get("annotations") or {}
-        return (
-            missing_program_reason(program)
-            if program in annotations.get(OMITTED_PROGRAMS_ANNOTATION, "").split(",")
-            else ""
-        )
+        omitted_programs = annotations.get(OMITTED_PROGRAMS_ANNOTATION, "").split(",")
+        return missing_program_reason(program) if program in omitted_programs else ""
 
     def sabotages(self) -> Mapping[str, Sequence[tuple[str, str]]]:
         """Return, for each promise id, the (name, description) of the sabotages that must break it.
@@ -130,7 +127,8 @@ def _add_cluster_commands(add: AddCommand) -> None:
         default=[],
         choices=list(OPTIONAL_PROGRAM_TAGS),
         metavar="PROGRAM",
-        help=f"compile and install optional programs now, not in the first run that needs them: {', '.join(OPTIONAL_PROGRAM_TAGS)}",
+        help="compile and install optional programs now, not in the first run that needs them: "
+        f"{', '.join(OPTIONAL_PROGRAM_TAGS)}",
     )
     up.add_argument("--nodes", type=int, choices=(1, 3), default=3, help="number of nodes (default: %(default)s)")
     down_parser = add("down", "remove the local cluster, keeping cached programs and images", _lazy_command("down"))

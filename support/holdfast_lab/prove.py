@@ -128,8 +128,8 @@ def _unsuccessful_statuses(results: dict[str, PromiseOutcome]) -> dict[str, set[
 def prove(selectors: Sequence[str], selection: Sequence[str] = (), home: Path = systems.SHIPPED) -> int:
     """Apply each requested sabotage or harmless change, run the tests, and revert it.
 
-    See `select_variants` for the syntax of `selectors`. `selection` holds behave arguments that limit the scenarios. Return 0
-    if every sabotage was caught with its cause named and no harmless change failed a test, otherwise 1.
+    See `select_variants` for the syntax of `selectors`. `selection` holds behave arguments that limit the scenarios.
+    Return 0 if every sabotage was caught with its cause named and no harmless change failed a test, otherwise 1.
     """
     steps = ProgressReporter()
     name = choice.choose_and_export(steps.say).platform.name

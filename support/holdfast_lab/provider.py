@@ -23,7 +23,7 @@ class LabProvider(ClusterProvider, Protocol):
     def nodes(self) -> Sequence[NodeState]:
         """Return the state of each node, without calling the Kubernetes API."""
 
-    def up(self, nodes: int, archives: Archives = tuple) -> None:
+    def up(self, nodes: int, archives: Archives = lambda: ()) -> None:
         """Create or repair the cluster, and load the images that `archives()` returns.
 
         This is quick if the cluster is already running. Raises Refusal on failure.

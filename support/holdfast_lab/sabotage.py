@@ -48,9 +48,7 @@ class Sabotage:
 
     @property
     def name(self) -> str:
-        """The id with its suffix, if any. It selects this sabotage in `holdfast prove`, and names its
-        stored result.
-        """
+        """The id with its suffix, if any. It selects this sabotage in `holdfast prove`, and names its result."""
         return f"{self.id}.{self.suffix}" if self.suffix else self.id
 
     def is_compatible_with(self, other: Sabotage) -> bool:

@@ -31,9 +31,8 @@ from cryptography.x509.oid import ExtendedKeyUsageOID, NameOID
 SIGNING_KEY_LENGTH = 64
 _RANDOM_BYTES = 32
 _VALIDITY_DAYS = 30
-_RENEW_BEFORE = timedelta(
-    days=15
-)  # a certificate that expires within this time is replaced, because WB-110 requires 14 days
+# A certificate that expires within this time is replaced, because WB-110 requires 14 days.
+_RENEW_BEFORE = timedelta(days=15)
 _BACKDATE = timedelta(days=1)  # certificates are backdated, in case a node's clock is behind
 _KEY_USAGES = {"server": ExtendedKeyUsageOID.SERVER_AUTH, "client": ExtendedKeyUsageOID.CLIENT_AUTH}
 Values = dict[str, dict[str, str]]  # name of a Secret -> key -> value
@@ -51,9 +50,7 @@ def generate_value(spec: Any) -> str:
         case "fernet":
             return Fernet.generate_key().decode()
         case "rsa":
-            return _private_key_pem(
-                rsa.generate_private_key(public_exponent=65537, key_size=2048)
-            )  # the usual exponent
+            return _private_key_pem(rsa.generate_private_key(public_exponent=65537, key_size=2048))
         case {"text": text}:
             return str(text)
     raise ValueError(f"unknown kind of secret in secrets.yaml: {spec}")
@@ -89,21 +86,19 @@ def generate_missing(specs: Mapping[str, Any], existing: Values, namespace: str)
 
 
 def certificates_need_renewal(specs: Mapping[str, Any], existing: Values) -> bool:
-    """Return whether any certificate is missing or expires soon. Deliberately short-lived ones are allowed
-    to expire.
-    """
+    """Return whether any certificate is missing or expires soon. Deliberately short-lived ones may expire."""
     for name, keys in specs.items():
         values = existing.get(name, {})
         for key, spec in keys.items():
             match spec:
                 case "authority" if not _is_valid_long_enough(values.get(key)):
                     return True
-                case {"name": _, "for": _} if "tls.crt" not in values or "tls.key" not in values:
-                    return True
-                case {"name": _, "for": _} if spec.get(
-                    "days", _VALIDITY_DAYS
-                ) > _RENEW_BEFORE.days and not _is_valid_long_enough(values["tls.crt"]):
-                    return True
+                case {"name": _, "for": _}:
+                    if "tls.crt" not in values or "tls.key" not in values:
+                        return True
+                    is_long_lived = spec.get("days", _VALIDITY_DAYS) > _RENEW_BEFORE.days
+                    if is_long_lived and not _is_valid_long_enough(values["tls.crt"]):
+                        return True
     return False
 
 

@@ -10,7 +10,7 @@ An example system is a folder under support/holdfast_examples/ with these files:
 - manifests/       The kustomization.
 - outside/         The files of its external servers; see embedded/outside.py.
 - without/         A folder for each optional program that it can run without. Each has a kustomize Component that
-                   removes the program, and may have a delivery.yaml that lists entries of `wait_forwarding_signals` as `absent`.
+                   removes the program, and may have a delivery.yaml that lists entries of `wait_for` as `absent`.
 - sabotages/       catalogue.yaml, harmless.yaml, and a folder for each variant that is deployed differently. Such a
                    folder holds only the differences: a kustomize Component, a delivery.yaml and a profile.yaml.
 
@@ -193,8 +193,9 @@ def system_names(home: Path = SHIPPED) -> list[str]:
 
 
 def named(name: str, home: Path = SHIPPED) -> list[ExampleSystem]:
-    """Return a list with the named system or set-up, or all in `home` for `all`. Raises Refusal for an
-    unknown name.
+    """Return a list with the named system or set-up, or with every one in `home` if the name is "all".
+
+    Raises Refusal for an unknown name.
     """
     names = system_names(home)
     if name not in (ALL, *names):

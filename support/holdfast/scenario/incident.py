@@ -64,9 +64,8 @@ class Incident:
 
     # For explaining a broken promise.
     causes: Sequence[str] = field(default=(), kw_only=True)  # what was already wrong before the fault
-    known_downtime_causes: Sequence[str] = field(
-        default=(), init=False
-    )  # earlier problems that explain only a long downtime
+    # Earlier problems that explain only a long downtime.
+    known_downtime_causes: Sequence[str] = field(default=(), init=False)
     missing: str = field(default="missing after failover", kw_only=True)  # the wording for lost writes
     # Returns the causes of downtime after the fault has ended. It is called with the limit, once that has passed.
     aftermath: Callable[[float], Sequence[str]] = field(default=lambda _: (), kw_only=True)
@@ -81,9 +80,7 @@ class Incident:
     injection: Injection = field(init=False)
     affected_pods: Sequence[Pod] = field(default=(), init=False)
     recovery_budget: RecoveryBudget = field(init=False)  # how long the live settings allow the recovery to take
-    ready_pods_before: Mapping[str, Sequence[Pod]] = field(
-        default_factory=dict, init=False
-    )  # ready pods before, by workload
+    ready_pods_before: Mapping[str, Sequence[Pod]] = field(default_factory=dict, init=False)  # by workload
 
     @classmethod
     def of(cls, world: World) -> Self:
@@ -144,9 +141,8 @@ class Incident:
 
         self.given_up = judgement.verdict.kind == "broken" and not worst.bounds.recovered
         if self.given_up:
-            recovery_tracker_of(self.world).record_missed_limit(
-                limit
-            )  # so that later steps and the clean-up do not wait all over again
+            # Later steps and the clean-up need not wait all over again.
+            recovery_tracker_of(self.world).record_missed_limit(limit)
 
         if since is None:
             causes = self.explain(worst, limit)

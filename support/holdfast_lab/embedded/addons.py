@@ -15,7 +15,7 @@ if TYPE_CHECKING:
 
 REQUIRED_MANIFESTS = ("coredns.yaml", "network-policies.yaml", "volumes.yaml")
 METRICS = "metrics-server.yaml"  # optional
-# Also used for Traefik, because profiles look for the ingress controller here unless their `ingress_manifests` says otherwise.
+# Also used for Traefik, because profiles look for the ingress controller here unless their `entrance` says otherwise.
 INGRESS_NAMESPACE = "projectcontour"
 NAMESPACES = ("kube-system", INGRESS_NAMESPACE)
 MIN_WORKLOADS = len(REQUIRED_MANIFESTS) + 1  # at least: one for each file, and the ingress controller
@@ -24,7 +24,7 @@ AGENTS = {"network-policies": HERE / "netpol", "volumes": HERE / "volumes"}
 
 
 def manifests(route: InstallRoute, manifest_files: Sequence[str], control_plane: str = "") -> str:
-    """Return the YAML of the add-ons: the given files from manifests/, and the route's ingress controller.
+    """Return the YAML of the add-ons: these files from manifests/, their agents' code, and the ingress controller.
 
     `control_plane` is the IP address of the control plane node, if it is known.
     """

@@ -102,9 +102,8 @@ class EmbeddedCluster:
                 with thin if attempt == 1 else nullcontext(archive.path.name) as name:
                     self.import_file(node, name)
             except CommandFailed as error:
-                if attempt == _IMPORT_ATTEMPTS or not any(
-                    symptom in str(error) for symptom in ("parent snapshot", "not found")
-                ):
+                lacks_layer = any(symptom in str(error) for symptom in ("parent snapshot", "not found"))
+                if attempt == _IMPORT_ATTEMPTS or not lacks_layer:
                     raise
             else:
                 return
@@ -129,13 +128,9 @@ class EmbeddedCluster:
     def init(self, route: InstallRoute) -> None:
         """Run `kubeadm init` on the control plane node unless it has already run, and write the kubeconfig."""
         if not self._has_joined(self.control_plane_node):
-            settings = list(
-                yaml.safe_load_all(
-                    kubeadm.init_settings(
-                        self.control_plane_node, self._bootstrap_token(), route.kubernetes, route.etcd
-                    )
-                )
-            )
+            token = self._bootstrap_token()
+            init_yaml = kubeadm.init_settings(self.control_plane_node, token, route.kubernetes, route.etcd)
+            settings = list(yaml.safe_load_all(init_yaml))
             settings[-1] = kubeadm.kubelet_settings(len(self.containers.nodes))
             self._write_config(self.control_plane_node, "init.yaml", yaml.safe_dump_all(settings))
             patches = yaml.safe_load((HERE / "node" / "patches.yaml").read_text())
@@ -168,9 +163,7 @@ class EmbeddedCluster:
         return path.read_text()
 
     def _configure_kube_proxy(self, node: EmbeddedNode) -> None:
-        """Write a node's kube-proxy configuration. It authenticates with the kubelet's certificate (see
-        rights.yaml).
-        """
+        """Write a node's kube-proxy configuration, which uses the kubelet's certificate (see rights.yaml)."""
         self._write_config(node, "kube-proxy.yaml", kubeadm.proxy_settings())
 
     def join(self) -> None:

@@ -78,7 +78,7 @@ def require_disk(folders: Folders, *, warm: bool) -> None:
             )
 
 
-def install_packages(steps: ProgressReporter, on_mmdebstrap_ready: Callable[[], object] = tuple) -> None:
+def install_packages(steps: ProgressReporter, on_mmdebstrap_ready: Callable[[], object] = lambda: None) -> None:
     """Install the missing Debian packages. Raises Refusal on failure.
 
     `on_mmdebstrap_ready` is called as soon as mmdebstrap can be used, before the larger packages are installed.

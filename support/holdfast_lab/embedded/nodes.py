@@ -61,9 +61,8 @@ class NodeContainers:
 
     def start(self, nodes: Sequence[EmbeddedNode]) -> None:
         """Power on the nodes and attach them to the network. Nodes that are running and attached are left alone."""
-        with exclusive_lock(
-            RUN_DIR / "start.lock"
-        ):  # a fault's revert timer and the test run may both start the same node
+        # A fault's revert timer and the test run may both start the same node.
+        with exclusive_lock(RUN_DIR / "start.lock"):
             running = self.running()
             with ThreadPoolExecutor(max_workers=len(nodes) or 1) as pool:
                 list(pool.map(lambda node: self._start(node, is_running=node in running), nodes))
@@ -113,9 +112,7 @@ class NodeContainers:
             self.podman("wait", *names, check=False)
 
     def remove(self) -> None:
-        """Remove all node containers with their mounts and cgroups, even those that podman wrongly lists as
-        running.
-        """
+        """Remove all node containers with their mounts and cgroups, even if podman wrongly lists them as running."""
         names = [container.name for container in self.podman.containers() if container.alive]
         if names:
             self.podman("kill", *names, check=False)

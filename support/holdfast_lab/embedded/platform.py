@@ -14,7 +14,7 @@ from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.progress import ProgressReporter
 from holdfast.clusters import fault_log
 from holdfast.clusters.base import Archives, ClusterStatus, HostPrerequisite, ImageArchive, NodeState
-from holdfast.kube.client import Cluster as Client
+from holdfast.kube.client import Cluster
 from holdfast.observer.install import ensure_namespace
 from holdfast.programs import conda
 from holdfast.programs.cache import digest
@@ -63,9 +63,7 @@ class EmbeddedProvider:
 
     @property
     def route(self) -> InstallRoute:
-        """The install route (prebuilt or compiled) of the existing cluster. Defaults to compiled if none is
-        recorded.
-        """
+        """The install route (prebuilt or compiled) of the existing cluster; compiled if none is recorded."""
         return routes.all_routes(self.folders)[str(self._read_record().get("route", Compiled.name))]
 
     def _containers(self, count: int | None = None) -> NodeContainers:
@@ -90,18 +88,16 @@ class EmbeddedProvider:
 
     def _add_on_files(self) -> Sequence[str]:
         """Return the file names of the add-on manifests to apply, including metrics-server if it has been built."""
-        return (
-            [*addons.REQUIRED_MANIFESTS, addons.METRICS]
-            if platform_images.has_metrics(self.folders)
-            else addons.REQUIRED_MANIFESTS
-        )
+        if platform_images.has_metrics(self.folders):
+            return [*addons.REQUIRED_MANIFESTS, addons.METRICS]
+        return addons.REQUIRED_MANIFESTS
 
     def _add_ons_digest(self) -> str:
         """Return a digest of the add-ons. If it changes, they must be reapplied to the running cluster."""
         files = [HERE / "manifests", HERE / "addons.py", HERE / "ingress.py", *addons.AGENTS.values()]
         return digest([*files, *self._add_on_files()])
 
-    def up(self, nodes: int = DEFAULT_NODES, archives: Archives = tuple) -> None:
+    def up(self, nodes: int = DEFAULT_NODES, archives: Archives = lambda: ()) -> None:
         """Create, restart or repair the cluster, and load the images that `archives()` returns."""
         host.require_root()
         RUN_DIR.mkdir(parents=True, exist_ok=True)
@@ -201,7 +197,7 @@ class EmbeddedProvider:
                 cluster.wait_for_metrics()
         if cluster_exists and not nodes_were_running:
             # Record the downtime as a fault, so that the resulting container restarts do not count as crashes.
-            client = Client.connect(self.kubeconfig, None)
+            client = Cluster.connect(self.kubeconfig, None)
             ensure_namespace(client)
             fault_log.log_fault(client, "all machines", started - last_write, clock=lambda: last_write)
         self._write_record(nodes, root, route, complete=True, add_ons=self._add_ons_digest())

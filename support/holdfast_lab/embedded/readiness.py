@@ -9,9 +9,7 @@ from holdfast_lab.freshness import Object, condition, pod_ready, to_unix_time
 
 
 def unready_components(items: Sequence[Object], nodes: Sequence[str], since: float) -> list[str]:
-    """Return the names of the nodes and add-ons that are not ready, or whose status is older than Unix time
-    `since`.
-    """
+    """Return the names of the nodes and add-ons that are not ready, or whose status predates Unix time `since`."""
     add_ons = [item for item in items if item["metadata"].get("namespace") in addons.NAMESPACES]
     ready = {item["metadata"]["name"] for item in items if item["kind"] == "Node" and _node_ready(item, since)}
     unready = [f"node {name}" for name in nodes if name not in ready]

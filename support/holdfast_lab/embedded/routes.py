@@ -86,9 +86,10 @@ def candidates(existing: str, folders: Folders, report: Callable[[str], object])
 def try_routes(
     routes: Sequence[InstallRoute], attempt: Callable[[InstallRoute], object], steps: ProgressReporter
 ) -> Sequence[InstallRoute]:
-    """Call `attempt` with each route until one succeeds. Return that route, followed by the untried ones.
+    """Try the methods of installing Kubernetes (prebuilt, compiled) in order, until `attempt` succeeds with one.
 
-    If every route fails to build, the last Refusal is raised.
+    Return that method, followed by the untried ones. Only a failed download or build leads to the next method. Any
+    other Refusal, or a failure of the last method, is raised.
     """
     route, *others = routes
     try:

@@ -43,8 +43,8 @@ def seed(
 ) -> Path:
     """Return a cached containerd store with the archives' images, building it once for each set of archives.
 
-    `root` is the nodes' root file system. `base_archives` is a subset of the archives: if a store for that subset is cached,
-    the new store starts as a copy of it.
+    `root` is the nodes' root file system. `base_archives` is a subset of the archives: if a store for that subset is
+    cached, the new store starts as a copy of it.
     """
 
     def store_path(contents: Sequence[ImageArchive]) -> Path:

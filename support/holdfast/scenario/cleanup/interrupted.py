@@ -36,9 +36,7 @@ class InterruptedWait:
     _stores_healthy_since: float = inf
 
     def check(self, health: SystemHealth, deadline: Deadline) -> SystemHealth:
-        """Return `health` unchanged. After Ctrl-C, raise Refusal once only the website has been unhealthy
-        for a while.
-        """
+        """Return `health` unchanged. After Ctrl-C, raise Refusal if only the website is still unhealthy after 5 s."""
         now = SYSTEM_CLOCK.now()
         if not (interrupts.is_stopping() and health.problems and self.system.is_website):
             return health

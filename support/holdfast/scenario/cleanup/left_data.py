@@ -23,7 +23,7 @@ class ScenarioLeftovers:
     """The records of one scenario's test data."""
 
     world: ScenarioScope
-    _notes: dict[Leftover, LeftoverTracker] = field(default_factory=dict)
+    _trackers: dict[Leftover, LeftoverTracker] = field(default_factory=dict)
     ended_runs: Collection[str] = ()  # the runs of this profile that `holdfast uninstall` has found in the cluster
     kept_reasons: dict[str, str] = field(default_factory=dict)  # test data that was deliberately not removed -> why
 
@@ -33,7 +33,7 @@ class ScenarioLeftovers:
         return self.world.suite.faults.cached_value is not None
 
     @property
-    def _store_places(self) -> list[str]:
+    def _store_labels(self) -> list[str]:
         """The two names that records can have for the store under test: its name in the profile, and its noun."""
         name = self.world.subject
         store = self.world.suite.profile.stores.get(name) if name else None
@@ -44,24 +44,26 @@ class ScenarioLeftovers:
     def track(self, leftover: Leftover, *, counted: bool = True) -> LeftoverCounter:
         """Record one more item of test data. Call it before the write, and before registering the item's removal."""
         suite = self.world.suite
-        store_places = self._store_places
-        if leftover.place in store_places:
-            leftover = replace(leftover, place=store_places[0])
-        if leftover not in self._notes:
+        store_labels = self._store_labels
+        if leftover.place in store_labels:
+            leftover = replace(leftover, place=store_labels[0])
+        if leftover not in self._trackers:
             redacted = leftover.reworded(redact)
-            note = LeftoverTracker(suite.cluster, suite.profile.cluster.namespace, suite.run, redacted, counted=counted)
-            self._notes[leftover] = note
-            self.world.clean_ups.add(f"record which {redacted.what} remain", lambda: self._close(note, leftover))
-        share = LeftoverCounter(lambda: (1, 1))
-        self._notes[leftover].shares.append(share)
+            tracker = LeftoverTracker(
+                suite.cluster, suite.profile.cluster.namespace, suite.run, redacted, counted=counted
+            )
+            self._trackers[leftover] = tracker
+            self.world.clean_ups.add(f"record which {redacted.what} remain", lambda: self._close(tracker, leftover))
+        counter = LeftoverCounter(lambda: (1, 1))
+        self._trackers[leftover].shares.append(counter)
         self.record()
-        return share
+        return counter
 
-    def _close(self, note: LeftoverTracker, leftover: Leftover) -> None:
+    def _close(self, tracker: LeftoverTracker, leftover: Leftover) -> None:
         """Record how much test data remains, and list it in this run's results unless it expires by itself."""
-        _write_or_warn(note.close, leftover)
-        if note.record and not leftover.expires_s:
-            attach_left_record(self.world.suite.profile.cluster.namespace, note.record)
+        _write_or_warn(tracker.close, leftover)
+        if tracker.record and not leftover.expires_s:
+            attach_left_record(self.world.suite.profile.cluster.namespace, tracker.record)
 
     def recorded_runs(self) -> set[str]:
         """Return the runs of which this cluster has a record for the profile's namespace. It may raise ApiError."""
@@ -74,18 +76,16 @@ class ScenarioLeftovers:
 
     def record(self) -> None:
         """Save the current counts of test data to the cluster now, without waiting for the next periodic update."""
-        for leftover, note in self._notes.items():
-            _write_or_warn(note.write, leftover)
+        for leftover, tracker in self._trackers.items():
+            _write_or_warn(tracker.write, leftover)
 
     def register_removal(self, name: str, remove: Callable[[], None], leftover: Leftover) -> None:
-        """Register `remove` as the clean-up of some test data, and track that data in the cluster until it
-        succeeds.
-        """
-        share = self.track(leftover, counted=False)
+        """Register `remove` as the clean-up of some test data, and track the data until it has been removed."""
+        counter = self.track(leftover, counted=False)
 
         def clean_up() -> None:
             remove()
-            share.set_remaining(0)
+            counter.set_remaining(0)
 
         self.world.register(name, clean_up, keepable=True)
 
@@ -95,14 +95,14 @@ class ScenarioLeftovers:
         Only data whose names start with `prefix` is affected. If a store is under test, other stores' records stay.
         """
         suite = self.world.suite
-        store_places = self._store_places
+        store_labels = self._store_labels
         cluster = suite.cluster.unrecorded()
         cutoff = cluster.now().timestamp() - older_s
 
         def was_removed(record: LeftoverRecord) -> bool:
             if record.what != what or not record.prefix.startswith(prefix):
                 return False
-            if store_places and record.place not in store_places:
+            if store_labels and record.place not in store_labels:
                 return False
             return record.at < cutoff or record.run in runs
 
@@ -114,7 +114,7 @@ def _write_or_warn(write: Callable[[], None], leftover: Leftover) -> None:
     """Save a record of test data to the cluster. If the API call fails, add a note to the report."""
     try:
         write()
-    except NotFound:  # holdfast has no namespace here yet; the note is written as soon as it has
+    except NotFound:  # holdfast's namespace does not exist yet; the record is written once it does
         pass
     except ApiError as error:
         attach_caveat(

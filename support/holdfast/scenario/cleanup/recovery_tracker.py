@@ -37,8 +37,8 @@ class RecoveryTracker:
 
     world: World
     missed_limit_s: float = 0.0  # the longest limit that the system has missed since the last fault; 0 if none
-    _left_alone_at: float = inf  # infinite while a fault has yet to be reverted
-    _changes_when_left_alone: int = 0
+    _faults_ended_at: float = inf  # infinite while a fault has yet to be reverted
+    _changes_when_faults_ended: int = 0
     _clean_ups_at_fault: int = 0
     _healthy_for_s: float | None = None  # None unless the latest health check passed
     _last_check_at: float = -inf
@@ -46,21 +46,21 @@ class RecoveryTracker:
     def record_fault_start(self) -> None:
         """Record that a fault begins. Nothing that was observed earlier counts any more."""
         self.missed_limit_s = 0.0
-        self._left_alone_at = inf
+        self._faults_ended_at = inf
         self._healthy_for_s = None
         self._clean_ups_at_fault = self.world.clean_ups.registered
 
     def record_faults_ended(self) -> None:
         """Record that holdfast has no fault left to revert."""
-        self._left_alone_at = SYSTEM_CLOCK.now()
-        self._changes_when_left_alone = self._count_changes()
+        self._faults_ended_at = SYSTEM_CLOCK.now()
+        self._changes_when_faults_ended = self._count_changes()
         self._healthy_for_s = None
 
     def _is_undisturbed(self) -> bool:
         """Return whether all faults have ended, with no later cluster change and no new clean-up that may make one."""
         return (
-            self._left_alone_at < inf
-            and self._count_changes() == self._changes_when_left_alone
+            self._faults_ended_at < inf
+            and self._count_changes() == self._changes_when_faults_ended
             and self.world.clean_ups.registered == self._clean_ups_at_fault
         )
 
@@ -84,12 +84,13 @@ class RecoveryTracker:
             raise
 
     def remaining_wait(self, limit: float) -> float:
-        """Return the seconds to wait for recovery: `limit`, minus the time since the fault if a wait
-        already timed out.
+        """Return the seconds to wait for recovery.
+
+        That is `limit`, unless an earlier wait has timed out. Then the time since the fault ended is subtracted.
         """
         if not self.missed_limit_s or not self._is_undisturbed():
             return limit
-        elapsed = SYSTEM_CLOCK.now() - self._left_alone_at
+        elapsed = SYSTEM_CLOCK.now() - self._faults_ended_at
         return min(limit, max(_MIN_WAIT_S, limit - elapsed))
 
     def shorten_timeout(self, seconds: float) -> float:
@@ -107,7 +108,7 @@ class RecoveryTracker:
         remaining = self.remaining_wait(limit)
         if remaining == limit:
             return
-        elapsed = SYSTEM_CLOCK.now() - self._left_alone_at
+        elapsed = SYSTEM_CLOCK.now() - self._faults_ended_at
         try:
             wait(remaining)
         except Broken as error:

@@ -116,12 +116,12 @@ def require_safe_fault(world: World, fault: Fault, hit: Sequence[Pod], consequen
 
     The fault need not be aimed at that store: a website's node may also run the store's primary.
     """
-    reach = blast_radius_of(fault)
+    blast_radius = blast_radius_of(fault)
     pod_names = {pod.name for pod in hit}
-    if reach.pods or reach.nodes:
-        pod_names = {name for _, name in reach.pods}
-    hits_whole_nodes = getattr(fault, "everybody", False) or not reach.pods
-    nodes = reach.nodes if hits_whole_nodes else ()
+    if blast_radius.pods or blast_radius.nodes:
+        pod_names = {name for _, name in blast_radius.pods}
+    hits_whole_nodes = getattr(fault, "everybody", False) or not blast_radius.pods
+    nodes = blast_radius.nodes if hits_whole_nodes else ()
     for name in world.suite.profile.workloads:
         if findings := erased_from_application(world, fault, name, pod_names, nodes):
             raise _unsafe_action_error(
@@ -136,22 +136,22 @@ def _protect_stores(
 ) -> None:
     """Raise an error if a store's settings make a fault on these pods and nodes unsafe."""
     profile = world.suite.profile
-    parts = WorkloadReader(world.installation.cluster, profile)
+    reader = WorkloadReader(world.installation.cluster, profile)
 
     def hit_among(pods: Iterable[Pod]) -> list[Pod]:
         return [pod for pod in pods if pod.name in pod_names or pod.node in nodes]
 
     for name, entry in profile.stores.items():
-        members = [] if _hits_sidecar(fault, entry.container) else parts.ready_pods(name)
+        members = [] if _hits_sidecar(fault, entry.container) else reader.ready_pods(name)
         hit_members = hit_among(members)
-        hit_companions = hit_among(_companions_with_data(parts, name, entry))
+        hit_companions = hit_among(_companions_with_data(reader, name, entry))
         if not hit_members and not hit_companions:
             continue
         store = _store(world, name)
         hits_all = 0 < len(hit_members) == len(members)
         if isinstance(store, StoreWorkload):
             require_recovery(store, fault.kind, hit_members)
-        for stop in _relevant_stops(fault, parts, name, entry, store, hits_all=hits_all):
+        for stop in _relevant_stops(fault, reader, name, entry, store, hits_all=hits_all):
             if (entry.name, stop) in _passed_checks(world).stops:
                 continue
             findings = blocking_findings(world, store, stop)
@@ -163,43 +163,46 @@ def _protect_stores(
             store.demand_evictable(hit_members)
 
 
-def _companions_with_data(parts: WorkloadReader, name: str, entry: StoreSection) -> Iterator[Pod]:
+def _companions_with_data(reader: WorkloadReader, name: str, entry: StoreSection) -> Iterator[Pod]:
     """Yield the ready pods beside a store's members that hold data too, such as Kafka's controllers."""
     for companion_name, companion in entry.companions(name).items():
         if getattr(companion, "keeps_data", False):
-            yield from parts.ready_pods(companion_name)
+            yield from reader.ready_pods(companion_name)
 
 
-def _companion_addresses(parts: WorkloadReader, name: str, entry: StoreSection) -> Iterator[str]:
+def _companion_addresses(reader: WorkloadReader, name: str, entry: StoreSection) -> Iterator[str]:
     """Yield the IP addresses of a store's supporting pods, such as Sentinels."""
     for companion_name in entry.companions(name):
-        for pod in parts.ready_pods(companion_name):
+        for pod in reader.ready_pods(companion_name):
             yield pod.ip
 
 
 def _hits_sidecar(fault: Fault, server_container: str) -> bool:
     """Return whether the fault kills or freezes only processes of another container, such as a Sentinel."""
-    places = getattr(fault, "places", None) or [getattr(fault, "place", fault)]
-    containers = {getattr(place, "container", "") for place in places}
+    # A fault names several containers in `places`, one in `place`, or has a `container` field itself.
+    targets = getattr(fault, "places", None)
+    if not targets:
+        targets = [getattr(fault, "place", fault)]
+    containers = {getattr(target, "container", "") for target in targets}
     return fault.kind in (*FREEZING, "processes-killed") and containers.isdisjoint(("", server_container))
 
 
 def _relevant_stops(
-    fault: Fault, parts: WorkloadReader, name: str, entry: StoreSection, store: Workload, *, hits_all: bool
+    fault: Fault, reader: WorkloadReader, name: str, entry: StoreSection, store: Workload, *, hits_all: bool
 ) -> Iterator[Stops]:
     """Yield the categories of unsafe setting to check before this fault may hit the store's primary."""
     if entry.failover:
         yield Stops.FAULTS
         yield Stops.PRIMARY
         if not hits_all:
-            if _is_partition(fault, _companion_addresses(parts, name, entry)):
+            if _is_partition(fault, _companion_addresses(reader, name, entry)):
                 yield Stops.PARTITION
             return  # the other members have a copy of the data
     elif fault.kind not in SILENCING or any(
-        may_restart(fault, pod, entry.container) for pod in parts.pod_objects(name)
+        may_restart(fault, pod, entry.container) for pod in reader.pod_objects(name)
     ):
         yield Stops.PRIMARY
-    if fault.kind in REPLACING or any(restart_erases_store(fault, store, pod) for pod in parts.pod_objects(name)):
+    if fault.kind in REPLACING or any(restart_erases_store(fault, store, pod) for pod in reader.pod_objects(name)):
         yield Stops.OUTAGE
 
 

@@ -77,12 +77,10 @@ class StopConditions:
         Return the reason to stop the run if that fails, or else None.
         """
         failures = self._prepare_requests()
-        return _to_trip(failures[0], SYSTEM_CLOCK.now()) if failures else None
+        return _to_tripped_condition(failures[0], SYSTEM_CLOCK.now()) if failures else None
 
     def read(self) -> TrippedCondition | None:
-        """Check all stop conditions in parallel. Return the first that is violated or unreadable at once,
-        or else None.
-        """
+        """Check all stop conditions in parallel. Return the first that is violated or unreadable, or else None."""
         started = SYSTEM_CLOCK.now()
         pool = ThreadPoolExecutor(len(self._conditions))
         futures = [pool.submit(self._read_condition, name) for name in self._conditions]
@@ -90,7 +88,7 @@ class StopConditions:
         for future in as_completed(futures):
             reading = future.result()
             if reading.stops_run:
-                return _to_trip(reading, started)
+                return _to_tripped_condition(reading, started)
         return None
 
     def check_all_once(self) -> list[ConditionReading]:
@@ -209,21 +207,21 @@ class StopConditions:
             parts = parts._replace(netloc=f"{host}.{self._namespace}.svc{port_suffix}")
         return parts.geturl()
 
-    def _credential(self, place: str) -> str:
+    def _credential(self, reference: str) -> str:
         """Read a token or password from "<secret>/<key>", and redact it from all output."""
-        value = stored_text(self._cluster, "secrets", place, self._namespace).strip()
+        value = stored_text(self._cluster, "secrets", reference, self._namespace).strip()
         if not value:
-            raise Unknown(f"the Secret key {place} in {self._namespace} is missing or empty")
+            raise Unknown(f"the Secret key {reference} in {self._namespace} is missing or empty")
         REDACTOR.register(value)
         if "\n" in value or "\r" in value:
-            raise Unknown(f"{place} has several lines, so it cannot be a token or password")
+            raise Unknown(f"{reference} has several lines, so it cannot be a token or password")
         return value
 
-    def _certificates(self, place: str) -> str:
+    def _certificates(self, reference: str) -> str:
         """Read the PEM certificates at "<name>/<key>" of a Secret or ConfigMap. Raise Unknown if there are none."""
-        certificates = stored_certificates(self._cluster, place, self._namespace)
+        certificates = stored_certificates(self._cluster, reference, self._namespace)
         if not certificates:
-            raise Unknown(f"no Secret or ConfigMap in {self._namespace} has a PEM certificate at {place}")
+            raise Unknown(f"no Secret or ConfigMap in {self._namespace} has a PEM certificate at {reference}")
         return "\n".join(certificates)
 
 
@@ -330,7 +328,7 @@ def _unreadable(name: str, reason: str) -> ConditionReading:
     return ConditionReading(name, "could not be read", reason)
 
 
-def _to_trip(reading: ConditionReading, read_at: float) -> TrippedCondition:
+def _to_tripped_condition(reading: ConditionReading, read_at: float) -> TrippedCondition:
     """Convert a violated or unreadable stop condition into a printable reason to stop the run."""
     return TrippedCondition(_printable_line(str(reading)), _printable_line(reading.detail), read_at)
 

@@ -1,7 +1,8 @@
 """Builds network faults and full disks for any pods of the profile.
 
-`cut_off`, `packet_loss`, `packet_delay` and `full_volume` each return a `FaultFactory`, because a step knows the fault before its victim has
-chosen the pods. The node agent carries the faults out. A "witness" is an address that it tries, to prove a cut.
+`cut_off`, `packet_loss`, `packet_delay` and `full_volume` each return a `FaultFactory`, because a step knows the fault
+before the target pods are chosen. The node agent carries the faults out. A "witness" is an address that the agent
+tries to reach, to verify that a network partition is in effect.
 """
 
 from __future__ import annotations
@@ -36,9 +37,8 @@ from holdfast.scenario.platform.workloads import InstallationView, Pod, Workload
 from holdfast.scenario.world import World
 
 FaultFactory = Callable[[Workload, Sequence[Pod]], Fault]  # builds the fault for these pods of this workload
-NetworkFaultInjector = Callable[
-    [World, FaultFactory], None
-]  # chooses the pods, and injects the fault under the scenario's traffic
+# Chooses the pods, and injects the fault under the scenario's traffic.
+NetworkFaultInjector = Callable[[World, FaultFactory], None]
 _Endpoint = tuple[str, int]  # an IP address and a port
 
 CUT_OFF = "is cut off from the "  # followed by a `CutFrom`, or by the name of a workload or store
@@ -142,17 +142,20 @@ def full_volume(seconds: float) -> FaultFactory:
 
     def make(workload: Workload, pods: Sequence[Pod]) -> Fault:
         system = workload.system
-        place = workload.place(pods[0])
+        target = workload.place(pods[0])
         folder = _volume_path(workload, pods[0])
         if why_no_agent(system.cluster, system.profile):
-            return VolumeFull(place, folder, seconds)
-        return VolumesFilled(job_settings(system), system.namespace, [place.pod], seconds, place.container, folder)
+            return VolumeFull(target, folder, seconds)
+        return VolumesFilled(job_settings(system), system.namespace, [target.pod], seconds, target.container, folder)
 
     return make
 
 
 def why_out_of_range(percent: float = 100.0, late: float = 0.0, seconds: float = 0.0) -> str:
-    """Return why no fault can have this packet loss, delay or duration, or an empty string if one can."""
+    """Return an error message if a fault's packet loss is 0 %, or its delay or duration is too long.
+
+    `late` is the delay of each packet, in seconds. The result is an empty string if none of this applies.
+    """
     if not percent:
         return "a packet loss of 0 % has no effect: use a higher percentage"
     if late > _MAX_DELAY_S:
@@ -231,7 +234,8 @@ def observers_on(system: InstallationView, nodes: Collection[str]) -> list[str]:
     return addresses
 
 
-# The addresses behind "is cut off from the ...". `bidirectional_rules(1)` drops the packets that match, `bidirectional_rules(0)` none.
+# The addresses behind "is cut off from the ...".
+# `bidirectional_rules(1)` drops the packets that match, and `bidirectional_rules(0)` lets them through.
 
 
 def _plan_cut(workload: Workload, pods: Sequence[Pod], peer: CutFrom | str) -> tuple[list[Json], list[Witness]]:

@@ -1,7 +1,7 @@
 """`Hit`: a step's declaration of a fault that it may inject.
 
-`holdfast profile check` lists the hits, so that a team knows what a run will do. During a run, `DeclaredHits.require_covers`
-rejects any fault that reaches further than the hits of its step.
+`holdfast profile check` lists the hits, so that a team knows what a run will do. During a run,
+`DeclaredHits.require_covers` rejects any fault that reaches further than the hits of its step.
 """
 
 from __future__ import annotations
@@ -27,9 +27,8 @@ from holdfast.scenario.platform.installation import Installation
 from holdfast.scenario.platform.workloads import Workload
 from holdfast.scenario.world import World
 
-WorkloadSelector = Callable[
-    [Installation], Sequence[str]
-]  # chooses workloads, and returns the profile's names for them
+# Chooses workloads, and returns the profile's names for them.
+WorkloadSelector = Callable[[Installation], Sequence[str]]
 Function = TypeVar("Function", bound=Callable[..., object])
 
 
@@ -212,33 +211,33 @@ def _why_not_covered(hit: Hit, fault: Fault, system: Installation) -> str:
 
     The pods' roles are not checked, because they may change at any moment.
     """
-    reach = blast_radius_of(fault)
+    blast_radius = blast_radius_of(fault)
     if fault.kind in means.KNOWN_KINDS and fault.kind not in hit.means.kinds:
         return "the step declares a different kind of fault"
-    if reach.seconds > math.ceil(hit.seconds):
-        return f"the fault lasts {reach.seconds:g} s, but the step declares {hit.seconds:g} s"
+    if blast_radius.seconds > math.ceil(hit.seconds):
+        return f"the fault lasts {blast_radius.seconds:g} s, but the step declares {hit.seconds:g} s"
     if isinstance(fault, ClusterPowerOff):
         return "" if hit.whom is Whom.ALL_NODES else "the fault hits every node"
     if isinstance(fault, NodeDrained) and fault.everybody and not system.profile.allow.drain:
         return "the fault evicts the pods of other teams"
     if hit.whom in NODE_TARGETS:
-        return _why_nodes_not_covered(hit, reach, system)
-    if reach.nodes:
+        return _why_nodes_not_covered(hit, blast_radius, system)
+    if blast_radius.nodes:
         return "the fault hits a whole node"
-    if reach.pods:
-        return _why_pods_not_covered(hit, reach, system)
+    if blast_radius.pods:
+        return _why_pods_not_covered(hit, blast_radius, system)
     return _why_workloads_not_covered(hit, fault, system)
 
 
-def _why_pods_not_covered(hit: Hit, reach: BlastRadius, system: Installation) -> str:
+def _why_pods_not_covered(hit: Hit, blast_radius: BlastRadius, system: Installation) -> str:
     """Return a reason if the fault hits more or other pods than its step declares, or else an empty string."""
     max_pods = _MAX_PODS.get(hit.whom, 1)
-    if len(reach.pods) > max_pods:
-        return f"the fault hits {len(reach.pods)} pods, not {max_pods}"
+    if len(blast_radius.pods) > max_pods:
+        return f"the fault hits {len(blast_radius.pods)} pods, not {max_pods}"
     declared_pods: set[tuple[str, str]] = set()
     for entry in hit.entries:
         declared_pods.update((system.namespace, pod.name) for pod in system.parts.pods(entry))
-    for namespace, name in reach.pods:
+    for namespace, name in blast_radius.pods:
         if (namespace, name) in declared_pods:
             continue
         # A pod that was terminating when the step chose it may be gone by now, which is harmless.
@@ -247,12 +246,12 @@ def _why_pods_not_covered(hit: Hit, reach: BlastRadius, system: Installation) ->
     return ""
 
 
-def _why_nodes_not_covered(hit: Hit, reach: BlastRadius, system: Installation) -> str:
+def _why_nodes_not_covered(hit: Hit, blast_radius: BlastRadius, system: Installation) -> str:
     """Return a reason if the fault goes beyond the one node or zone that its step declares, or else an empty string.
 
     A separate safety check ensures that its pods belong to the profile.
     """
-    nodes = _nodes_reached(reach, system)
+    nodes = _nodes_reached(blast_radius, system)
     if hit.whom is Whom.ZONE_OF_WEBSITE:
         zones = set()
         for node in system.cluster.list("nodes"):
@@ -271,12 +270,12 @@ def _why_nodes_not_covered(hit: Hit, reach: BlastRadius, system: Installation) -
     return f"no pod of {' or '.join(hit.entries)} is on {' or '.join(sorted(nodes))}"
 
 
-def _nodes_reached(reach: BlastRadius, system: Installation) -> set[str]:
+def _nodes_reached(blast_radius: BlastRadius, system: Installation) -> set[str]:
     """Return the nodes that a fault names, and the nodes of the pods that it names."""
-    nodes = set(reach.nodes)
-    if reach.pods:
+    nodes = set(blast_radius.nodes)
+    if blast_radius.pods:
         for pod in system.cluster.list("pods", system.namespace):
-            if (system.namespace, pod["metadata"]["name"]) in reach.pods:
+            if (system.namespace, pod["metadata"]["name"]) in blast_radius.pods:
                 nodes.add(pod["spec"].get("nodeName", ""))
     return nodes
 

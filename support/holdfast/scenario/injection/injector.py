@@ -95,9 +95,8 @@ class Injector:
     config_before: ConfigSnapshot
 
     active_injections: list[Injection] = field(default_factory=list)  # the faults that have not been ended
-    full_duration_injections: list[Injection] = field(
-        default_factory=list
-    )  # the faults that must last as long as their steps say
+    # The faults that must last as long as their steps say.
+    full_duration_injections: list[Injection] = field(default_factory=list)
     stable_period_s: float = 0.0  # the seconds for which the system must stay healthy to count as recovered
     has_injected: bool = False  # whether any fault may have taken effect
     last_problems: Sequence[str] = field(default=(), init=False)  # from the latest check for recovery
@@ -126,7 +125,7 @@ class Injector:
 
         self._prepare_recovery(fault, hit, calm)
         history.log_fault(self.system.cluster, fault.target, fault.seconds, self.world.suite.run)
-        struck_before = self.has_injected
+        had_injected = self.has_injected
         self.has_injected = True
         record = InjectedFault(fault, hit)
         self.injected.append(record)
@@ -139,7 +138,7 @@ class Injector:
             )
         except (Refusal, Skipped) as error:
             if not self._was_stopped_midway(error):
-                self.has_injected = struck_before
+                self.has_injected = had_injected
                 self.injected.pop()
                 _mention_traces(error, fault)
             raise
@@ -213,9 +212,7 @@ class Injector:
         self.comeback.poll_health(read_health)
 
     def _require_recovery_at_clean_up(self) -> None:
-        """Raise Broken, and add a warning to the report, if the system has not recovered at the end of the
-        scenario.
-        """
+        """Raise Broken, and add a warning to the report, if the system has not recovered by the scenario's end."""
         try:
             self.require_full_recovery(max(FULL_RECOVERY_S, self.comeback.missed_limit_s))
         except Broken:
@@ -232,12 +229,12 @@ class Injector:
         if not self.has_injected:
             return
         self._record_recovery_promise(kept=False)  # stays so if a check below raises
-        impatience = InterruptedWait(self.system)
+        interrupted_wait = InterruptedWait(self.system)
 
         def read_health(deadline: Deadline) -> SystemHealth:
             health = read_system_health(self.system, deadline, self.replicas_before)
             self.last_problems = health.problems
-            return impatience.check(health, deadline)
+            return interrupted_wait.check(health, deadline)
 
         reason = self._with_promise_id("The system has not fully recovered by itself")
 

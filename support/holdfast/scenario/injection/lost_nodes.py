@@ -39,7 +39,8 @@ def simulated_node_loss_fault(
 ) -> Fault:
     """Build the fault that cuts off the system's pods on these nodes. `where` names the nodes in the report.
 
-    With `keep_local_traffic`, the pods still reach each other and a writer on their node, as they would on a partitioned node.
+    With `keep_local_traffic`, the pods still reach each other and a writer on their node, as they would on a
+    partitioned node.
     """
     system = world.installation
     pods = disturbances.system_pods_on(world, nodes)

@@ -30,9 +30,8 @@ class RejectionReason:
 
 
 QUOTA_EXCEEDED = RejectionReason("it needs too much", 403)
-KUBERNETES_REJECTIONS = {
-    QUOTA_EXCEEDED.text: QUOTA_EXCEEDED
-}  # the reasons of Kubernetes itself, which every system has
+# The rejections by Kubernetes itself, which apply to every system.
+KUBERNETES_REJECTIONS = {QUOTA_EXCEEDED.text: QUOTA_EXCEEDED}
 
 
 class Forbidden:

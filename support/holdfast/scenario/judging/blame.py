@@ -13,7 +13,7 @@ from holdfast.scenario.world import World
 def record_causes(world: World, causes: Sequence[str]) -> list[str]:
     """Record the findings among the causes, so that their fixes are offered if the step fails. Return the causes.
 
-    Each finding must name its workload: see `about`.
+    Each finding must name its workload: see `attribute_to`.
     """
     for cause in causes:
         if isinstance(cause, Finding):

@@ -1,8 +1,8 @@
 """A step's verdict on downtime, and what the report shows of it.
 
 Clients may reach a service through several endpoints, such as a Service and a connection pooler. Each has its own
-measurement and verdict, a `MeasuredEndpoint`. A `DowntimeJudgement` takes the worst of them. The step receives that verdict
-as a `ExplainedVerdict`, and asserts it with `keeps_the_promise`.
+measurement and verdict, a `MeasuredEndpoint`. A `DowntimeJudgement` takes the worst of them. The step receives that
+verdict as an `ExplainedVerdict`, and asserts it with `keeps_the_promise`.
 
 The figures are published only when the scenario ends. A later step may find that confirmed writes were lost, and these
 then count as failures, which can make the downtime longer.
@@ -85,7 +85,7 @@ class DowntimeJudgement:
 
     traffic: Traffic
     limit: float
-    endpoints: Sequence[MeasuredEndpoint]  # one for each endpoint
+    endpoints: Sequence[MeasuredEndpoint]
     # If the limit counts from a later moment than the fault:
     total_downtimes: Sequence[MeasuredEndpoint]  # the total downtime at each endpoint
     counted_from: str  # the name of that moment, such as "the cache was back"
@@ -271,11 +271,11 @@ def _publish(judgement: DowntimeJudgement) -> ReportedOutages:
     ExplainedVerdict(judgement.verdict, figures=judgement.figures()).attach("Figures of the incident")
 
     # A probe without a valid measurement counts as reported for all time, so that no outage of it is ever listed.
-    probes = (
-        [endpoint.measurement.probe for endpoint in judgement.endpoints]
-        if endpoints
-        else judgement.traffic.judged_probes
-    )
+    probes: Sequence[str]
+    if endpoints:
+        probes = [endpoint.measurement.probe for endpoint in judgement.endpoints]
+    else:
+        probes = judgement.traffic.judged_probes
     reported: dict[str, Sequence[tuple[float, float]]] = dict.fromkeys(probes, ((-inf, inf),))
     for endpoint in totals or endpoints:
         reported[endpoint.measurement.probe] = endpoint.downtime_periods
@@ -323,7 +323,7 @@ def _downtime_figures(judgement: DowntimeJudgement) -> list[ReportRow]:
     if judgement.recovery_budget is not NOT_DERIVED:
         budget = str(judgement.recovery_budget)
         if judgement.traffic.specification.proxied_probes:
-            budget += "; for the store alone, without the time that a proxy takes"
+            budget += "; this budget is for the store alone: a proxy needs extra time to switch to the new primary"
         figures.append(("recovery budget", budget))
     return figures
 
@@ -366,9 +366,10 @@ def chart_of(
     """
     worst = judgement.worst
     after = f" after {judgement.counted_from}" if judgement.counted_from else ""
-    title = (
-        f"{worst.title}{after}: {worst.verdict.reason}" if endpoints else f"not measured: {judgement.verdict.reason}"
-    )
+    if endpoints:
+        title = f"{worst.title}{after}: {worst.verdict.reason}"
+    else:
+        title = f"not measured: {judgement.verdict.reason}"
     shows_budget = bool(endpoints) and worst.since is None and isfinite(judgement.budget_s)
     return FailoverChart(
         title=title[:1].upper() + title[1:],

@@ -32,15 +32,15 @@ def record_store_losses(incident: Incident, verdicts: Sequence[LedgerVerdict]) -
 
     The first entry is the primary. Only the writes that it lacks are lost to the clients, so only these are recorded.
     """
-    if not any(place.lost for place in verdicts):
+    if not any(verdict.lost for verdict in verdicts):
         return []
     traffic = incident.traffic
     writes = {format_write_id(write.probe, write.seq): write for write in traffic.attempts(*traffic.writers)}
-    record_lost(traffic, [writes[name] for name in verdicts[0].lost if name in writes])
+    record_lost(traffic, [writes[write_id] for write_id in verdicts[0].lost if write_id in writes])
 
-    worst_place = max(verdicts, key=lambda place: len(place.lost))
-    lost_names = set(worst_place.lost)
-    lost = [write for name, write in writes.items() if name in lost_names]
+    worst = max(verdicts, key=lambda verdict: len(verdict.lost))
+    lost_ids = set(worst.lost)
+    lost = [write for write_id, write in writes.items() if write_id in lost_ids]
     if not lost:
         return []
     return [
@@ -51,8 +51,8 @@ def record_store_losses(incident: Incident, verdicts: Sequence[LedgerVerdict]) -
 
 def attach_wrong_writes(places: Sequence[LedgerVerdict]) -> None:
     """Attach the counts and ids of lost, duplicated or altered writes to the report, if there are any."""
-    if not all(place.clean for place in places):
-        attach_text("Wrong writes", "\n".join(place.format_details() for place in places))
+    if not all(verdict.clean for verdict in places):
+        attach_text("Wrong writes", "\n".join(verdict.format_details() for verdict in places))
 
 
 def describe_timing(lost: Sequence[Attempt], fault: float, over: float) -> str:

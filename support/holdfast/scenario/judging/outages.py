@@ -25,7 +25,7 @@ _Period = tuple[float, float]  # start and end
 def publish(traffic: Traffic, *, fault_injected: bool) -> None:
     """Add the scenario's outages to the report.
 
-    `fault_injected` is whether a fault was injected. If not, outages that no step checked appear only with real downtime.
+    Without a fault, the outages that no step has checked are added only if there was real downtime.
     """
     reported = [conclude() for conclude in traffic.step_results.conclusions]
     traffic.step_results.conclusions.clear()
@@ -54,7 +54,7 @@ def unreported_outages(traffic: Traffic, already_reported: Sequence[ReportedOuta
             reported.setdefault(probe, []).extend(periods)
 
     outages: list[PublishedOutage] = []
-    for probes in _group_by_endpoint(traffic, apart=reported):
+    for probes in _group_by_endpoint(traffic, ungrouped=reported):
         outages.extend(_endpoint_outages(traffic, probes, since, reported.get(probes[0], [])))
     main_outages = [outage for outage in outages if not outage.another]
     main_outages.sort(key=lambda outage: (outage.most is not None, -outage.least, -(outage.most or 0.0)))
@@ -85,8 +85,8 @@ def count_failures_since(attempts: Iterable[Attempt], since: float) -> int:
     return sum(attempt.failed and attempt.end >= since for attempt in attempts)
 
 
-def _group_by_endpoint(traffic: Traffic, apart: Collection[str]) -> list[list[str]]:
-    """Group the judged probes by the endpoint that they use. The probes in `apart` stay alone.
+def _group_by_endpoint(traffic: Traffic, ungrouped: Collection[str]) -> list[list[str]]:
+    """Group the judged probes by the endpoint that they use. Each probe in `ungrouped` gets a group of its own.
 
     A peer of the leading probe has its own endpoint, unless it requests a further path of the same website.
     Such a probe is a group of customers that is named after the leading probe.
@@ -96,7 +96,7 @@ def _group_by_endpoint(traffic: Traffic, apart: Collection[str]) -> list[list[st
     for probe in traffic.judged_probes:
         is_further_path = probe in traffic.specification.groups and probe.startswith(f"{traffic.leading}-")
         has_own_endpoint = probe in traffic.specification.peer_probes and not is_further_path
-        if probe in apart or isinstance(traffic, Writers) or has_own_endpoint:
+        if probe in ungrouped or isinstance(traffic, Writers) or has_own_endpoint:
             separate.append([probe])
         else:
             shared.append(probe)
@@ -134,7 +134,7 @@ def _endpoint_outages(
 
     for interruption in interruptions:
         if interruption.is_noticeable and not any(interruption.overlaps(*period) for period in listed):
-            outages.append(_describe_interruption(traffic, interruption, probes, since, another=True))
+            outages.append(_describe_interruption(traffic, interruption, probes, since, secondary=True))
     return outages
 
 
@@ -154,11 +154,11 @@ def _describe_judged_gap(
 
 
 def _describe_interruption(
-    traffic: Traffic, interruption: ServiceInterruption, probes: Sequence[str], since: float, *, another: bool = False
+    traffic: Traffic, interruption: ServiceInterruption, probes: Sequence[str], since: float, *, secondary: bool = False
 ) -> PublishedOutage:
     """Describe an outage of the endpoint that these probes use."""
     affected = [probe for probe in probes if probe in interruption.probes]
-    outage = _describe_gap(traffic, affected, interruption.bounds, since, another=another)
+    outage = _describe_gap(traffic, affected, interruption.bounds, since, secondary=secondary)
     successes = 0
     if interruption.failure_period:
         start, end = interruption.failure_period
@@ -169,9 +169,9 @@ def _describe_interruption(
 
 
 def _describe_gap(
-    traffic: Traffic, probes: Sequence[str], gap: SuccessGap, since: float, *, another: bool = False
+    traffic: Traffic, probes: Sequence[str], gap: SuccessGap, since: float, *, secondary: bool = False
 ) -> PublishedOutage:
-    """Build the report entry for a period without successes. `another` means that it is not the longest outage."""
+    """Build the report entry for a period without successes. A `secondary` one is not the longest outage."""
     attempts: list[Attempt] = []
     for probe in probes:
         attempts.extend(_final_attempts(traffic, probe, since))
@@ -180,7 +180,7 @@ def _describe_gap(
     failure_count = count_failures_since(attempts, since)
 
     streak_starts = []
-    if not another:
+    if not secondary:
         last_failure = max((attempt.start for attempt in since_fault if not attempt.ok), default=-inf)
         streak_starts = [attempt.start for attempt in since_fault if attempt.start > last_failure]
 
@@ -192,10 +192,10 @@ def _describe_gap(
         promised=None,
         tried=len(since_fault),
         one_of_several=len(traffic.judged_probes) > len(probes),
-        another=another,
+        another=secondary,
         in_a_row=len(streak_starts),
         held=max(streak_starts) - min(streak_starts) if streak_starts else 0.0,
-        failed=None if another and failure_count else failure_count,  # the main outage reports the count
+        failed=None if secondary and failure_count else failure_count,  # the main outage reports the count
         lost=sum((attempt.probe, attempt.seq) in traffic.step_results.lost_writes for attempt in in_gap),
     )
 

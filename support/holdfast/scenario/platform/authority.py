@@ -9,13 +9,13 @@ from holdfast.scenario.platform.installation import Installation
 
 def private_ca(system: Installation) -> list[str]:
     """Return the certificates of the profile's private CA, if it names one. Raise Unknown if they cannot be read."""
-    place = system.profile.site.authority
-    if not place:
+    reference = system.profile.site.authority
+    if not reference:
         return []
-    certificates = stored_certificates(system.cluster, place, system.namespace)
+    certificates = stored_certificates(system.cluster, reference, system.namespace)
     if not certificates:
         raise Unknown(
-            f"no Secret or ConfigMap in {system.namespace} has a PEM certificate at {place}: "
+            f"no Secret or ConfigMap in {system.namespace} has a PEM certificate at {reference}: "
             "correct the key `authority` of the website in the profile"
         )
     return certificates

@@ -61,9 +61,8 @@ class Installation:
         self.subject = world.subject  # the profile's entry that the scenario is about; empty for the whole system
         self.clean_up: CleanUp = world.register
         self.left_data = ScenarioLeftovers(world)
-        self.store_names_by_noun: dict[
-            str, str
-        ] = {}  # maps a noun such as "database" to the store that a step has named
+        # Maps a noun such as "database" to the store that a step has named.
+        self.store_names_by_noun: dict[str, str] = {}
         self._suite = suite
         self._observer = suite.observer
         self._opened: list[IngressClient] = []
@@ -311,13 +310,11 @@ class Installation:
     def reason(self, text: str) -> RejectionReason:
         """Return how this system rejects a request for this reason. Raise Unknown if it never does."""
         if text not in self.reasons:
-            raise Unknown(f'{self.profile.title} defines no rejection with the reason "{text}"')
+            raise Unknown(f'{self.profile.title} defines no error response for "it is refused because {text}"')
         return self.reasons[text]
 
     def customers(self, doing: str) -> Traffic:
-        """Start fixed-rate traffic for a customer activity, such as "buying". Raise Unknown if the system
-        defines none.
-        """
+        """Start fixed-rate traffic for a customer activity, such as "buying". Raise Unknown if none is defined."""
         raise Unknown(f"no traffic is defined in which customers of {self.profile.title} are {doing}")
 
     def load_plan(self, number: int) -> LoadPlan:

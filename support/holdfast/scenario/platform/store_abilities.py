@@ -141,8 +141,9 @@ class ReportsPartitionRisks(Ability, Protocol):
 
     @abstractmethod
     def split_risks(self) -> Sequence[str]:
-        """Return the settings that lose confirmed writes in a network partition, which then needs
-        `allow.data_loss`.
+        """Return the settings that lose confirmed writes in a network partition.
+
+        If there are any, such a fault needs `allow.data_loss` in the profile.
         """
 
 
@@ -206,9 +207,7 @@ class DiagnosesFailover(Ability, Protocol):
 
     @abstractmethod
     def failover_report(self, limit: float, /) -> tuple[Sequence[str], Sequence[str]]:
-        """Return two lists: the failover settings and history, and the settings that make a failover exceed
-        `limit`.
-        """
+        """Return two lists: the failover's settings and history, and the settings that make it exceed `limit`."""
 
 
 # Preventing a fault that would fail, or from which the store would not recover. These methods only read.

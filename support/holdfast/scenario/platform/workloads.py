@@ -124,19 +124,19 @@ class Workload:
     def freeze_fault(self, pods: Sequence[Pod], seconds: float) -> Fault:
         """Build the fault that freezes these pods: by SIGSTOP, or by the node agent if no shell can send that."""
         system = self.system
-        places = [self.place(pod) for pod in pods]
+        containers = [self.place(pod) for pod in pods]
         agent_may_run = not why_no_agent(system.cluster, system.profile)
-        if agent_may_run and not self._can_send_sigstop(places):
+        if agent_may_run and not self._can_send_sigstop(containers):
             settings = JobSettings(system.run, system.profile.observer)
             pod_names = [pod.name for pod in pods]
             return ContainersFrozen(settings, system.namespace, pod_names, seconds, self.entry.container)
-        return ProcessesFrozen(places, self.processes, seconds)
+        return ProcessesFrozen(containers, self.processes, seconds)
 
-    def _can_send_sigstop(self, places: Sequence[ContainerRef]) -> bool:
+    def _can_send_sigstop(self, containers: Sequence[ContainerRef]) -> bool:
         """Return whether the processes in all these containers can be frozen through `exec`."""
         if self.system.profile.lacks.exec:
             return False
-        return not any(why_cannot_freeze(self.system.cluster, place, self.processes) for place in places)
+        return not any(why_cannot_freeze(self.system.cluster, container, self.processes) for container in containers)
 
     # Pods and processes
 
@@ -374,7 +374,7 @@ class WorkloadState:
 
 
 class WorkloadReader:
-    """Reads the workloads of the profile from the cluster. `entry_name` is always the name of an entry in the profile."""
+    """Reads the profile's workloads from the cluster. The parameter `word` is a workload's name in the profile."""
 
     def __init__(self, cluster: Cluster, profile: Profile) -> None:
         self._cluster = cluster
@@ -427,7 +427,7 @@ class WorkloadReader:
 
     def states(self) -> list[WorkloadState]:
         """Read the state of every workload in the profile."""
-        return [self.state(word) for word in self._profile.entries]
+        return [self.state(name) for name in self._profile.entries]
 
     def _read_pod(self, body: Json) -> Pod:
         """Convert a pod. A crash loop that no fault explains counts as trouble even while the containers run."""

@@ -121,9 +121,7 @@ class Traffic(ReleasedTraffic):
     # The rate.
 
     def raise_rate_for_sample(self, most: float = inf) -> None:
-        """Raise the request rate as far as the target can handle, to collect samples sooner while no fault
-        is active.
-        """
+        """Raise the request rate, up to `most` per second, to collect samples sooner while no fault is active."""
         self.running_probes.allow_rate(min(most, self.specification.max_rate), dense=False)
 
     def raise_rate_for_fault(self) -> None:

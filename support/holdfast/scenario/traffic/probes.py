@@ -119,7 +119,10 @@ class Probes:
         return self.final_journal
 
     def await_extra_runs_stopped(self) -> None:
-        """Keep trying to stop the extra runs. Raise Unknown if one stays unreachable."""
+        """Stop the additional probes, such as a writer on a partitioned node, retrying for up to a minute.
+
+        Raise Unknown if the observer that runs one of them stays unreachable.
+        """
         none_running: ComplaintMatcher[int] = without_complaints(
             "no probe running", lambda running: [f"{running} probe runs could not be stopped"] if running else []
         )
@@ -130,7 +133,7 @@ class Probes:
             raise Unknown(explanation_of(broken)) from broken  # an unreachable observer breaks no promise
 
     def _stop_extra_runs(self) -> int:
-        """Try once to stop each extra run, and return how many are still running."""
+        """Try once to stop the additional probes, such as those on other nodes. Return how many still run."""
         for run in self.extra_runs:
             if not run.journal.ended:
                 with contextlib.suppress(ObserverError):

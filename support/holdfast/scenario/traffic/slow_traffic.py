@@ -47,11 +47,10 @@ def describe_slowdown(journal: Journal, target: str) -> list[str]:
     """Describe how a rate limit or an overload has slowed the traffic, with the remedy. Empty if neither has."""
     if count := len(journal.throttled):
         rate = sum(journal.rates.values())
-        remedy = (
-            "set most_per_second in the profile to its rate limit"
-            if rate > MIN_THROTTLED_RATE
-            else "raise its rate limit"
-        )
+        if rate > MIN_THROTTLED_RATE:
+            remedy = "set most_per_second in the profile to its rate limit"
+        else:
+            remedy = "raise its rate limit"
         return [
             f"the website rejected {count} requests with status 429: {remedy}, or exempt the observer's pods from it"
         ]

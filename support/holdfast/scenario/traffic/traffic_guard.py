@@ -30,7 +30,7 @@ from holdfast.scenario.world import World
 from holdfast.verdicts.attempts import Attempt, EmergencyStop, Journal
 
 _MIN_SUCCESSES = 3  # enough to show that traffic without a warm-up works
-_BRAKING_TIMEOUT_S = 60.0  # for the attempts in flight, and the single trial attempts after the brake, to end
+_EMERGENCY_STOP_TIMEOUT_S = 60.0  # for the requests in flight, and the single trial requests after the stop, to end
 # A target hangs if it has not responded for this long, plus this multiple of its slowest response.
 _SILENCE_S = 2.0
 _SLOWEST_RESPONSE_FACTOR = 2
@@ -62,7 +62,7 @@ def guard_of(world: World) -> TrafficGuard:
 
 
 class TrafficFails(Refusal):
-    """The traffic fails without a fault. `caused_by_own_load` is set if the target was healthy until that traffic began."""
+    """The traffic fails without a fault. Pass `our_doing` if the target was healthy until that traffic began."""
 
     def __init__(self, headline: str, remedy: str, observations: Sequence[str], *, our_doing: bool = False) -> None:
         super().__init__(Explanation(headline, observations=observations), remedy, ExitCode.UNSAFE_TARGET)
@@ -81,19 +81,19 @@ class TrafficGuard:
         """Guard traffic that has just begun. Raise Refusal if an earlier scenario has overloaded its target."""
         self.traffic = traffic
         target = traffic.specification.target
-        note = self._overload_note(target)
-        if note.exists():
+        marker_file = self._overload_marker_path(target)
+        if marker_file.exists():
             traffic.stop()
             headline = f"Inconclusive: {target} failed under holdfast's own traffic earlier in this run."
-            raise TrafficFails(headline, f"{_LOWER_THE_RATE}.", [note.read_text(encoding="utf-8")], our_doing=True)
+            raise TrafficFails(
+                headline, f"{_LOWER_THE_RATE}.", [marker_file.read_text(encoding="utf-8")], our_doing=True
+            )
         for run in self._guarded_runs:
-            # Releasing the brake also ends the ramp, because traffic during a fault must keep a fixed schedule.
+            # Disabling the emergency stop also ends the ramp-up: traffic during a fault must keep a fixed schedule.
             run.brake(armed=not self.has_injected)
 
     def add_companion(self, writer: Traffic, target: str) -> None:
-        """Also monitor these direct writes to a store, and wait until they succeed. Raise Refusal or
-        Unknown if not.
-        """
+        """Also monitor these direct writes to a store. Raise Refusal or Unknown unless they soon succeed."""
         run = writer.run
         traffic = self.world.find_traffic()
         if traffic:
@@ -107,8 +107,8 @@ class TrafficGuard:
         except Unknown as error:
             prefix = f"holdfast's own writes to {target} were not confirmed. "
             raise Unknown(error.explanation.prefixed(prefix)) from error
-        self._require_not_braked()
-        if not self._guarded_traffic:  # nothing else will release the writer's brake when a fault begins
+        self._require_no_emergency_stop()
+        if not self._guarded_traffic:  # nothing else will disable the writer's emergency stop when a fault begins
             run.brake(armed=False)
 
     def arm(self) -> None:
@@ -134,11 +134,11 @@ class TrafficGuard:
         """
         traffic = self._guarded_traffic
         if traffic is None:
-            return [_ReleaseBrake(self), *markers]
+            return [_DisableEmergencyStop(self), *markers]
         warmed_up = traffic.run.journal.warm_up_ended_at > -inf
         if not warmed_up:
             if self.has_injected:  # the traffic began during a fault, so it may fail
-                return [_ReleaseBrake(self), *markers]
+                return [_DisableEmergencyStop(self), *markers]
             self._await_first_successes(traffic)
         self.arm()
         for run in self._guarded_runs:
@@ -172,13 +172,13 @@ class TrafficGuard:
         """Return why the observer has ended the traffic, or None while it runs."""
         with contextlib.suppress(ObserverError):  # the next step that needs the journal reports it
             self._read_journals()
-        run = self._braked_run()
+        run = self._run_with_emergency_stop()
         return run.journal.emergency_stop if run else None
 
     def require_running(self) -> None:
         """Raise Refusal if the observer has ended the traffic."""
         if self.read_emergency_stop():
-            self._require_not_braked()
+            self._require_no_emergency_stop()
 
     @property
     def _guarded_traffic(self) -> Traffic | None:
@@ -194,7 +194,7 @@ class TrafficGuard:
         traffic = self._guarded_traffic
         return traffic.runs if traffic else []
 
-    def _braked_run(self) -> ProbeRun | None:
+    def _run_with_emergency_stop(self) -> ProbeRun | None:
         """Return the first probe run that the observer has stopped because of failures, or None."""
         for run in self._guarded_runs:
             if run.journal.emergency_stop:
@@ -219,10 +219,8 @@ class TrafficGuard:
             self.warm_up()
 
     def _require_healthy(self) -> None:
-        """Raise Refusal if the observer has stopped the traffic, or if requests have failed or hung since
-        the warm-up.
-        """
-        self._require_not_braked()
+        """Raise Refusal if the observer has stopped the traffic, or requests failed or hung after the warm-up."""
+        self._require_no_emergency_stop()
         traffic = self._guarded_traffic
         if traffic is None:
             return
@@ -241,42 +239,42 @@ class TrafficGuard:
                 error = f"no response for {silent_s:.0f} s"
                 raise self._reject_failing_target(traffic, probe, error, [error])
 
-    def _require_not_braked(self) -> None:
+    def _require_no_emergency_stop(self) -> None:
         """If the observer has ended one run, stop the others and raise Refusal."""
         traffic = self._guarded_traffic
-        braked_run = self._braked_run()
-        if traffic is None or braked_run is None:
+        stopped_run = self._run_with_emergency_stop()
+        if traffic is None or stopped_run is None:
             return
         for run in self._guarded_runs:
-            if run is not braked_run:
+            if run is not stopped_run:
                 with contextlib.suppress(ObserverError, Unknown):
                     run.stop(0.0)
         with contextlib.suppress(Unknown):
-            braked_run.wait_end(_BRAKING_TIMEOUT_S)
-        braked = braked_run.journal.emergency_stop
-        assert braked
-        if exhausted_setting(braked.error):
-            raise self._reject_failing_target(traffic, braked.probe, braked.error, [braked.error])
-        summary = f"{braked.failed} of the last {braked.of} requests failed or hung: {braked.error}"
+            stopped_run.wait_end(_EMERGENCY_STOP_TIMEOUT_S)
+        stop = stopped_run.journal.emergency_stop
+        assert stop
+        if exhausted_setting(stop.error):
+            raise self._reject_failing_target(traffic, stop.probe, stop.error, [stop.error])
+        summary = f"{stop.failed} of the last {stop.of} requests failed or hung: {stop.error}"
         # The traffic counts as the cause only if the target worked when it began, or again after it had ended.
-        if braked.well_at_first or (braked.recovered and braked.ever_served):
-            raise self._reject_overloaded_target(traffic, braked_run.journal, braked, summary)
-        raise self._reject_failing_target(traffic, braked.probe, braked.error, [summary])
+        if stop.well_at_first or (stop.recovered and stop.ever_served):
+            raise self._reject_overloaded_target(traffic, stopped_run.journal, stop, summary)
+        raise self._reject_failing_target(traffic, stop.probe, stop.error, [summary])
 
     def _reject_overloaded_target(
-        self, traffic: Traffic, journal: Journal, braked: EmergencyStop, summary: str
+        self, traffic: Traffic, journal: Journal, stop: EmergencyStop, summary: str
     ) -> TrafficFails:
-        """Invalidate the measurement, leave a note that keeps later scenarios off the target, and return the error."""
-        attempts_by_second = Counter(int(attempt.start) for attempt in journal.attempts() if attempt.start < braked.at)
+        """Invalidate the measurement, mark the target as overloaded for later scenarios, and return the error."""
+        attempts_by_second = Counter(int(attempt.start) for attempt in journal.attempts() if attempt.start < stop.at)
         peak_rate = max(*attempts_by_second.values(), sum(journal.rates.values()))
-        duration_s = braked.at - journal.begin
+        duration_s = stop.at - journal.begin
         observations = [
             f"the traffic reached {peak_rate:.0f} requests per second and was stopped after {duration_s:.0f} s",
             summary,
         ]
-        target = _target_of(traffic, braked.probe)
+        target = _target_of(traffic, stop.probe)
         consequence = f"so the traffic was stopped and {self._not_injected_clause}"
-        if braked.recovered:
+        if stop.recovered:
             headline = f"holdfast's own traffic overloaded {target}, {consequence}."
             remedy = f"{_LOWER_THE_RATE}."
             observations.append("individual requests succeeded afterwards")
@@ -284,10 +282,10 @@ class TrafficGuard:
             headline = f"Under holdfast's own traffic {target} began to fail, {consequence}."
             remedy = f"{_LOWER_THE_RATE}; if it fails without that traffic too, fix that first."
             observations.append("individual requests still failed afterwards")
-        with contextlib.suppress(OSError):  # this scenario's result reports the overload even without the note
-            note = self._overload_note(target)
-            note.parent.mkdir(parents=True, exist_ok=True)
-            note.write_text(redact("; ".join(observations)), encoding="utf-8")
+        with contextlib.suppress(OSError):  # this scenario's result reports the overload even without the file
+            marker_file = self._overload_marker_path(target)
+            marker_file.parent.mkdir(parents=True, exist_ok=True)
+            marker_file.write_text(redact("; ".join(observations)), encoding="utf-8")
         traffic.step_results.invalid = True
         return TrafficFails(headline, remedy, observations, our_doing=True)
 
@@ -319,7 +317,7 @@ class TrafficGuard:
         """The clause that tells the user that the rejected fault was not injected."""
         return "no further fault was injected" if self.has_injected else "no fault was injected"
 
-    def _overload_note(self, target: str) -> Path:
+    def _overload_marker_path(self, target: str) -> Path:
         """Return the path of the file that tells later scenarios that this run has overloaded the target."""
         suite = self.world.suite
         return overload_marker(results_dir(), f"{suite.run} {suite.profile.cluster.namespace} {target}")
@@ -337,7 +335,7 @@ class _LastCheck:
 
 
 @dataclass(slots=True)
-class _ReleaseBrake:
+class _DisableEmergencyStop:
     """A hook that turns off the observer's emergency stop, for a fault that needs no check of the traffic."""
 
     guard: TrafficGuard

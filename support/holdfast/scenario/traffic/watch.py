@@ -118,7 +118,7 @@ class TrafficWatch:
         return shortest
 
     def _keeps_failing(self) -> bool:
-        """Return whether so many requests fail before the fault that the warm-up should be abandoned."""
+        """Return whether to abandon the warm-up: after an emergency stop, or repeated failures before any fault."""
         if any(run.journal.emergency_stop for run in self.traffic.runs):
             return True
         if self.fault_began:
@@ -170,9 +170,8 @@ class TrafficWatch:
             return 0
 
         successes = self._count_successes(streaks, is_fault_spent)
-        self.settled_until = (
-            self._observed_until(streaks) if successes >= self.traffic.specification.min_successes else inf
-        )
+        has_enough = successes >= self.traffic.specification.min_successes
+        self.settled_until = self._observed_until(streaks) if has_enough else inf
         return successes
 
     def _count_successes(self, streaks: Sequence[Streak], is_fault_spent: Callable[[], bool]) -> int:

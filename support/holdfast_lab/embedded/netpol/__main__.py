@@ -56,9 +56,7 @@ class PolicyAgent:
         self._ready = False
 
     def _table_is_missing(self, now: float) -> bool:
-        """Return whether the nftables table has been deleted. Checks every few seconds, and returns False
-        in between.
-        """
+        """Return whether the nftables table was deleted. Checks every few seconds, and returns False in between."""
         if now - self._last_table_check < _TABLE_CHECK_INTERVAL_S:
             return False
         self._last_table_check = now

@@ -176,7 +176,10 @@ class ApiConnection:
         return self.request("GET", f"{path}?{urlencode(query)}")
 
     def request(self, method: str, path: str, body: Any = None) -> http.client.HTTPResponse:
-        """Send a request and return the successful response, unread. Raises Gone, OSError or HTTPException."""
+        """Send a request and return the successful response, unread.
+
+        Raises ResourceVersionExpired, OSError or HTTPException.
+        """
         self._http.connect()
         for name, value in _KEEPALIVE.items():
             self._http.sock.setsockopt(socket.IPPROTO_TCP, getattr(socket, name), value)

@@ -54,9 +54,8 @@ class PolicyTranslator:
     def _policy_applies(policy: Json, pod: NetworkedPod, direction: Direction) -> bool:
         spec = policy["spec"]
         default_types = ["Ingress", "Egress"] if "egress" in spec else ["Ingress"]
-        return direction in (spec.get("policyTypes") or default_types) and selects(
-            spec.get("podSelector") or {}, pod.labels
-        )
+        policy_types = spec.get("policyTypes") or default_types
+        return direction in policy_types and selects(spec.get("podSelector") or {}, pod.labels)
 
     def _rule_matches(self, rule: Json, namespace: str, pod: NetworkedPod, direction: Direction) -> Iterator[str]:
         """Yield the nftables matches for one ingress or egress rule of a policy in `namespace`."""

@@ -60,10 +60,8 @@ table {TABLE} {{
 }}
 """
 _DIGEST_LENGTH = 12  # hex digits in a chain's name; 48 bits are enough to distinguish a few hundred chains
-_CHAIN_PREFIXES = {
-    "sending": "sends_",
-    "receiving": "receives_",
-}  # verdict map -> name prefix of the chains that it jumps to
+# Verdict map -> name prefix of the chains that it jumps to.
+_CHAIN_PREFIXES = {"sending": "sends_", "receiving": "receives_"}
 
 
 @dataclass(frozen=True)
@@ -83,9 +81,7 @@ class Ruleset:
         return _join_lines(lines)
 
     def switch_commands(self, existing_chains: Collection[str]) -> str:
-        """Return the nft commands for the second step of an update: switch pods to their new chains, delete
-        the old.
-        """
+        """Return the nft commands for an update's second step: switch pods to the new chains, delete the old ones."""
         lines = [
             *_update_verdict_map("sending", self.sending, existing_chains),
             *_update_verdict_map("receiving", self.receiving, existing_chains),
@@ -132,7 +128,7 @@ def render(cluster: ClusterState, node: str, local_pods: Mapping[str, str]) -> R
     A pod stays blocked if the API does not list it yet, or lists another pod with the same address. Other nodes would
     confuse the two pods.
     """
-    rules = PolicyTranslator(cluster, _pod_addresses(cluster, node, local_pods))
+    translator = PolicyTranslator(cluster, _pod_addresses(cluster, node, local_pods))
     sending: dict[str, str] = {}
     receiving: dict[str, str] = {}
     chains: dict[str, tuple[str, ...]] = {}
@@ -140,8 +136,8 @@ def render(cluster: ClusterState, node: str, local_pods: Mapping[str, str]) -> R
         pod = cluster.pods.get(uid)
         if pod is None or _claimed_by_another(cluster, pod, node, address):
             continue
-        sending[address] = _verdict(rules, pod, "Egress", chains)
-        receiving[address] = _verdict(rules, pod, "Ingress", chains)
+        sending[address] = _verdict(translator, pod, "Egress", chains)
+        receiving[address] = _verdict(translator, pod, "Ingress", chains)
     return Ruleset(sending, receiving, chains)
 
 
@@ -158,12 +154,12 @@ def _claimed_by_another(cluster: ClusterState, owner: NetworkedPod, node: str, a
 
 
 def _verdict(
-    rules: PolicyTranslator, pod: NetworkedPod, direction: Direction, chains: dict[str, tuple[str, ...]]
+    translator: PolicyTranslator, pod: NetworkedPod, direction: Direction, chains: dict[str, tuple[str, ...]]
 ) -> str:
     """Return the nftables verdict for a pod's traffic in one direction, adding any chain that it needs to `chains`."""
     # Permitted egress must also pass the receiver's ingress rules.
     permitted, prefix = ("goto landed", "from") if direction == "Egress" else ("accept", "to")
-    matches = rules.allowed_matches(pod, direction)
+    matches = translator.allowed_matches(pod, direction)
     if matches is None:
         return permitted
     content = tuple(f"{match} {permitted}".strip() for match in matches)

@@ -72,9 +72,7 @@ class Provisioner:
         return not failed
 
     def _is_responsible_for(self, resource: Object, key: str) -> bool:
-        """Return whether a claim or volume is assigned to this node, and names this provisioner in
-        annotation `key`.
-        """
+        """Return whether a claim or volume is assigned to this node, and its annotation `key` names us."""
         annotations = resource["metadata"].get("annotations", {})
         return bool(annotations.get(key) == NAME and annotations.get(_SELECTED_NODE) == self.node)
 

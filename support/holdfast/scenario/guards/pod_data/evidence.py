@@ -160,55 +160,61 @@ class PodDataAssessor:
     profile: Profile | None = None
 
     def assess(self, name: str) -> PodData:
-        """Find the data that the named workload keeps inside its pods, and that a restart or a replacement
-        would erase.
-        """
+        """Find the data inside the named workload's pods that a restart or a replacement would erase."""
         if self.profile and self.profile.workloads[name].stateless:
             return PodData()
         application = self.application(name)
         if application is None:
             return PodData()
         files: dict[str, Storage] = {}
-        unfinished: set[str] = set()
+        timed_out_pods: set[str] = set()
         for container in application.spec["containers"]:
-            files |= self._database_files(application, container, unfinished)
+            files |= self._database_files(application, container, timed_out_pods)
         persistent = [path for path, storage in files.items() if storage is Storage.PERSISTENT]
         findings = _file_findings(files)
         if not findings:
             # Files in a folder do not prove that the journey writes there, so its finding still guards a restart.
-            findings = [*self._folder_findings(application, unfinished), *self._journey_findings(name, application)]
+            findings = [*self._folder_findings(application, timed_out_pods), *self._journey_findings(name, application)]
         findings = findings or _ephemeral_volume_warnings(application)
-        return PodData(findings, application.has_persistent_volume, persistent, unfinished)
+        return PodData(findings, application.has_persistent_volume, persistent, timed_out_pods)
 
-    def _database_files(self, application: Application, container: Json, unfinished: set[str]) -> dict[str, Storage]:
-        """Return a container's database files. What a scan shows takes precedence over what its settings name."""
-        named = read_settings(application.spec, container, self.read_data).database_files()
-        if not named and container not in application.containers_to_search:
+    def _database_files(
+        self, application: Application, container: Json, timed_out_pods: set[str]
+    ) -> dict[str, Storage]:
+        """Return a container's database files, each with the kind of storage that it is on.
+
+        A search of the running pods takes precedence over the files that the settings name. A pod whose search does not
+        finish is added to `timed_out_pods`.
+        """
+        configured_files = read_settings(application.spec, container, self.read_data).database_files()
+        if not configured_files and container not in application.containers_to_search:
             return {}
         # The likely places get a command of their own, so that a timeout in the long search does not hide them.
-        scanned = self._scan(application, container, [*named, *application.mounts(container, *POD_VOLUMES)], unfinished)
+        scanned = self._scan(
+            application, container, [*configured_files, *application.mounts(container, *POD_VOLUMES)], timed_out_pods
+        )
         if scanned is not None and storage_of(application.spec, container, "/") is Storage.CONTAINER:
-            scanned = (self._scan(application, container, [".", "/"], unfinished) or {}) | scanned
+            scanned = (self._scan(application, container, [".", "/"], timed_out_pods) or {}) | scanned
         files = {}
-        for path in [*named, *(scanned or ())]:
+        for path in [*configured_files, *(scanned or ())]:
             storage = storage_of(application.spec, container, path)
             if scanned is None:
                 # A relative path may lie on any volume, depending on the image's working directory.
-                counts = path.startswith("/") or not application.has_persistent_volume
+                holds_data = path.startswith("/") or not application.has_persistent_volume
             elif storage is Storage.CONTAINER:
-                counts = scanned.get(path, False)  # an unchanged file comes back with the image
+                holds_data = scanned.get(path, False)  # an unchanged file comes back with the image
             else:
-                counts = path in scanned
-            if counts and not _REBUILT_FILE.search(f"/{path}"):
+                holds_data = path in scanned
+            if holds_data and not _REBUILT_FILE.search(f"/{path}"):
                 files[path] = storage
         return files
 
     def _scan(
-        self, application: Application, container: Json, paths: Sequence[str], unfinished: set[str]
+        self, application: Application, container: Json, paths: Sequence[str], timed_out_pods: set[str]
     ) -> dict[str, bool] | None:
         """Search the oldest pods for database files, and map each path to whether it changed since the pod started.
 
-        Pods that time out are added to `unfinished`. Return None if no pod could be searched.
+        A pod whose search does not finish is added to `timed_out_pods`. Return None if no pod could be searched.
         """
         if self.cluster is None or (self.profile and self.profile.lacks.exec):
             return None
@@ -220,7 +226,7 @@ class PodDataAssessor:
         for pod in application.oldest_pods:
             output = exec_output(self.cluster, self.namespace, pod, container["name"], command)
             if output is None:
-                unfinished.add(pod["metadata"]["name"])
+                timed_out_pods.add(pod["metadata"]["name"])
                 break
             scanned = parse_scan(output)
             any_scanned |= scanned is not None
@@ -228,8 +234,11 @@ class PodDataAssessor:
                 files[path] = changed or files.get(path, False)
         return files if any_scanned else None
 
-    def _folder_findings(self, application: Application, unfinished: set[str]) -> list[Finding]:
-        """Report ephemeral volumes that are meant for data, and that hold files in a running pod."""
+    def _folder_findings(self, application: Application, timed_out_pods: set[str]) -> list[Finding]:
+        """Return a finding for each ephemeral volume that is meant for data and holds files in a running pod.
+
+        A pod whose search does not finish is added to `timed_out_pods`.
+        """
         if self.cluster is None or (self.profile and self.profile.lacks.exec):
             return []
         container = application.main_container
@@ -246,7 +255,7 @@ class PodDataAssessor:
         for pod in application.oldest_pods:
             output = exec_output(self.cluster, self.namespace, pod, container["name"], command)
             if output is None:
-                unfinished.add(pod["metadata"]["name"])
+                timed_out_pods.add(pod["metadata"]["name"])
                 break
             filled.update(output.splitlines())
         findings = []

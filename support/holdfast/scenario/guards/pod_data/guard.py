@@ -108,11 +108,11 @@ def _create_assessor(world: World) -> PodDataAssessor:
     """Create the object that searches the live cluster's pods for data on ephemeral storage."""
     cluster = world.installation.cluster
     profile = world.suite.profile
-    parts = WorkloadReader(cluster, profile)
+    reader = WorkloadReader(cluster, profile)
 
     @cache
     def application(name: str) -> Application | None:
-        pods = parts.pod_objects(name)
+        pods = reader.pod_objects(name)
         if not pods or not pods[0]["spec"].get("containers"):
             return None
         return Application(pods[0]["spec"], profile.entry(name).container, pods)
@@ -120,8 +120,8 @@ def _create_assessor(world: World) -> PodDataAssessor:
     @cache
     def read_data(kind: str, name: str) -> Mapping[str, str]:
         try:
-            return cluster.get(kind, name, parts.namespace).get("data") or {}
+            return cluster.get(kind, name, reader.namespace).get("data") or {}
         except (Forbidden, NotFound):
             return {}
 
-    return PodDataAssessor(parts.namespace, application, read_data, cluster, profile)
+    return PodDataAssessor(reader.namespace, application, read_data, cluster, profile)

@@ -56,8 +56,9 @@ done
 
 
 def scan_command(paths: Sequence[str], skipped: Sequence[str], reference: str = _WRITTEN_AT_POD_START) -> list[str]:
-    """Return a shell command that lists the database files under `paths`, and whether each is newer than
-    `reference`.
+    """Return a shell command that lists the database files under `paths`, except in the `skipped` folders.
+
+    It also prints whether each file is newer than the file `reference`.
     """
     folders = ":".join(folder.rstrip("/") for folder in (*_SYSTEM_FOLDERS, *_PACKAGE_DATABASES, *skipped))
     return ["sh", "-c", f"{_SCRIPT}echo {_END}", "sh", reference, f":{folders}:", *paths]
