@@ -14,7 +14,7 @@ from holdfast_lab import commands
 @pytest.mark.parametrize(("setups", "fetched"), [(["all"], False), (["mongodb"], True), (["all", "mongodb"], True)])
 def test_an_opt_in_setup_is_deployed_only_when_named(setups, fetched):
     with (
-        mock.patch.multiple(commands, own_platform=mock.DEFAULT, elsewhere=lambda _: ""),
+        mock.patch.multiple(commands, local_platform=mock.DEFAULT, other_cluster_warning=lambda _: ""),
         mock.patch.object(commands.reservation, "reserved_for", return_value=nullcontext()),
         mock.patch.object(commands, "bring_up", **{"up.side_effect": InterruptedError}) as bring_up,
         pytest.raises(InterruptedError),

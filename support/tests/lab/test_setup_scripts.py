@@ -28,7 +28,7 @@ read -r first copies <"$file"
 case "$1 $2" in
   "ROLE ") echo "$first"; echo 0 ;;
   *get-master*) [[ $REDISCLI_AUTH == watch ]] && printf '%s\\n6379\\n' "$first" ;;
-  *replicas) for replica in $copies; do printf 'name\\n%s:6379\\nip\\n%s\\nport\\n6379\\n' "$replica" "$replica"; done ;;
+  *replicas) for host in $copies; do printf 'name\\n%s:6379\\nip\\n%s\\nport\\n6379\\n' "$host" "$host"; done ;;
 esac
 """
 PROGRAMS = {

@@ -149,7 +149,7 @@ def test_the_report_shows_the_stop_and_the_run_can_be_continued(stopped: tuple[R
     page = first_page.render(read_run(results, verdict)).replace("&quot;", '"').replace("</dt><dd>", ": ")
     for output in (page, summary(read_run(results, verdict)), messages.run_result_message(verdict, [])):
         assert "A stop condition has stopped the run" in output
-        assert f"{WHY}: errors is 2" in told
+        assert f"{WHY}: errors is 2" in output
     assert verdict.lines()[-1].startswith(SENTENCE)
     assert f"<p>{SENTENCE}" in page
     again = run(tmp_path, FEATURE.replace(" @anew", ""), ALONE, *rerun.ARGUMENTS, well="yes")
