@@ -11,8 +11,10 @@ from holdfast.checks import sample
 from holdfast.checks.web import read_back
 from holdfast.checks.workloads.replacement import SampleStart
 from holdfast.journeys import repeated, write_estimates
+from holdfast.observer.plan import MAX_PROBE_RUN_S
 from holdfast.profiles import Profile
-from holdfast.scenario.traffic import IN_RELEASE, LONGEST_S, Traffic
+from holdfast.scenario.traffic import Traffic
+from holdfast.scenario.traffic.spec import MIN_REQUESTS_IN_RELEASE
 from holdfast.verdicts.attempts import Attempt
 from support.tests.controls.control import fake
 from support.tests.explained import raises_explained
@@ -58,7 +60,7 @@ def test_a_write_without_read_back_is_counted_and_reported_as_not_removed(monkey
 
 
 def test_by_default_the_limit_ends_no_scenario_early():
-    assert Profile.model_fields["most_journeys"].default >= repeated.RATE * LONGEST_S + IN_RELEASE
+    assert Profile.model_fields["most_journeys"].default >= repeated.RATE * MAX_PROBE_RUN_S + MIN_REQUESTS_IN_RELEASE
 
 
 def test_no_estimate_is_printed_if_nothing_is_written(monkeypatch):
