@@ -358,7 +358,7 @@ def test_a_replica_that_lacks_the_ledger_table_counts_as_lagging() -> None:
     database = fake(table="holdfast.ledger", entry=fake(min_pods=2), followers=lambda: [POD])
     system = fake(database=database, sql=fake(ask=ask, value=lambda *_: 60))
     found = replica_checks.describe_lagging_replicas(system, "ledger", fake(probe="direct", seq=1))
-    assert found == [f"{POD.name} is 60 s behind, as it is set to be by recovery_min_apply_delay"]
+    assert found == [f"{POD.name} is 60 s behind because of its recovery_min_apply_delay"]
 
 
 @pytest.mark.parametrize(("members", "complaints"), [(["db-1", "db-1"], 0), (["db-1", "db-2"], 1)])

@@ -81,8 +81,8 @@ class Brokers:
             )
         down = [name for name in errors if metadata and name in unlisted]  # the other brokers do not list them either
         self._access.raise_if_blocked(pods, errors, down=down)
-        silent = {name: f"{name} does not respond: {error}" for name, error in errors.items()}
-        return KafkaView(pods, metadata, silent, dict(self._pod_names_by_id))
+        errors_by_pod = {name: f"{name} does not respond: {error}" for name, error in errors.items()}
+        return KafkaView(pods, metadata, errors_by_pod, dict(self._pod_names_by_id))
 
     def _map_brokers_to_pods(self, pods: Sequence[Pod], metadata: Mapping[str, BrokerResponse]) -> None:
         """Map broker ids to pods. On the first poll, raise Unknown if all pods are ready and a broker matches none."""

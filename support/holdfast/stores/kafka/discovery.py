@@ -168,9 +168,8 @@ def _merge_pools(pools: Sequence[_NodePool]) -> tuple[_NodePool, dict[str, Any]]
     server = pools[0].server
     workload = replace(pools[0].workload, others=[pool.workload for pool in pools[1:]])
     entry = workload.entry(server)
-    if cluster := workload.labels.get(
-        _STRIMZI_CLUSTER_LABEL
-    ):  # fixes for a StrimziPodSet are made in its Kafka resource
+    if cluster := workload.labels.get(_STRIMZI_CLUSTER_LABEL):
+        # Fixes for a StrimziPodSet are made in its Kafka resource.
         metadata = {**workload.body["metadata"], "ownerReferences": [{"kind": "Kafka", "name": cluster}]}
         workload = replace(workload, body={**workload.body, "metadata": metadata})
     if "owner" in entry:

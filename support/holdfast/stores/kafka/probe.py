@@ -133,9 +133,8 @@ class Producer(_PartitionProbe):
     """Produces one record per attempt. Attempts that start while a request is in flight form the next batch."""
 
     def __init__(self, spec: Mapping[str, Any]) -> None:
-        super().__init__(
-            spec, 2 * _ROUND_TRIP_TIMEOUT_S
-        )  # an attempt waits for the batch in flight, and then for its own
+        # An attempt waits for the batch in flight, and then for its own.
+        super().__init__(spec, 2 * _ROUND_TRIP_TIMEOUT_S)
         self._acks = -1 if spec["acks"] == "all" else int(spec["acks"])
         self._next_batch: list[int] = []
         self._results: dict[int, Result] = {}

@@ -121,9 +121,8 @@ class BrokerConnection:
         while not mechanism.is_done():
             step = await self._exchange(sasl.SaslAuthenticateRequest[1](auth_bytes=mechanism.auth_bytes()))
             mechanism.receive(bytes(check_response(step).auth_bytes))
-            self._renew_at = (
-                time.monotonic() + _SESSION_RENEWAL_FRACTION * (step.session_lifetime_ms or math.inf) / 1000
-            )
+            lifetime_ms = step.session_lifetime_ms or math.inf
+            self._renew_at = time.monotonic() + _SESSION_RENEWAL_FRACTION * lifetime_ms / 1000
 
     async def _exchange(self, request: Any) -> Any:
         """Send a request on the open connection. Return the response, or None if the request expects none."""
@@ -304,9 +303,8 @@ async def _delete_topics(connection: BrokerConnection, names: Sequence[str], tim
 
 
 async def _list_consumer_groups(connection: BrokerConnection) -> list[str]:
-    return [
-        group.group_id for group in check_response(await connection.send_request(admin.ListGroupsRequest[2]())).groups
-    ]
+    response = check_response(await connection.send_request(admin.ListGroupsRequest[2]()))
+    return [group.group_id for group in response.groups]
 
 
 async def _remove_topics(connection: BrokerConnection, arguments: Json) -> Json:

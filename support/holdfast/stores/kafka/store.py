@@ -340,7 +340,7 @@ class Kafka(
         weakest = min(least_replicated.values(), key=lambda partition: len(partition.replicas))
         # A test of a website must hit a leader that the website uses. Otherwise hit the active controller,
         # whose loss takes longest to recover from.
-        victim = weakest.leader if self.system.is_website else response["controller"]
+        target_broker_id = weakest.leader if self.system.is_website else response["controller"]
         internal_replicas: dict[str, int] = {}
         for name, partitions in response["internal"].items():
             internal_replicas[name] = min(len(partition["replicas"]) for partition in partitions)
@@ -350,7 +350,7 @@ class Kafka(
             response["broker"],
             internal_replicas,
             response["hidden"],
-            victim,
+            target_broker_id,
             response["voters"],
             is_single_broker=not self.entry.failover,
         )

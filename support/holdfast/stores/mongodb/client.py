@@ -131,9 +131,8 @@ class MongoMembers:
             "database": "admin",
             "commands": [{"hello": 1}],
         }
-        (response,) = self._workload.system.observer.ask_store("mongodb", "commands", request, within=_QUERY_TIMEOUT_S)[
-            "members"
-        ]
+        result = self._workload.system.observer.ask_store("mongodb", "commands", request, within=_QUERY_TIMEOUT_S)
+        (response,) = result["members"]
         if "error" in response:
             return [f"clients write to {host}, which is unreachable from the observer's namespace: {response['error']}"]
         member_processes = [server_process_id(member.hello) for member in view.members]
@@ -188,9 +187,8 @@ class MongoMembers:
 
     def _check_against_profile(self, view: MongoView) -> MongoView:
         """Return the view unchanged. Raise AccessDenied if the pods are unrelated servers, or only part of a set."""
-        if (
-            self._matches_profile
-        ):  # check only once: a pod that has just gone would look like a member that the profile omits
+        # Check only once: a pod that has just gone would look like a member that the profile omits.
+        if self._matches_profile:
             return view
         standalone = {member.pod.name: member.is_primary and not member.host for member in view.members}
         if len(standalone) > 1 and all(standalone.values()):

@@ -17,7 +17,7 @@ class Durability:
 
     config: Json  # the replica set's configuration; empty for a standalone server
     default: Json  # the reply to `getDefaultRWConcern`
-    profile_concern: Json  # the write concern of the profile
+    profile_concern: Json
     inherits_default_w: bool = False  # whether a write that names only `j` gets the default's `w`; else it gets 1
 
     @property

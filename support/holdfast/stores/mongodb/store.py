@@ -322,22 +322,19 @@ class MongoDB(
 
     def _fetch_durability(self, view: MongoView) -> Durability:
         """Read the default write concern, and combine it with the set's configuration. Raise Unknown if that fails."""
-        if view.settings_source is None:
+        member = view.settings_source
+        if member is None:
             raise Unknown(f"no member of the {self.name} reports its settings: {view.leadership(self.entry.min_pods)}")
-        default = self.members.fetch_settings(view.settings_source.pod)[0]
-        if view.settings_source.config and not default.get("ok") and not self._profile_concern:
+        default = self.members.fetch_settings(member.pod)[0]
+        if member.config and not default.get("ok") and not self._profile_concern:
             raise Unknown(
                 Explanation(
-                    f"{view.settings_source.pod.name} did not report its default write concern: {default.get('errmsg')}",
+                    f"{member.pod.name} did not report its default write concern: {default.get('errmsg')}",
                     remedies=["Set `write_concern` in the profile to the one that the application uses."],
                 )
             )
-        return Durability(
-            view.settings_source.config,
-            default,
-            self._profile_concern,
-            view.settings_source.hello["maxWireVersion"] >= _WIRE_8_0,
-        )
+        inherits_default_w = member.hello["maxWireVersion"] >= _WIRE_8_0
+        return Durability(member.config, default, self._profile_concern, inherits_default_w)
 
     @property
     def _profile_concern(self) -> dict[str, object]:

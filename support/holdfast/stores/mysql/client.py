@@ -85,7 +85,7 @@ class MysqlClient:
         return {**self.login, **self.replica_detection, "host": host, **arguments}
 
     def run_query(self, query: str, host: str, within: float = QUERY_TIMEOUT_S, **arguments: object) -> Json:
-        """Run one of the named queries in queries.py on `host`, and return its result. Raise `MysqlQueryFailed` on an error."""
+        """Run a named query from queries.py on `host`, and return its result. Raise `MysqlQueryFailed` on an error."""
         response = self.store.system.observer.ask_store(
             "mysql", query, self.build_request(host, **arguments), within=within
         )
@@ -98,11 +98,8 @@ class MysqlClient:
 
         With `writes`, they run only on a primary, and are committed. With `galera`, the member first catches up.
         """
-        return list(
-            self.run_query("sql", host, 5 * QUERY_TIMEOUT_S, statements=statements, writes=writes, galera=galera)[
-                "rows"
-            ]
-        )
+        result = self.run_query("sql", host, 5 * QUERY_TIMEOUT_S, statements=statements, writes=writes, galera=galera)
+        return list(result["rows"])
 
     def fetch_members(self, hosts: Mapping[str, str]) -> tuple[list[MysqlMember], dict[str, MysqlQueryFailed]]:
         """Fetch the state of each server in `hosts`, which maps names to addresses.
@@ -142,8 +139,9 @@ class MysqlClient:
             observation = f"{self.login['user']} has {', '.join(quotas)}, which holdfast would use up"
             raise access_denied(self.store.name, observation, _LIMITS_REMEDY)
         if member.read_only_bypass_privileges:
+            privileges = ", ".join(member.read_only_bypass_privileges)
             observation = (
-                f"{self.login['user']} has {', '.join(member.read_only_bypass_privileges)} on {member.name}, so it can bypass "
+                f"{self.login['user']} has {privileges} on {member.name}, so it can bypass "
                 "`read_only`: a replica would accept its writes, and a failover would look shorter than it is"
             )
             grants = [f"{', '.join(_REQUIRED_PRIVILEGES)} ON holdfast.*", _LIST_TABLES_GRANT]

@@ -21,8 +21,9 @@ _MAX_STUCK_COMMITS = 3
 
 
 class MysqlWriter(BlockingProbe[MysqlConnection]):
-    """Inserts one row per attempt, each in its own transaction. An error before COMMIT means that nothing
-    is stored.
+    """Inserts one row per attempt, each in its own transaction.
+
+    An error before COMMIT means that nothing is stored.
     """
 
     errors = (pymysql.Error,)

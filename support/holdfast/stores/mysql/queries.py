@@ -145,7 +145,7 @@ def _read_if_allowed(read: Callable[[], list[Json]]) -> list[Json] | None:
 
 
 def _read_server_state(connection: MysqlConnection, request: MysqlRequest) -> Json:
-    """Return the server's variables and replication status, and the account's grants, as the fields of a `Member`."""
+    """Return the server's variables and replication status, and the account's grants, as fields for `MysqlMember`."""
     variables = [*execute_sql(connection, _VARIABLES), *execute_sql(connection, _STATUS)]
     values = {row["Variable_name"].lower(): row["Value"] for row in variables}
     grants: list[str] = []
@@ -230,11 +230,8 @@ def _read_all_server_states(request: MysqlRequest, within: float) -> Json:
     """Read the state of all `hosts` concurrently. Each has a shorter timeout, so a hung one cannot fail them all."""
     read_state = _with_new_connection(_read_server_state)
     with ThreadPoolExecutor(len(request["hosts"])) as threads:
-        return {
-            "members": list(
-                threads.map(lambda host: read_state({**request, "host": host}, within / 3), request["hosts"])
-            )
-        }
+        states = threads.map(lambda host: read_state({**request, "host": host}, within / 3), request["hosts"])
+        return {"members": list(states)}
 
 
 def _encrypt_password(password: bytes, salt: bytes, public_key: bytes) -> bytes:

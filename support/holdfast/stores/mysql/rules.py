@@ -1,6 +1,6 @@
 """The findings of a MySQL or a MariaDB: each rule, with its fix, and the functions that detect it.
 
-discovery.py passes in the manifests. The other callers pass a `MysqlMember`, which has the variables of a running server.
+discovery.py passes in the manifests. The other callers pass a `MysqlMember`, which has a running server's variables.
 """
 
 from __future__ import annotations

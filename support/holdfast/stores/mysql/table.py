@@ -70,12 +70,11 @@ class MysqlTestTable:
     def create_table(self, host: str, cleanup_hosts: Callable[[], Sequence[str]]) -> None:
         """Create the table on `host`, and register its removal from `cleanup_hosts()` at the end of the scenario.
 
-        Raise NotOwned if a table of this name exists that holdfast did not create, and `MysqlQueryFailed` on an SQL error.
+        Raise NotOwned if holdfast did not create an existing table of this name, and `MysqlQueryFailed` if SQL fails.
         """
         store = self._client.store
-        for row in self._client.run_sql(
-            host, f"{_LISTING.format(self._client.database)} AND TABLE_NAME = '{self.name}'"
-        ):
+        same_name_sql = f"{_LISTING.format(self._client.database)} AND TABLE_NAME = '{self.name}'"
+        for row in self._client.run_sql(host, same_name_sql):
             if row["comment"] not in _OWNERSHIP_COMMENTS:
                 raise NotOwned(f"The table {self._client.database}.{self.name}", "Run the scenario again.")
         if self._may_be_replica:
@@ -134,14 +133,11 @@ class MysqlTestTable:
 
     def has_marker(self, host: str) -> bool:
         """Return whether the latest marker row has reached this server."""
-        return bool(
-            self._run_if_table_exists(
-                host, f"SELECT 1 FROM `{self.name}` WHERE client = '' AND seq = {self._marker_seq}"
-            )
-        )
+        query = f"SELECT 1 FROM `{self.name}` WHERE client = '' AND seq = {self._marker_seq}"
+        return bool(self._run_if_table_exists(host, query))
 
     def read_rows(self, host: str, *, of_primary: bool = False) -> list[StoredRow]:
-        """Read all test rows from `host`, or none if it has lost the table. Raise `MysqlQueryFailed` on any other error.
+        """Read all test rows from `host`, or none if it has lost the table. Raise `MysqlQueryFailed` on other errors.
 
         With `of_primary`, it is also an error if the server is not a primary.
         """

@@ -173,7 +173,10 @@ class Galera(InClusterMysql, ExplainsDowntime, GuardsOutage, NeedsBootstrap, Rep
     """A Galera cluster, in which every member of the primary component accepts writes."""
 
     def check_topology(self, view: MysqlView) -> None:
-        """Raise AccessDenied if the servers do not match the profile, or are a standby of another cluster."""
+        """Check that the servers match the profile, and are not a standby of another cluster.
+
+        Otherwise raise AccessDenied, which makes the scenario inconclusive and tells the user what to correct.
+        """
         super().check_topology(view)
         if standby := next((member.name for member in view.members if member.replicates), ""):
             observation = f"{standby} replicates from another server, so a test write could break replication"

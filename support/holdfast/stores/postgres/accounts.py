@@ -23,7 +23,7 @@ class PostgresBase(BaseStore, ReportsConnectionLimits):
     """The base class of in-cluster and external PostgreSQL stores: accounts, SQL clients and holdfast's test table."""
 
     entry: PostgresSection
-    slow_write_seconds = 0.0  # seconds; see `write_slowly`
+    slow_write_seconds = 0.0  # see `write_slowly`
 
     def write_slowly(self, seconds: float) -> Traffic:
         """Start a single writer at `SLOW_RATE`, which may run for up to `seconds`."""

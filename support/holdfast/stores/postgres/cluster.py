@@ -182,9 +182,8 @@ class Postgres(
             volume_findings = rules.detect_missing_volume(self, primary) if check_volume else []
             return self._find_data_loss_risks(primary, [], volume_findings, replicated=False)
         view = self.view(deadline)
-        while (
-            not view.knows_replication and len(view.write_addresses) < 2 and not deadline.over
-        ):  # a failover may be ending
+        # A failover may be just ending, so wait for a primary.
+        while not view.knows_replication and len(view.write_addresses) < 2 and not deadline.over:
             SYSTEM_CLOCK.sleep(deadline.left(at_most=_PRIMARY_POLL_S))
             view = self.view(deadline)
         if view.leader is None or not view.knows_replication:
@@ -219,9 +218,7 @@ class Postgres(
             return self.with_fixes(wrong_services)
 
     def _lacks_data_volume(self, pod: Pod) -> bool:
-        """Return whether the pod's data is not on any volume, not even an emptyDir, so that a container
-        crash loses it.
-        """
+        """Return whether the pod's data is on no volume, not even an emptyDir, so that a container crash loses it."""
         folder = main_data_folder(self, pod)
         body = self.system.cluster.get("pods", pod.name, self.system.namespace)
         return bool(folder) and mount_containing(body, self.entry.container, folder) is None
@@ -353,11 +350,9 @@ class Postgres(
 
     def failover_blocked(self) -> str:
         """Return a message if automatic failover is paused, or else an empty string."""
-        return (
-            PAUSED
-            if self.manager.timing(self.view(Deadline(MEMBER_QUERY_TIMEOUT_S)).settings, self.system.clients()).paused
-            else ""
-        )
+        live_settings = self.view(Deadline(MEMBER_QUERY_TIMEOUT_S)).settings
+        timing = self.manager.timing(live_settings, self.system.clients())
+        return PAUSED if timing.paused else ""
 
     def failover_report(self, limit: float) -> tuple[Sequence[str], Sequence[str]]:
         """Return lines about the failover settings and history, and the reasons why a failover would exceed `limit`.
@@ -373,9 +368,7 @@ class Postgres(
         return observations, settings.blame(limit)
 
     def _locate_primary(self) -> tuple[str, list[str], str]:
-        """Return the recorded primary's name, the IP addresses that writes are routed to, and a proxy's
-        error, if any.
-        """
+        """Return the recorded primary's name, the IP addresses that writes are routed to, and any proxy error."""
         backends = self._write_service.read_backends()
         host_lists.require_write_endpoint(self, self._write_service.service, backends)
         addresses, proxy_error = backends.addresses, ""
@@ -415,9 +408,7 @@ class Postgres(
         return [pod.ip for pod in pods if pod.name == self.aliases.get(started)]
 
     def _synchronous_names(self, read_replication: Callable[[], Sequence[Row]]) -> str:
-        """Return the comma-separated synchronous replicas, from the failover manager or else from
-        pg_stat_replication.
-        """
+        """Return the comma-separated synchronous replicas, from the failover manager or else pg_stat_replication."""
         recorded = self.manager.synchronous()
         return ",".join(synchronous_replica_names(read_replication())) if recorded is None else recorded
 
@@ -426,9 +417,9 @@ class Postgres(
 
         A later rejection is not a mistake in the profile: it means that the member came back without its data.
         """
-        if not self._access.proven and (
-            denied := authentication.explain_server_rejection(self.name, host, self._reader, error)
-        ):
+        if self._access.proven:
+            return
+        if denied := authentication.explain_server_rejection(self.name, host, self._reader, error):
             raise denied from error
 
     def _query_members(self) -> list[PostgresMember]:
@@ -490,9 +481,9 @@ class Postgres(
         Raise AccessDenied if there are none but the account cannot see the server's `synchronous_commit`.
         """
         client_for_database = partial(self._sql_as, self._reader, 0)
-        declared = [finding for finding in self.manifest_findings if finding.rule is rules.UNSAFE_AT_START]
+        manifest_findings = [finding for finding in self.manifest_findings if finding.rule is rules.UNSAFE_AT_START]
         findings, has_hidden_setting = durability.find_durability_risks(
-            client_for_database, leader, replicas, declared, replicated=replicated
+            client_for_database, leader, replicas, manifest_findings, replicated=replicated
         )
         if has_hidden_setting and not (known_risks or findings):
             raise durability.hidden_setting_error(self.name, self._reader)

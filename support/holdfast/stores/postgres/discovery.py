@@ -271,7 +271,10 @@ def _with_pooler_account(draft: DiscoveredComponent, proxy: Proxy) -> Discovered
     account = _draft_account(workload, server, hint("postgres.passwords")[1:])
     if not account["secret"] or account.get("user") not in users:
         return draft
-    comment = f"the only user that {proxy.program} accepts; it needs GRANT pg_monitor TO {account['user']}; {NO_PUBLICATION_NOTE}"
+    comment = (
+        f"the only user that {proxy.program} accepts; it needs GRANT pg_monitor TO {account['user']}; "
+        f"{NO_PUBLICATION_NOTE}"
+    )
     return replace(draft, entry={**draft.entry, "account": account}, comments={**draft.comments, "account": comment})
 
 

@@ -55,9 +55,7 @@ class DatabaseDiverged(ExecFault, NothingToRevert):
         return f"{self.place} has {self.rows} diverging rows"
 
     def _run_psql(self, cluster: Cluster, statement: str) -> str:
-        """Run a statement with psql in the member's container, and return the output. Raise FaultFailed on
-        an error.
-        """
+        """Run a statement with psql in the member's container, and return the output. Raise FaultFailed on error."""
         options = ["--no-psqlrc", "--quiet", "--tuples-only", "--no-align", "--set=ON_ERROR_STOP=1"]
         variables = [f"--set=ledger={self.ledger}", f"--set=number={self.rows}", f"--set=table={self.table}"]
         connection = ["--host=/run/postgresql", "--username=postgres", f"--dbname={self.database}"]

@@ -53,7 +53,10 @@ def _check_host_list(database: Postgres, host_list: WriteEndpoint) -> str:
 
 
 def _check_endpoint(database: Postgres, endpoint: WriteEndpoint) -> str:
-    """Return why the endpoint does not route to the primary, or an empty string if it does."""
+    """Return why the endpoint does not route to the primary, or an empty string if it does.
+
+    Raise AccessDenied if it blocks holdfast, or routes to a server of another database.
+    """
     if endpoint.is_host_list:
         return _check_host_list(database, endpoint)
     service = PrimaryService(database, endpoint.name, endpoint.word)

@@ -81,11 +81,8 @@ class ExternalPostgres(PostgresBase, OutsideStore, ReportsOtherRisks):
     @cached_property
     def _timeline_sql(self) -> str:
         """The SQL expression for the server's timeline. It yields an empty string if the server cannot report one."""
-        return (
-            TIMELINE
-            if self.writer_sql.value(self.leader_address, _CAN_READ_TIMELINE, within=QUERY_TIMEOUT_S)
-            else _NO_TIMELINE
-        )
+        can_read = self.writer_sql.value(self.leader_address, _CAN_READ_TIMELINE, within=QUERY_TIMEOUT_S)
+        return TIMELINE if can_read else _NO_TIMELINE
 
     def try_out(self) -> list[str]:
         """Return the problems that would prevent a run.
@@ -94,9 +91,8 @@ class ExternalPostgres(PostgresBase, OutsideStore, ReportsOtherRisks):
         """
         if (problems := super().try_out()) or self.system.profile.allow.why_no_test_data(self.address.host):
             return problems
-        return collect_all_problems(
-            partial(self.ledger_table.require_create_privilege, self.name, self.account)
-        ) or drill.preflight_problems(self)
+        check_privilege = partial(self.ledger_table.require_create_privilege, self.name, self.account)
+        return collect_all_problems(check_privilege) or drill.preflight_problems(self)
 
     def risks(self, deadline: Deadline) -> list[str]:
         """Return the primary's settings and tables that can lose confirmed writes.
@@ -143,9 +139,8 @@ class ExternalPostgres(PostgresBase, OutsideStore, ReportsOtherRisks):
         self._require_no_other_run()
         system.clean_up("remove the rows of the writers", partial(self._remove_rows, ledger_id))
         table.create(ledger_id, self._timeline_sql)
-        rate, seconds = (
-            (SLOW_RATE, self.slow_write_seconds) if self.slow_write_seconds else (self.rate, MAX_PROBE_RUN_S)
-        )
+        rate = SLOW_RATE if self.slow_write_seconds else self.rate
+        seconds = self.slow_write_seconds or MAX_PROBE_RUN_S
         probe = writer.direct_probe(system, DIRECT, self.leader_address, ledger_id, system.cap_rate(rate))
         probe = replace(probe, server=_SERVER_NAME_SQL, connect_s=_CONNECT_S)
         run = system.observer.start(

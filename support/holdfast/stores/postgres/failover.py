@@ -187,9 +187,8 @@ def read_change(incident: PostgresFailover, deadline: Deadline) -> PrimaryChange
     former_primary = incident.leader.name
     successors = {write.answered_by for write in incident.writes_after_takeover()} - {former_primary}
     elapsed_s = int(SYSTEM_CLOCK.now() - incident.at)
-    causes = incident.blame_slow_timeouts(
-        incident.settings.blame(elapsed_s)
-    )  # only settings that explain so long a wait
+    # Blame only the settings that explain so long a wait.
+    causes = incident.blame_slow_timeouts(incident.settings.blame(elapsed_s))
     database = postgres_of(incident.system)
     history = history_entry(incident) if database.keeps_record else None
     change = PrimaryChange(former_primary, sorted(successors), history, causes)

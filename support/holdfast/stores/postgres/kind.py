@@ -60,13 +60,13 @@ class PostgresStore(Postgres, ReadsMembers, RemovesTestData, ReportsOtherRisks, 
         self.require_access()
         if problems := super().try_out():
             return problems
-        if obstacles := collect_all_problems(
-            partial(endpoints.check_write_endpoints, self), self._require_table_privileges
-        ):
+        check_endpoints = partial(endpoints.check_write_endpoints, self)
+        if obstacles := collect_all_problems(check_endpoints, self._require_table_privileges):
             return obstacles
         return drill.preflight_problems(self)
 
     def _require_table_privileges(self) -> None:
+        """Check, without writing, that the account can create the test table, and raise an error if it cannot."""
         self.ledger_table.require_create_privilege(self.name, self.account)
 
     def other_risks(self) -> Sequence[str]:

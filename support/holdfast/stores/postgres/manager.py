@@ -58,9 +58,7 @@ class Manager(Protocol):
         """
 
     def settings(self) -> Mapping[str, Any]:
-        """Return the live settings, including `synchronous_mode` and `pause`. They are empty if they cannot
-        be read.
-        """
+        """Return the live settings, including `synchronous_mode` and `pause`, or an empty mapping if unreadable."""
 
     def timing(self, settings: Mapping[str, Any], clients: ClientTimeouts) -> FailoverSettings:
         """Return the timeouts from which the expected failover times are computed."""

@@ -13,7 +13,8 @@ START_TIME_SQL = "extract(epoch FROM pg_postmaster_start_time())::text"
 IDENTITY_SQL = f"/*NO LOAD BALANCE*/ SELECT {START_TIME_SQL} AS started, random() AS volatile"
 # A replica that does not stream reports the timeline of its last checkpoint.
 MEMBER_STATE_SQL = f"""
-SELECT pg_is_in_recovery() AS follows, (SELECT status FROM pg_stat_wal_receiver) AS receiver, {START_TIME_SQL} AS started,
+SELECT pg_is_in_recovery() AS follows, (SELECT status FROM pg_stat_wal_receiver) AS receiver,
+  {START_TIME_SQL} AS started,
   CASE WHEN pg_is_in_recovery()
     THEN coalesce((SELECT received_tli FROM pg_stat_wal_receiver), (SELECT timeline_id FROM pg_control_checkpoint()))
     ELSE ('x' || left(pg_walfile_name(pg_current_wal_lsn()), 8))::bit(32)::int

@@ -23,9 +23,8 @@ RETURNING {server}, timeline"""
 # How long a connection is reused. A new one costs the server a process and 25 ms. An old one may still go to a former
 # primary that the Service no longer selects.
 _MAX_REUSE_S = 0.5
-_MAX_SPARE_CONNECTIONS = (
-    4  # limits idle connections and waiting statements, because each counts against max_connections
-)
+# Limits idle connections and waiting statements, because each counts against max_connections.
+_MAX_SPARE_CONNECTIONS = 4
 _MAX_OPENING = 2  # how many connections extra attempts may open at once
 _OPEN_EVERY_S = 0.02
 _CONNECTION_ENDED = ("08", "57P")  # SQLSTATE classes after which the statement may still have been applied
@@ -44,9 +43,7 @@ class DirectProbe(LedgerProbe):
         self._opening = 0  # extra attempts in progress on a new connection
         self._last_opened_at = -math.inf
         self._running_statements = 0
-        self._reuses_connection = bool(
-            spec.get("keeps")
-        )  # whether scheduled attempts also reuse a connection while it works
+        self._reuses_connection = bool(spec.get("keeps"))  # for scheduled attempts too, as long as it works
         self._max_reuse_s = math.inf if self._reuses_connection else _MAX_REUSE_S
         self._keep_idle_until = math.inf if self._reuses_connection else 0.0  # each extra attempt extends this
 
@@ -54,11 +51,9 @@ class DirectProbe(LedgerProbe):
         """Insert the row with sequence number `seq`, and return the outcome."""
         requested_at = time.monotonic()
         connection = self._idle.pop()[1] if self._reuses_connection and self._idle else await self._connect()
-        return (
-            connection
-            if isinstance(connection, Result)
-            else await self._insert_and_release(connection, requested_at, seq)
-        )
+        if isinstance(connection, Result):
+            return connection
+        return await self._insert_and_release(connection, requested_at, seq)
 
     async def extra(self, seq: int) -> Result:
         """Insert a row between the scheduled attempts, on an idle connection if there is one.

@@ -79,7 +79,7 @@ def describe_lagging_replicas(system: Installation, ledger: str, newest: Attempt
         if not query_returns_rows(system, pod, query, ledger, newest.probe, newest.seq):
             delay = float(system.sql.value(pod.ip, _DELAY))
             if delay:
-                problems.append(f"{pod.name} is {delay:g} s behind, as it is set to be by recovery_min_apply_delay")
+                problems.append(f"{pod.name} is {delay:g} s behind because of its recovery_min_apply_delay")
             else:
                 problems.append(f"{pod.name} is behind the primary")
     return problems

@@ -271,7 +271,7 @@ def _drop_replica_sooner(set_parameters: ParameterSetter, finding: Finding) -> l
 def fixes_for(
     workload: DeclaredWorkload, server: Json, setter: ParameterSetter | None = None, volume: str = ""
 ) -> FixesByRule:
-    """Return the fixes of one database.
+    """Map each rule to the function that builds its fix, for the PostgreSQL in the container `server`.
 
     A failover manager that owns the server's parameters passes its `setter`. `volume` is the size of the volume, if
     the workload's template does not give it.

@@ -194,7 +194,11 @@ class PostgresSection(_Managed):
         return services
 
     def labels_behind(self, service: str) -> Mapping[str, str]:
-        """Return the role label that a Service's pods must have: replica for `followers`, and otherwise primary."""
+        """Return the role label that a Service's pods must have: replica for `followers`, and otherwise primary.
+
+        The result is empty if no failover manager is known to label the pods, or if clients write to a host list and
+        not to this Service.
+        """
         if self.failover is None:
             return {}
         if self.host_list and service != self.followers and self.parse_endpoint(service) not in self.ways:

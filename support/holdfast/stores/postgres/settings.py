@@ -11,9 +11,7 @@ from holdfast.stores.postgres import budgets
 from holdfast.verdicts.recovery_budget import NOT_DERIVED, RecoveryBudget
 
 Figure = tuple[str, str]  # name and value
-SYNCHRONOUS_MODE = (
-    "synchronous_mode"  # whether replication is synchronous; every manager's settings have it, and `pause`
-)
+SYNCHRONOUS_MODE = "synchronous_mode"  # every manager's settings have this key, and `pause`
 SYNCHRONOUS_MODE_NAME = "mode_called"  # the manager's own name for that setting, if it differs
 _SMALLEST_TTL = 20.0  # seconds; Patroni silently raises anything smaller
 

@@ -34,7 +34,7 @@ class WalRetention:
 
     slots: Sequence[tuple[str, bool]]  # (name, is active) for each slot that is never dropped automatically
     limit: int  # max_slot_wal_keep_size; negative for no limit
-    wal_keep_size: int  # wal_keep_size
+    wal_keep_size: int
     volume: int  # 0 if the WAL is not on a PersistentVolumeClaim
 
     def __str__(self) -> str:
@@ -120,11 +120,9 @@ def cannot_fill_the_volume() -> ComplaintMatcher[WalRetention]:
 
     def complaints(retention: WalRetention) -> list[str]:
         volume_clause = f"and the volume has {retention.volume} MB"
-        problems = (
-            [f"wal_keep_size is {retention.wal_keep_size} MB, {volume_clause}"]
-            if 0 < retention.volume <= retention.wal_keep_size
-            else []
-        )
+        problems = []
+        if 0 < retention.volume <= retention.wal_keep_size:
+            problems.append(f"wal_keep_size is {retention.wal_keep_size} MB, {volume_clause}")
         names = ", ".join(name if active else f"{name} (inactive)" for name, active in retention.slots)
         if names and retention.limit < 0:
             problems.append(f"the slot keeps WAL without limit: {names}; max_slot_wal_keep_size is -1")

@@ -173,8 +173,9 @@ class PostgresLedgerTable:
             if error.sqlstate == _FOREIGN:
                 raise _foreign_table_error() from error
             if error.sqlstate == _PUBLISHED:
+                table = qualified_table_name(self._schema)
                 raise Refusal(
-                    f"The test table {qualified_table_name(self._schema)} would be replicated by {error.error.splitlines()[0]}, "
+                    f"The test table {table} would be replicated by {error.error.splitlines()[0]}, "
                     "and a subscriber without that table would stop.",
                     "Nothing was written. Give holdfast a database of its own: CREATE DATABASE holdfast OWNER <its "
                     "user>; and in the profile's `account`: `database: holdfast`, without `table_schema`.",

@@ -22,11 +22,9 @@ class PostgresMember:
 
     pod: Pod
     label: str  # the value of its role label
-    in_recovery: bool | None  # whether it is in recovery; None if it did not respond
+    in_recovery: bool | None  # None if it did not respond
     receiver: str  # the status in pg_stat_wal_receiver
-    reported_primaries: (
-        Sequence[str] | None
-    )  # the primaries that it reports; None if members do not know the primary's name
+    reported_primaries: Sequence[str] | None  # None if members do not know the primary's name
     timeline: int = 0  # 0 if it reported none
     error: str = ""
 

@@ -93,9 +93,8 @@ def write(system: Installation) -> Traffic:
     ledger = new_ledger(system)
     host_lists.report_assumed_timeout(database.entry)
     database.require_access()
-    endpoints.check_write_endpoints(
-        database
-    )  # raises if an endpoint is blocked or leads elsewhere; the writers measure the rest
+    # This raises if an endpoint is blocked or leads to another database. The writers measure any other problem.
+    endpoints.check_write_endpoints(database)
     require_free_space(database)
     # Registered first, so that it runs after the writers have ended and the database has recovered.
     system.clean_up("remove the rows of the writers", lambda: database.ledger_table.remove_ledger(ledger))

@@ -15,9 +15,8 @@ PREFIX = "holdfast."
 POLICY = "effective_policy_definition"
 MAX_MESSAGES_PER_S = 50.0  # limits the publishers, because their messages pile up while there is no consumer
 TEST_QUEUE_EXPIRY_S = 3600  # the server deletes a test queue that is unused for this long
-_MAX_MESSAGES = int(
-    1.5 * MAX_MESSAGES_PER_S * MAX_PROBE_RUN_S
-)  # per scenario, including those of a publisher that is pinned to one server
+# Per scenario, including the messages of a publisher that is pinned to one server.
+_MAX_MESSAGES = int(1.5 * MAX_MESSAGES_PER_S * MAX_PROBE_RUN_S)
 LONGEST_WAIT_MS = int(2000 * MAX_PROBE_RUN_S)
 # A policy with lower limits would drop messages from the test queue, and they would seem lost.
 _MIN_POLICY_LIMITS = {

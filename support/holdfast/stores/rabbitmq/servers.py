@@ -96,7 +96,7 @@ class RabbitMqServers:
         return pods_by_node, {name: view for name, view in views.items() if name not in errors}, errors
 
     def responding_pod(self) -> Pod:
-        """Return the responding pod that is connected to the most nodes. Raise `RabbitMqRequestFailed` if none responds."""
+        """Return the pod that is connected to the most nodes. Raise `RabbitMqRequestFailed` if none responds."""
         return best_connected_pod(*self.fetch_nodes())
 
     def get(self, pod: Pod, *paths: str) -> list[Any]:

@@ -450,7 +450,10 @@ class RabbitMq(
             "durable": template.api_fields["durable"],
             "arguments": template.arguments_for_test_queue(name),
         }
-        remedy = f"`holdfast uninstall` removes them, and so does the server after {TEST_QUEUE_EXPIRY_S // 60} minutes without use."
+        expiry_minutes = TEST_QUEUE_EXPIRY_S // 60
+        remedy = (
+            f"`holdfast uninstall` removes them, and so does the server after {expiry_minutes} minutes without use."
+        )
         leftover = Leftover(f'the store "{self.name}"', _LEFTOVER_KIND, name, remedy)
         servers.run_amqp_query(pod, "sign_in", {})
         self.system.left_data.register_removal(

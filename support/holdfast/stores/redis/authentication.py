@@ -58,8 +58,8 @@ def raise_if_access_denied(
 ) -> None:
     """Raise AccessDenied if an error reply means that holdfast's login or permissions are wrong.
 
-    Nothing is raised if `has_responded`, which means that every server has accepted holdfast before. A server that rejects
-    it now has restarted with different settings, and that is the platform's failure.
+    Nothing is raised if `has_responded`, which means that every server has accepted holdfast before. A server that
+    rejects it now has restarted with different settings, and that is the platform's failure.
     """
     if not has_responded and (access_error := to_access_error(store_name, server_name, error, user, profile_prefix)):
         raise access_error from error

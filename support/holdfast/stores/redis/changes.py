@@ -116,10 +116,8 @@ class RedisReconfigurer:
         has_flag = flag in self.container.get("args", []) or flag in self.container.get("command", [])
         if has_flag or (not occurrences and self._accepts_arguments()):
             return self._append_arguments_command(flag, value) if restart else None
-        if (
-            name == "appendonly" and self.shared_config_maps
-        ):  # the other workloads' servers have no append-only file yet
-            return None
+        if name == "appendonly" and self.shared_config_maps:
+            return None  # the other workloads' servers have no append-only file yet
         if len(occurrences) == 1:
             target, line = occurrences.pop()
             return self._replace_text_command(target, line, directive, restart=restart)

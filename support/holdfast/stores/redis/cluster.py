@@ -221,17 +221,13 @@ class Redis(RespWorkload, Store, EstimatesTakeover, RemovesTestData):
         test_keys.delete(partial(self.send_to_server, self.leading_pod()), keys)
 
     def setting(self, pod: Pod, name: str) -> str | None:
-        """Read a setting with CONFIG GET. Return None if CONFIG is renamed or forbidden, or there is no
-        such setting.
-        """
+        """Read a setting with CONFIG GET. Return None if it does not exist, or if CONFIG is renamed or forbidden."""
         with contextlib.suppress(RespError):
             return parse_pairs(self.send_to_server(pod, ["CONFIG", "GET", name])[0]).get(name)
         return None
 
     def run_id_at(self, host: str, port: int = 0) -> str:
-        """Return the `run_id` of the server that responds at an in-cluster address, or an empty string if
-        it has none.
-        """
+        """Return the `run_id` of the server that responds at an in-cluster address, or "" if it has none."""
         return parse_info(self.send_commands(host, ["INFO", "server"], port=port)[0]).get("run_id", "")
 
     def scan_keys(self, pod: Pod, pattern: str) -> list[str]:
@@ -239,15 +235,11 @@ class Redis(RespWorkload, Store, EstimatesTakeover, RemovesTestData):
         return test_keys.scan_keys(partial(self.send_to_server, pod), pattern)
 
     def record_leftover_keys(self) -> LeftoverCounter:
-        """Record that this run may leave test keys behind, and return that record. Call this before the
-        first write.
-        """
+        """Record that this run may leave test keys behind, and return that record. Call this before writing."""
         return test_keys.record_leftover_keys(self.system, self.name, self.key(""))
 
     def remove_own_data(self) -> str:
-        """Delete the test keys that earlier runs left behind. Return a summary, or an empty string if none were
-        deleted.
-        """
+        """Delete the test keys that earlier runs left behind. Return a description of them, or "" if none."""
         return test_keys.remove_leftover_keys(
             self.system, partial(self.send_to_server, self.leading_pod()), self.key("")
         )
@@ -264,9 +256,7 @@ class Redis(RespWorkload, Store, EstimatesTakeover, RemovesTestData):
         return [server.pod for server in self.view().servers] if self.entry.cluster else super().holders()
 
     def has_primary_among(self, pods: Sequence[Pod]) -> bool:
-        """Return whether any of these pods may be a master, of any shard. A server that does not respond
-        may be one.
-        """
+        """Return whether any of these pods may be the master of any shard. An unresponsive server may be one."""
         return any(self._query_server(pod).role != "slave" for pod in pods)
 
     def followers(self) -> list[Pod]:
@@ -275,9 +265,7 @@ class Redis(RespWorkload, Store, EstimatesTakeover, RemovesTestData):
         return [pod for pod in super().followers() if pod.uid in member_uids]
 
     def healthy_matcher(self) -> ComplaintMatcher[CacheView]:
-        """Return a matcher for a healthy Redis: one master with all its replicas online, on which all
-        Sentinels agree.
-        """
+        """Return a matcher that requires one master, all its replicas online, and agreement among the Sentinels."""
         return agrees_on_one_master(self.entry.min_pods - 1, self._expected_sentinels)
 
     @property

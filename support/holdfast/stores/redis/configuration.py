@@ -119,9 +119,9 @@ class RedisStartupConfig:
     @property
     def appendonly(self) -> str:
         """The `appendonly` setting at startup: "yes", "no", or an empty string if the manifests do not show it."""
-        if value := self.certain_value("appendonly", "no") or self.last_match(
-            rf"(?:_AOF_ENABLED=|appendonly{_SPACE})(yes|no)\b"
-        ):
+        if value := self.certain_value("appendonly", "no"):
+            return value
+        if value := self.last_match(rf"(?:_AOF_ENABLED=|appendonly{_SPACE})(yes|no)\b"):
             return value
         return "no" if self._seems_complete and "appendonly" not in self._text else ""
 
@@ -154,9 +154,7 @@ class RedisStartupConfig:
 
     @property
     def master_name(self) -> str:
-        """The name under which this Sentinel monitors the master, or an empty string if the manifests do
-        not show it.
-        """
+        """The name under which this Sentinel monitors the master, or "" if the manifests do not show it."""
         directive = r"sentinel (?:monitor|down-after-milliseconds|failover-timeout|parallel-syncs) ([\w.-]+) "
         return self.last_match(directive) or self.last_match(hint("redis.master_name"))
 

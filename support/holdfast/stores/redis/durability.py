@@ -204,8 +204,9 @@ def is_stored_on_servers(server_count: int, stored: StoredValue) -> ComplaintMat
 
 
 def lose_every_server(world: World) -> ServerLosses:
-    """Crash the master, then force-delete each server in turn. After each loss, wait for recovery and read the test
-    value.
+    """Crash the master, then force-delete each server in turn.
+
+    After each loss, wait for recovery and read the test value.
     """
     reject_data_loss_risk(world, redis_of(world.installation))
     stored = world.things.get(StoredValue)

@@ -205,8 +205,7 @@ class ExternalRedis(OutsideStore, RespWorkload, ReportsConnectionLimits):
             raise Unknown(f"{self.address} rejected the request to read the test keys back: {error}") from error
 
     def remove_own_data(self) -> str:
-        """Delete the test keys that earlier runs left behind. Return a summary, or an empty string if none were
-        deleted.
+        """Delete the test keys that earlier runs left behind. Return a description of them, or "" if none.
 
         The store is not searched unless the profile allows test data in it.
         """

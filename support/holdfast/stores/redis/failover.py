@@ -52,9 +52,7 @@ class MasterFailover(Failover):
 
     @property
     def name(self) -> str:
-        """The master's host name or address before the fault, as the Sentinels reported it. Empty without
-        Sentinels.
-        """
+        """The master's host before the fault, as the Sentinels reported it. Empty without Sentinels."""
         return next((sentinel.master for sentinel in self.before.sentinels if not sentinel.error), "")
 
     @property
@@ -63,8 +61,9 @@ class MasterFailover(Failover):
         return 0
 
     def downtime_causes(self, limit: float) -> list[str]:
-        """Return the findings that may explain a slow failover, including dead members that the Sentinels still listed
-        before the fault.
+        """Return the findings that may explain a slow failover.
+
+        They include dead members that the Sentinels still listed before the fault.
         """
         redis = redis_of(self.system)
         dead_members = attribute_to(redis.name, rules.detect_dead_members(self.before, redis.entry))
@@ -118,8 +117,8 @@ class MasterFailover(Failover):
 
         If the fault froze all replicas, so that no write could be replicated, the time counts from when they resumed.
         """
-        if refused := self.world.things.find(WritesWithoutReplica):  # the write probe has already stopped
-            expect(refused, accepts_writes_again(limit), f"The cache did not accept new data again within {limit:g} s")
+        if writes := self.world.things.find(WritesWithoutReplica):  # the write probe has already stopped
+            expect(writes, accepts_writes_again(limit), f"The cache did not accept new data again within {limit:g} s")
         else:
             require_write_downtime_within(self, self.noun, limit)
 
@@ -277,7 +276,8 @@ def rejects_unreplicated_writes() -> ComplaintMatcher[WritesWithoutReplica]:
         if accepted:
             settings = ", ".join(f"{name} {value}" for name, value in writes.settings.items())
             problems.append(
-                f"the cache accepts writes that no replica has: {len(accepted)} of {len(writes.attempts)} were accepted "
+                "the cache accepts writes that no replica has: "
+                f"{len(accepted)} of {len(writes.attempts)} were accepted "
                 f"although the replicas had been frozen for {writes.limit:g} s or more ({settings})"
             )
         if writes.stored.phantom:
@@ -286,7 +286,7 @@ def rejects_unreplicated_writes() -> ComplaintMatcher[WritesWithoutReplica]:
             _require_noreplicas_errors(writes)
         return problems
 
-    return without_complaints("every write is rejected while no replica is connected", complaints)
+    return without_complaints("every write is rejected while the replicas are frozen", complaints)
 
 
 def _require_noreplicas_errors(writes: WritesWithoutReplica) -> None:

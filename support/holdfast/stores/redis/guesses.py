@@ -11,8 +11,7 @@ from holdfast.stores.redis.cluster import Redis
 
 
 def verify(redis: Redis, guess: Finding) -> list[Finding]:
-    """Check a finding that was guessed from the manifests against the running servers, and return the findings that
-    hold.
+    """Check a finding that was guessed from the manifests against the servers. Return the findings that hold.
 
     If the live setting cannot be read, return the guess unchanged.
     """

@@ -28,7 +28,7 @@ class RedisMemory:
     server: str
     evicted: int  # keys evicted since the server started
     policy: str  # its maxmemory-policy
-    maxmemory: int  # its maxmemory in bytes; 0 means no limit
+    maxmemory: int  # in bytes; 0 means no limit
     used: int
     write_error: str = ""  # why the server rejects a new key, if it does
 

@@ -61,9 +61,8 @@ def partition_risks(redis: Redis) -> list[Finding]:
     max_lag = redis.setting(master, "min-replicas-max-lag")
     if min_replicas is None or max_lag is None:
         # CONFIG is unavailable, but INFO has this field only if both settings are enabled.
-        requires_replica = "min_slaves_good_slaves" in parse_info(
-            redis.send_to_server(master, ["INFO", "replication"])[0]
-        )
+        info = parse_info(redis.send_to_server(master, ["INFO", "replication"])[0])
+        requires_replica = "min_slaves_good_slaves" in info
         min_replicas = "" if requires_replica else "0"
         max_lag = ""
     return rules.detect_writes_without_replica(

@@ -17,7 +17,7 @@ from holdfast.observer.agent.probes import LedgerProbe
 from holdfast.observer.agent.result import Result
 from holdfast.stores.redis.queries import ErrorReply, Login, RedisConnection
 
-HostPort = tuple[str, int]  # host and port
+HostPort = tuple[str, int]
 
 _HEAD_START_S = 0.1  # the wait before the next server is queried in parallel; a healthy one responds from memory
 _LOOKUP_TIMEOUT_S = 1.0
@@ -53,9 +53,7 @@ class CacheProbe(LedgerProbe):
         self._is_external = bool(spec.get("outside"))
 
     async def attempt(self, seq: int) -> Result:
-        """Write the key with sequence number `seq`, and return the outcome. Send nothing once memory is
-        nearly full.
-        """
+        """Write key number `seq`, and return the outcome. Send nothing once memory is nearly full."""
         if self.ledger in _STOPPED_LEDGERS:
             return Result("unsent")
         deadline = asyncio.get_running_loop().time() + self.within
@@ -108,9 +106,7 @@ class CacheProbe(LedgerProbe):
         return str(reply[0]), int(reply[1])
 
     async def _query_slot_owner(self, connection: RedisConnection, queried_host: str) -> HostPort:
-        """Return the host and port of the master that owns the test keys' hash slot. Raise OSError if there
-        is none.
-        """
+        """Return the address of the master that owns the test keys' hash slot. Raise OSError if there is none."""
         for first, last, (host, port, *_), *_ in await connection.execute("CLUSTER", "SLOTS"):
             if first <= self._slot <= last:
                 return str(host or queried_host), int(port)
@@ -157,9 +153,7 @@ class CacheProbe(LedgerProbe):
 
 
 async def _read_server_address(connection: RedisConnection) -> str:
-    """Return the IP address of the server behind a Service or proxy, or an empty string if it reports no
-    usable one.
-    """
+    """Return the IP address of the server behind a Service or proxy, or "" if it reports no usable one."""
     try:
         match = re.search(r"\bladdr=\[?([^\s\]]+)\]?:\d+", str(await connection.execute("CLIENT", "INFO")))
     except ErrorReply:

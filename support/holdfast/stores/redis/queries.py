@@ -68,8 +68,9 @@ def _skip_handshake(connection: AbstractConnection) -> None:
 
 
 class _SingleConnection(Connection):
-    """A connection that sends each command once, and returns raw replies: no HELLO, CLIENT SETINFO, retry
-    or reconnect.
+    """A connection that sends each command once, and returns raw replies.
+
+    It sends neither HELLO nor CLIENT SETINFO, and never retries or reconnects.
     """
 
     def __init__(self, host: str, port: int, tls: Tls | None) -> None:
@@ -89,8 +90,9 @@ class _SingleConnection(Connection):
         self._tls = tls
 
     async def _connect(self) -> None:
-        """Open the socket with a shared TLS context. redis-py would create one each time, which is slower
-        than a write.
+        """Open the socket with a shared TLS context.
+
+        redis-py would create a context each time, which takes longer than a write.
         """
         tls_context = None if self._tls is None else client_tls_context(self._tls)
         self._reader, self._writer = await asyncio.open_connection(self.host, self.port, ssl=tls_context)
@@ -106,9 +108,7 @@ class _SingleConnection(Connection):
         await self._writer.drain()
 
     def abort(self) -> None:
-        """Drop the connection at once. A TLS shutdown with a frozen server would hold the buffers for half
-        a minute.
-        """
+        """Drop the connection at once. A TLS shutdown with a frozen server would hold the buffers for 30 s."""
         if self._writer:
             self._writer.transport.abort()
         self._reader = self._writer = None

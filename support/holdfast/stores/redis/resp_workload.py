@@ -15,9 +15,7 @@ from holdfast.scenario.platform.workloads import Workload
 from holdfast.stores.redis import authentication
 from holdfast.stores.redis.section import RedisSection, SentinelSection
 
-QUERY_TIMEOUT_S = (
-    3.0  # a healthy server responds in milliseconds, and a paused one must not delay the queries to the others
-)
+QUERY_TIMEOUT_S = 3.0  # a healthy server responds in milliseconds, and a paused one must not delay the others
 _PLAINTEXT_TIMEOUT_S = 1.0
 
 

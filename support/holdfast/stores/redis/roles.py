@@ -27,12 +27,10 @@ _SAMPLES_PER_S = 5.0
 _QUERY_TIMEOUT_S = 1.0  # a healthy server responds in milliseconds
 _THREADS = 15  # three servers, each queried five times a second, for up to one second each
 _RESTART_TIMEOUT_S = 60.0
-_EXTRA_SAMPLING_S = (
-    12.0  # how long sampling continues after the restart: Sentinels take eight seconds to correct a wrong role
-)
-_MAX_UNSAMPLED_UPTIME_S = (
-    3.0  # a new server cannot be sampled at once, because its pod IP is reported a moment after it starts
-)
+# How long sampling continues after the restart. Sentinels take eight seconds to correct a wrong role.
+_EXTRA_SAMPLING_S = 12.0
+# A new server cannot be sampled at once, because its pod IP is reported a moment after it starts.
+_MAX_UNSAMPLED_UPTIME_S = 3.0
 _MIN_SAMPLE_SHARE = 0.8  # the share of the planned samples that a verdict needs
 
 
@@ -41,8 +39,8 @@ class RoleReply:
     """One server's reply to ROLE and INFO."""
 
     role: str  # empty if the server did not respond
-    run_id: str = ""  # its run_id
-    uptime_s: float = 0.0  # its uptime in seconds
+    run_id: str = ""
+    uptime_s: float = 0.0
 
 
 @dataclass(frozen=True, slots=True)
@@ -117,7 +115,7 @@ class RestartedServer:
     """The restart of one replica, with the roles that all servers reported during it."""
 
     server: str
-    old_run_id: str  # its run_id before the restart
+    old_run_id: str
     master: str  # the master before the restart
     begin: float
     end: float

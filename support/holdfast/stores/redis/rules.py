@@ -193,9 +193,8 @@ def detect_eviction(policy: str, maxmemory: str) -> list[Finding]:
 def detect_eviction_in_manifests(configuration: RedisStartupConfig) -> Iterator[Finding]:
     """Yield a finding if the manifests start the server with settings that evict keys."""
     policy, maxmemory = configuration.likely_eviction_settings
-    is_certain = policy == configuration.certain_value("maxmemory-policy") and maxmemory == configuration.certain_value(
-        "maxmemory"
-    )
+    policy_is_certain = policy == configuration.certain_value("maxmemory-policy")
+    is_certain = policy_is_certain and maxmemory == configuration.certain_value("maxmemory")
     for finding in detect_eviction(policy, maxmemory):
         yield as_guess(finding, unless=is_certain)
 
@@ -428,9 +427,7 @@ def detect_slow_failover(down_after_s: float) -> list[Finding]:
 
 
 def _lower_down_after(sentinels: RedisReconfigurer, finding: Finding) -> list[Change]:
-    """Return the changes that lower the Sentinels' `down-after-milliseconds` to 5 s, or none if it is that
-    low already.
-    """
+    """Return the changes that lower the Sentinels' `down-after-milliseconds` to 5 s, unless it is already that low."""
     if 0 < sentinels.configuration.down_after_ms <= _DOWN_AFTER_MS:
         return []
     text = f"Make every Sentinel detect an unresponsive master after 5 s (`down-after-milliseconds {_DOWN_AFTER_MS}`)."

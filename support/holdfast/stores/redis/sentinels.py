@@ -54,9 +54,7 @@ class Sentinels(RespWorkload):
         return self._detected_master_name or self.entry.master
 
     def data_folders(self, pod: Pod) -> list[str]:
-        """Return the directory of the Sentinel's configuration file, where it stores its state. Empty if it has no
-        file.
-        """
+        """Return the directory of the configuration file in which the Sentinel stores its state, if it has one."""
         file = parse_info(self.send_commands(pod.ip, ["INFO", "server"])[0]).get("config_file", "").strip()
         return [file.rpartition("/")[0]] if file else []
 
@@ -99,8 +97,8 @@ class Sentinels(RespWorkload):
     def _query_master_state(self, pod: Pod) -> tuple[dict[str, str], dict[str, str]]:
         """Return the fields of a Sentinel's replies to SENTINEL MASTER and to INFO.
 
-        If the profile gives no master name and the default is wrong, detect the name and try again. Raise OtherMaster
-        if other Sentinels monitor the master but this one does not.
+        If the profile gives no master name and the default is wrong, detect the name and try again. Raise
+        `MasterNameMismatch` if other Sentinels monitor the master but this one does not.
         """
         try:
             master, info = self.send_commands(pod.ip, ["SENTINEL", "MASTER", self.master], ["INFO", "sentinel"])
@@ -138,8 +136,9 @@ class Sentinels(RespWorkload):
         return False
 
     def _query_sentinel(self, pod: Pod) -> SentinelView:
-        """Query what one Sentinel knows about the master, the replicas and its peers. On failure, the result holds the
-        error.
+        """Query what one Sentinel knows about the master, the replicas and its peers.
+
+        If the query fails, the result holds the error.
         """
         try:
             master_state, info = self._query_master_state(pod)
@@ -182,10 +181,8 @@ class Sentinels(RespWorkload):
             setting, info_cache = self.send_commands(pod.ip, *commands)
             _master_name, cached_replies = info_cache
             (_age, info), *_ = cached_replies  # the master's comes first
-        except (
-            RespError,
-            ValueError,
-        ):  # forbidden, or older than Redis 6.2; the result only helps to explain a failure
+        except (RespError, ValueError):
+            # The commands are forbidden, or Redis is older than 6.2. The result only helps to explain a failure.
             return []
         hosts = _REPLICA_HOST.findall(str(info)) if parse_pairs(setting).get("resolve-hostnames") == "no" else []
         return [host for host in hosts if not is_ip_address(host)]
@@ -210,9 +207,7 @@ class Sentinels(RespWorkload):
 
 
 def _can_be_scaled(cluster: Cluster, namespace: str, redis: RedisSection) -> bool:
-    """Return whether the Sentinels can be scaled down: they have one StatefulSet to themselves, and no operator owns
-    it.
-    """
+    """Return whether the Sentinels can be scaled down: they have their own StatefulSet, which no operator owns."""
     entry = redis.sentinel
     if entry is None or not entry.statefulset or len(entry.names) > 1 or entry.name in redis.names:
         return False

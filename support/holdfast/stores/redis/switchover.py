@@ -25,11 +25,9 @@ class SentinelFailover(NothingToRevert):
 
     place: ContainerRef
     master: str  # the name under which the Sentinels monitor the master
-    send_command: Callable[
-        [Sequence[str]], Any
-    ]  # sends a command to this Sentinel; raises RespError for an error reply
+    send_command: Callable[[Sequence[str]], Any]  # to this Sentinel; raises RespError for an error reply
     kind: str = field(default="cache-master-move", init=False)
-    why: str = field(default="any server may be the master", init=False)
+    why: str = field(default="a switchover is not reverted, because any server may be the master", init=False)
     _old_master: str = field(default="", init=False)
 
     @property

@@ -19,10 +19,10 @@ class RedisServerState:
     pod: Pod
     role: str  # "master", "slave", or empty if the server did not respond
     replicas: Sequence[str]  # one INFO line per replica, such as "state=online,lag=0"
-    master_link_status: str  # a replica's master_link_status: "up" or "down"
+    master_link_status: str  # on a replica: "up" or "down"
     error: str = ""
-    run_id: str = ""  # its run_id
-    cluster_state: str = ""  # in Cluster mode: its cluster_state
+    run_id: str = ""
+    cluster_state: str = ""  # only in Cluster mode
     cluster_nodes: str = ""  # in Cluster mode: its reply to CLUSTER NODES
 
     @property
@@ -46,7 +46,7 @@ class SentinelView:
     unresolved_hosts: Sequence[str]
     error: str = ""
     reconfiguring: bool = False  # it has promoted a server, and is still reconfiguring the replicas
-    master_unreachable: bool = False  # it cannot reach the master
+    master_unreachable: bool = False
     port: str = ""  # of the master
     master_run_id: str = ""  # the run_id that it has found at the master's address
     was_reset: bool = False  # its log has +reset-master, and no replica since
@@ -58,9 +58,8 @@ class SentinelView:
 
         The `run_id` is compared too, because a server may announce another address, such as that of a per-pod Service.
         """
-        return is_address_of_pod(self.master, server.pod) or bool(
-            self.master_run_id and self.master_run_id == server.run_id
-        )
+        has_same_run_id = bool(self.master_run_id) and self.master_run_id == server.run_id
+        return is_address_of_pod(self.master, server.pod) or has_same_run_id
 
 
 class SentinelViews(list[SentinelView]):
@@ -72,9 +71,7 @@ class SentinelViews(list[SentinelView]):
 
 @dataclass(frozen=True, slots=True)
 class CacheView:
-    """The state of all servers and Sentinels at one moment. In Cluster mode, it lists only the servers of
-    one shard.
-    """
+    """The state of all servers and Sentinels at one moment. In Cluster mode, it covers only one shard."""
 
     servers: Sequence[RedisServerState]
     sentinels: Sequence[SentinelView]
@@ -194,7 +191,8 @@ def _check_sentinel(sentinel: SentinelView, replica_count: int, sentinel_count: 
         problems.append(f"{name} knows {sentinel.replica_count} replicas instead of {replica_count}")
     if sentinel.reconfiguring and sentinel.replica_count > replica_count:
         problems.append(
-            f"{name} has not finished its failover, and knows {sentinel.replica_count} replicas instead of {replica_count}"
+            f"{name} has not finished its failover, "
+            f"and knows {sentinel.replica_count} replicas instead of {replica_count}"
         )
     if sentinel.other_sentinel_count < sentinel_count - 1:
         problems.append(f"{name} knows {sentinel.other_sentinel_count} other Sentinels instead of {sentinel_count - 1}")

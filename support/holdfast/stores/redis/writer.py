@@ -48,9 +48,7 @@ class CacheWriters(EndpointWriters):
     """
 
     def warm_up(self, within: float) -> None:
-        """Wait until enough writes have succeeded and been replicated. Raise Unknown if Redis's memory is
-        nearly full.
-        """
+        """Wait until enough writes have been accepted and replicated. Raise Unknown if memory is nearly full."""
         try:
             super().warm_up(within)
             self.fill_ledger(-inf, within)

@@ -36,9 +36,8 @@ def _discover(_namespace: Namespace, workloads: Sequence[DeclaredWorkload]) -> I
             )
         else:
             description = "an etcd cluster without a headless Service, which holdfast needs to find its members"
-            yield DiscoveredComponent(
-                "", workload.name, description, {}
-            )  # without a section, it is left out of the profile
+            # With an empty section name, it is left out of the profile.
+            yield DiscoveredComponent("", workload.name, description, {})
 
 
 KIND = Kind("etcd", EtcdSection, Etcd, runs=_find_etcd_container, discover=_discover)

@@ -63,10 +63,8 @@ class EtcdSection(StoreSection):
 
     @property
     def all_promises(self) -> bool:  # type: ignore[override]
-        """Whether all general database scenarios apply. In a new plugin, just write `all_promises = True`.
-
-        Here it is an opt-in, so that profiles that predate some of those scenarios do not gain new faults.
-        """
+        """Whether all general database scenarios apply, which the profile enables with `all_faults`."""
+        # The opt-in keeps existing profiles from gaining faults. A new plugin can set `all_promises = True`.
         return self.all_faults
 
     @property
@@ -100,9 +98,8 @@ class Etcd(Store, ReadsMembers, SwitchesOver, WritesToMember):
                 statuses[pod.name] = self._post(pod, "maintenance/status")
             except EtcdRequestFailed as error:
                 errors[pod.name] = str(error)
-        self._access.raise_if_blocked(
-            pods, errors
-        )  # raises AccessDenied if the members are up, but holdfast is blocked
+        # Raises AccessDenied if the members are up, but holdfast is blocked.
+        self._access.raise_if_blocked(pods, errors)
 
         votes = _votes_by_pod(statuses)
         descriptions = [f"{name} follows {vote.leader} in term {vote.term}" for name, vote in votes.items()]
@@ -110,12 +107,18 @@ class Etcd(Store, ReadsMembers, SwitchesOver, WritesToMember):
         follower_count = len(pods) - 1
         leader = next((pod for pod in pods if pod.name in votes and votes[pod.name].leader == pod.name), None)
         if leader is None or len(set(votes.values())) > 1:
-            return Leadership(summary, [f"the members do not agree on a leader: {summary}"], follower_count, [])
+            return Leadership(
+                summary,
+                disputes=[f"there is no leader that all members confirm: {summary}"],
+                copies=follower_count,
+                gaps=[],
+            )
 
         member_problems = [*errors.values(), *_describe_unhealthy_members(statuses, leader.name)]
         if len(pods) < self.entry.min_pods:
             member_problems.append(f"{len(pods)} members instead of {self.entry.min_pods}")
-        return Leadership(summary, [], follower_count, member_problems, leader, votes[leader.name].term)
+        term = votes[leader.name].term
+        return Leadership(summary, disputes=[], copies=follower_count, gaps=member_problems, leader=leader, term=term)
 
     def risks(self, deadline: Deadline) -> list[str]:
         """Return the settings that could lose a confirmed write: fsync is off, or the data is not on a volume."""
@@ -156,7 +159,10 @@ class Etcd(Store, ReadsMembers, SwitchesOver, WritesToMember):
         return start_member_writer(self, traffic, pod, probe)
 
     def switchover(self, leader: Pod, candidate: str, *, awaited: bool) -> Fault:
-        """Return the fault that moves leadership to the pod `candidate`, or to any follower if that is empty."""
+        """Return the fault that moves leadership to the pod `candidate`, or to any follower if that is empty.
+
+        With `awaited`, the fault waits for the new leader, and fails if there is none.
+        """
         target = next(pod for pod in self.followers() if not candidate or pod.name == candidate)
         target_id = self._post(target, "maintenance/status")["header"]["member_id"]
 
@@ -176,7 +182,10 @@ class Etcd(Store, ReadsMembers, SwitchesOver, WritesToMember):
         self._post(self.leading_pod(), "lease/revoke", ID=lease)
 
     def _read_flag(self, pod: Pod, name: str) -> str | None:
-        """Return an etcd flag from the pod's command line or ETCD_* variable: "" if it has no value, None if unset."""
+        """Return an etcd flag from the pod's command line or ETCD_* variable.
+
+        Return "" for a flag without a value, and None if it is unset or its variable uses `valueFrom`.
+        """
         containers = self.system.cluster.get("pods", pod.name, self.system.namespace)["spec"]["containers"]
         etcd = next(container for container in containers if container["name"] == self.entry.container)
         arguments = " ".join([*etcd.get("command", []), *etcd.get("args", [])]).split()
@@ -197,7 +206,8 @@ class Etcd(Store, ReadsMembers, SwitchesOver, WritesToMember):
             return response.json()
         if any(error in response.text for error in _ACCESS_ERRORS):
             raise access_denied(self.name, f"{pod.name} responded with {response.text.strip()}", _PLAIN_HTTP_REMEDY)
-        raise EtcdRequestFailed(f"{pod.name} does not respond: {response.error or response.text.strip()}")
+        problem = f"returned HTTP {response.status}" if response.status else "does not respond"
+        raise EtcdRequestFailed(f"{pod.name} {problem}: {response.error or response.text.strip()}")
 
 
 class EtcdRequestFailed(Unknown):

@@ -102,9 +102,9 @@ def risks(database: PostgresBase) -> Sequence[Finding]:
     if restore := database.entry.restore:
         with contextlib.suppress(ApiError, SqlError, Refusal, Unknown):  # the drill and `profile check` report these
             method = open_restore_method(database)
-            cycle, pin = method.cycle(), method.pin()
-            too_infrequent = [cycle.setting] if cycle.seconds > restore.rpo_s else []
-            return list(dict.fromkeys([*pin.missing, *pin.behind, *too_infrequent]))
+            loss_window, archive_state = method.cycle(), method.pin()
+            too_infrequent = [loss_window.setting] if loss_window.seconds > restore.rpo_s else []
+            return list(dict.fromkeys([*archive_state.missing, *archive_state.behind, *too_infrequent]))
     return []
 
 
@@ -210,11 +210,11 @@ class Drill:
         live = DrillServer(self.database.writer_sql, self.database.leader_address, self.database.table)
         sql = self._copy_client(plan, self.database.credentials_for(self.database.account))
         into_table = bool(self.database.entry.account.table_schema) and plan.account is None
-        arrival = RestoreMonitor(
+        monitor = RestoreMonitor(
             world, self.method, plan, _copy_fault(self.database, plan), live, sql, into_table=into_table
         )
-        injector(world).inject(arrival.fault, [arrival], [])
-        world.things.put(StartedRestore(self, pin, self._archived_writes(pin), (before, after), pinned_at, arrival))
+        injector(world).inject(monitor.fault, [monitor], [])
+        world.things.put(StartedRestore(self, pin, self._archived_writes(pin), (before, after), pinned_at, monitor))
 
     def _copy_client(self, plan: CopyPlan, live_account: SqlAccount) -> SqlClient:
         """Return a SQL client for the restored copy, with the plan's account or else the live one."""
@@ -278,16 +278,17 @@ class StartedRestore:
             verdict = "broken"
         else:
             verdict = "not known"
-        figure = RestoreMeasurement.from_bounds("loss", restored.age, limit, verdict, restored.lost_writes_summary)
-        figure = replace(figure, inferred_from=restored.age_inferred_from)
-        figure.attach()
-        if figure.inferred_from and error is None:
-            statement = f'A restore of "{self.drill.database.name}" loses at most {format_time_span(restored.age.upper)} of data'
-            attach_inference(statement, figure.inferred_from)
+        measurement = RestoreMeasurement.from_bounds("loss", restored.age, limit, verdict, restored.lost_writes_summary)
+        measurement = replace(measurement, inferred_from=restored.age_inferred_from)
+        measurement.attach()
+        if measurement.inferred_from and error is None:
+            max_loss = format_time_span(restored.age.upper)
+            statement = f'A restore of "{self.drill.database.name}" loses at most {max_loss} of data'
+            attach_inference(statement, measurement.inferred_from)
         worst = "without limit" if restored.cycle.seconds == inf else format_time_span(restored.cycle.seconds)
         attach_measurements(
             [
-                ("Age of the oldest missing write", figure.value, restored.lost_writes_summary),
+                ("Age of the oldest missing write", measurement.value, restored.lost_writes_summary),
                 ("Worst-case data loss", mark_inferred(worst, "the settings"), restored.cycle.setting),
                 (
                     "Tables with rows",

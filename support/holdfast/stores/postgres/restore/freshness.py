@@ -98,7 +98,9 @@ def find_shortfalls(
     # One small table among many may well have been filled since the backup.
     if named or 2 * sum(table.live_rows for table in much_smaller) > sum(table.live_rows for table in tables):
         for table in much_smaller:
-            shortfalls.append(Shortfall(table, f"{table}, and nothing shows that the rest were added after the backup"))
+            row_counts = str(table)
+            evidence = f"{row_counts}, and nothing shows that the missing rows were inserted after the backup"
+            shortfalls.append(Shortfall(table, evidence))
     return sorted(shortfalls, key=lambda shortfall: -shortfall.proven_age)
 
 

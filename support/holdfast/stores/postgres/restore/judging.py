@@ -46,9 +46,7 @@ class RestoreComparison:
     live: TableContents
     copy: TableContents
     tables: Collection[str]  # that the profile names
-    estimated_backup_age: DurationBounds | None = (
-        None  # the age of the backup, if it is older than all of the writer's rows
-    )
+    estimated_backup_age: DurationBounds | None = None  # used if the backup is older than all test writes
     comparisons: Sequence[TableComparison] = ()
     pinned_at: float = 0.0  # seconds since the epoch
 
@@ -81,8 +79,9 @@ class RestoreComparison:
 
     @property
     def _backup_age(self) -> DurationBounds:
-        """The seconds of data that the restore lost, according to the test writes, or else to the time of
-        the backup.
+        """Bounds on the age of the backup's data, in seconds.
+
+        They are measured from the test writes that the copy lacks, or else estimated from the time of the backup.
         """
         measured = self.loss.age
         if measured.upper < inf or self.estimated_backup_age is None or self.loss.missing_although_archived:
@@ -96,7 +95,10 @@ class RestoreComparison:
         """A message with the number of test writes that the restored copy lacks."""
         message = f"the copy lacks {self.loss.lost} of {self.loss.confirmed} test writes"
         if self.loss.archived_too_late:
-            message += f" (including {self.loss.archived_too_late} that it has, but that may have been archived too late to count)"
+            message += (
+                f" (including {self.loss.archived_too_late} that it has, "
+                "but that may have been archived too late to count)"
+            )
         return message
 
     def judge(self, rpo: float) -> Broken | Unknown | None:
@@ -110,7 +112,8 @@ class RestoreComparison:
                 return restore_failure(f"{headline}. The limit is {format_time_span(rpo)}", observation, [cause])
         too_infrequent = [self.cycle.setting] if self.cycle.seconds > rpo else []
         if self.age.compare_with_limit(rpo) == "broken":
-            headline = f"The backup lacks data that was confirmed {format_time_span(self.age.lower)} earlier. The limit is {format_time_span(rpo)}"
+            age = format_time_span(self.age.lower)
+            headline = f"The backup lacks data that was confirmed {age} earlier. The limit is {format_time_span(rpo)}"
             return restore_failure(
                 headline, observation, [*self.pin.behind, *too_infrequent] or [rules.unexplained_lag(self.cycle)]
             )
@@ -147,7 +150,8 @@ class RestoreComparison:
         stalled = not self._has_test_writes and self.loss.age.lower > self.cycle.seconds
         if stalled or self.age.compare_with_limit(rpo) != "kept":
             if stalled:
-                reason = f"The backup received no data for {format_time_span(self.loss.age.lower)}, although {self.cycle.setting.text}"
+                stalled_for = format_time_span(self.loss.age.lower)
+                reason = f"The backup received no data for {stalled_for}, although {self.cycle.setting.text}"
             else:
                 reason = f"The data loss is {self.age}"
             headline = f"{reason}, so the limit of {format_time_span(rpo)} may or may not be met."
@@ -162,11 +166,12 @@ class RestoreComparison:
                     remedies=["Name the application's database in the profile's `account`."],
                 )
             )
-        unfilled = self.live.tables_with_rows - self.copy.tables_with_rows
-        if not self.tables and 2 * len(unfilled) > len(self.live.tables_with_rows):
+        live_tables = self.live.tables_with_rows
+        empty_in_copy = live_tables - self.copy.tables_with_rows
+        if not self.tables and 2 * len(empty_in_copy) > len(live_tables):
             return Unknown(
                 Explanation(
-                    f"The copy has no rows in {len(unfilled)} of the {len(self.live.tables_with_rows)} tables that have some "
+                    f"The copy has no rows in {len(empty_in_copy)} of the {len(live_tables)} tables that have some "
                     "in the live database, so the backup may be partial, or of another database.",
                     remedies=["Name the tables that it must have in the profile's `tables`."],
                 )

@@ -98,10 +98,9 @@ def _find_cluster_problems(pod: Json, events: Sequence[Json]) -> Iterator[str]:
         waiting = container.get("state", {}).get("waiting") or {}
         if waiting.get("reason", _NORMAL_WAITING_REASONS[0]) not in _NORMAL_WAITING_REASONS:
             yield f"{name} cannot start: {waiting['reason']} {waiting.get('message', '')[:_MAX_MESSAGE_LENGTH]}".strip()
-        if _termination(container).get("reason") in ("OOMKilled", "StartError") and "running" not in container.get(
-            "state", {}
-        ):
-            yield f"the container {container['name']} of {name} ended with {_termination(container)['reason']}"
+        reason = _termination(container).get("reason")
+        if reason in ("OOMKilled", "StartError") and "running" not in container.get("state", {}):
+            yield f"the container {container['name']} of {name} ended with {reason}"
     if status.get("phase") == "Pending" and all(
         "waiting" in container.get("state", {}) for container in _container_statuses(pod)
     ):

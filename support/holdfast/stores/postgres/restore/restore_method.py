@@ -67,8 +67,9 @@ class RestoreMethod(Protocol):
         """
 
     def pin(self) -> ArchiveState:
-        """Return what the archive holds now. The drill polls this, so it must be quick. The last result is
-        restored.
+        """Return what the archive holds now.
+
+        The drill polls this, so it must be quick. The last result is what gets restored.
         """
 
     def copy(self, pin: ArchiveState, name: str) -> CopyPlan:
@@ -89,7 +90,7 @@ class RestoreMethodKind:
     """
 
     section: type[RestoreMethodSection]
-    # Takes the database and the section. The database is a Postgres, or an AnyPostgres if the section sets `outside`.
+    # Takes the database and the section. The database is a Postgres, or any PostgresBase if the section sets `outside`.
     open: Callable[[Any, Any], RestoreMethod]
 
 

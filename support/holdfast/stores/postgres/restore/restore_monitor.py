@@ -145,15 +145,14 @@ class RestoreMonitor:
         log = pods.logs_of(self.world.installation.cluster, self._list_copy_pods())
         causes = list(self.method.why(log))
         if not causes and _NO_CONNECTION.search(log):
+            state = self._progress.failed or self._progress.waiting_reason
             raise Unknown(
                 Explanation(
                     f"The restore could not open a connection, so the backup was not tested: {self._isolation_hint}.",
-                    observations=[
-                        f"{self._progress.failed or self._progress.waiting_reason}, and a log reports an unreachable host"
-                    ],
+                    observations=[f"{state}, and a log reports an unreachable host"],
                     remedies=[
-                        "Open the path to the archive: with `manifest`, add a NetworkPolicy to the file. "
-                        "The live database stays blocked, so restore into a server that the copy starts itself."
+                        "Allow connections to the backup archive: with `manifest`, add a NetworkPolicy to the file. "
+                        "The live database stays blocked, so the restore must start its own PostgreSQL server."
                     ],
                 )
             )

@@ -55,9 +55,8 @@ class _RestoreObjectives(Section):
 
 def _method_field(key: str) -> Any:
     """Return the pydantic type and field for a restore method's optional key in the profile."""
-    return LazySection.of(lambda: RESTORE_METHODS[key].section) | None, Field(
-        None, description="a restore method; name exactly one"
-    )
+    section = LazySection.of(lambda: RESTORE_METHODS[key].section)
+    return section | None, Field(None, description="a restore method; name exactly one")
 
 
 if TYPE_CHECKING:

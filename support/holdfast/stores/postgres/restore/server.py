@@ -59,7 +59,7 @@ _AGE_TOLERANCE_S = 5.0  # how much older than the drill a new server may seem
 class TableContents:
     """Which tables of a database have rows, not counting holdfast's test table."""
 
-    tables_with_rows: Set[str]  # the tables with rows
+    tables_with_rows: Set[str]
     named: Mapping[str, bool]  # those of the profile's `tables` that exist -> whether each has rows
 
 
@@ -92,9 +92,8 @@ class DrillServer:
             )
         if identity["recovering"]:
             return False
-        statement = (_INSERT_ROW if into_table else _CREATE_SCHEMA).format(
-            table=self.table, mark=re.sub(r"\W", "_", mark)
-        )
+        template = _INSERT_ROW if into_table else _CREATE_SCHEMA
+        statement = template.format(table=self.table, mark=re.sub(r"\W", "_", mark))
         self.sql.ask(self.address, _WRITE.format(started=identity["started"], statement=statement))
         return True
 

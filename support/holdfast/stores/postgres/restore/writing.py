@@ -13,9 +13,8 @@ from holdfast.stores.postgres.restore.restore_method import ArchiveState
 from holdfast.verdicts.restore import ArchivedRange
 
 LONGEST_S = 1500.0  # the longest write phase; the observer stops any run after half an hour
-_LONGEST_IF_BROKEN_S = (
-    120.0  # the longest write phase if the settings already exceed the RPO, so that only the figure is needed
-)
+# The longest write phase if the settings already exceed the RPO, so that only the measurement is needed.
+_LONGEST_IF_BROKEN_S = 120.0
 _SHORTEST_S = 5.0
 _RPO_MARGIN_S = 3.0  # keep writing this long past the RPO, so that the first write is certainly too old
 _TICK = timedelta(seconds=1)  # the cluster reports its time in whole seconds
@@ -60,9 +59,9 @@ def archived(samples: Sequence[WriteCheckpoint], pin: ArchiveState, segment_size
 def may_stop_writing(seconds: float, cycle: float, rpo: float, *, is_archived: bool) -> bool:
     """Return whether the drill may stop writing after `seconds`.
 
-    `cycle` is the backup interval, and `is_archived` says whether any test write has reached the archive. A late archive gets
-    until the RPO, because stopping earlier would make its loss look small. If the interval is too long to wait for, the
-    drill stops early and uses the time of the latest backup.
+    `cycle` is the backup interval, and `is_archived` says whether any test write has reached the archive. A late
+    archive gets until the RPO, because stopping earlier would make its loss look small. If the interval is too long to
+    wait for, the drill stops early and uses the time of the latest backup.
     """
     if min(cycle, rpo) > (LONGEST_S if cycle <= rpo else _LONGEST_IF_BROKEN_S):
         return seconds >= _SHORTEST_S

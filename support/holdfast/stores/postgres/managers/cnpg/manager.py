@@ -116,9 +116,7 @@ class CloudNativePG(BySql):
         self._database, self._system = database, database.system
 
     def leader(self, address: Json) -> str:
-        """Return the primary's name from the Cluster's status, or "<old>, then <new>" while the primary is
-        changing.
-        """
+        """Return the primary's name from the Cluster's status, or "<old>, then <new>" while it is changing."""
         del address
         status = self._read_cluster_object().get("status", {})
         names = dict.fromkeys([status.get("currentPrimary", ""), status.get("targetPrimary", "")])

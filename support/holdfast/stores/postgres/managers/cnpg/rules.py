@@ -38,7 +38,10 @@ def check_cluster(workload: DeclaredWorkload, cluster: Json) -> Iterator[Finding
 
 
 def fixes_for(workload: DeclaredWorkload, server: Json, body: Json) -> FixesByRule:
-    """Return the fixes of the database whose Cluster object is `body`."""
+    """Map each rule to the function that builds its fix for a CloudNativePG database.
+
+    `server` is the spec of its PostgreSQL container, and `body` is its Cluster object.
+    """
 
     def patch_cluster(rule: Rule, text: str, spec: Json) -> Change:
         """Return a fix that merges `spec` into the Cluster object, or into the source that it is deployed from."""

@@ -26,7 +26,7 @@ class CnpgSwitchover(NothingToRevert):
     candidate: str
     awaited: bool
     kind: str = field(default="database-switchover", init=False)
-    why: str = field(default="any member may be the primary", init=False)
+    why: str = field(default="a switchover is not reverted, because any member may be the primary", init=False)
 
     @property
     def target(self) -> str:

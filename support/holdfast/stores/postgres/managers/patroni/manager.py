@@ -49,9 +49,8 @@ class Patroni:
         `address` is the write Service's Endpoints object. Patroni often keeps its leader key there, so reading it first
         gives a name and an address from the same moment.
         """
-        name = str((address["metadata"].get("annotations") or {}).get("leader", "")) or self._read_annotation(
-            "", "leader"
-        )
+        endpoint_annotations = address["metadata"].get("annotations") or {}
+        name = str(endpoint_annotations.get("leader", "")) or self._read_annotation("", "leader")
         return name or next(iter(self._members_with_role(*_PRIMARY_ROLES)), "")
 
     def renewal(self) -> str:
@@ -60,9 +59,8 @@ class Patroni:
 
     def synchronous(self) -> str | None:
         """Return the names of the synchronous replicas, separated by commas."""
-        return self._read_annotation("-sync", "sync_standby") or ",".join(
-            self._members_with_role("sync_standby", "quorum_standby")
-        )
+        recorded = self._read_annotation("-sync", "sync_standby")
+        return recorded or ",".join(self._members_with_role("sync_standby", "quorum_standby"))
 
     def named_by(self, pod: Pod, within: float) -> tuple[Sequence[str] | None, str]:
         """Return the primaries that this pod's Patroni reports, and an error message if the request failed.
@@ -92,9 +90,8 @@ class Patroni:
 
     def settings(self) -> Mapping[str, Any]:
         """Return Patroni's dynamic configuration, or an empty mapping if it cannot be read."""
-        settings: Mapping[str, Any] = json.loads(self._read_annotation("-config", "config") or "{}") or self._get_json(
-            "/config"
-        )
+        recorded = json.loads(self._read_annotation("-config", "config") or "{}")
+        settings: Mapping[str, Any] = recorded or self._get_json("/config")
         return settings
 
     def timing(self, settings: Mapping[str, Any], clients: ClientTimeouts) -> FailoverSettings:
@@ -103,9 +100,8 @@ class Patroni:
 
     def history(self) -> list[list[Any]]:
         """Return the changes of primary, each as [old timeline, WAL position, reason, time, new primary]."""
-        entries: list[list[Any]] = json.loads(self._read_annotation("-config", "history") or "[]") or self._get_json(
-            "/history"
-        )
+        recorded = json.loads(self._read_annotation("-config", "history") or "[]")
+        entries: list[list[Any]] = recorded or self._get_json("/history")
         return entries or []
 
     def handover(self, leader: Pod, candidate: str, *, awaited: bool) -> Fault:
@@ -125,9 +121,7 @@ class Patroni:
         return name in members and name not in (self.settings().get("slots") or {})
 
     def _read_annotation(self, suffix: str, key: str) -> str:
-        """Return an annotation of Patroni's Endpoints or ConfigMap `<scope><suffix>`, or an empty string if it has
-        none.
-        """
+        """Return an annotation of Patroni's Endpoints or ConfigMap `<scope><suffix>`, or "" if it is missing."""
         scope = self._entry.scope or self._database.entry.name
         for kind, name in (("endpoints", f"{scope}{suffix}"), ("configmaps", f"{scope}{suffix or '-leader'}")):
             with contextlib.suppress(NotFound):

@@ -46,7 +46,10 @@ def check_configuration(size: int, config: Mapping[str, Any]) -> Iterator[Findin
 
 
 def fixes_for(workload: DeclaredWorkload, server: Json, scope: str, role: Mapping[str, str]) -> FixesByRule:
-    """Return the fixes of one database. `role` is the label of its primary, as a profile names it."""
+    """Map each rule to the function that builds its fix for a Patroni cluster.
+
+    `server` is the spec of its PostgreSQL container. `role` has the profile keys for the primary's pod label.
+    """
     fixes = _Fixes(workload, server, scope, role)
     parameter_fixes = rules.fixes_for(workload, server, fixes.set_parameters)
 

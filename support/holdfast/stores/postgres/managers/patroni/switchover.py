@@ -45,9 +45,9 @@ class PatroniSwitchover(ExecFault, NothingToRevert):
     candidate: str = ""
     port: int = 8008  # of Patroni's REST API
     scheme: str = field(default="http", kw_only=True)
-    read_primary: Callable[[], str] = field(kw_only=True)  # returns the name of the current primary
+    read_primary: Callable[[], str] = field(kw_only=True)
     kind: str = field(default="database-switchover", init=False)
-    why: str = field(default="any member may be the primary", init=False)
+    why: str = field(default="a switchover is not reverted, because any member may be the primary", init=False)
 
     @property
     def target(self) -> str:

@@ -135,9 +135,8 @@ def _postgresql_section(live: Json) -> Json:
     parameters = {
         key: value for key, value in (server.get("parameters") or {}).items() if not key.startswith(_OMITTED_PARAMETERS)
     }
-    resolved = _pick_keys(
-        live.get("status", {}).get("pgDataImageInfo") or {}, "extensions"
-    )  # with the catalog's images
+    # The status has the extensions with their images resolved from the catalog.
+    resolved = _pick_keys(live.get("status", {}).get("pgDataImageInfo") or {}, "extensions")
     return (
         _pick_keys(server, "shared_preload_libraries", "extensions")
         | resolved

@@ -81,8 +81,9 @@ class CnpgRestore:
         return wal.read_archive_state(self._database, exact=False)
 
     def copy(self, pin: ArchiveState, name: str) -> CopyPlan:
-        """Return the plan for a Cluster that recovers the whole archive. Raise Refusal if a prerequisite is
-        missing.
+        """Return the plan for a Cluster that recovers the whole archive.
+
+        Raise Refusal if a prerequisite is missing.
         """
         del pin
         live, section = self._read_live_cluster(), self._section
@@ -148,9 +149,7 @@ class CnpgRestore:
             )
 
     def _check_secrets(self, live: Json, archive: Archive) -> None:
-        """Raise Refusal if the copy's namespace lacks a Secret, or has the live credentials, which can write the
-        archive.
-        """
+        """Raise Refusal if the copy's namespace lacks a Secret, or reuses the credentials that write the archive."""
         namespace, name = self._restore.namespace, self._section.credentials
         for pull_secret in (reference["name"] for reference in live["spec"].get("imagePullSecrets") or []):
             if not find(self._cluster, "secrets", pull_secret, namespace):

@@ -143,8 +143,9 @@ class ManifestRestore:
 
 
 def load_manifests(path: str) -> list[Json]:
-    """Return the Kubernetes objects in a YAML file of the workspace, expanding Lists. Raise Refusal if it
-    is invalid.
+    """Return the Kubernetes objects in a YAML file of the workspace, expanding Lists.
+
+    Raise Refusal if the file is invalid.
     """
     remedy = "Correct the file, or its path in `restore.manifest.file`."
     try:

@@ -28,12 +28,11 @@ from pathlib import Path
 from typing import IO, Any
 
 ERROR_PREFIX = "holdfast-dump"
-MISSING, EMPTY, TRUNCATED, UNKNOWN = (
-    "missing",
-    "empty",
-    "cut",
-    "unknown",
-)  # error kinds; UNKNOWN is not the backup's fault
+# The kinds of `DumpError`.
+MISSING = "missing"
+EMPTY = "empty"
+TRUNCATED = "cut"
+UNKNOWN = "unknown"  # not the backup's fault
 _CHUNK_BYTES = 1 << 20
 _HEAD_BYTES = 2048
 _EARLY_S = 60  # a file server has its own clock
@@ -107,9 +106,9 @@ def find_dump(config: Mapping[str, Any]) -> Path:
 
 
 def _select_for_database(files: list[Path], folder: Path, database: str) -> Path:
-    """Return the newest dump of `database` among `files`, which are sorted oldest first. Raise `DumpError` if ambiguous.
+    """Return the newest dump of `database` among `files`, which are sorted oldest first.
 
-    Files whose names differ only in digits are versions of the same dump.
+    Files whose names differ only in digits are versions of the same dump. Raise `DumpError` if the choice is ambiguous.
     """
     if any(file.name == "toc.dat" for file in files):
         raise DumpError(UNKNOWN, "the directory format is not supported; use `restore.manifest` instead")
@@ -140,9 +139,8 @@ def serve(config: Mapping[str, Any], token: str, address: tuple[str, int]) -> No
                 stream = file.open("rb")
             except (DumpError, OSError, ValueError) as error:
                 reason = f"user {os.getuid()} cannot read the dumps ({error}); give the CronJob's pod a `runAsUser`"
-                message = str(error if isinstance(error, DumpError) else DumpError(UNKNOWN, reason)).encode(
-                    errors="replace"
-                )
+                dump_error = error if isinstance(error, DumpError) else DumpError(UNKNOWN, reason)
+                message = str(dump_error).encode(errors="replace")
                 self._send_headers(409, len(message), "")
                 self.wfile.write(message)
                 return None

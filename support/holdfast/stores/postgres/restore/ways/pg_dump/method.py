@@ -46,9 +46,7 @@ class DumpRestore:
         return schedule.read_loss_window(self._system, self._section.cronjob)
 
     def pin(self) -> ArchiveState:
-        """Return the CronJob's latest successful backup. It is marked inexact, because a later dump may
-        overwrite it.
-        """
+        """Return the CronJob's latest successful backup, marked as inexact because a later dump may overwrite it."""
         return schedule.read_latest_backup(self._system, self._section.cronjob, exact=False)
 
     def copy(self, pin: ArchiveState, name: str) -> CopyPlan:

@@ -64,10 +64,10 @@ class RepositoryContents:
 
 @dataclass
 class Repository:
-    """Reads a pgBackRest repository. `run_pgbackrest` runs pgBackRest with the given arguments, and returns its output."""
+    """Reads the backups and WAL files of one stanza in a pgBackRest repository."""
 
     stanza: str
-    run_pgbackrest: Callable[..., str]
+    run_pgbackrest: Callable[..., str]  # takes the arguments, and returns the output
     _listings: dict[str, list[str]] = field(default_factory=dict)
 
     def read_contents(self) -> RepositoryContents | str:

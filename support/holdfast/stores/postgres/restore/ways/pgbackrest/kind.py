@@ -70,10 +70,10 @@ class PgBackRest:
             contents = str(error)
         if isinstance(contents, str):
             return ArchiveState("no backup", missing=[NO_BACKUP.found(contents), *archiver.behind])
-        return self._to_pin(contents, archiver.behind)
+        return self._to_archive_state(contents, archiver.behind)
 
-    def _to_pin(self, contents: RepositoryContents, lag_findings: Sequence[Finding]) -> ArchiveState:
-        """Convert a repository listing into a `ArchiveState`, with a finding if a WAL segment is missing."""
+    def _to_archive_state(self, contents: RepositoryContents, lag_findings: Sequence[Finding]) -> ArchiveState:
+        """Convert a repository listing into an `ArchiveState`, with a finding if a WAL segment is missing."""
         gap = contents.first_gap(wal.segment_size(self._database))
         backup_needs_it = gap[8:] <= contents.stop[8:]
         effect = (

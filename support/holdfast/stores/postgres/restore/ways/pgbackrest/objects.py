@@ -36,9 +36,9 @@ class PgBackRestManifests:
 
     name: str
     section: PgBackRestSection
-    live_namespace: str  # the live namespace
+    live_namespace: str
     backup: str
-    pinned: str  # see Held.as_lines
+    pinned: str  # the WAL files to restore; see `RepositoryContents.as_lines`
     credentials: Mapping[str, str] = field(repr=False)  # the values of the section's `secrets`
 
     @property
