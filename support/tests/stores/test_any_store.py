@@ -82,11 +82,11 @@ def test_a_missing_prerequisite_is_reported_per_entry(tmp_path: Path) -> None:
     assert lacking == {"orders": "", "bills": "the profile names no patroni"}
 
 
-# ---------------------------------------------------------------- who leads, wherever that is written down
+# ---------------------------------------------------------------- finding the primary
 
 
-def _moved(cluster: Orders, kind: str) -> None:
-    """Patroni's records lie on objects of this kind, and the Service finds its leader by a label."""
+def _move_patroni_records(cluster: Orders, kind: str) -> None:
+    """Move Patroni's records to objects of this kind, and let the Service select the primary by a label."""
     for which in ("", "-config", "-sync"):
         body = cluster.objects.pop(("endpoints", SPACE, f"orders-db{which}"))
         name, notes = f"orders-db{which or '-leader'}", body["metadata"]["annotations"]
@@ -98,7 +98,7 @@ def _moved(cluster: Orders, kind: str) -> None:
 
 @pytest.mark.parametrize("kind", ["configmaps", "keys of etcd"])
 def test_the_leader_is_known_wherever_patroni_keeps_its_records(world: World, kind: str) -> None:  # noqa: F811
-    _moved(world.installation.cluster, kind)  # type: ignore[arg-type]
+    _move_patroni_records(world.installation.cluster, kind)  # type: ignore[arg-type]
     database = world.the(PostgresStore)
     assert database.leader_record() == (NAMES[0], "10.0.0.0")
     assert database.unsettled(Deadline(1)) == []
@@ -107,11 +107,11 @@ def test_the_leader_is_known_wherever_patroni_keeps_its_records(world: World, ki
 def test_a_write_service_that_routes_to_a_replica_is_reported(world: World) -> None:  # noqa: F811
     addresses = [{"ip": f"10.0.0.{number}"} for number in range(3)]
     world.installation.cluster.records("", {"leader": NAMES[0]}, [{"addresses": addresses}])  # type: ignore[attr-defined]
-    (told,) = world.the(PostgresStore).leadership(Deadline(1)).disputes
-    assert told == "the address for writes leads to a replica, too: orders-db-1, orders-db-2"
+    (dispute,) = world.the(PostgresStore).leadership(Deadline(1)).disputes
+    assert dispute == "the address for writes leads to a replica, too: orders-db-1, orders-db-2"
 
 
-# ---------------------------------------------------------------- nothing is stopped whose loss costs data
+# ---------------------------------------------------------------- guards against data loss
 
 
 def test_async_replicas_are_healthy_but_killing_the_primary_needs_an_opt_in(world: World) -> None:  # noqa: F811
@@ -122,9 +122,9 @@ def test_async_replicas_are_healthy_but_killing_the_primary_needs_an_opt_in(worl
     assert database.problems(Deadline(1)) == []
     with raises_explained(
         Refusal, headline=r"lost.*primary.*orders.*data_loss", finding="postgres-async-replicas"
-    ) as told:
+    ) as refusal:
         health_checks.reject_data_loss_risk(world, database)
-    assert told.value.exit_code == ExitCode.UNSAFE_TARGET
+    assert refusal.value.exit_code == ExitCode.UNSAFE_TARGET
     allowed = system.profile.allow.model_copy(update={"data_loss": "a test"})
     system.profile = system.profile.model_copy(update={"allow": allowed})
     health_checks.reject_data_loss_risk(world, database)
@@ -147,15 +147,15 @@ def test_the_primary_is_not_crashed_while_failover_is_paused(world: World) -> No
 
 
 def _asynchronous(ask: Any) -> Any:
-    def answer(*question: Any, **words: Any) -> Any:
-        told = ask(*question, **words)
-        rows = [["async" if value == "sync" else value for value in row] for row in told.rows]
-        return fake(columns=told.columns, rows=rows, error="", sqlstate="")
+    def answer(*question: Any, **options: Any) -> Any:
+        response = ask(*question, **options)
+        rows = [["async" if value == "sync" else value for value in row] for row in response.rows]
+        return fake(columns=response.columns, rows=rows, error="", sqlstate="")
 
     return answer
 
 
-# ---------------------------------------------------------------- who answered, by address
+# ---------------------------------------------------------------- identifying pods by address
 
 
 def test_a_pod_is_still_identified_by_name_after_its_ip_changes() -> None:
@@ -175,7 +175,7 @@ def test_a_pod_is_still_identified_by_name_after_its_ip_changes() -> None:
 
 
 @pytest.mark.parametrize(
-    ("volume", "told"),
+    ("volume", "expected"),
     [
         ({"persistentVolumeClaim": {"claimName": "data-{pod}"}}, ""),
         ({"persistentVolumeClaim": {"claimName": "old-{pod}"}}, "claim old-orders-db-1 is being removed"),
@@ -186,7 +186,7 @@ def test_a_pod_is_still_identified_by_name_after_its_ip_changes() -> None:
 def test_each_database_member_needs_a_volume_even_if_the_profile_names_none(
     world: World,  # noqa: F811
     volume: dict[str, Any],
-    told: str,
+    expected: str,
 ) -> None:
     system = world.installation
     for name in NAMES:
@@ -201,14 +201,14 @@ def test_each_database_member_needs_a_volume_even_if_the_profile_names_none(
     system.cluster.put("persistentvolumeclaims", going, SPACE)  # type: ignore[attr-defined]
     answer = fake(columns=["data_directory"], rows=[["/data/pg"]], error="", sqlstate="")
     system.observer.ask_sql = lambda *_, **__: answer  # type: ignore[method-assign]
-    assert "; ".join(volumes.persist_all_data().complaints(volumes.read_claims(system))) == told
+    assert "; ".join(volumes.persist_all_data().complaints(volumes.read_claims(system))) == expected
 
 
 @pytest.mark.parametrize(
-    ("hours", "told"),
+    ("hours", "expected"),
     [(20, ""), (26, "the latest backup is 26 hours old"), (0, "has never succeeded"), (-1, "nightly is missing")],
 )
-def test_a_backup_that_is_older_than_promised_is_reported(hours: int, told: str) -> None:
+def test_a_backup_that_is_older_than_promised_is_reported(hours: int, expected: str) -> None:
     cluster = FakeCluster()
     last = (datetime.now(UTC) - timedelta(hours=hours)).isoformat()
     status = {"lastSuccessfulTime": last} if hours else {}
@@ -217,8 +217,8 @@ def test_a_backup_that_is_older_than_promised_is_reported(hours: int, told: str)
     agreed = fake(backup=fake(cronjob="nightly", at_most_hours=25))
     system: Any = fake(cluster=cluster, namespace=SPACE, database=fake(entry=agreed, name="database"))
     found = "; ".join(backup.read_latest(system).differences())
-    assert told in found
-    assert bool(told) == bool(found)
+    assert expected in found
+    assert bool(expected) == bool(found)
 
 
 # ---------------------------------------------------------------- caches
@@ -236,18 +236,18 @@ def _cache(cluster: FakeCluster, answer: Any = None) -> RedisStore:
     entry = RedisSection.model_validate({"statefulset": "db", "container": "redis"})
     profile = fake(entry=lambda _: entry, allow=fake(node_agent=""))
     system: Any = fake(cluster=cluster, namespace="shop", secret=str, profile=profile)
-    made = RedisStore(system, "cache")
-    made.pods = lambda: [POD]  # type: ignore[method-assign]
-    made.send_commands = answer  # type: ignore[method-assign]
-    return made
+    store = RedisStore(system, "cache")
+    store.pods = lambda: [POD]  # type: ignore[method-assign]
+    store.send_commands = answer  # type: ignore[method-assign]
+    return store
 
 
 def test_a_server_that_cannot_be_frozen_falls_back_to_client_pause() -> None:
-    cluster, told = shop(), list[Sequence[str]]()
+    cluster, commands = shop(), list[Sequence[str]]()
 
-    def answer(_: Any, words: Sequence[str], **__: Any) -> list[Any]:
-        told.append(words)
-        if words == ["PING"] and len(told) < 3:  # as long as the others wait
+    def answer(_: Any, argv: Sequence[str], **__: Any) -> list[Any]:
+        commands.append(argv)
+        if argv == ["PING"] and len(commands) < 3:  # while clients are paused
             raise ObserverError("timed out")
         return ["OK"]
 
@@ -256,7 +256,7 @@ def test_a_server_that_cannot_be_frozen_falls_back_to_client_pause() -> None:
     fault = _cache(cluster, answer).freeze_fault([POD], 20)
     assert isinstance(fault, ClientsPaused)
     fault.inject(cluster.as_cluster())
-    assert told == [["CLIENT", "PAUSE", "20000", "ALL"]]
+    assert commands == [["CLIENT", "PAUSE", "20000", "ALL"]]
     assert fault.verify_injected(cluster.as_cluster(), 1) == "1 server is paused"
     assert fault.verify_reverted(cluster.as_cluster(), 1) == "every server responds again"
     with pytest.raises(FaultFailed, match="still responds"):
@@ -268,7 +268,7 @@ ROOMY = memory.RedisMemory("redis-0", 0, "allkeys-lru", 32_000_000, 2_000_000)
 
 
 @pytest.mark.parametrize(
-    ("change", "told"),
+    ("change", "expected"),
     [
         ({}, ""),
         ({"maxmemory": 0}, ""),
@@ -278,14 +278,14 @@ ROOMY = memory.RedisMemory("redis-0", 0, "allkeys-lru", 32_000_000, 2_000_000)
         ({"write_error": "OOM command not allowed"}, "new keys cannot be stored: OOM command not allowed"),
     ],
 )
-def test_eviction_and_full_memory_are_reported(change: dict[str, Any], told: str) -> None:
+def test_eviction_and_full_memory_are_reported(change: dict[str, Any], expected: str) -> None:
     seen = [replace(ROOMY, **change)]
     found = "; ".join(memory.evicts_no_keys().complaints(seen))
-    assert told in found
-    assert bool(told) == bool(found)
+    assert expected in found
+    assert bool(expected) == bool(found)
 
 
-# ---------------------------------------------------------------- who is hit
+# ---------------------------------------------------------------- fault targets
 
 
 @pytest.mark.parametrize(
@@ -293,7 +293,7 @@ def test_eviction_and_full_memory_are_reported(change: dict[str, Any], told: str
     [
         (NAMES[2], "synchronous", NAMES[2], NAMES[1]),
         (NAMES[2], "other", NAMES[1], NAMES[2]),
-        ("", "synchronous", NAMES[1], NAMES[2]),  # nobody waits for a copy: any will do
+        ("", "synchronous", NAMES[1], NAMES[2]),  # no replica is synchronous, so any will do
     ],
 )
 def test_the_replica_to_freeze_is_chosen_by_its_synchronous_role(
@@ -335,7 +335,7 @@ def test_a_generic_installation_has_no_invariant() -> None:
 
 def test_a_sentinel_is_queried_with_the_sentinel_port_and_password() -> None:
     asked: list[Any] = []
-    observer = fake(ask_redis=lambda *words, **_: asked.append(words))
+    observer = fake(ask_redis=lambda *arguments, **_: asked.append(arguments))
     entry = SentinelSection.model_validate({"statefulset": "watchers", "port": 26380, "password": "cache/watch"})
     system: Any = fake(observer=observer, secret={"cache/watch": "watch"}.get, profile=fake(entry=lambda _: entry))
     RedisStore.send_to_sentinel(fake(sentinels=Sentinels(system, "cache watcher")), fake(ip="10.0.0.1"), ["PING"])

@@ -54,7 +54,7 @@ def test_a_basket_that_survives_every_server_loss_passes() -> None:
 
 
 @pytest.mark.parametrize(
-    ("change", "words"),
+    ("change", "expected"),
     [
         ({"content": None}, "redis-0 does not have the basket any more"),
         ({"content": "one ring"}, "different content than was stored: 'one ring'"),
@@ -64,9 +64,9 @@ def test_a_basket_that_survives_every_server_loss_passes() -> None:
         ({"error": "does not respond"}, "redis-0 does not respond"),
     ],
 )
-def test_a_missing_or_changed_basket_or_a_wrong_ttl_is_reported(change: dict[str, Any], words: str) -> None:
+def test_a_missing_or_changed_basket_or_a_wrong_ttl_is_reported(change: dict[str, Any], expected: str) -> None:
     assert AT_120.differences_from(KEPT) == []
-    assert words in "; ".join(replace(AT_120, **change).differences_from(KEPT))
+    assert expected in "; ".join(replace(AT_120, **change).differences_from(KEPT))
 
 
 def test_a_basket_must_be_on_the_expected_number_of_servers() -> None:
@@ -77,7 +77,7 @@ def test_a_basket_must_be_on_the_expected_number_of_servers() -> None:
 
 
 @pytest.mark.parametrize(
-    ("losses", "words"),
+    ("losses", "expected"),
     [
         ([emptied(GOOD[0])], "basket is gone from the cache: no server has it after the master redis-0 was crashed"),
         ([GOOD[0], emptied(GOOD[2])], "gone from the cache: no server has it after redis-1 was deleted"),
@@ -88,9 +88,9 @@ def test_a_basket_must_be_on_the_expected_number_of_servers() -> None:
         ),
     ],
 )
-def test_a_lost_basket_or_a_late_recovery_is_reported(losses: list[durability.ServerLoss], words: str) -> None:
+def test_a_lost_basket_or_a_late_recovery_is_reported(losses: list[durability.ServerLoss], expected: str) -> None:
     seen = replace(LOSSES, losses=losses)
-    assert words in mismatch(durability.recover_with_value(60), seen)
+    assert expected in mismatch(durability.recover_with_value(60), seen)
 
 
 @pytest.mark.parametrize(
@@ -240,18 +240,18 @@ def test_a_visitor_who_is_recognised_again_in_time_passes() -> None:
 
 
 @pytest.mark.parametrize(
-    ("bad", "words"),
+    ("bad", "expected"),
     [
         (page(30, False, 302), "django-1 redirects to the sign-in page 22 s after the fault"),
         (page(30, False, 503), "django-1 fails with 'no' 22 s after the fault"),
     ],
 )
-def test_a_page_without_the_visitors_name_after_the_limit_is_reported(bad: Attempt, words: str) -> None:
+def test_a_page_without_the_visitors_name_after_the_limit_is_reported(bad: Attempt, expected: str) -> None:
     pages = [bad if visit.start == 30 else visit for visit in PAGES]
     seen = replace(VISITS, pages={"django-1": pages}, causes=["application does not follow the cache master: 3"])
     text = mismatch(web_session.stay_signed_in(12), seen)
     assert text.startswith("application does not follow the cache master")
-    assert words.replace("'no'", "no") in text.replace("'no'", "no")
+    assert expected.replace("'no'", "no") in text.replace("'no'", "no")
 
 
 def test_too_few_page_loads_are_inconclusive() -> None:
@@ -293,9 +293,9 @@ def test_pods_without_a_connection_to_the_master_are_reported() -> None:
     other = replace(POD, name="django-2", ip="10.0.0.10")
     clients = "id=1 addr=10.0.0.1:4711 laddr=10.0.0.9:6379\nid=2 addr=10.0.0.100:4712"
     assert web_session.describe_unconnected_pods("redis-1", [POD], clients) == []
-    (told,) = web_session.describe_unconnected_pods("redis-1", [POD, other], clients)
-    assert told.startswith("the application does not use the current cache primary: 1 of 2 pods")
-    assert "django-2" in told
+    (message,) = web_session.describe_unconnected_pods("redis-1", [POD, other], clients)
+    assert message.startswith("the application does not use the current cache primary: 1 of 2 pods")
+    assert "django-2" in message
 
 
 # ---------------------------------------------------------------- queued work
@@ -322,7 +322,7 @@ def test_jobs_that_run_exactly_once_pass() -> None:
 
 
 @pytest.mark.parametrize(
-    ("change", "words"),
+    ("change", "expected"),
     [
         ({"stored": JOBS[1:]}, "1 accepted jobs are not stored"),
         ({"stored": [*JOBS[1:], job("j0", status="QUEUED", done=False, seconds=None)]}, "one is QUEUED"),
@@ -337,11 +337,11 @@ def test_jobs_that_run_exactly_once_pass() -> None:
         ),
     ],
 )
-def test_jobs_that_went_wrong_are_reported(change: dict[str, Any], words: str) -> None:
+def test_jobs_that_went_wrong_are_reported(change: dict[str, Any], expected: str) -> None:
     seen = replace(WORK, causes=["application does not follow the cache master"], **change)
     text = mismatch(jobs.is_finished_once(45), seen)
     assert text.startswith("application does not follow the cache master")
-    assert words in text
+    assert expected in text
 
 
 def test_too_few_jobs_are_inconclusive() -> None:
@@ -366,9 +366,9 @@ def test_an_unresponsive_server_has_no_role() -> None:
         return answers[pod.ip]
 
     cache: Any = type("Cache", (), {"send_to_server": staticmethod(send_to_server)})
-    watch = roles.RoleSampler(type("System", (), {"cache": cache})())
-    assert watch._query_role(POD, "one") == roles.RoleReply("slave", "abc", 7.0)
-    assert watch._query_role(replace(POD, ip="10.0.0.9"), "one") == roles.RoleReply("")
+    sampler = roles.RoleSampler(type("System", (), {"cache": cache})())
+    assert sampler._query_role(POD, "one") == roles.RoleReply("slave", "abc", 7.0)
+    assert sampler._query_role(replace(POD, ip="10.0.0.9"), "one") == roles.RoleReply("")
 
 
 def test_stored_contents_are_decoded_before_they_are_compared() -> None:
@@ -389,9 +389,9 @@ def test_without_an_application_the_value_is_written_directly_to_the_master() ->
     view = CacheView([RedisServerState(POD, "master", [], "")], [watcher(0, master="redis-0")], 2)
     cache = SimpleNamespace(view=lambda: view, send_to_server=send_to_server, scan_keys=lambda *_: list(kept))
     world: Any = SimpleNamespace(installation=SimpleNamespace(cache=cache))
-    keeper, value = durability.DirectValueClient(), durability.CacheValue("v", "x")
-    keeper.put(world, value, 60)
-    shown = keeper.show(world, value)
+    client, value = durability.DirectValueClient(), durability.CacheValue("v", "x")
+    client.put(world, value, 60)
+    shown = client.show(world, value)
     assert (shown.place, shown.content, shown.ttl_s) == ("the master", "x", 59.0)
 
 

@@ -166,13 +166,13 @@ def test_unreadable_api_server_addresses_must_be_configured(live: Platform) -> N
 
 
 @pytest.mark.parametrize(
-    ("name", "told"),
+    ("name", "expected"),
     [("", "has no account"), ("absent", "is missing"), ("half", "lacks a key"), ("same", "account that writes")],
 )
-def test_the_copy_needs_an_account_of_its_own(live: Platform, name: str, told: str) -> None:
+def test_the_copy_needs_an_account_of_its_own(live: Platform, name: str, expected: str) -> None:
     live.secret("half", PLACE, id="reader")
     live.secret("same", PLACE, id="writer", secret="w")
-    with pytest.raises(Refusal, match=told):
+    with pytest.raises(Refusal, match=expected):
         live.plan(credentials=name)
 
 

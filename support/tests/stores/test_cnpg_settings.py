@@ -17,8 +17,8 @@ def settings(spec: dict[str, Any], version: str = "") -> Any:
 
 @pytest.mark.parametrize(("version", "waits"), [("1.9.0", 0), ("1.29.2", 0), ("1.30.0", 17), ("", 17)])
 def test_a_takeover_waits_for_a_lease_only_where_there_is_one(version: str, waits: int) -> None:
-    told = settings({}, version)
-    assert told["lease"] + told["retry"] == waits
+    failover = settings({}, version)
+    assert failover["lease"] + failover["retry"] == waits
 
 
 @pytest.mark.parametrize(

@@ -21,7 +21,7 @@ from holdfast.stores.postgres.failover import PostgresFailover, application_lags
 from holdfast.stores.postgres.settings import failover_settings
 from holdfast.verdicts.attempts import Attempt, AttemptOutcome
 from holdfast.verdicts.downtime import Downtime, Moment, Outage, recovery_time_since
-from holdfast_examples.jewelry_shop.binding import outage_health as away
+from holdfast_examples.jewelry_shop.binding import outage_health
 from holdfast_examples.jewelry_shop.binding.customers import ALIVE, READY
 from holdfast_examples.jewelry_shop.binding.sign_in import kept_session
 from support.tests.checks.test_views import DATABASE, with_member
@@ -33,12 +33,12 @@ SYNCHRONY = rejoin.SyncReplicaState("db-2", "db-2", "db-2", frozen=True)
 RETURN = rejoin.RejoinState(DATABASE, "db-1", "replica", {"db-0": 0, "db-1": 0, "db-2": 0})
 REFUSED = Attempt("sales", 1, 0.0, 0.0, 10.0, "fail", '{"error": "busy", "reason": "last answer 6 s ago"}', 503)
 NOT_READY = '{"status": "not_ready", "database": {"status": "unavailable", "reason": "last answer 6 s ago"}'
-SAID = away.PodHealthResponse("d-0", READY, 13.0, 503, NOT_READY)
-LIVES = away.PodHealthResponse("d-0", ALIVE, 1.0, 200, "")
+READINESS = outage_health.PodHealthResponse("d-0", READY, 13.0, 503, NOT_READY)
+LIVENESS = outage_health.PodHealthResponse("d-0", ALIVE, 1.0, 200, "")
 
 
-def health(*said: away.PodHealthResponse) -> away.HealthInOutage:
-    return away.HealthInOutage(["d-0"], said)
+def health(*responses: outage_health.PodHealthResponse) -> outage_health.HealthInOutage:
+    return outage_health.HealthInOutage(["d-0"], responses)
 
 
 class Case:
@@ -107,15 +107,18 @@ CASES: dict[str, Callable[[], Case]] = {
         (served.FailedWrites([replace(REFUSED, error="upstream connect error")]), "503 upstream connect error"),
     ),
     "health": lambda: Case(
-        away.reports_database_outage(12),
-        health(SAID, LIVES),
+        outage_health.reports_database_outage(12),
+        health(READINESS, LIVENESS),
         (
-            health(replace(SAID, status=200, text=""), LIVES),
+            health(replace(READINESS, status=200, text=""), LIVENESS),
             "health page said ok while the database was down: 1 times, first at d-0 after 13.0 s (200)",
         ),
-        (health(replace(SAID, text='{"status": "not_ready"}'), LIVES), "did not name the database"),
-        (health(replace(SAID, status=0, text="timed out"), LIVES), "no response timed out"),
-        (health(SAID, replace(LIVES, status=0)), "failed its liveness check: 1 times, first at d-0 after 1.0 s"),
+        (health(replace(READINESS, text='{"status": "not_ready"}'), LIVENESS), "did not name the database"),
+        (health(replace(READINESS, status=0, text="timed out"), LIVENESS), "no response timed out"),
+        (
+            health(READINESS, replace(LIVENESS, status=0)),
+            "failed its liveness check: 1 times, first at d-0 after 1.0 s",
+        ),
     ),
     "lives": lambda: Case(
         served.were_not_restarted(),
@@ -142,17 +145,17 @@ def test_matchers_accept_a_kept_promise(name: str) -> None:
 )
 def test_matchers_reject_a_broken_promise_with_its_cause(name: str, index: int) -> None:
     case = CASES[name]()
-    value, words = case.bad[index]
+    value, expected = case.bad[index]
     assert not case.matcher.matches(value)
-    assert words in mismatch(case.matcher, value)
+    assert expected in mismatch(case.matcher, value)
 
 
 @pytest.mark.parametrize(
     ("matcher", "seen"),
     [
         (rejoin.remaining_replica_is_synchronous(), replace(SYNCHRONY, frozen=False)),
-        (away.reports_database_outage(12), health(LIVES)),
-        (away.reports_database_outage(12), health(replace(SAID, after=5.0), LIVES)),
+        (outage_health.reports_database_outage(12), health(LIVENESS)),
+        (outage_health.reports_database_outage(12), health(replace(READINESS, after=5.0), LIVENESS)),
         (served.were_not_restarted(), served.PodChanges(0, [])),
         (rejoin.has_one_leader("db-0"), with_member(2, in_recovery=None)),
     ],

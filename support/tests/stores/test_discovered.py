@@ -8,7 +8,7 @@ from typing import Any
 import pytest
 
 from holdfast.stores.postgres.managers.cnpg.kind import PUBLICATIONS
-from support.tests.discovery import arrangements as made
+from support.tests.discovery import arrangements
 from support.tests.discovery.arrangements import NS, QUICK
 from support.tests.discovery.test_discover import profile, seen
 from support.tests.discovery.test_risks import risks, server
@@ -28,7 +28,7 @@ from support.tests.fakes.api_fake import FakeApi
 def test_a_database_with_a_publication_is_not_proposed(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, change: dict[str, Any], database: str
 ) -> None:
-    api = made.under_cnpg()
+    api = arrangements.under_cnpg()
     spec = {"cluster": {"name": "orders"}, "dbname": "app", "target": {"allTables": True}} | change
     api.put(PUBLICATIONS, "feed", NS, spec=spec)
     assert profile(api, tmp_path).postgres["orders"].account.database == database
@@ -37,7 +37,10 @@ def test_a_database_with_a_publication_is_not_proposed(
 
 def test_a_publication_that_is_created_with_the_database_is_detected(tmp_path: Path) -> None:
     first = {"database": "app", "postInitApplicationSQL": ["create publication feed for all tables"]}
-    assert profile(made.under_cnpg(bootstrap={"initdb": first}), tmp_path).postgres["orders"].account.database != "app"
+    assert (
+        profile(arrangements.under_cnpg(bootstrap={"initdb": first}), tmp_path).postgres["orders"].account.database
+        != "app"
+    )
 
 
 @pytest.mark.parametrize(
@@ -48,9 +51,9 @@ def test_a_superuser_does_not_use_the_applications_database(
     tmp_path: Path, image: str, variable: str, database: str
 ) -> None:
     api = FakeApi()
-    password = {"name": "POSTGRES_PASSWORD", **made.secret("db", "password")}
+    password = {"name": "POSTGRES_PASSWORD", **arrangements.secret("db", "password")}
     variables = [{"name": variable, "value": "owner"}, {"name": "POSTGRES_DB", "value": "shop"}, password]
-    made.add_workload(
+    arrangements.add_workload(
         api, "StatefulSet", "db", {"image": image, "env": variables, "ports": [{"containerPort": 5432}]}, 1
     )
     assert profile(api, tmp_path).postgres["db"].account.database == database
@@ -67,6 +70,6 @@ def test_a_superuser_does_not_use_the_applications_database(
     ],
 )
 def test_a_redis_without_an_append_only_file(container: dict[str, Any], risky: bool) -> None:
-    api = made.redis_with_sentinels(more=QUICK)
+    api = arrangements.redis_with_sentinels(more=QUICK)
     server(api, "statefulsets", "sessions").update(container)
     assert any(risk.endswith("[redis-no-aof]") for risk in risks(api)) == risky

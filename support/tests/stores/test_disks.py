@@ -32,8 +32,8 @@ def test_every_nearly_full_volume_that_reports_its_size_is_found(lines: str, ful
 
 @pytest.mark.process
 def test_real_df_output_is_parsed_even_if_a_directory_is_missing(tmp_path: Path) -> None:
-    def run(_: str, __: str, words: list[str], container: str) -> ExecResult:
-        done = subprocess.run(words, capture_output=True, text=True, check=False)
+    def run(_: str, __: str, command: list[str], container: str) -> ExecResult:
+        done = subprocess.run(command, capture_output=True, text=True, check=False)
         return ExecResult(done.stdout, done.stderr, done.returncode)
 
     folders = [str(tmp_path), str(tmp_path / "missing")]

@@ -58,15 +58,15 @@ class Server:
     def start(self, command: str) -> subprocess.Popen[str]:
         script = SCRIPT.replace("listen_addresses=*", "listen_addresses=").replace("initdb --", "made_once --")
         script = 'made_once() { [ -e $EMPTY/data ] || initdb -ND $EMPTY/data "$@"; cp -a $EMPTY/data .; }\n' + script
-        words = ["sh", "-c", script.replace("sleep 1", "sleep 0.05"), "server.sh", command, "-c", "fsync=off"]
-        return subprocess.Popen(words, env=self.variables, user=USER, text=True, stderr=subprocess.PIPE, cwd="/")
+        argv = ["sh", "-c", script.replace("sleep 1", "sleep 0.05"), "server.sh", command, "-c", "fsync=off"]
+        return subprocess.Popen(argv, env=self.variables, user=USER, text=True, stderr=subprocess.PIPE, cwd="/")
 
     def load(self) -> str:
         """What it prints if it fails."""
         process = self.start("load")
-        told = process.communicate(timeout=HUNG_S)[1]
-        assert bool(process.returncode) == bool(told), told
-        return told
+        stderr = process.communicate(timeout=HUNG_S)[1]
+        assert bool(process.returncode) == bool(stderr), stderr
+        return stderr
 
     @contextmanager
     def serving(self) -> Iterator[psycopg.Connection[Any]]:
@@ -104,7 +104,9 @@ def dumps() -> dict[str, bytes]:
         )
         assert live.load() == ""
         with live.serving():
-            return {form: subprocess.check_output(words.split(), env=live.variables) for form, words in FORMS.items()}
+            return {
+                form: subprocess.check_output(command.split(), env=live.variables) for form, command in FORMS.items()
+            }
 
 
 def put(folder: Path, name: str, content: bytes = b"", at: int = ENDED) -> None:
@@ -144,7 +146,7 @@ def test_a_complete_dump_is_restored(dumps: dict[str, bytes], tmp_path: Path, fo
 
 
 @pytest.mark.parametrize(
-    ("spoil", "told"),
+    ("spoil", "expected"),
     [
         pytest.param(lambda _: gzip.compress(b""), r"empty: the dump a.sql.gz \(20 bytes\) is empty", id="20 bytes"),
         pytest.param(lambda _: b"", "empty: .* is empty", id="no byte"),
@@ -160,9 +162,9 @@ def test_a_complete_dump_is_restored(dumps: dict[str, bytes], tmp_path: Path, fo
         pytest.param(lambda _: b"age-encryption.org/v1" * 200, "unknown: .* `restore.manifest`", id="encrypted"),
     ],
 )
-def test_an_incomplete_dump_is_reported(dumps: dict[str, bytes], tmp_path: Path, spoil: Any, told: str) -> None:
+def test_an_incomplete_dump_is_reported(dumps: dict[str, bytes], tmp_path: Path, spoil: Any, expected: str) -> None:
     put(tmp_path / "dumps", "a.sql.gz", spoil(dumps))
-    with pytest.raises(DumpError, match=told):
+    with pytest.raises(DumpError, match=expected):
         carried(tmp_path / "dumps", tmp_path)
 
 
@@ -210,7 +212,7 @@ def test_the_dump_of_the_pinned_job_is_chosen(tmp_path: Path, files: dict[str, i
 
 
 @pytest.mark.parametrize(
-    ("files", "told"),
+    ("files", "expected"),
     [
         ({}, "missing: .*there is no file"),
         ({"a.sql": BEGAN - 9000}, "missing: .*the newest file is from 1970-01-12 11:16 UTC"),
@@ -218,10 +220,10 @@ def test_the_dump_of_the_pinned_job_is_chosen(tmp_path: Path, files: dict[str, i
         ({"a.sql": ENDED, "b.sql": ENDED}, r"unknown: .*several dumps \(a.sql, b.sql\)"),
     ],
 )
-def test_no_other_file_is_mistaken_for_the_dump(tmp_path: Path, files: dict[str, int], told: str) -> None:
+def test_no_other_file_is_mistaken_for_the_dump(tmp_path: Path, files: dict[str, int], expected: str) -> None:
     for name, at in files.items():
         put(tmp_path, name, at=at)
-    with pytest.raises(DumpError, match=told):
+    with pytest.raises(DumpError, match=expected):
         courier.find_dump(order(tmp_path))
 
 
@@ -235,7 +237,7 @@ def way_over(api: Api, *claims: str) -> DumpRestore:
     api.put("persistentvolumeclaims", "dumps", HOME)
     database = MagicMock(**{"account.database": "shop", "entry.restore.rto_s": 600})
     database.writer_sql.ask.return_value = [{"major": 15, "encoding": "UTF8"}]
-    database.system = MagicMock(cluster=api.cluster(), namespace=HOME, **{"parts.bodies.return_value": []})
+    database.system = MagicMock(cluster=api.cluster(), namespace=HOME, **{"parts.pod_objects.return_value": []})
     database.system.profile.observer = ObserverSection()
     return DumpRestore(database, DumpSection(cronjob="dump"))
 
@@ -254,10 +256,10 @@ def test_only_the_reader_mounts_the_claim_and_cannot_change_it() -> None:
 
 
 @pytest.mark.parametrize(
-    ("claims", "told"), [((), "mounts no PersistentVolumeClaim"), (("a", "b"), "mounts a and b.*pg_dump.claim")]
+    ("claims", "expected"), [((), "mounts no PersistentVolumeClaim"), (("a", "b"), "mounts a and b.*pg_dump.claim")]
 )
-def test_the_claim_must_be_known(claims: tuple[str, ...], told: str) -> None:
-    with pytest.raises(Refusal, match=told):
+def test_the_claim_must_be_known(claims: tuple[str, ...], expected: str) -> None:
+    with pytest.raises(Refusal, match=expected):
         way_over(Api(), *claims).copy(ArchiveState("a dump"), "copy")
 
 

@@ -68,10 +68,10 @@ def test_a_missing_client_is_reported_with_the_extra_to_install(without_pika):
         bundle.require_client_libraries([profile_with("mysql", "rabbitmq")])
 
 
-@pytest.mark.parametrize(("key", "told"), [("rabbitmq", True), ("mysql", False)])
-def test_init_names_the_extra_that_its_profile_lacks(without_pika, tmp_path, monkeypatch, key, told):
+@pytest.mark.parametrize(("key", "expected"), [("rabbitmq", True), ("mysql", False)])
+def test_init_names_the_extra_that_its_profile_lacks(without_pika, tmp_path, monkeypatch, key, expected):
     monkeypatch.chdir(tmp_path)
-    assert any("extra `" in line for line in init(lambda: f"{key}: {{one: {{statefulset: one}}}}\n")) == told
+    assert any("extra `" in line for line in init(lambda: f"{key}: {{one: {{statefulset: one}}}}\n")) == expected
 
 
 @pytest.mark.process

@@ -20,10 +20,10 @@ from support.tests.stores.redis_lab import AUTH_CONFIG, LocalRedis, lab, namespa
 @marks_tests("servers")
 def apart(tmp_path_factory: pytest.TempPathFactory) -> Iterator[LocalRedis]:
     """Two masters with one password: the first is the profile's."""
-    with lab(tmp_path_factory.mktemp("apart")) as made:
+    with lab(tmp_path_factory.mktemp("apart")) as local_redis:
         for address in ADDRESSES:
-            made.start(address, made.port, AUTH_CONFIG)
-        yield made
+            local_redis.start(address, local_redis.port, AUTH_CONFIG)
+        yield local_redis
 
 
 def two_stores(cluster: FakeStoreCluster, name: str) -> FakeStoreCluster:
@@ -33,15 +33,17 @@ def two_stores(cluster: FakeStoreCluster, name: str) -> FakeStoreCluster:
 
 
 @pytest.mark.parametrize(
-    ("behind", "told"),
+    ("behind", "expected"),
     [(["neighbour-0"], "not a member of the store"), (["redis-0", "neighbour-0"], "also to neighbour-0")],
 )
-def test_an_endpoint_that_routes_to_another_redis_is_rejected(apart: LocalRedis, behind: list[str], told: str) -> None:
+def test_an_endpoint_that_routes_to_another_redis_is_rejected(
+    apart: LocalRedis, behind: list[str], expected: str
+) -> None:
     cluster = two_stores(namespace(ADDRESSES[:1]), "redis")
     cluster.add_endpoints("other", *behind)
     cache = apart.cache(cluster, writes_to=["own", "other"])
     for use in (cache.write, cache.try_out):
-        with raises_explained(Unknown, observation=told):
+        with raises_explained(Unknown, observation=expected):
             use()
 
 

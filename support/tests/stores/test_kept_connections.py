@@ -36,10 +36,10 @@ def play(run: Any, story: Callable[[Write], Awaitable[None]]) -> None:
 @pytest.fixture
 def traffic(members: PostgresServers, tmp_path: Path) -> Iterator[Any]:
     database = members.scenario(tmp_path).installation.database
-    with writing(database) as made:
-        database.write_beside(made, database.leading_pod())
+    with writing(database) as writer:
+        database.write_beside(writer, database.leading_pod())
         try:
-            yield made
+            yield writer
         finally:
             members.execute("ALTER ROLE holdfast LOGIN")
 
@@ -95,8 +95,8 @@ def test_the_redis_probe_writes_on_one_connection_until_the_master_requires_a_re
 ) -> None:
     run, master = beside(cache), ADDRESSES[0]
 
-    async def do(*words: str) -> Any:
-        return await asyncio.to_thread(servers.execute, master, *words)
+    async def do(*command: str) -> Any:
+        return await asyncio.to_thread(servers.execute, master, *command)
 
     async def writers() -> list[str]:
         return [line.split()[0] for line in (await do("CLIENT", "LIST")).splitlines() if " cmd=client|info " in line]

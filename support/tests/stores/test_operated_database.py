@@ -104,15 +104,15 @@ def test_status_labels_and_members_agree_on_the_primary(world: World) -> None:
 def test_asynchronous_replicas_are_blamed_on_the_operator_s_own_setting(world: World) -> None:
     cluster: Any = world.installation.cluster
     del cluster.objects["clusters", SPACE, "orders"]["spec"]["postgresql"]
-    (told,) = find_sync_problems(replace(world.the(PostgresStore).view(Deadline(1)), replication=[]))
-    assert told.endswith("no synchronous replica (spec.postgresql.synchronous is false)")
+    (problem,) = find_sync_problems(replace(world.the(PostgresStore).view(Deadline(1)), replication=[]))
+    assert problem.endswith("no synchronous replica (spec.postgresql.synchronous is false)")
 
 
 def test_an_unfinished_switchover_is_reported_as_a_disagreement(world: World) -> None:
     cluster: Any = world.installation.cluster
     cluster.objects["clusters", SPACE, "orders"]["status"]["targetPrimary"] = "orders-2"
-    (told,) = world.the(PostgresStore).leadership(Deadline(1)).disputes
-    assert told == "the leader record names orders-1, then orders-2, but writes go to orders-1"
+    (dispute,) = world.the(PostgresStore).leadership(Deadline(1)).disputes
+    assert dispute == "the leader record names orders-1, then orders-2, but writes go to orders-1"
 
 
 def test_a_switchover_is_requested_like_cnpg_promote(world: World) -> None:

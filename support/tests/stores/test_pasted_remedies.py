@@ -64,8 +64,8 @@ def test_the_remedies_let_a_postgresql_account_in(members, tmp_path):
         executed = " ".join(follow_remedies(check, r"(?:ALTER ROLE|GRANT) [^;\n]+;", members.execute))
     finally:
         members.execute("DROP DATABASE closed WITH (FORCE)", "DROP ROLE guest")
-    for words in ("LOGIN", "CONNECTION LIMIT", "GRANT CONNECT", "GRANT pg_monitor", "GRANT CREATE", "RESET"):
-        assert words in executed
+    for expected in ("LOGIN", "CONNECTION LIMIT", "GRANT CONNECT", "GRANT pg_monitor", "GRANT CREATE", "RESET"):
+        assert expected in executed
 
 
 @pytest.mark.usefixtures("_invoices")

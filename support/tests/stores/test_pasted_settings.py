@@ -13,7 +13,7 @@ from holdfast.discovery.changes import with_fixes
 from holdfast.discovery.discover import discover
 from holdfast.scenario.judging.blame import suggested_fixes
 from holdfast.stores.postgres import slots
-from support.tests.discovery import arrangements as made
+from support.tests.discovery import arrangements
 from support.tests.discovery.test_changes import _chosen, kept, redis  # noqa: F401 (a fixture)
 from support.tests.fakes.api_fake import FakeApi
 from support.tests.patience import HUNG_S
@@ -30,7 +30,7 @@ _KUBECTL = 'while [ "$1" != -- ]; do [ "$1" != exec ] || export MEMBER=${2##*-};
 
 def paste(api, finding, folder, clients):
     """Run the first printed step for a finding. `clients` maps a program to the script that stands for it."""
-    (found,) = discover(api.cluster(), made.NS, "").components
+    (found,) = discover(api.cluster(), arrangements.NS, "").components
     step = suggested_fixes(with_fixes(found, [finding]))[0]
     assert step.copy, step.text
     for name, script in {"kubectl": _KUBECTL, **clients}.items():
@@ -74,9 +74,11 @@ def test_postgresql_with_a_replica_and_no_manager(members, tmp_path):
 
     api = FakeApi()
     server = {"name": "db", "image": "postgres:15", "ports": [{"containerPort": 5432}]}
-    made.add_workload(api, "StatefulSet", "db", server | {"volumeMounts": [{"name": "data", "mountPath": "/data"}]}, 2)
+    arrangements.add_workload(
+        api, "StatefulSet", "db", server | {"volumeMounts": [{"name": "data", "mountPath": "/data"}]}, 2
+    )
     claim = {"metadata": {"name": "data"}, "spec": {"resources": {"requests": {"storage": "256Mi"}}}}
-    api.get("statefulsets", "db", made.NS)["spec"]["volumeClaimTemplates"] = [claim]
+    api.get("statefulsets", "db", arrangements.NS)["spec"]["volumeClaimTemplates"] = [claim]
     clients = {"psql": f'exec {shutil.which("psql")} -h {members.folder}/run-$MEMBER -p {members.port} "$@"'}
 
     members.configure("fsync", "off")

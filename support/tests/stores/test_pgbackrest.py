@@ -39,9 +39,9 @@ HOST = {"repo1-host": "backup", "repo1-host-type": "tls", "repo1-host-port": 843
 class Live(PostgresServers):
     """One server that archives into a repository beside it."""
 
-    def backrest(self, *words: str) -> str:
+    def backrest(self, *arguments: str) -> str:
         assert shutil.which("pgbackrest"), "pgBackRest is missing: apt-get install pgbackrest"
-        command = ["pgbackrest", f"--config={self.folder}/live.conf", "--stanza=shop", *words]
+        command = ["pgbackrest", f"--config={self.folder}/live.conf", "--stanza=shop", *arguments]
         return subprocess.run(command, check=True, user=USER, capture_output=True, text=True).stdout
 
     def sql(self, statement: str) -> Any:
@@ -53,8 +53,8 @@ class Live(PostgresServers):
         segment = self.sql("SELECT pg_walfile_name(pg_switch_wal())")
         wait_until(lambda: any(self.folder.glob(f"repo/archive/shop/*/*/{segment}-*.gz")), "an archived segment")
 
-    def control(self, *words: str) -> None:
-        self.run("pg_ctl", "--pgdata=live", "--log=live.log", "--silent", *words)
+    def control(self, *arguments: str) -> None:
+        self.run("pg_ctl", "--pgdata=live", "--log=live.log", "--silent", *arguments)
 
     def held(self) -> RepositoryContents:
         found = Repository("shop", self.backrest).read_contents()
@@ -198,7 +198,7 @@ def test_a_repository_that_cannot_be_read_is_not_taken_for_an_empty_one(past: Pa
     closed = [f"--repo1-host={OWN}", "--repo1-host-type=tls", f"--repo1-host-port={free_port()}", "--io-timeout=0.1"]
     keys = ["--repo1-host-cert-file=/none", "--repo1-host-key-file=/none"]
     with pytest.raises(RepositoryUnreadable, match="cannot read its repository: "):
-        Repository("shop", lambda *words: past.live.backrest(*closed, *keys, *words)).read_contents()
+        Repository("shop", lambda *arguments: past.live.backrest(*closed, *keys, *arguments)).read_contents()
 
 
 @pytest.mark.parametrize(
@@ -221,7 +221,7 @@ def test_the_first_missing_segment_is_named(segments: list[str], gap: str, lines
 
 
 @pytest.mark.parametrize(
-    ("keys", "told"),
+    ("keys", "expected"),
     [
         ({"options": {"repo1-path": "/backup"}}, "restore any other with `manifest`"),
         ({"options": {"repo1-host": "backup"}}, "no SSH"),
@@ -233,8 +233,8 @@ def test_the_first_missing_segment_is_named(segments: list[str], gap: str, lines
     ],
     ids=["on a volume", "ssh", "a secret in the open", "another server", "dashes", "no network", "no CIDR"],
 )
-def test_unusable_repository_options_are_rejected(keys: dict[str, Any], told: str) -> None:
-    with pytest.raises(ValidationError, match=told):
+def test_unusable_repository_options_are_rejected(keys: dict[str, Any], expected: str) -> None:
+    with pytest.raises(ValidationError, match=expected):
         _way(**keys)
 
 

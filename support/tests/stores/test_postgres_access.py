@@ -108,12 +108,12 @@ def test_an_api_that_requires_a_login_gets_a_remedy(members: PostgresServers, tm
 
 
 @pytest.mark.parametrize(
-    ("named", "told"), [(("db-0", "db-1"), "db-1 reports db-1"), (("db-0",), "db-1 .*(?i:connect)")]
+    ("named", "expected"), [(("db-0", "db-1"), "db-1 reports db-1"), (("db-0",), "db-1 .*(?i:connect)")]
 )
 def test_a_patroni_that_disagrees_or_is_down_fails(
-    members: PostgresServers, tmp_path: Path, named: tuple[str, ...], told: str
+    members: PostgresServers, tmp_path: Path, named: tuple[str, ...], expected: str
 ) -> None:
-    with patroni(named) as port, raises_explained(Broken, headline="single primary", observation=told):
+    with patroni(named) as port, raises_explained(Broken, headline="single primary", observation=expected):
         one_leads(members.scenario(tmp_path, patroni={"port": port}))
 
 

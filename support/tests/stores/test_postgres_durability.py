@@ -40,7 +40,7 @@ def risks(members: PostgresServers, folder: Path, account: Any = (), **entry: An
 
 
 @pytest.mark.parametrize(
-    ("statements", "told"),
+    ("statements", "expected"),
     [
         (f"ALTER DATABASE app {OFF}", "off for the database app"),
         (f"ALTER ROLE postgres {OFF}", "off for the role postgres"),
@@ -58,10 +58,10 @@ def risks(members: PostgresServers, folder: Path, account: Any = (), **entry: An
     ],
 )
 def test_a_setting_of_any_database_or_login_role_is_named(
-    members: PostgresServers, tmp_path: Path, statements: str, told: str
+    members: PostgresServers, tmp_path: Path, statements: str, expected: str
 ) -> None:
     members.execute(statements)
-    assert risks(members, tmp_path) == ([f"{EARLY} {told}"] if told else [])
+    assert risks(members, tmp_path) == ([f"{EARLY} {expected}"] if expected else [])
 
 
 @pytest.mark.parametrize(("member", "scope"), [(0, "the server"), (1, "the server db-1, a replica")])
@@ -135,8 +135,8 @@ def test_no_row_is_written_to_a_volume_that_is_nearly_full(
     members: PostgresServers, tmp_path: Path, free_kb: int, refused: bool
 ) -> None:
     world = members.scenario(tmp_path)
-    told = f"Filesystem 1024-blocks Used Available Capacity Mounted on\n/dev/x 250000 1 {free_kb} 92% /data\n"
-    world.installation.cluster.answer = lambda *_: ExecResult(told, "", 0)
+    df_output = f"Filesystem 1024-blocks Used Available Capacity Mounted on\n/dev/x 250000 1 {free_kb} 92% /data\n"
+    world.installation.cluster.answer = lambda *_: ExecResult(df_output, "", 0)
     with pytest.raises(Refusal, match="disk-nearly-full") if refused else nullcontext():
         world.installation.database.write()
     assert members.execute("SELECT to_regclass('holdfast.ledger') IS NULL") == refused
@@ -165,5 +165,5 @@ def test_a_websites_database_on_no_volume_at_all_is_not_crashed(
 
 def test_the_wal_volume_is_also_checked_for_space(members: PostgresServers, tmp_path: Path) -> None:
     system, asked = members.scenario(tmp_path).installation, list[str]()
-    system.cluster.answer = lambda _, words: asked.append(words[-1]) or ExecResult("", "", 0)
+    system.cluster.answer = lambda _, command: asked.append(command[-1]) or ExecResult("", "", 0)
     assert (system.database.space_shortages(), {Path(path).name for path in asked}) == ([], {"pg_wal"})

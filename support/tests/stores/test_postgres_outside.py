@@ -20,7 +20,7 @@ from holdfast.base.waiting import Deadline
 from holdfast.clients.sql import SqlError
 from holdfast.failover import failures, health_checks
 from holdfast.failover.base_store import begin_writing
-from holdfast.failover.external import store as outside
+from holdfast.failover.external import store as external_store
 from holdfast.observer.agent.sql import PostgresConnection, PostgresLogin
 from holdfast.scenario.world import World
 from holdfast.stores.postgres import slots
@@ -61,9 +61,11 @@ class Rented:
         whole = {"external": {"host": host, "port": self.members.port}, "account": account, **entry}
         profile = {"promises": ["postgres"], "cluster": {"namespace": STORES_NAMESPACE}, "postgres": {"orders": whole}}
         profile["allow"] = {"test_data": {host: "It is a test's own."} if allowed else {}}
-        made = build_world(self.cluster, PatientObserver(self.names), written(self.folder, yaml.safe_dump(profile)))
-        made.installation.subject = "orders"
-        return made
+        new_world = build_world(
+            self.cluster, PatientObserver(self.names), written(self.folder, yaml.safe_dump(profile))
+        )
+        new_world.installation.subject = "orders"
+        return new_world
 
     def store(self, **entry: Any) -> Any:
         return self.scenario(**entry).installation.database
@@ -81,7 +83,7 @@ def test_the_harmless_checks_need_no_privilege_and_cause_no_error(rented: Rented
     log, world = rented.members.folder / "0.log", rented.scenario()
     before, store = log.read_text().count("ERROR"), world.installation.database
     assert store.try_out() == []  # type: ignore[attr-defined]
-    outside.require_primary_at_address(store)  # type: ignore[arg-type]
+    external_store.require_primary_at_address(store)  # type: ignore[arg-type]
     health_checks.require_safe_settings(world, store)  # type: ignore[arg-type]
     assert slots.cannot_fill_the_volume().matches(slots.read_wal_retention(store))  # type: ignore[arg-type]
     assert (log.read_text().count("ERROR"), rented.members.execute(_LEFT)) == (before, 0)
@@ -94,7 +96,7 @@ def test_an_address_that_routes_to_a_replica_fails_with_a_fix(rented: Rented) ->
     assert (primary.primary, primary.term, store.identity().primary) == (True, "00000001", False)
     assert store.identity().server != primary.server
     with raises_explained(Broken, observation="points to.*read-only"):
-        outside.require_primary_at_address(store)
+        external_store.require_primary_at_address(store)
     assert [finding.rule.code for finding in store.findings(Deadline(5))] == ["address-not-primary"]
     for nothing_known in (store.write, store.remove_own_data, lambda: store.risks(Deadline(5))):
         with raises_explained(Unknown, headline="read-only|not route to a primary"):

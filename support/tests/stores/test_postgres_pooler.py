@@ -77,15 +77,15 @@ def test_an_unreachable_pooler_fails_unless_a_network_policy_explains_it(
 
 
 @pytest.mark.parametrize(
-    ("account", "told"),
+    ("account", "expected"),
     [
         ({"user": "postgres"}, "postgres and .*database postgres"),
         ({"database": "template1"}, "holdfast and .*template1"),
     ],
 )
 def test_a_pooler_that_rejects_the_account_is_inconclusive(
-    members: PostgresServers, pooler: int, tmp_path: Path, account: dict[str, str], told: str
+    members: PostgresServers, pooler: int, tmp_path: Path, account: dict[str, str], expected: str
 ) -> None:
     for step in ("try_out", "write"):
-        with raises_explained(AccessDenied, observation="Service pooler", remedy=f"Add the user {told}"):
+        with raises_explained(AccessDenied, observation="Service pooler", remedy=f"Add the user {expected}"):
             getattr(behind(members, pooler, tmp_path, account), step)()

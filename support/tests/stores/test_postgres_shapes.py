@@ -57,7 +57,7 @@ def test_a_standalone_server_without_a_persistent_volume(members: PostgresServer
 
 @pytest.mark.parametrize("manager", [{}, REPMGR], ids=["no manager", "failover_by"])
 @pytest.mark.parametrize(
-    ("behind", "told"),
+    ("behind", "expected"),
     [
         (["db-0"], ""),
         (["db-1"], "only db-1 should accept writes, but these do: db-0"),
@@ -65,12 +65,12 @@ def test_a_standalone_server_without_a_persistent_volume(members: PostgresServer
     ],
 )
 def test_the_service_for_writes_must_lead_to_the_primary_alone(
-    members: PostgresServers, tmp_path: Path, manager: dict[str, str], behind: list[str], told: str
+    members: PostgresServers, tmp_path: Path, manager: dict[str, str], behind: list[str], expected: str
 ) -> None:
     cluster = namespace()
     cluster.add_endpoints("db", *behind)
     database = database_in(members, cluster, tmp_path, **manager)
-    assert leadership_problems(database)[:1] == database.try_out()[:1] == ([told] if told else [])
+    assert leadership_problems(database)[:1] == database.try_out()[:1] == ([expected] if expected else [])
 
 
 def test_an_asynchronous_replica_is_a_risk_only_where_it_would_be_promoted(
@@ -82,8 +82,8 @@ def test_an_asynchronous_replica_is_a_risk_only_where_it_would_be_promoted(
     try:
         wait_until(lambda: not managed.synchronous(), "no commit waits")
         assert (leadership_problems(fixed), fixed.risks(Deadline(10))) == ([], [])
-        told = "replicas are asynchronous: no synchronous replica (synchronous_standby_names is '')"
-        assert leadership_problems(managed) == managed.risks(Deadline(10)) == [told]
+        expected = "replicas are asynchronous: no synchronous replica (synchronous_standby_names is '')"
+        assert leadership_problems(managed) == managed.risks(Deadline(10)) == [expected]
     finally:
         members.configure("synchronous_standby_names", '"db-1"')
         members.synchronous()
@@ -135,8 +135,8 @@ def test_names_from_a_secret_and_a_password_from_a_variable(members: PostgresSer
     for variable in ("PLAIN", "KEPT", "DB_WORD"):
         database = database_in(members, cluster, tmp_path, names | {"secret": f"env:{variable}"})
         assert database.writer_sql.value(ADDRESSES[0], "SELECT user || '@' || current_database()") == "holdfast@app"
-    for wrong, told in (({"secret": "env:WORD"}, "env:WORD"), ({"user_from": "names/login"}, "names/login")):
-        with raises_explained(Unknown, headline=f"{told} was not found", remedy="<secret>/<key>"):
+    for wrong, expected in (({"secret": "env:WORD"}, "env:WORD"), ({"user_from": "names/login"}, "names/login")):
+        with raises_explained(Unknown, headline=f"{expected} was not found", remedy="<secret>/<key>"):
             database_in(members, cluster, tmp_path, names | wrong).try_out()
 
 

@@ -21,14 +21,14 @@ SHOWN = {"certificate": "client/pem", "key": "client/pem"}
 @pytest.fixture
 def file(members: PostgresServers) -> Iterator[str]:
     """The primary offers TLS with this certificate, and trusts it as a client's."""
-    made = certificate(members.folder)
-    Path(made).chmod(0o600)
+    pem_file = certificate(members.folder)
+    Path(pem_file).chmod(0o600)
     if USER:
-        shutil.chown(made, USER)
+        shutil.chown(pem_file, USER)
     members.execute("CREATE ROLE certified LOGIN IN ROLE pg_monitor, holdfast")
-    members.execute(*(f"ALTER SYSTEM SET ssl_{which}_file = '{made}'" for which in ("cert", "key", "ca")))
+    members.execute(*(f"ALTER SYSTEM SET ssl_{which}_file = '{pem_file}'" for which in ("cert", "key", "ca")))
     members.configure("ssl", "on")
-    yield made
+    yield pem_file
     members.configure("ssl", "off")
     members.execute("DROP ROLE certified")
 

@@ -50,7 +50,7 @@ def complaints(members: PostgresServers, world: Any) -> list[str]:
 
 
 @pytest.mark.parametrize(
-    ("slot", "limit", "told"),
+    ("slot", "limit", "expected"),
     [
         (False, "-1", ""),
         (True, "-1", "the slot keeps WAL without limit: gone (inactive); max_slot_wal_keep_size is -1"),
@@ -59,17 +59,17 @@ def complaints(members: PostgresServers, world: Any) -> list[str]:
     ],
 )
 def test_a_slot_needs_a_limit_below_the_size_of_the_volume(
-    members: PostgresServers, tmp_path: Path, slot: bool, limit: str, told: str
+    members: PostgresServers, tmp_path: Path, slot: bool, limit: str, expected: str
 ) -> None:
     members.execute(SLOT.format("gone") if slot else "SELECT 1")
     members.configure("max_slot_wal_keep_size", limit)
-    assert complaints(members, members.scenario_in(namespace(), tmp_path)) == ([told] if told else [])
+    assert complaints(members, members.scenario_in(namespace(), tmp_path)) == ([expected] if expected else [])
 
 
 def test_wal_that_is_always_kept_counts_without_a_slot(members: PostgresServers, tmp_path: Path) -> None:
     members.configure("wal_keep_size", "1GB")
-    told = "wal_keep_size is 1024 MB, and the volume has 1024 MB"
-    assert complaints(members, members.scenario_in(namespace(), tmp_path)) == [told]
+    expected = "wal_keep_size is 1024 MB, and the volume has 1024 MB"
+    assert complaints(members, members.scenario_in(namespace(), tmp_path)) == [expected]
 
 
 def test_patroni_drops_the_slot_of_a_member_but_no_other(members: PostgresServers, tmp_path: Path) -> None:

@@ -17,8 +17,8 @@ from support.tests.stores.lab import wait_until
 WITH_A_CHILD = ["sh", "-c", "trap '' TERM; sleep 600 & echo $! > child; wait"]
 
 
-def finished(words: list[str], folder: Path) -> FailoverCommand:
-    command = FailoverCommand(words, folder)
+def finished(argv: list[str], folder: Path) -> FailoverCommand:
+    command = FailoverCommand(argv, folder)
     wait_until(lambda: command.exit_code is not None, "the command has ended")
     command.end()
     return command
@@ -89,7 +89,7 @@ def test_a_missing_program_is_named_without_its_arguments(tmp_path, program):
 
 
 @pytest.mark.parametrize(
-    ("words", "variables", "printed"),
+    ("command", "variables", "printed"),
     [
         (["sesame"], {}, "no such thing: sesame"),
         (["--key=sesame"], {}, "sesame is wrong"),
@@ -106,14 +106,14 @@ def test_a_missing_program_is_named_without_its_arguments(tmp_path, program):
         ([], {}, '{"SecretAccessKey": "sesame"}'),
     ],
 )
-def test_no_secret_is_shown(words, variables, printed):
-    assert "sesame" not in without_secrets(printed, ["cloud", *words], variables)
+def test_no_secret_is_shown(command, variables, printed):
+    assert "sesame" not in without_secrets(printed, ["cloud", *command], variables)
 
 
 def test_redacted_output_still_shows_the_error():
-    words, printed = (
+    command, printed = (
         ["aws", "--db-instance-identifier", "orders"],
         "--db-instance-identifier: orders is not in eu-west-1",
     )
-    told = without_secrets(printed, words, {"AWS_REGION": "eu-west-1"})
-    assert told == "--db-instance-identifier: <argument 2> is not in $AWS_REGION"
+    redacted = without_secrets(printed, command, {"AWS_REGION": "eu-west-1"})
+    assert redacted == "--db-instance-identifier: <argument 2> is not in $AWS_REGION"

@@ -96,11 +96,11 @@ def cache(servers: LocalRedis, tmp_path: Path) -> Any:
 
 def fault(store: Any, folder: Path, script: str, patience: float = 5000.0, **more: Any) -> ProviderFailoverFault:
     """Checked, and ready to run a script that has the arguments `$0`, a password, and the function `point`."""
-    words = ["sh", "-c", f"point() {{ echo $@ > next; mv next name; }}; {script}", PASSWORD]
-    made = ProviderFailoverFault(
+    command = ["sh", "-c", f"point() {{ echo $@ > next; mv next name; }}; {script}", PASSWORD]
+    failover = ProviderFailoverFault(
         STORES_NAMESPACE,
         HOST,
-        words,
+        command,
         folder,
         lambda: provider.poll_address(store),
         4.0,
@@ -108,21 +108,21 @@ def fault(store: Any, folder: Path, script: str, patience: float = 5000.0, **mor
         clock=Hasty(),
         **more,
     )
-    made.precheck(NOTHING)
-    return made
+    failover.precheck(NOTHING)
+    return failover
 
 
-def proof_of(made: ProviderFailoverFault) -> str:
-    made.inject(NOTHING)
-    return made.verify_injected(NOTHING, 0).partition(" to ")[2]
+def proof_of(failover: ProviderFailoverFault) -> str:
+    failover.inject(NOTHING)
+    return failover.verify_injected(NOTHING, 0).partition(" to ")[2]
 
 
 def redis(servers: LocalRedis, address: str, command: str) -> str:
     return f"REDISCLI_AUTH=$0 redis-cli -h {address} -p {servers.port} {command}"
 
 
-def incident(store: Any, made: ProviderFailoverFault) -> provider.ProviderFailover:
-    return provider.ProviderFailover(NOTHING, NOTHING, None, store, made)
+def incident(store: Any, failover: ProviderFailoverFault) -> provider.ProviderFailover:
+    return provider.ProviderFailover(NOTHING, NOTHING, None, store, failover)
 
 
 @pytest.mark.servers
@@ -130,13 +130,13 @@ def test_a_promoted_postgres_behind_the_host_name_proves_the_failover(tmp_path):
     with running() as members:
         account = {"secret": "passwords/right", "user": "holdfast", "database": "postgres"}
         database = store_at(tmp_path, "postgres", members.port, account=account)
-        made = fault(
+        failover = fault(
             database, tmp_path, f"psql '{members.socket('postgres', 1)}' -c 'SELECT pg_promote()'; point {NEW}"
         )
-        proof = proof_of(made)
+        proof = proof_of(failover)
         assert proof.startswith("the primary")
         assert NEW in proof
-        assert incident(database, made).address_problems() == []
+        assert incident(database, failover).address_problems() == []
 
 
 def test_a_failover_that_comes_after_the_command_has_ended_is_waited_for(cache, servers, tmp_path):
@@ -145,24 +145,24 @@ def test_a_failover_that_comes_after_the_command_has_ended_is_waited_for(cache, 
             servers.execute(NEW, "REPLICAOF", "NO", "ONE")
             (tmp_path / "name").write_text(NEW)
 
-    made = fault(cache, tmp_path, "true", meanwhile=later)
-    assert proof_of(made) == f"the primary ({cache.identity().server})"
-    assert made.effect.before.server != cache.identity().server
-    assert 19 < made.effect.changed - 3.6 < 21
-    assert made.effect.changed - made.effect.unchanged < 1
+    failover = fault(cache, tmp_path, "true", meanwhile=later)
+    assert proof_of(failover) == f"the primary ({cache.identity().server})"
+    assert failover.effect.before.server != cache.identity().server
+    assert 19 < failover.effect.changed - 3.6 < 21
+    assert failover.effect.changed - failover.effect.unchanged < 1
 
 
 def test_a_command_that_blocks_after_the_failover_is_ended_and_the_proof_stands(cache, servers, tmp_path):
     script = f"{redis(servers, NEW, 'replicaof no one')}; point {NEW}; touch done; sleep 600"
-    made = fault(cache, tmp_path, script, 4, meanwhile=lambda _: wait_until((tmp_path / "done").exists, "done"))
-    assert proof_of(made).startswith("the primary")
+    failover = fault(cache, tmp_path, script, 4, meanwhile=lambda _: wait_until((tmp_path / "done").exists, "done"))
+    assert proof_of(failover).startswith("the primary")
 
 
 def test_a_host_name_that_still_points_to_the_demoted_server_is_the_cause(cache, servers, tmp_path):
     script = f"{redis(servers, NEW, 'replicaof no one')}; {redis(servers, OLD, f'replicaof {NEW} {servers.port}')}"
-    made = fault(cache, tmp_path, script)
-    assert proof_of(made).startswith("a replica")
-    (cause,) = incident(cache, made).address_problems()
+    failover = fault(cache, tmp_path, script)
+    assert proof_of(failover).startswith("a replica")
+    (cause,) = incident(cache, failover).address_problems()
     assert cause.startswith("the address points to a replica")
     assert "still the former primary" in cause
 
@@ -175,9 +175,9 @@ def test_a_cache_may_lose_its_last_writes_but_not_all(cache, servers, tmp_path, 
     servers.execute(NEW, "REPLICAOF", "NO", "ONE")
     write(traffic)
     traffic.run.marks = {"before": SYSTEM_CLOCK.now()}
-    made = fault(cache, tmp_path, f"{'true' if promoted else redis(servers, NEW, 'flushall')}; point {NEW}")
-    assert proof_of(made).startswith("the primary")
-    world = MagicMock(incident=(happened := provider.ProviderFailover(NOTHING, traffic, None, cache, made)))
+    failover = fault(cache, tmp_path, f"{'true' if promoted else redis(servers, NEW, 'flushall')}; point {NEW}")
+    assert proof_of(failover).startswith("the primary")
+    world = MagicMock(incident=(happened := provider.ProviderFailover(NOTHING, traffic, None, cache, failover)))
     happened.injection = fake(before="before")
     left = compare_writes(traffic.attempts(traffic.leading), cache.read_back(traffic), HOST)
     monkeypatch.setattr(
@@ -206,22 +206,22 @@ def test_downtime_proves_the_failover_only_if_it_exceeds_the_limit(cache, tmp_pa
 
 
 @pytest.mark.parametrize(
-    ("ending", "told"),
+    ("ending", "expected"),
     [("exit 3", "failed with exit code 3"), ("sleep 600", "hung and was killed"), ("true", "changed nothing")],
 )
-def test_a_command_without_effect_is_inconclusive_and_shows_its_redacted_output(cache, tmp_path, ending, told):
+def test_a_command_without_effect_is_inconclusive_and_shows_its_redacted_output(cache, tmp_path, ending, expected):
     script = f"echo denied for $0; touch done; {ending}"
-    made = fault(cache, tmp_path, script, 20, meanwhile=lambda _: wait_until((tmp_path / "done").exists, "done"))
-    with pytest.raises(FaultFailed, match=told) as raised:
-        made.inject(NOTHING)
+    failover = fault(cache, tmp_path, script, 20, meanwhile=lambda _: wait_until((tmp_path / "done").exists, "done"))
+    with pytest.raises(FaultFailed, match=expected) as raised:
+        failover.inject(NOTHING)
     assert "denied for <argument 3>" in raised.value.explanation.context[0].text
-    assert PASSWORD not in f"{raised.value} {made!r}"
+    assert PASSWORD not in f"{raised.value} {failover!r}"
 
 
 def test_a_command_that_fails_halfway_is_inconclusive_and_reports_the_resulting_state(cache, servers, tmp_path):
-    made = fault(cache, tmp_path, f"point {NEW}; exit 1")
+    failover = fault(cache, tmp_path, f"point {NEW}; exit 1")
     with raises_explained(FaultFailed, headline="exit code 1", observation=f"{HOST} is now: a replica"):
-        made.inject(NOTHING)
+        failover.inject(NOTHING)
 
 
 def test_a_host_name_that_alternates_between_servers_is_not_failed_over(cache, servers, tmp_path):
@@ -273,7 +273,7 @@ def test_a_website_is_judged_under_the_failover_and_the_owner_is_warned(tmp_path
     profile = load_profile(profile_in(tmp_path, **ALLOWED))
     sentence = substitute_store(FeatureTarget(store="store"), profile, "the database or cache that it uses crashes")
     assert sentence == 'the cache "store" that it uses is failed over by its provider'
-    told = opt_in.failover_warning(profile.stores["store"])
-    assert f"failover of {HOST} with `cloud` (which is missing" in told
-    assert "cannot be undone" in told
-    assert "sesame" not in told
+    warning = opt_in.failover_warning(profile.stores["store"])
+    assert f"failover of {HOST} with `cloud` (which is missing" in warning
+    assert "cannot be undone" in warning
+    assert "sesame" not in warning

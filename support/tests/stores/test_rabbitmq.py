@@ -11,7 +11,7 @@ from pydantic import ValidationError
 from holdfast.base.errors import AccessDenied, Refusal, Unknown
 from holdfast.base.waiting import Deadline
 from holdfast.kube.execution import ExecResult
-from holdfast.stores.rabbitmq import store as module
+from holdfast.stores.rabbitmq import store as rabbitmq_store
 from holdfast.stores.rabbitmq.queues import Queue, unsuitable_policy_settings
 from holdfast.stores.rabbitmq.section import RabbitMqSection
 from support.tests.explained import raises_explained
@@ -163,7 +163,7 @@ def test_a_node_that_has_just_started_is_judged_by_its_first_statistics(
 
 
 def test_without_statistics_the_data_folder_comes_from_mounts_or_variables(api, make_store, monkeypatch):
-    monkeypatch.setattr(module, "_FIRST_STATISTICS_S", 0)
+    monkeypatch.setattr(rabbitmq_store, "_FIRST_STATISTICS_S", 0)
     api["nodes"], store = [{"name": node, "running": True} for node in NODES], make_store()
     servers = [
         store.system.cluster.objects["pods", STORES_NAMESPACE, pod.name]["spec"]["containers"][0]

@@ -13,7 +13,7 @@ from holdfast.base.waiting import Deadline
 from holdfast.observer.observer import Observer
 from holdfast.profiles.observer import ObserverSection
 from holdfast.scenario.traffic import DIRECT
-from holdfast.stores.rabbitmq import store as module
+from holdfast.stores.rabbitmq import store as rabbitmq_store
 from holdfast.verdicts.checkers import run_checkers
 from holdfast.verdicts.history import History, ObservedAttempts, ReadBack, Reading
 from support.tests.explained import raises_explained
@@ -193,7 +193,7 @@ def test_a_user_who_may_not_declare_gets_the_commands_for_permissions(brokers, m
 
 
 def test_nothing_is_sent_near_an_alarm(make_store, monkeypatch):
-    monkeypatch.setattr(module, "_HEADROOM_BYTES", 2**50)
+    monkeypatch.setattr(rabbitmq_store, "_HEADROOM_BYTES", 2**50)
     with pytest.raises(Refusal, match="until its memory alarm"):
         make_store().write()
 

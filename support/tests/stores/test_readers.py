@@ -104,9 +104,9 @@ def test_one_partition_that_is_stuck_is_not_hidden_by_another():
         again([*polls(writes[::2]), *polls(writes[1::2], 70.0)], writes)
 
 
-@pytest.mark.parametrize(("silent", "told"), [(999.0, "no message was delivered"), (40.0, "could not verify")])
-def test_consumers_that_received_nothing_before_the_fault_are_inconclusive(silent, told):
-    with raises_explained(Unknown, headline=told):
+@pytest.mark.parametrize(("silent", "expected"), [(999.0, "no message was delivered"), (40.0, "could not verify")])
+def test_consumers_that_received_nothing_before_the_fault_are_inconclusive(silent, expected):
+    with raises_explained(Unknown, headline=expected):
         again(polls(SENT, silent, since=0.0))
 
 
@@ -157,9 +157,11 @@ def test_order_is_not_checked_for_a_queue_that_does_not_guarantee_it(monkeypatch
 
 def test_the_readers_pause_is_published_under_the_promise_of_its_step(monkeypatch, tmp_path):
     published = []
-    monkeypatch.setattr("holdfast.report.outages.attach_json", lambda _, told: published.append(told))
+    monkeypatch.setattr("holdfast.report.outages.attach_json", lambda _, payload: published.append(payload))
     again(polls(SENT, 20.0))
-    monkeypatch.setattr("holdfast.report.outages.read_attached", lambda told, *_: [] if "steps" in told else published)
+    monkeypatch.setattr(
+        "holdfast.report.outages.read_attached", lambda payload, *_: [] if "steps" in payload else published
+    )
     step = {"name": "Then readers", "status": "passed", "parameters": [{"name": PROMISE_PARAMETER, "value": "QU-104"}]}
     (failure,) = fault_outages_of({"name": "A crash", "status": "passed", "steps": [step]}, tmp_path)
     assert (failure.promise, failure.verdict) == ("QU-104", "kept")

@@ -24,7 +24,7 @@ def one_leads(world: World) -> None:
 
 @pytest.mark.servers
 @pytest.mark.parametrize(
-    ("settings", "told"),
+    ("settings", "expected"),
     [
         ("", "has snapshots only (save 3600 1"),
         ("save 900 1", "has snapshots only (save 900 1, appendonly no)"),
@@ -32,13 +32,13 @@ def one_leads(world: World) -> None:
         ('rename-command CONFIG ""', "has no append-only file"),
     ],
 )
-def test_a_server_without_an_append_only_file_is_not_crashed(tmp_path: Path, settings: str, told: str) -> None:
+def test_a_server_without_an_append_only_file_is_not_crashed(tmp_path: Path, settings: str, expected: str) -> None:
     with running(tmp_path, settings) as servers:
         world = servers.scenario()
         with pytest.raises(Refusal, match="data_loss") as refusal:
             health_checks.reject_data_loss_risk(world, world.installation.cache)
-    assert f"redis-0 {told}" in str(refusal.value)
-    assert f"redis-1 {told}" in str(refusal.value)
+    assert f"redis-0 {expected}" in str(refusal.value)
+    assert f"redis-1 {expected}" in str(refusal.value)
 
 
 @pytest.mark.servers
@@ -113,8 +113,8 @@ def test_a_sentinel_that_denies_access_is_reported_with_a_remedy(
 @pytest.mark.servers
 def test_a_wrong_sentinel_port_is_reported(tmp_path: Path) -> None:
     with running(tmp_path) as servers:
-        for port, told in ((free_port(), "refuses.*every pod"), (servers.port, "is not a Sentinel")):
-            with raises_explained(AccessDenied, observation=told, remedy="`sentinel.port`"):
+        for port, expected in ((free_port(), "refuses.*every pod"), (servers.port, "is not a Sentinel")):
+            with raises_explained(AccessDenied, observation=expected, remedy="`sentinel.port`"):
                 one_leads(servers.scenario({"port": port, "password": "passwords/right"}))
 
 

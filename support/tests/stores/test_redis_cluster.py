@@ -38,16 +38,16 @@ def clustered(servers: LocalRedis) -> LocalRedis:
         for other in set(NODES) - {ip}:
             servers.execute(ip, "CLUSTER", "MEET", other, str(servers.port), str(bus))
     for master, replica in zip(NODES[:2], NODES[2:], strict=True):
-        words = (replica, "CLUSTER", "REPLICATE", servers.execute(master, "CLUSTER", "MYID"))
-        wait_until(lambda words=words: servers.execute(*words), "the replica knows its master")
+        command = (replica, "CLUSTER", "REPLICATE", servers.execute(master, "CLUSTER", "MYID"))
+        wait_until(lambda command=command: servers.execute(*command), "the replica knows its master")
     wait_until(lambda: not leadership_problems(cache_of(servers)), "the cluster is whole")
     return servers
 
 
 @pytest.fixture(scope="module")
 def whole(tmp_path_factory: pytest.TempPathFactory) -> Iterator[LocalRedis]:
-    with lab(tmp_path_factory.mktemp("cluster")) as made:
-        yield clustered(made)
+    with lab(tmp_path_factory.mktemp("cluster")) as local_redis:
+        yield clustered(local_redis)
 
 
 def test_the_view_covers_the_shard_with_the_test_keys(whole: LocalRedis) -> None:

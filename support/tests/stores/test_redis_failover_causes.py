@@ -47,17 +47,17 @@ def failover_of(world, traffic=None):
 
 
 @pytest.mark.parametrize(
-    ("settings", "words"),
+    ("settings", "expected"),
     [
         (DEAD_PEER, "majority for a failover (redis-0 counts 2 instead of 1)"),
         (DEAD_REPLICA, "a failover may wait (redis-0 counts 1 instead of 0)"),
     ],
     ids=["peer", "replica"],
 )
-def test_a_dead_member_is_blamed_until_the_sentinel_is_reset(servers, settings, words):
+def test_a_dead_member_is_blamed_until_the_sentinel_is_reset(servers, settings, expected):
     world = with_sidecar(servers, settings)
     (cause,) = failover_of(world).downtime_causes(30)
-    assert words in cause
+    assert expected in cause
     assert [finding.rule.code for finding in world.things.get(Blamed).findings] == [DEAD_MEMBERS]
     cache = world.installation.cache
     assert cause in cache.findings(Deadline(10))

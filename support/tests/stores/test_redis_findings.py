@@ -48,7 +48,7 @@ def alone(servers: LocalRedis, container: dict[str, Any], files: dict[str, str] 
         wait_until(lambda: "aof_last_rewrite_time_sec:-1" not in servers.execute(ONLY, "INFO"), "the file is written")
     cluster = namespace([ONLY])
     declare(cluster, container, files)
-    cluster.answer = lambda _, words: ExecResult(Path(words[1]).read_text() if words[0] == "cat" else "", "", 0)
+    cluster.answer = lambda _, command: ExecResult(Path(command[1]).read_text() if command[0] == "cat" else "", "", 0)
     return servers.scenario_in(cluster)
 
 
@@ -108,8 +108,9 @@ def test_a_guess_from_the_manifests_does_not_fail_the_check(
 def test_the_stock_image_without_arguments_starts_without_aof(servers: LocalRedis, image: str, found: int) -> None:
     world = alone(servers, {"image": image}, {}, later=True)
     cache, ask = world.installation.cache, world.installation.cache.send_to_server
-    cache.send_to_server = lambda *words: [
-        re.sub("config_file:.*", "config_file:", reply) if isinstance(reply, str) else reply for reply in ask(*words)
+    cache.send_to_server = lambda *arguments: [
+        re.sub("config_file:.*", "config_file:", reply) if isinstance(reply, str) else reply
+        for reply in ask(*arguments)
     ]
     assert codes(world) == ["redis-aof-off-at-start"] * found
 

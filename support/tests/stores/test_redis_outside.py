@@ -155,8 +155,8 @@ def test_no_response_counts_as_denied_access_until_the_server_has_responded_once
 def test_tls_verifies_the_host_name(servers: LocalRedis, certified: str, trusted: bool) -> None:
     key, certificate = servers.folder / "key.pem", servers.folder / "certificate.pem"
     command = f"openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes -subj /CN=a -keyout {key}"
-    words = [*command.split(), "-addext", f"subjectAltName=IP:{certified}", "-out", str(certificate)]
-    subprocess.run(words, check=True, capture_output=True)
+    argv = [*command.split(), "-addext", f"subjectAltName=IP:{certified}", "-out", str(certificate)]
+    subprocess.run(argv, check=True, capture_output=True)
     files = f"tls-cert-file {certificate}\ntls-key-file {key}\ntls-auth-clients no"
     alone(servers, f"port 0\ntls-port {servers.port}\n{files}")
     rented = Rented(servers, host=FIRST, tls={"authority": "ca/crt"})

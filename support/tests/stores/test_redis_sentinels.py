@@ -59,8 +59,8 @@ def announce(servers: LocalRedis) -> LocalRedis:
 
 @pytest.fixture(scope="module")
 def chart(tmp_path_factory: pytest.TempPathFactory) -> Iterator[LocalRedis]:
-    with lab(tmp_path_factory.mktemp("chart")) as made:
-        yield announce(made)
+    with lab(tmp_path_factory.mktemp("chart")) as local_redis:
+        yield announce(local_redis)
 
 
 def test_an_announced_address_is_matched_to_its_pod_by_run_id(chart: LocalRedis) -> None:
@@ -123,17 +123,21 @@ def test_sentinels_that_report_a_foreign_master_are_a_problem(servers: LocalRedi
 
 
 @pytest.mark.parametrize(
-    ("target", "told"), [(0, []), (1, ["way:{} does not route to the master"])], ids=["master", "replica"]
+    ("target", "expected"), [(0, []), (1, ["way:{} does not route to the master"])], ids=["master", "replica"]
 )
 def test_a_proxy_endpoint_is_checked_as_well_as_the_sentinels(
-    chart: LocalRedis, tmp_path: Path, target: int, told: list[str]
+    chart: LocalRedis, tmp_path: Path, target: int, expected: list[str]
 ) -> None:
     cluster, port = namespace(), free_port()
     cluster.proxy("way", port)
     with haproxy(tmp_path, PROXY, port, f"server one {ADDRESSES[target]}:{chart.port}"):
         cache = beside(chart, cluster, writes_to=f"way:{port}")
-        assert cache.try_out() == cache.leadership(Deadline(1)).disputes == [template.format(port) for template in told]
-        assert (write(cache.write())[0] == "fail") == bool(told)
+        assert (
+            cache.try_out()
+            == cache.leadership(Deadline(1)).disputes
+            == [template.format(port) for template in expected]
+        )
+        assert (write(cache.write())[0] == "fail") == bool(expected)
 
 
 def test_the_node_agent_stops_a_sentinel_that_is_process_1(chart: LocalRedis) -> None:

@@ -41,8 +41,8 @@ def replicated(servers: LocalRedis, settings: str = "appendonly yes") -> LocalRe
 @pytest.fixture(scope="module")
 def pair(tmp_path_factory: pytest.TempPathFactory) -> Iterator[LocalRedis]:
     """A master and its replica, whose roles no test changes."""
-    with lab(tmp_path_factory.mktemp("pair")) as made:
-        yield replicated(made)
+    with lab(tmp_path_factory.mktemp("pair")) as local_redis:
+        yield replicated(local_redis)
 
 
 @pytest.mark.parametrize("ip", [FIRST, "::1"], ids=["IPv4", "IPv6"])
@@ -80,7 +80,7 @@ def test_a_broken_replication_link_and_a_second_master_are_reported(servers: Loc
 
 
 @pytest.mark.parametrize(
-    ("behind", "told"),
+    ("behind", "expected"),
     [
         (["redis-0"], ""),
         (["redis-1"], "redis-0 claims to be the master, but writes go to redis-1"),
@@ -91,11 +91,13 @@ def test_a_broken_replication_link_and_a_second_master_are_reported(servers: Loc
         ),
     ],
 )
-def test_the_service_of_an_operator_must_select_only_the_master(pair: LocalRedis, behind: list[str], told: str) -> None:
+def test_the_service_of_an_operator_must_select_only_the_master(
+    pair: LocalRedis, behind: list[str], expected: str
+) -> None:
     cluster = namespace()
     cluster.add_endpoints("master", *behind)
     cache = pair.cache(cluster, **OPERATED)
-    assert leadership_problems(cache)[:1] == cache.try_out()[:1] == ([told] if told else [])
+    assert leadership_problems(cache)[:1] == cache.try_out()[:1] == ([expected] if expected else [])
 
 
 def test_a_write_to_a_replica_is_a_definite_failure(pair: LocalRedis) -> None:
@@ -123,22 +125,22 @@ def test_after_an_operator_failover_writes_are_accepted_but_not_replicated(serve
 
 
 @pytest.mark.parametrize(
-    ("target", "told", "outcome"),
+    ("target", "expected", "outcome"),
     [(FIRST, "", "ok"), (SECOND, "but writes go to redis-1", "fail"), ("", "no server responds through way", "fail")],
     ids=["master", "replica", "nobody"],
 )
 def test_the_server_behind_a_proxy_is_identified(
-    pair: LocalRedis, tmp_path: Path, target: str, told: str, outcome: str
+    pair: LocalRedis, tmp_path: Path, target: str, expected: str, outcome: str
 ) -> None:
     cluster, port = namespace(), free_port()
     cluster.proxy("way", port)
     with haproxy(tmp_path, PROXY, port, f"server one {target}:{pair.port}" if target else ""):
         cache = pair.cache(cluster, writes_to=f"way:{port}")
         for found in (leadership_problems(cache), cache.try_out()):
-            assert told in found[0] if told else found == []
+            assert expected in found[0] if expected else found == []
         made = write(traffic := cache.write())
     assert (made[0], traffic.specification.proxied_probes) == (outcome, [traffic.leading])
-    assert told or made[1] == "redis-0", "named by the server itself"
+    assert expected or made[1] == "redis-0", "named by the server itself"
 
 
 def test_a_proxy_behind_a_network_policy_is_inconclusive(pair: LocalRedis) -> None:
@@ -162,8 +164,8 @@ def test_the_config_command_is_not_required(servers: LocalRedis) -> None:
         {"name": "data", "emptyDir": {}}
     ]
     assert cache.ephemeral_data_risks() == ["cache data is not on a persistent volume: redis-1"]
-    told = servers.cache(namespace(), volume={"claim": "data", "size": "1Gi", "path": "/data"})
-    assert told.data_folders(told.leading_pod()) == ["/data"]
+    with_volume = servers.cache(namespace(), volume={"claim": "data", "size": "1Gi", "path": "/data"})
+    assert with_volume.data_folders(with_volume.leading_pod()) == ["/data"]
 
 
 def test_a_connected_replica_that_is_not_ready_makes_the_store_unhealthy(pair: LocalRedis) -> None:

@@ -29,8 +29,8 @@ def test_a_blocked_job_is_distinguished_from_a_bad_backup(
 ) -> None:
     monkeypatch.setattr(pods, "logs_of", lambda *_: log)
     unused = MagicMock()
-    arrival = RestoreMonitor(unused, unused, unused, MagicMock(place="copies"), unused, unused, into_table=False)
-    arrival._progress = pods.RestoreProgress(failed="the Job load has failed")
+    monitor = RestoreMonitor(unused, unused, unused, MagicMock(place="copies"), unused, unused, into_table=False)
+    monitor._progress = pods.RestoreProgress(failed="the Job load has failed")
     with pytest.raises(outcome, match=message) as raised:
-        arrival.wait(60)
+        monitor.wait(60)
     assert "secret-host" not in str(raised.value)

@@ -129,9 +129,13 @@ def test_a_manifest_gets_the_archive_state_as_variables(database: Any, tmp_path:
     plan = open_restore_method(database).copy(ArchiveState("", wal="000000010000000200000003"), "own")
     secret, job = plan.objects
     (container,) = job["spec"]["template"]["spec"]["containers"]
-    told = {variable["name"]: variable.get("value") for variable in container["env"]}
-    assert (told["HOLDFAST_END_LSN"], told["HOLDFAST_PASSWORD"], told["OWN"]) == ("2/400000", None, "x")
-    assert job["metadata"]["annotations"] == {"until": told["HOLDFAST_MOMENT"], "since": "2026-01-01"}
+    environment = {variable["name"]: variable.get("value") for variable in container["env"]}
+    assert (environment["HOLDFAST_END_LSN"], environment["HOLDFAST_PASSWORD"], environment["OWN"]) == (
+        "2/400000",
+        None,
+        "x",
+    )
+    assert job["metadata"]["annotations"] == {"until": environment["HOLDFAST_MOMENT"], "since": "2026-01-01"}
     assert container["args"] == ["$(date)"]
     assert plan.account
     assert [plan.account.password] == [*secret["stringData"].values()]
@@ -143,13 +147,13 @@ def test_an_unreached_recovery_target_is_inconclusive(database: Any) -> None:
 
 
 @pytest.mark.parametrize(
-    ("text", "told"),
+    ("text", "expected"),
     [(None, "No such file"), ("a: [sesame", "invalid YAML at line 1"), ("- 1", "not made of"), ("", "not made of")],
 )
-def test_an_invalid_manifest_is_rejected(database: Any, tmp_path: Path, text: str | None, told: str) -> None:
+def test_an_invalid_manifest_is_rejected(database: Any, tmp_path: Path, text: str | None, expected: str) -> None:
     if text is not None:
         (tmp_path / "restore.yaml").write_text(text)
-    with pytest.raises(Refusal, match=told) as refused:
+    with pytest.raises(Refusal, match=expected) as refused:
         open_restore_method(database).copy(ArchiveState(""), "own")
     assert "sesame" not in str(refused.value)
 
@@ -177,7 +181,9 @@ def test_a_backup_that_holdfast_cannot_see_must_have_what_is_older_than_every_s(
 @pytest.mark.parametrize(
     ("replayed_s", "reach"), [(None, None), (7200, DurationBounds(0, 7201))], ids=["dump", "snapshot"]
 )
-def test_every_s_is_no_proof_of_a_copy_s_age(replayed_s: int | None, reach: DurationBounds | None) -> None:
+def test_the_configured_backup_interval_does_not_prove_the_age_of_a_copy(
+    replayed_s: int | None, reach: DurationBounds | None
+) -> None:
     now = datetime(2026, 3, 3, tzinfo=UTC)
     pin = ArchiveState("", taken=now - timedelta(days=1), exact=False, claimed=True)
     drill = MagicMock(samples=[writing.WriteCheckpoint(0, 0, now - timedelta(seconds=5))])

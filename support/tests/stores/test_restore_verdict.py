@@ -54,7 +54,7 @@ def test_an_unconfirmed_write_is_not_a_gap() -> None:
 
 
 @pytest.mark.parametrize(
-    ("seen", "told"),
+    ("seen", "expected"),
     [
         (restored({*range(100)} - {97}), "1 writes are missing between others"),
         (restored(range(100), damaged=1), "damaged"),
@@ -79,10 +79,10 @@ def test_an_unconfirmed_write_is_not_a_gap() -> None:
     ],
     ids=["hole", "changed", "gap", "stale", "empty", "no-table", "no-rows", "no-timeout", "lucky", "old"],
 )
-def test_a_broken_backup_has_a_cause_and_a_fix(seen: RestoreComparison, told: str) -> None:
+def test_a_broken_backup_has_a_cause_and_a_fix(seen: RestoreComparison, expected: str) -> None:
     error = seen.judge(900)
     assert isinstance(error, Broken)
-    assert told in str(error)
+    assert expected in str(error)
     cause = error.explanation.findings[0]
     assert cause.code.startswith("postgres-")
     assert cause.text == error.explanation.details[0].text
@@ -203,7 +203,7 @@ UP, EXITED = pod(ready=True), {"terminated": {"exitCode": 1}}
 
 
 @pytest.mark.parametrize(
-    ("seen", "jobs", "events", "field", "told"),
+    ("seen", "jobs", "events", "field", "expected"),
     [
         ([UP], [job("Complete")], [], "address", "10.0.0.1"),
         ([UP, pod(job="load")], [job()], [], "waiting_reason", "the Job load is still running"),
@@ -222,10 +222,10 @@ UP, EXITED = pod(ready=True), {"terminated": {"exitCode": 1}}
     ids=["up", "loading", "retry", "third", "job", "pod", "loop", "again", "memory", "image", "mount", "quota", "none"],
 )
 def test_a_failed_backup_is_distinguished_from_a_cluster_problem(
-    seen: Any, jobs: Any, events: Any, field: str, told: str
+    seen: Any, jobs: Any, events: Any, field: str, expected: str
 ) -> None:
     progress = pods.progress(seen, jobs, events, SERVER)
-    assert told in getattr(progress, field), progress
+    assert expected in getattr(progress, field), progress
 
 
 def test_a_cause_quotes_nothing_of_the_log() -> None:

@@ -55,11 +55,11 @@ def test_a_reset_before_a_crash_is_not_blamed_on_host_names(servers: LocalRedis)
 
 def test_host_names_are_blamed_where_a_replica_announces_one(servers: LocalRedis) -> None:
     cache = with_replica(servers, "replica-announce-ip localhost")
-    told = ["Sentinels know 0 replicas: announced host names are not resolved (localhost; resolve-hostnames no)"]
-    assert (blindness(cache), cache.never_settles()) == (told, True)
+    expected = ["Sentinels know 0 replicas: announced host names are not resolved (localhost; resolve-hostnames no)"]
+    assert (blindness(cache), cache.never_settles()) == (expected, True)
     servers.kill(0)
     cache.access.proven = True
-    assert blindness(cache) == told, "also when the master is gone"
+    assert blindness(cache) == expected, "also when the master is gone"
 
 
 @pytest.mark.parametrize(

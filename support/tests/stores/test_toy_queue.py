@@ -55,14 +55,16 @@ def world(toy, monkeypatch):
         for _ in range(11):
             traffic.run.attempt("consumer")
         traffic.run.marks = {"before": written[14].end}
-        made = SimpleNamespace(installation=system, suite=SimpleNamespace(limits=Limits()), traffic=traffic)
-        made.eventually, made.things = lambda look, *_: look(None), Things()
-        made.incident = store.incident(made)
-        made.incident.injection = SimpleNamespace(before="before", after="", ended="", fault=SimpleNamespace(seconds=0))
+        fake_world = SimpleNamespace(installation=system, suite=SimpleNamespace(limits=Limits()), traffic=traffic)
+        fake_world.eventually, fake_world.things = lambda look, *_: look(None), Things()
+        fake_world.incident = store.incident(fake_world)
+        fake_world.incident.injection = SimpleNamespace(
+            before="before", after="", ended="", fault=SimpleNamespace(seconds=0)
+        )
         monkeypatch.setattr(WorkloadIncident, "stop_all", lambda _: None)
         monkeypatch.setattr(ledger, "MIN_SUCCESSES", 15)
         monkeypatch.setattr(ledger.run_checkers, "__defaults__", (ledger.EXACTLY_ONCE, 15, 15))
-        yield made
+        yield fake_world
 
 
 def rewrite(world, change):
@@ -221,8 +223,8 @@ def test_a_new_noun_gets_steps_and_tags_and_is_rejected_without_a_feature(tmp_pa
     env = own | {"PYTHONPATH": str(TOYS), "KUBECONFIG": str(tmp_path / "none")}
 
     def dry_run():
-        words = [Path(sys.executable).with_name("holdfast"), "test", "--dry-run"]
-        return subprocess.run(words, cwd=tmp_path, env=env, capture_output=True, text=True, check=False)
+        command = [Path(sys.executable).with_name("holdfast"), "test", "--dry-run"]
+        return subprocess.run(command, cwd=tmp_path, env=env, capture_output=True, text=True, check=False)
 
     refused = dry_run()
     assert refused.returncode != 0

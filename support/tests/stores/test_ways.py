@@ -26,9 +26,9 @@ NOTHING: Any = None
 @pytest.fixture(scope="module")
 @marks_tests("servers")
 def watched(tmp_path_factory: pytest.TempPathFactory) -> Iterator[LocalRedis]:
-    with running(tmp_path_factory.mktemp("ways")) as made:
-        wait_until(lambda: not leadership_problems(both_ways(made, "redis-0")), "the Sentinels know each other")
-        yield made
+    with running(tmp_path_factory.mktemp("ways")) as local_redis:
+        wait_until(lambda: not leadership_problems(both_ways(local_redis, "redis-0")), "the Sentinels know each other")
+        yield local_redis
 
 
 def both_ways(servers: LocalRedis, behind: str) -> Any:
@@ -69,15 +69,15 @@ def test_all_endpoints_share_the_rate_limit_of_the_profile(watched: LocalRedis) 
 
 
 @pytest.mark.parametrize(
-    ("behind", "told"), [(["db-0"], ""), (["db-1"], "a replica responds"), (["db-0", "db-1"], "several members")]
+    ("behind", "expected"), [(["db-0"], ""), (["db-1"], "a replica responds"), (["db-0", "db-1"], "several members")]
 )
 def test_a_second_postgresql_endpoint_is_checked_and_written_to(
-    members: Any, tmp_path: Path, behind: list[str], told: str
+    members: Any, tmp_path: Path, behind: list[str], expected: str
 ) -> None:
     cluster = postgres_lab.namespace()
     cluster.add_endpoints("other", *behind)
     database = members.scenario_in(cluster, tmp_path, writes_to=["db", "other"]).installation.database
-    assert [told in problem for problem in database.try_out()] == [True] * bool(told)
+    assert [expected in problem for problem in database.try_out()] == [True] * bool(expected)
     with postgres_lab.writing(database) as traffic:
         outcomes = [write(traffic, probe)[0] for probe in traffic.endpoint_probes]
         kept = compare_writes(
@@ -92,7 +92,7 @@ def attempt(probe: str, at: int, outcome: AttemptOutcome, member: str) -> Attemp
 
 
 def test_a_former_primary_that_goes_on_confirming_loses_writes(monkeypatch: pytest.MonkeyPatch) -> None:
-    made = [
+    attempts = [
         attempt("way-2", 11, "uncopied", "old"),  # before the takeover
         attempt("copied", 15, "uncopied", "new"),
         attempt("way-2", 16, "uncopied", "old"),  # before that can be known
@@ -101,7 +101,7 @@ def test_a_former_primary_that_goes_on_confirming_loses_writes(monkeypatch: pyte
     traffic: Any = SimpleNamespace(
         run=SimpleNamespace(marks={"before": 10.0}),
         writers=["copied", "way-2"],
-        attempts=lambda *_: made,
+        attempts=lambda *_: attempts,
         without_unrecorded_rows=list,
         specification=SimpleNamespace(consumers=()),
         ledger="ledger",
