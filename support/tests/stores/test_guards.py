@@ -88,7 +88,7 @@ def test_a_rollout_is_refused_if_the_store_would_lose_its_data(
 ) -> None:
     world = watched(servers, "")
     world.traffic = fake()
-    for name in ("begin_to_count", "injector"):
+    for name in ("start_counting_requests", "injector"):
         monkeypatch.setattr(rollout, name, lambda _: None)
     with pytest.raises(Refusal, match="redis-no-aof"):
         rollout._roll_out(world, "a new version", {}, workload="sessions")

@@ -145,7 +145,7 @@ def test_a_failover_that_comes_after_the_command_has_ended_is_waited_for(cache, 
             servers.execute(NEW, "REPLICAOF", "NO", "ONE")
             (tmp_path / "name").write_text(NEW)
 
-    failover = fault(cache, tmp_path, "true", meanwhile=later)
+    failover = fault(cache, tmp_path, "true", before_poll=later)
     assert proof_of(failover) == f"the primary ({cache.identity().server})"
     assert failover.effect.before.server != cache.identity().server
     assert 19 < failover.effect.changed - 3.6 < 21
@@ -154,7 +154,7 @@ def test_a_failover_that_comes_after_the_command_has_ended_is_waited_for(cache, 
 
 def test_a_command_that_blocks_after_the_failover_is_ended_and_the_proof_stands(cache, servers, tmp_path):
     script = f"{redis(servers, NEW, 'replicaof no one')}; point {NEW}; touch done; sleep 600"
-    failover = fault(cache, tmp_path, script, 4, meanwhile=lambda _: wait_until((tmp_path / "done").exists, "done"))
+    failover = fault(cache, tmp_path, script, 4, before_poll=lambda _: wait_until((tmp_path / "done").exists, "done"))
     assert proof_of(failover).startswith("the primary")
 
 
@@ -195,10 +195,10 @@ def test_a_cache_may_lose_its_last_writes_but_not_all(cache, servers, tmp_path, 
 
 def test_downtime_proves_the_failover_only_if_it_exceeds_the_limit(cache, tmp_path):
     def silent_for(seconds: float) -> ProviderFailoverFault:
-        def meanwhile(now: float) -> None:
+        def before_poll(now: float) -> None:
             (tmp_path / "name").write_text("127.0.0.1" if 5 < now < 5 + seconds else OLD)
 
-        return fault(cache, tmp_path, "true", 4 + seconds / 2, meanwhile=meanwhile)
+        return fault(cache, tmp_path, "true", 4 + seconds / 2, before_poll=before_poll)
 
     with pytest.raises(FaultFailed, match="changed nothing"):
         proof_of(silent_for(3))
@@ -211,7 +211,7 @@ def test_downtime_proves_the_failover_only_if_it_exceeds_the_limit(cache, tmp_pa
 )
 def test_a_command_without_effect_is_inconclusive_and_shows_its_redacted_output(cache, tmp_path, ending, expected):
     script = f"echo denied for $0; touch done; {ending}"
-    failover = fault(cache, tmp_path, script, 20, meanwhile=lambda _: wait_until((tmp_path / "done").exists, "done"))
+    failover = fault(cache, tmp_path, script, 20, before_poll=lambda _: wait_until((tmp_path / "done").exists, "done"))
     with pytest.raises(FaultFailed, match=expected) as raised:
         failover.inject(NOTHING)
     assert "denied for <argument 3>" in raised.value.explanation.context[0].text

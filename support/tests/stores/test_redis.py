@@ -119,7 +119,7 @@ def test_a_wrong_sentinel_port_is_reported(tmp_path: Path) -> None:
 
 
 @pytest.mark.servers
-@pytest.mark.parametrize("closed", [("port",), ("sentinel",), ("port", "sentinel")], ids=" and ".join)
+@pytest.mark.parametrize("closed", [("port",), ("sentinel_port",), ("port", "sentinel_port")], ids=" and ".join)
 def test_a_blocking_network_policy_is_reported(tmp_path: Path, closed: tuple[str, ...]) -> None:
     with running(tmp_path) as servers:
         world = servers.scenario()

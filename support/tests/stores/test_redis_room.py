@@ -117,17 +117,17 @@ def test_the_keys_of_a_killed_run_are_reported_until_they_are_gone(
     servers: LocalRedis, writes: Any, ending: str
 ) -> None:
     world = crowded(servers, 10**7)
-    own = world.suite.cluster.own
+    config_maps = world.suite.cluster.config_maps
     writes(world)
-    (notice,), (key,) = leftovers.notices(own, STORES_NAMESPACE), servers.execute(ONLY, "KEYS", "hf:*")
+    (notice,), (key,) = leftovers.notices(config_maps, STORES_NAMESPACE), servers.execute(ONLY, "KEYS", "hf:*")
     assert key.startswith(re.search(r"left by the killed run .* begin with (\S+)\. They expire", notice)[1])
-    own.ahead += 3600
-    assert leftovers.notices(own, STORES_NAMESPACE) == [notice], "the traffic outlives the run"
+    config_maps.ahead += 3600
+    assert leftovers.notices(config_maps, STORES_NAMESPACE) == [notice], "the traffic outlives the run"
     if ending == "clean-up":
         world.clean_ups.run()
     elif ending == "uninstall":
         world.suite.run = "uninstall"
         assert world.installation.cache.remove_own_data() == "1 keys hf:*"
     else:
-        own.ahead += LONGEST_S + 1
-    assert leftovers.notices(own, STORES_NAMESPACE) == []
+        config_maps.ahead += LONGEST_S + 1
+    assert leftovers.notices(config_maps, STORES_NAMESPACE) == []

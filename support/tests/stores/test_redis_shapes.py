@@ -138,9 +138,9 @@ def test_the_server_behind_a_proxy_is_identified(
         cache = pair.cache(cluster, writes_to=f"way:{port}")
         for found in (leadership_problems(cache), cache.try_out()):
             assert expected in found[0] if expected else found == []
-        made = write(traffic := cache.write())
-    assert (made[0], traffic.specification.proxied_probes) == (outcome, [traffic.leading])
-    assert expected or made[1] == "redis-0", "named by the server itself"
+        result = write(traffic := cache.write())
+    assert (result[0], traffic.specification.proxied_probes) == (outcome, [traffic.leading])
+    assert expected or result[1] == "redis-0", "named by the server itself"
 
 
 def test_a_proxy_behind_a_network_policy_is_inconclusive(pair: LocalRedis) -> None:
