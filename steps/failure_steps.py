@@ -107,7 +107,7 @@ def victim_is_in_trouble(context: BehaveContext, victim: Victim, trouble: str, s
 
 @when("{victim:Victim} {trouble:Trouble} for up to {span:Duration}", hits=hits_of_step_arguments)
 def victim_is_in_trouble_until_judged(context: BehaveContext, victim: Victim, trouble: str, span: Duration) -> None:
-    """Inject a fault that ends after this time, or as soon as its effect has been judged."""
+    """Inject a fault that ends after this time, or as soon as a later step has checked its effect."""
     inject_timed_fault(context.world, lambda: victim.inject_timed(context.world, trouble, span), up_to=True)
 
 
@@ -119,5 +119,7 @@ def service_answers_late(context: BehaveContext, service: str, late: Duration, s
 
 @when("the {service:Part} answers {late:Duration} late for up to {span:Duration}", hits=_hits_of_late_calls)
 def service_answers_late_until_judged(context: BehaveContext, service: str, late: Duration, span: Duration) -> None:
-    """Delay every call to the service for this time, or until the effect has been judged."""
+    """Add latency to every call to the service. This ends after `span`, or once a later step has checked
+    its effect.
+    """
     inject_timed_fault(context.world, lambda: proxy_faults.delay(context.world, service, late, span), up_to=True)

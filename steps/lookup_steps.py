@@ -6,7 +6,7 @@ from holdfast.base.expect import expect
 from holdfast.checks.calls import backoff, call_counts, order, traces
 from holdfast.checks.inspections import LookUp
 from holdfast.failover import health_checks
-from holdfast.failover.external import store as outside
+from holdfast.failover.external import store as external_store
 from holdfast.report.attach import attach_text
 from holdfast.runner.grammar import then, when
 from holdfast.runner.vocabulary import Duration
@@ -80,7 +80,7 @@ def there_is_one_leader(context: BehaveContext) -> None:
 @then("its address always leads to a server that takes changes")
 def address_leads_to_leader(context: BehaveContext) -> None:
     """For a store outside the cluster: several new connections with the profile's account all reach a primary."""
-    outside.require_primary_at_address(context.world.things.get(health_checks.InspectedPrimary).store)
+    external_store.require_primary_at_address(context.world.things.get(health_checks.InspectedPrimary).store)
 
 
 @then("all others copy it")

@@ -12,7 +12,7 @@ from holdfast.stores.redis import durability, external, failover, memory
 
 @then("the cache refuses new data within {limit:Duration}")
 def cache_refuses_data(context: BehaveContext, limit: Duration) -> None:
-    """While no replica is connected, the primary rejects writes and stores none of them."""
+    """While all replicas are frozen, the primary rejects writes and stores none of them."""
     writes = failover.collect_writes_without_replica(context.world, limit)
     expect(writes, failover.rejects_unreplicated_writes(), "The cache accepted writes while it had no replica")
 

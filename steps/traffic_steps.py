@@ -89,7 +89,7 @@ def customers_waited_longer(context: BehaveContext, least: Duration, most: Durat
     expect(
         response_times,
         served.latency_grew_by(least, most),
-        f"Response times did not rise by the expected {least} to {most}",
+        f"The increase in the median response time was not between {least} and {most}",
     )
 
 

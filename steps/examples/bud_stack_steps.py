@@ -310,7 +310,7 @@ def created_resource_exists_once(context: Context) -> None:
     expect(
         problems,
         has_no_problems("it exists once, with the settings that were entered"),
-        "The model or cluster does not exist as the platform shows it",
+        "The new model or cluster is missing, is duplicated, or differs from what was entered",
     )
 
 
@@ -331,7 +331,7 @@ def work_was_started_once(context: Context) -> None:
 
 @then("application, database, gateway and cluster agree within {limit:Duration} which models run")
 def components_list_same_models(context: Context, limit: Duration) -> None:
-    """After the last workflow, all four list the same models. A manually added workload must be detected."""
+    """After the last workflow, all four list the same models. holdfast then adds a stray one to test this check."""
     verification.assert_agreement(context.world, limit)
 
 
@@ -353,11 +353,10 @@ def work_goes_on(context: Context, limit: Duration) -> None:
     formerly="the form is where it was, or has failed with the reason",
 )
 def form_is_not_lost(context: Context) -> None:
-    """The form is unsubmitted or has failed with a reason. It never shows as running while nothing processes it."""
+    """The form is unsubmitted, or its workflow has failed with a reason. The workflow is never stuck as "running"."""
     problems = disruptions.check_form_state(platform_of(context.world))
-    expect(
-        problems, has_no_problems("the form is unsubmitted, or shows why it failed"), "The operator has lost the form"
-    )
+    reason = "The user's form did not stay at its step, and does not show the right reason for failing"
+    expect(problems, has_no_problems("the form is unsubmitted, or shows why it failed"), reason)
 
 
 @then("the operator can go on within {limit:Duration} after the failure has ended")

@@ -1,6 +1,4 @@
-"""Steps for the jewelry shop example: authentication, and isolation between the shops (tenants) of one
-installation.
-"""
+"""Steps for the jewelry shop example: authentication, and isolation between its tenants, which are called shops."""
 
 from __future__ import annotations
 

@@ -64,9 +64,9 @@ def sale_is_on_both_copies(context: Context, limit: Duration) -> None:
 @then("every part of the shop uses the new leader within {limit:Duration}")
 def every_part_uses_new_leader(context: Context, limit: Duration) -> None:
     """Every pod from before the fault has written to the new primary in time, without a restart."""
-    followed = reconnection.measure_reconnections(context.world, reconnection.failover_of(context.world))
+    reconnections = reconnection.measure_reconnections(context.world, reconnection.failover_of(context.world))
     expect(
-        followed,
+        reconnections,
         reconnection.all_reconnect_within(limit),
         "A part of the shop did not switch to the new primary by itself",
     )

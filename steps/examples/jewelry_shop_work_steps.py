@@ -106,10 +106,8 @@ def gold_price_is_refreshed(context: Context, limit: Duration) -> None:
 @then("at most {missing:Count} new gold prices are missing")
 def few_prices_are_left_out(context: Context, missing: int) -> None:
     """Since the last update before the fault, at most this many were skipped, and none ran twice."""
-    periods, matcher = (
-        gold_price.periods_since_scheduler_loss(context.world),
-        gold_price.are_executed_once(missing=missing),
-    )
+    periods = gold_price.periods_since_scheduler_loss(context.world)
+    matcher = gold_price.are_executed_once(missing=missing)
     expect(periods, matcher, "The gold price was not refreshed once in every period")
 
 

@@ -63,7 +63,7 @@ def another_customer_orders(context: Context, kind: OrderFactory) -> None:
 
 @when("customers order {number:Count} {kinds:Several} {at_once:Timing}")
 def customers_order(context: Context, number: int, kinds: Sequence[OrderFactory], at_once: int) -> None:
-    """Order this many workloads, cycling through the given kinds."""
+    """Order this many workloads, cycling through the given kinds. `at_once` is the number of concurrent requests."""
     ordering.order_several(context.world, number, kinds, at_once)
 
 

@@ -73,5 +73,5 @@ def moved_customers_stay(context: Context) -> None:
     expect(
         context.world.things.get(rollout.RolloutResults),
         matcher,
-        "Customers were sent back to the monolith although the rollout was growing",
+        "Customers were sent back and forth between the monolith and the listings service",
     )

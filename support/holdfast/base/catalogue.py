@@ -13,17 +13,8 @@ from holdfast.base import yaml_files
 from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.paths import feature_dirs
 
-_PROMISE_TEXT_KEYS = (
-    "id",
-    "title",
-    "capability",
-    "harm",
-    "source",
-    "priority",
-    "limit",
-    "tests",
-)  # the keys that are read
-_PART_TEXT_KEYS = {"how", "tag", "fallback_tag", "includes", "untested"}
+_PROMISE_TEXT_KEYS = ("id", "title", "capability", "harm", "source", "priority", "limit", "tests")
+_ITEM_TEXT_KEYS = {"how", "tag", "fallback_tag", "includes", "untested"}
 _HARM_LEVELS = ("none", "disruptive", "destructive")
 
 
@@ -63,7 +54,7 @@ class DocumentItem:
 
 @cache
 def promises(folder: Path | None = None) -> Mapping[str, Promise]:
-    """Return the promises of all catalogues by id. Raises Refusal if a catalogue is invalid."""
+    """Return the promises by id, from the catalogues in `folder` or else all. Raises Refusal if one is invalid."""
     by_id: dict[str, Promise] = {}
     for system, body in _load_catalogues(folder):
         for entry in body["requirements"]:
@@ -79,16 +70,18 @@ def document_items(folder: Path | None = None) -> list[DocumentItem]:
 
     In a catalogue, an item is a list of promise ids, or `{ids: [...], how: ..., tag: ...}`.
     """
-    all_parts = []
+    all_items = []
     for system, body in _load_catalogues(folder):
-        for group, parts in body.get("document", {}).items():
-            for name, entry in parts.items():
-                all_parts.append(_build_part(system, str(group), str(name), entry, body["document"]))
-    return all_parts
+        for group, named_items in body.get("document", {}).items():
+            for name, entry in named_items.items():
+                all_items.append(_build_item(system, str(group), str(name), entry, body["document"]))
+    return all_items
 
 
-def _build_part(system: str, group: str, name: str, entry: Any, groups: Mapping[str, Any]) -> DocumentItem:
-    """Build a part from its YAML. Its promises are its own `ids` and those under the heading that it `includes`."""
+def _build_item(system: str, group: str, name: str, entry: Any, groups: Mapping[str, Any]) -> DocumentItem:
+    """Build a document item from YAML. Its promises are its own `ids` and those under the heading that it
+    `includes`.
+    """
     keys = entry if isinstance(entry, dict) else {}
     ids = _listed_ids(entry)
     if "includes" in keys:
@@ -121,11 +114,11 @@ def promise_ids_by_tag(disabled_fallbacks: Collection[str] = ()) -> Mapping[str,
     fallbacks: dict[str, list[str]] = {}
     for promise in promises().values():
         regular.setdefault(promise.priority, []).append(promise.id)
-    for part in document_items():
-        if not part.tag_is_fallback:
-            regular[part.tag] = list(part.promises)
-        elif part.tag not in disabled_fallbacks and part.tag not in promises():
-            fallbacks[part.tag] = list(part.promises)
+    for document_item in document_items():
+        if not document_item.tag_is_fallback:
+            regular[document_item.tag] = list(document_item.promises)
+        elif document_item.tag not in disabled_fallbacks and document_item.tag not in promises():
+            fallbacks[document_item.tag] = list(document_item.promises)
     return {tag: ids for tag, ids in (fallbacks | regular).items() if tag}
 
 
@@ -164,9 +157,9 @@ def _read_catalogue(file: Path, file_by_id: dict[str, str]) -> Any:
 
 
 def _document_entries(groups: Mapping[str, Any]) -> Iterator[tuple[str, Any]]:
-    """Yield the name and the YAML value of each item under all headings of a catalogue's `document_items`."""
-    for parts in groups.values():
-        yield from parts.items()
+    """Yield the name and the YAML value of each item under all headings of a catalogue's `document`."""
+    for named_items in groups.values():
+        yield from named_items.items()
 
 
 def _invalid_catalogue_error(file: Path, mistake: str) -> Refusal:
@@ -191,12 +184,11 @@ def _validate_catalogue(body: Any, file: str, file_by_id: dict[str, str]) -> Ite
 
 
 def _validate_promise(entry: Mapping[str, Any]) -> Iterator[str]:
-    """Yield a message for each error in one promise. Unknown keys are allowed as notes, unless they look
-    like typos.
-    """
-    for key in [
-        key for key in entry if key not in (*_PROMISE_TEXT_KEYS, "evidence", "refusal", "judged_by", "formerly")
-    ]:
+    """Yield a message for each error in one promise. Unknown keys are allowed, unless they look like typos."""
+    known_keys = (*_PROMISE_TEXT_KEYS, "evidence", "refusal", "judged_by", "formerly")
+    for key in entry:
+        if key in known_keys:
+            continue
         for intended_key in difflib.get_close_matches(key.lower(), _PROMISE_TEXT_KEYS, n=1, cutoff=0.75):
             if intended_key not in entry:
                 yield f"has the key {key!r}: write {intended_key!r}"
@@ -224,15 +216,15 @@ def _has_only_strings(collection: Any) -> bool:
 
 
 def _validate_document(groups: Any) -> Iterator[str]:
-    """Yield a message for each error in a catalogue's `document_items` section."""
-    if not isinstance(groups, dict) or not all(isinstance(parts, dict) for parts in groups.values()):
+    """Yield a message for each error in a catalogue's `document` section."""
+    if not isinstance(groups, dict) or not all(isinstance(named_items, dict) for named_items in groups.values()):
         yield "`document` must map each heading to its named parts, such as {Heading: {Part: [WB-900]}}."
         return
     for name, entry in _document_entries(groups):
         options = dict(entry) if isinstance(entry, dict) else {"ids": entry}
         ids = options.pop("ids", [] if "includes" in options else None)
         all_strings = isinstance(ids, list) and all(isinstance(value, str) for value in (*ids, *options.values()))
-        if not all_strings or options.keys() - _PART_TEXT_KEYS:
+        if not all_strings or options.keys() - _ITEM_TEXT_KEYS:
             yield f"the part {name!r} of `document` needs a list of ids, or {{ids: [...], how: ..., tag: ...}}."
         elif "includes" in options and options["includes"] not in groups:
             yield f"the part {name!r} includes {options['includes']!r}, which is not a heading of `document`."

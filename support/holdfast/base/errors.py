@@ -166,7 +166,7 @@ class Skipped(ExplainedError):
 
 
 def full_explanation_of(error: BaseException) -> Explanation:
-    """Return the unshortened fields of any exception.
+    """Return any exception's message as a structured Explanation, without shortening it.
 
     Use this instead of `error.explanation` for an error from a plugin, whose class may give that name another meaning.
     """
@@ -178,9 +178,11 @@ def full_explanation_of(error: BaseException) -> Explanation:
 
 
 def explanation_of(error: BaseException) -> Explanation:
-    """Return `str(error)` as fields, for any exception. For a `Broken` that is the shortened form."""
+    """Return any exception's message as a structured Explanation. That of a broken promise is shortened for
+    display.
+    """
     explanation = full_explanation_of(error)
-    if "\n" in explanation.headline:  # it embeds somebody's plain text
+    if "\n" in explanation.headline:  # it embeds a multi-line message from a plugin or library
         explanation = replace(parse_message(str(explanation)), findings=explanation.findings, stop=explanation.stop)
     return shorten(explanation) if isinstance(error, Broken) else explanation
 

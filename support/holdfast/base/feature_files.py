@@ -56,8 +56,8 @@ class _Parser(Parser):  # type: ignore[misc]
         previous_length = len(element.description) if element else 0
         super().action(line)
         if element and len(element.description) > previous_length:
-            element.description[-1] = described = DescriptionLine(element.description[-1])
-            described.line = self.line
+            element.description[-1] = numbered_line = DescriptionLine(element.description[-1])
+            numbered_line.line = self.line
 
     def parse_tags(self, line: str) -> list[Any]:
         """Parse a line of tags, and replace the tags of earlier releases with their current names.
@@ -72,7 +72,7 @@ class _Parser(Parser):  # type: ignore[misc]
         return [type(tag)(new_names.get(tag, tag), tag.line) for tag in tags]
 
     def parse(self, text: str, filename: str) -> Any:
-        """Parse a feature, and add its tags from own_needs.yaml. Raises Unreadable for an unclosed doc string."""
+        """Parse a feature, and add its tags from own_needs.yaml. An unclosed doc string raises UnreadableFeature."""
         feature = super().parse(text, filename)
         if self.state == State.MULTILINE_TEXT:
             raise UnreadableFeature(
@@ -109,7 +109,7 @@ def read_unicode_text(file: Path, errors: str = "strict") -> str:
 
 
 def read(file: Path, language: str | None = None) -> Any:
-    """Parse a feature file, and return behave's Feature, or None if the file is empty. Raises Unreadable."""
+    """Parse a feature file, and return behave's Feature, or None if the file is empty. Raises UnreadableFeature."""
     text = ""
     if language != "en" and file.absolute().is_relative_to(shipped_dir() / "features"):
         language = language if workspace_dir() == shipped_dir() else "en"  # a team's setting is for its own files

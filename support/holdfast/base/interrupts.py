@@ -88,7 +88,11 @@ def defer_signals(on_signal: Callable[[str], object]) -> Iterator[None]:
 
 
 def terminate_with_parent() -> None:
-    """Ask the kernel to send this process SIGTERM when its parent dies (PR_SET_PDEATHSIG; Linux only)."""
+    """Ask the kernel to send this process SIGTERM when its parent dies (PR_SET_PDEATHSIG; Linux only).
+
+    This does nothing unless the parent has put its PID in HOLDFAST_CALLER. The variable is removed, so that child
+    processes do not inherit it.
+    """
     caller = os.environ.pop(CALLER_VARIABLE, "")
     if caller and sys.platform == "linux":
         ctypes.CDLL(None).prctl(_PR_SET_PDEATHSIG, signal.SIGTERM.value)

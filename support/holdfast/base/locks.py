@@ -18,8 +18,8 @@ def exclusive_lock(
 ) -> Iterator[None]:
     """Hold an exclusive lock on a file during the block, and then delete the file.
 
-    `description` is written into the file with the PID. If another process holds the lock, `on_contention` is called with that
-    process's description, and may raise an error. Otherwise this waits for the lock.
+    `description` is written into the file with the PID. If another process holds the lock, `on_contention` is called
+    with that process's description. Unless it raises an error, this then waits for the lock.
     """
     with _open_locked(path, on_contention) as file:
         file.truncate(0)

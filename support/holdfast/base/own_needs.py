@@ -21,8 +21,8 @@ class NeedsFileError(Exception):
 def add_needs_tags(feature: Any, file: Path) -> None:
     """Add tags to a feature, its scenarios and their Examples, from own_needs.yaml in its folder or the one above.
 
-    Raises Misfit if that file is invalid or names an unknown scenario, so that a renamed scenario cannot silently lose
-    its tags.
+    Raises NeedsFileError if that file is invalid or names an unknown scenario, so that a renamed scenario cannot
+    silently lose its tags.
     """
     folder = next((parent for parent in file.absolute().parents[:2] if (parent / FILE).is_file()), None)
     if folder is None:
@@ -43,7 +43,10 @@ def add_needs_tags(feature: Any, file: Path) -> None:
 
 @cache
 def read_needs_file(folder: Path) -> dict[str, dict[str, list[str]]]:
-    """Read a folder's own_needs.yaml as {feature file: {scenario: keys of the profile's `own`}}. Raises Misfit."""
+    """Read a folder's own_needs.yaml as {feature file: {scenario: keys of the profile's `own`}}.
+
+    Raises NeedsFileError if it is invalid.
+    """
     try:
         document = yaml_files.read(folder / FILE)
     except yaml_files.UnreadableYaml as error:

@@ -53,9 +53,7 @@ class Plugins(Mapping[str, T]):
         return self._points[name].module.rpartition(".")[0]
 
     def find_files(self, file: str) -> dict[str, Path]:
-        """Find the file of this name in each plugin's package without loading the plugin. Return paths by
-        module name.
-        """
+        """Find the file of this name in each plugin's package, without loading it. Return paths by module name."""
         paths = {}
         for package in map(self.package_of, self):
             spec = find_spec(package) if package else None

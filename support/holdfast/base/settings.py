@@ -17,6 +17,7 @@ WORKER_VARIABLE = "HOLDFAST_WORKER"
 IN_CLUSTER_VARIABLE = "HOLDFAST_IN_CLUSTER"  # set when holdfast itself runs in a pod
 
 _RUN_ID_LENGTH = 6  # 36^6 ids make collisions unlikely, and keep the names of a run's objects short
+_MAX_RUN_ID_LENGTH = 12  # leaves room in generated names of at most 60 characters
 _RUN_ID_CHARACTERS = set(string.ascii_lowercase + string.digits)
 _MIN_PATIENCE, _MAX_PATIENCE = 0.1, 20.0  # with less, everything times out; with more, a hung run blocks a whole night
 _MIN_REQUEST_RATE = 10.0  # requests per second; fewer would give too few samples for a verdict during a fault
@@ -32,13 +33,11 @@ class RunSettings:
     worker: str = ""  # this worker's number in a parallel run, otherwise empty
 
     def scale_rate(self, usual: float) -> float:
-        """Return the usual requests per second, reduced for a slow host so that overload does not distort
-        the result.
-        """
+        """Return the usual requests per second, reduced on a slow host so that overload does not distort results."""
         return min(usual, max(_MIN_REQUEST_RATE, usual / self.patience))
 
     def lines(self) -> list[str]:
-        """Return one line of text per setting, for the start of a run and the report's environment page."""
+        """Return a line for each setting except `worker`, for the start of a run and the report's environment page."""
         return [f"{name} {value}" for name, value in asdict(self).items() if name != "worker"]
 
 
@@ -77,10 +76,9 @@ def _validate_keep(text: str) -> Keep:
 
 def _validate_run_id(text: str) -> str:
     """Return the run id, or raise Refusal if it cannot be used in the names of Kubernetes objects."""
-    if (
-        not set(text) <= _RUN_ID_CHARACTERS or len(text) > 12
-    ):  # 12 characters leave room in generated names of at most 60
-        raise Refusal(f'HOLDFAST_RUN is "{text}".', "Use at most 12 lowercase letters and digits.", ExitCode.USAGE)
+    if not set(text) <= _RUN_ID_CHARACTERS or len(text) > _MAX_RUN_ID_LENGTH:
+        remedy = f"Use at most {_MAX_RUN_ID_LENGTH} lowercase letters and digits."
+        raise Refusal(f'HOLDFAST_RUN is "{text}".', remedy, ExitCode.USAGE)
     return text
 
 

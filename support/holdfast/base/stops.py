@@ -28,9 +28,7 @@ class TrippedCondition:
 
 
 class StopMarker:
-    """A file in the results folder that records a tripped stop condition. Workers can read it without the
-    API server.
-    """
+    """A file in the results folder that records a tripped stop condition. Reading it needs no API server."""
 
     def __init__(self, results: Path) -> None:
         self._file = results / "run.stopped"

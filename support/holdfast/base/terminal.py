@@ -97,11 +97,11 @@ class Heartbeat:
             if self._thread is None and not is_interactive_terminal(sys.stderr):
                 self.record_output()
                 stop = threading.Event()
-                self._thread = (
-                    threading.Thread(target=self._print_when_quiet, args=(stop,), name=HEARTBEAT_THREAD, daemon=True),
-                    stop,
+                thread = threading.Thread(
+                    target=self._print_when_quiet, args=(stop,), name=HEARTBEAT_THREAD, daemon=True
                 )
-                self._thread[0].start()
+                self._thread = (thread, stop)
+                thread.start()
         try:
             with activity(title):
                 yield
@@ -109,7 +109,8 @@ class Heartbeat:
             with self._lock:
                 self._active_blocks -= 1
                 if self._thread and not self._active_blocks:
-                    (thread, stop), self._thread = self._thread, None
+                    thread, stop = self._thread
+                    self._thread = None
                     stop.set()
                     thread.join()
 

@@ -2,7 +2,7 @@
 
 TOPICS = {
     "journey": "a customer's task works from start to finish; injects no fault",
-    "failover": "when an instance fails or hands over, another one takes over, or is ready to",
+    "failover": "a standby instance is ready, and takes over when the active one fails or hands over",
     "self-healing": "a failed or stuck part recovers without manual action",
 }
 # Where a team's own features have one of these tags, the shipped ones have it with this prefix. The team's

@@ -52,7 +52,7 @@ class _SystemClock:
 SYSTEM_CLOCK: Clock = _SystemClock()
 
 
-_NOT_COUNTED: list[float] = []  # seconds of each block under `excluded_from_timeouts`
+_EXCLUDED_DURATIONS: list[float] = []  # seconds of each block under `excluded_from_timeouts`
 
 
 @contextmanager
@@ -62,7 +62,7 @@ def excluded_from_timeouts(clock: Clock = SYSTEM_CLOCK) -> Iterator[None]:
     try:
         yield
     finally:
-        _NOT_COUNTED.append(clock.now() - began)
+        _EXCLUDED_DURATIONS.append(clock.now() - began)
 
 
 _SLOW_CALLS: list[float] = []  # seconds of each slow block under `timed_api_call`
@@ -70,9 +70,10 @@ _SLOW_CALLS: list[float] = []  # seconds of each slow block under `timed_api_cal
 
 @contextmanager
 def timed_api_call(clock: Clock = SYSTEM_CLOCK) -> Iterator[None]:
-    """Time a call to the API server, so that a poll which it delays past the deadline counts as inconclusive.
+    """Record the duration of a Kubernetes API call if it is slow.
 
-    A poll that is slow because of its own work, such as reading back thousands of records, does not count as late.
+    If slow API calls delay a successful poll until well after its deadline, `eventually` reports an inconclusive
+    result. A poll that is slow because of its own work, such as reading back thousands of records, still passes.
     """
     began = clock.now()
     try:
@@ -86,10 +87,10 @@ class _WaitClock:
     """A clock for one wait, which excludes the `excluded_from_timeouts` blocks that have ended since the wait began."""
 
     def __init__(self, clock: Clock) -> None:
-        self._clock, self._earlier_blocks = clock, len(_NOT_COUNTED)
+        self._clock, self._earlier_blocks = clock, len(_EXCLUDED_DURATIONS)
 
     def now(self) -> float:
-        return self._clock.now() - sum(_NOT_COUNTED[self._earlier_blocks :])
+        return self._clock.now() - sum(_EXCLUDED_DURATIONS[self._earlier_blocks :])
 
     def sleep(self, seconds: float) -> None:
         self._clock.sleep(seconds)
@@ -169,7 +170,7 @@ def eventually(
         return poller.last
     if is_cluster_connection_error(poller.error) and poller.observed_at < within - _MAX_POLL_OFFSET_S:
         raise _inconclusive(f"{reason}: nothing could be observed after {poller.observed_at:.1f} s.", poller.error)
-    if poller.matching_for >= 0 and poller.connection_error:
+    if poller.is_matching and poller.connection_error:
         detail = f"the check passed for the last {poller.matching_for:.1f} s, but nothing could be observed before that"
         raise _inconclusive(f"{reason}: {detail}.", poller.connection_error)
     raise poller.failure(reason, f"waited {poller.elapsed:.1f} s")
@@ -194,7 +195,7 @@ def throughout(
     while True:
         is_final_poll = deadline.over
         poller.poll(Deadline(max(_FINAL_POLL_TIMEOUT_S, deadline.left()), clock))
-        if poller.matching_for < 0:
+        if not poller.is_matching:
             raise poller.failure(reason, f"held for {poller.elapsed:.1f} s of {during:g} s")
         if is_final_poll:
             return poller.last
@@ -207,9 +208,7 @@ def fixed_interval(seconds: float, clock: Clock = SYSTEM_CLOCK) -> Callable[[Dea
 
 
 def adaptive_interval(seconds: float) -> Callable[[Deadline], None]:
-    """Return a `pause` function for `eventually` that waits `seconds`, or as long as a slower poll took (up
-    to 2 s).
-    """
+    """Return a `pause` function for `eventually` that waits `seconds`, or up to 2 s after a slower poll."""
     poll_started = SYSTEM_CLOCK.now()
 
     def wait(deadline: Deadline) -> None:
@@ -279,6 +278,11 @@ class _Poller(Generic[T]):
         return self._clock.now() - self._matching_since
 
     @property
+    def is_matching(self) -> bool:
+        """Whether the last poll matched."""
+        return self.matching_for >= 0
+
+    @property
     def last(self) -> T:
         """The most recent value that a poll returned."""
         return self._last_value[0]
@@ -336,7 +340,7 @@ class _Poller(Generic[T]):
         if not self._last_value:
             return _inconclusive(f"{reason}: nothing could be observed{suffix}.", self.error)
         headline = f"{reason}{suffix}."
-        if self.matching_for >= 0:
+        if self.is_matching:
             too_briefly = f"as promised, but only for the last {self.matching_for:.1f} s"
             explanation = Explanation(headline, observations=[too_briefly], details=[promised_by(self._matcher)])
         else:

@@ -39,7 +39,8 @@ _SCALAR_PARSERS: dict[str, Callable[[str], Any]] = {
     "binary": lambda text: base64.b64decode(text).decode(),  # as Python's tools write bytes into a kubeconfig
     **dict.fromkeys(("str", "timestamp", "merge"), str),
 }
-_PAIR = re.compile(r"\\\\|(\\u[dD][89abAB][0-9a-fA-F]{2}\\u[dD][c-fC-F][0-9a-fA-F]{2})")  # or an escaped backslash
+# It also matches an escaped backslash, so that the text after one is not mistaken for an escape.
+_SURROGATE_PAIR = re.compile(r"\\\\|(\\u[dD][89abAB][0-9a-fA-F]{2}\\u[dD][c-fC-F][0-9a-fA-F]{2})")
 # Hints for mistakes that are hard to see, by a pattern for the line at which the parser fails.
 _HINTS = {
     r"^ *\t": "is indented with a tab: use spaces",
@@ -53,9 +54,7 @@ _HINTS = {
 
 
 class UnreadableYaml(Exception):
-    """A YAML file cannot be read. The message is a clause, and quotes no value, since the file may hold
-    credentials.
-    """
+    """A YAML file cannot be read. The message is a clause, and quotes no value because that could be a secret."""
 
 
 class TooManyValues(UnreadableYaml):
@@ -69,7 +68,7 @@ class _Loader(getattr(yaml, "CSafeLoader", yaml.SafeLoader)):  # type: ignore[mi
     }
 
 
-def keep_parsed_value(value: Any, _text: str, _place: YamlKeyPath) -> Any:
+def keep_parsed_value(value: Any, _text: str, _key_path: YamlKeyPath) -> Any:
     """Return an unquoted YAML value unchanged. This is the default conversion."""
     return value
 
@@ -84,19 +83,17 @@ class YamlDocument:
     second_document_line: int = 0  # the line where a second non-empty document begins, or 0
 
     def mistakes(self, root_name: str) -> Iterator[str]:
-        """Yield a message for each duplicate key and for a second document. `root_name` names the top level
-        in them.
-        """
+        """Yield a message for each duplicate key and for a second document. They call the top level `root_name`."""
         for (earlier, line, key), key_path in self.duplicate_keys.items():
             yield f"{'.'.join(key_path) or root_name} has the key {key!r} twice, in lines {earlier} and {line}."
-        if self.second_document_line:
-            yield f"a second document begins in line {self.second_document_line}: remove the `---` before it, or make two files."
+        if line := self.second_document_line:
+            yield f"a second document begins in line {line}: remove the `---` before it, or make two files."
 
 
 def read(
     file: Path, max_bytes: int = MEGABYTE, unquoted: Callable[[Any, str, YamlKeyPath], Any] = keep_parsed_value
 ) -> YamlDocument:
-    """Parse the first YAML document in a file. Raises Unreadable.
+    """Parse the first YAML document in a file. Raises UnreadableYaml.
 
     `unquoted` converts each unquoted scalar. It receives the parsed value, the original text and the key path, and
     returns the value to use or raises ValueError.
@@ -119,7 +116,7 @@ def read(
 
 
 def read_first_bytes(file: Path, max_bytes: int) -> bytes:
-    """Read up to `max_bytes` from a file. Raises Unreadable, also for a pipe, because it could be read only once."""
+    """Read up to `max_bytes` from a file. Raises UnreadableYaml, also for a pipe, which can be read only once."""
     try:
         if stat.S_ISFIFO(file.stat().st_mode):
             raise UnreadableYaml("it is a pipe, which can be read only once: save it as a file")
@@ -130,7 +127,7 @@ def read_first_bytes(file: Path, max_bytes: int) -> bytes:
 
 
 def _decode(data: bytes) -> str:
-    """Decode a YAML or JSON file from UTF-8, UTF-16 or UTF-32. Raises Unreadable for any other encoding."""
+    """Decode a YAML or JSON file from UTF-8, UTF-16 or UTF-32. Raises UnreadableYaml for any other encoding."""
     encoding = json.detect_encoding(data)  # YAML and JSON tell UTF-8, -16 and -32 apart in the same way
     try:
         text = data.decode(encoding)
@@ -138,7 +135,7 @@ def _decode(data: bytes) -> str:
         line = data.count(b"\n", 0, error.start) + 1
         raise UnreadableYaml(f"line {line} is in an unknown encoding: save the file as UTF-8") from error
     if text.lstrip().startswith("{"):  # JSON escapes an emoji as a surrogate pair, which libyaml refuses
-        return _PAIR.sub(lambda match: json.loads(f'"{match[1]}"') if match[1] else match[0], text)
+        return _SURROGATE_PAIR.sub(lambda match: json.loads(f'"{match[1]}"') if match[1] else match[0], text)
     return text
 
 
@@ -153,7 +150,10 @@ class _OpenCollection:
 
 
 def _check_size_limits(text: str, max_characters: int) -> None:
-    """Raise Unreadable if the YAML would be too large or too deep with its aliases expanded, without building it."""
+    """Raise UnreadableYaml if the YAML has an invalid alias, or is too large or too deep with its aliases expanded.
+
+    This reads only the parser's events, and never builds the expanded document.
+    """
     values = characters = 0
     anchors: dict[str, tuple[int, int, int] | None] = {}  # values, characters and levels; None until the node ends
     stack: list[_OpenCollection] = []
@@ -230,7 +230,7 @@ class _Builder:
     unquoted: Callable[[Any, str, YamlKeyPath], Any]
 
     def value(self, node: yaml.Node, key_path: YamlKeyPath) -> Any:
-        """Convert a YAML node and its children to Python values. Raises Unreadable for an unsupported tag."""
+        """Convert a YAML node and its children to Python values. Raises UnreadableYaml for an unsupported tag."""
         tag = node.tag.removeprefix(_TAG)
         if isinstance(node, yaml.MappingNode) and tag == "map":
             return self._build_mapping(node, key_path)
@@ -273,7 +273,7 @@ class _Builder:
         value = self.value(node, key_path)
         mappings = value if isinstance(value, list) else [value]
         if not all(isinstance(mapping, dict) for mapping in mappings):
-            raise UnreadableYaml(f"line {_line_of(node)} has no keys that << could merge")
+            raise UnreadableYaml(f"line {_line_of(node)} needs a mapping, or a list of mappings, for the merge key <<")
         merged: dict[str, Any] = {}
         for mapping in reversed(mappings):
             merged.update(mapping)

@@ -35,7 +35,7 @@ class HttpRequest:
 
     @staticmethod
     def new_id(run: str) -> str:
-        """Return a new value for the header X-Request-ID. `run` is `installation.run`."""
+        """Return a new value for the header X-Request-ID. `run` is the run's id, from `installation.run`."""
         return request_id(run)
 
     @staticmethod
@@ -182,7 +182,10 @@ def traceparent(request: str) -> str:
 
 
 def with_request_ids(request: HttpRequest, run: str, **headers: str) -> HttpRequest:
-    """Return a copy of the request with request ID, correlation ID and traceparent headers. Drop empty headers."""
+    """Return a copy of the request with request ID, correlation ID and traceparent headers, and `headers`.
+
+    The request's own headers take precedence. Headers with an empty value are dropped.
+    """
     merged = {**headers, "X-Request-ID": request_id(run), **request.headers}
     correlation_id = merged["X-Request-ID"]  # the request is not part of a larger operation
     merged = {"traceparent": traceparent(correlation_id), "X-Correlation-ID": correlation_id, **merged}

@@ -12,7 +12,7 @@ from typing import Literal
 from holdfast.base.hosts import with_port
 from holdfast.kube import Cluster
 
-TargetProtocol = Literal["sql", "resp", "tcp", "http", "https", "name"]
+TargetProtocol = Literal["sql", "resp", "tcp", "http", "https", "name"]  # "name" is only a DNS lookup
 _EXEC_OVERHEAD_S = 10.0  # added to the attempts' timeouts, for the API server and for starting shells on a busy host
 _CONCURRENCY = 4  # each attempt needs a few megabytes, and the smallest container has 48
 _REFUSED = re.compile(r"refused|no route to host|unreachable", re.IGNORECASE)
@@ -113,8 +113,13 @@ def try_targets(
         command += [target.protocol, target.host, str(target.port), target.path]
     timeout = within * math.ceil(len(targets) / _CONCURRENCY) + _EXEC_OVERHEAD_S
     result = cluster.exec(namespace, pod, command, container=container, within=timeout)
-    lines = {int(line.split(" ", 1)[0]): line for line in result.stdout.splitlines() if line[:1].isdigit()}
+    lines = _lines_by_target_number(result.stdout)
     return [_parse_script_line(target, lines.get(number, ""), result.stderr) for number, target in enumerate(targets)]
+
+
+def _lines_by_target_number(output: str) -> dict[int, str]:
+    """Return the output lines that start with the number of a target, keyed by that number."""
+    return {int(line.split(" ", 1)[0]): line for line in output.splitlines() if line[:1].isdigit()}
 
 
 def _parse_script_line(target: ConnectionTarget, line: str, stderr: str) -> ConnectionResult:
@@ -138,7 +143,7 @@ def try_tcp_connects(
 ) -> list[ConnectionResult]:
     """Test only whether TCP connections to the targets open, in parallel, with one curl process in a container.
 
-    Raises ApiError if the command cannot be run in the container.
+    curl sends an HTTP GET on each, whose response is ignored. Raises ApiError if curl cannot be run in the container.
     """
     output_format = "%{urlnum} %{time_connect} %{time_total} %{exitcode} %{errormsg}\\n"
     limits = ["--max-time", f"{within:g}", "--parallel", "--parallel-immediate", "--parallel-max", str(len(targets))]
@@ -146,7 +151,7 @@ def try_tcp_connects(
     for target in targets:
         command += ["-o", "/dev/null", f"http://{with_port(target.host, target.port)}/"]
     result = cluster.exec(namespace, pod, command, container=container, within=within + _EXEC_OVERHEAD_S)
-    lines = {int(line.split(" ", 1)[0]): line for line in result.stdout.splitlines() if line[:1].isdigit()}
+    lines = _lines_by_target_number(result.stdout)
     return [_parse_curl_line(target, lines.get(number, ""), result.stderr) for number, target in enumerate(targets)]
 
 
@@ -163,11 +168,9 @@ def _parse_curl_line(target: ConnectionTarget, line: str, stderr: str) -> Connec
 def classify_connection(code: int, output: str) -> tuple[ConnectionOutcome, str]:
     """Return the outcome of a connection attempt and a short description, given its exit code and output."""
     if code == 0:
-        return (
-            (ConnectionOutcome.ANSWERED, output)
-            if output
-            else (ConnectionOutcome.BLOCKED, "connected, but got no response")
-        )
+        if output:
+            return ConnectionOutcome.ANSWERED, output
+        return ConnectionOutcome.BLOCKED, "connected, but got no response"
     if _DNS_FAILURE.search(output):
         return ConnectionOutcome.INVALID, f"the host name cannot be resolved: {output}"
     if code in _TIMEOUT_CODES:

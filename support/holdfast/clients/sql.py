@@ -84,9 +84,10 @@ class SqlClient:
         self._observer, self._account, self._port = observer, account, port
 
     def ask(self, host: str, statement: str, params: Sequence[Any] = (), within: float = 5.0) -> list[Row]:
-        """Run a statement, and return its rows by column name. Raises SqlError, within `within` seconds.
+        """Run a statement with a timeout of `within` seconds, and return its rows as dicts. Raises SqlError.
 
-        A host list may take longer, so that a host that hangs leaves time for the others.
+        `host` may list several hosts, separated by commas. The timeout is then extended if necessary, so that one that
+        hangs leaves time for the others.
         """
         within = max(within, 2 * host_list_timeout(host))  # the observer allows half of it for connecting
         result = self._observer.ask_sql(

@@ -17,6 +17,7 @@ class UnreadableText:
         return f"<{self._reason}>"
 
     def _raise_unknown(self, *_: object) -> NoReturn:
+        """Make the result inconclusive, because a check has tried to use a response body that could not be read."""
         raise Unknown(self._reason)
 
     def __getattr__(self, name: str) -> NoReturn:
@@ -28,5 +29,5 @@ class UnreadableText:
 
 
 def unreadable_body(reason: str) -> str:
-    """Return a stand-in for a response's `text` that raises Unknown when used. Status and headers stay usable."""
+    """Return a stand-in for a response's `text`. Using it raises Unknown, which makes the result inconclusive."""
     return cast("str", UnreadableText(reason))

@@ -51,7 +51,7 @@ class ImageArchive:
 
     @property
     def family(self) -> str:
-        """The file name without the digest. Later archives of a family contain images of the same names."""
+        """The file name without the digest, which all versions of this archive share."""
         return self.path.stem.rpartition("-")[0]
 
 

@@ -31,7 +31,7 @@ class ClusterChoice:
     context: str  # empty if the cluster does not exist yet, or with this pod's service account
     server: str
     platform: ClusterProvider
-    reason: str  # the reason for the choice, as a clause that follows "because"
+    reason: str  # a clause that follows "because"
 
     def connect(self, within: float | None = None) -> Cluster:
         """Return a client for the cluster. Raises Refusal if the API server does not respond in `within` seconds."""
@@ -51,7 +51,7 @@ class ClusterChoice:
         }
 
     def __str__(self) -> str:
-        return self.summary() if self.profiles else f"{self.summary()}; the example systems deployed there"
+        return self.summary() if self.profiles else f"{self.summary()}; using the example systems deployed there"
 
     def summary(self) -> str:
         """Name the cluster, the reason for choosing it, and the profiles if there are any."""
@@ -66,7 +66,7 @@ class ClusterChoice:
 
 
 def choose_and_export(announce: Callable[[str], object]) -> ClusterChoice:
-    """Choose the cluster, announce it, and export the choice for child processes, unless a parent has done so."""
+    """Choose the cluster. Unless a parent process has done so, also announce the choice and export it to children."""
     choice = choose_cluster()
     if REASON_VARIABLE not in os.environ:
         announce(str(choice))
@@ -94,8 +94,8 @@ def choose_profiles(choice: ClusterChoice) -> Mapping[str, Profile]:
 def choose_cluster(*, assume_created: bool = False) -> ClusterChoice:
     """Choose the cluster from environment variables, the profile, the user's kubeconfig or holdfast's test cluster.
 
-    The sources are tried in that order. With `assume_created`, treat the test cluster as existing even if it has not been created
-    yet. Raises Refusal if a named file or context does not exist, or if the choice is ambiguous.
+    The sources are tried in that order. With `assume_created`, the test cluster can be chosen before it exists.
+    Raises Refusal if a named file or context does not exist, or if the choice is ambiguous.
     """
     profiles = {name: load_profile(name) for name in profile_names()}
     requested = wanted_platform()
@@ -103,16 +103,19 @@ def choose_cluster(*, assume_created: bool = False) -> ClusterChoice:
     if len(contexts) > 1 and not os.environ.get("HOLDFAST_CONTEXT"):
         message = f"The profiles refer to several clusters (contexts {', '.join(contexts)})."
         raise Refusal(message, "Test one cluster after the other.", ExitCode.USAGE)
-    files, context, reason = _choose_kubeconfig(requested, contexts[0] if contexts else "", made=assume_created)
+    files, context, reason = _choose_kubeconfig(
+        requested, contexts[0] if contexts else "", assume_created=assume_created
+    )
     if not files:
         server = f"https://{os.environ['KUBERNETES_SERVICE_HOST']}"
     elif _find_lab_provider(files) and not files[0].exists():
         server = ""
     else:
-        access = read(files).resolve_context(context)
-        context, server = access.context, str(access.cluster["server"])
-    owner = "" if requested == EXISTING else _find_lab_provider(files, server)  # with "existing", never touch the nodes
-    platform = lab.installed().provider(owner) if owner else ExistingProvider(files, context)
+        kube_context = read(files).resolve_context(context)
+        context, server = kube_context.context, str(kube_context.cluster["server"])
+    # With "existing", holdfast must never touch the nodes, even those of its own test cluster.
+    provider_name = "" if requested == EXISTING else _find_lab_provider(files, server)
+    platform = lab.installed().provider(provider_name) if provider_name else ExistingProvider(files, context)
     if requested not in ("", platform.name):
         message = f"HOLDFAST_PLATFORM is {requested}, but HOLDFAST_KUBECONFIG points to another cluster ({server})."
         raise Refusal(message, "Unset one of them.", ExitCode.USAGE)
@@ -122,7 +125,8 @@ def choose_cluster(*, assume_created: bool = False) -> ClusterChoice:
 def wanted_platform() -> str:
     """Return the cluster provider that HOLDFAST_PLATFORM names, or "" if it is not set.
 
-    `auto` keeps its meaning from release c1a437c, so it never selects the user's current context.
+    `auto` means "existing" if HOLDFAST_KUBECONFIG is set, and otherwise "embedded". For compatibility with earlier
+    releases, it never selects the user's current context.
     """
     name = os.environ.get("HOLDFAST_PLATFORM", "")
     if name != "auto":
@@ -131,21 +135,19 @@ def wanted_platform() -> str:
 
 
 def kubeconfig_of(platform: str) -> Path:
-    """Return the kubeconfig path of a test cluster provider, such as "embedded". Raises Refusal for an
-    unknown name.
-    """
+    """Return the kubeconfig path of a test cluster provider, such as "embedded". Raises Refusal if it is unknown."""
     known = lab.installed().kubeconfigs()
     if platform not in known:
         remedy = f"Choose one of: {', '.join((*known, EXISTING))}."
-        raise Refusal(f"There is no platform called {platform!r}.", remedy, ExitCode.USAGE)
+        raise Refusal(f"There is no cluster provider called {platform!r}.", remedy, ExitCode.USAGE)
     return known[platform]
 
 
-def _choose_kubeconfig(platform: str, profile_context: str, *, made: bool) -> tuple[Sequence[Path], str, str]:
+def _choose_kubeconfig(platform: str, profile_context: str, *, assume_created: bool) -> tuple[Sequence[Path], str, str]:
     """Return the kubeconfig files, the context, and the reason for choosing them.
 
     No files means this pod's service account, and an empty context means the current one.
-    With `made`, holdfast's test cluster counts as existing.
+    With `assume_created`, holdfast's test cluster counts as existing.
     """
     context, context_source = os.environ.get("HOLDFAST_CONTEXT", ""), "--context or HOLDFAST_CONTEXT"
     if not context and platform in ("", EXISTING):
@@ -165,7 +167,7 @@ def _choose_kubeconfig(platform: str, profile_context: str, *, made: bool) -> tu
     wants_existing = platform == EXISTING and source == "HOLDFAST_PLATFORM"
     if wants_existing and not kubeconfig.contexts and _POD_ACCOUNT.exists():
         return [], "", f"{source} says so"
-    if lab_files and (not kubeconfig.contexts or made or lab_files[0].exists()):
+    if lab_files and (not kubeconfig.contexts or assume_created or lab_files[0].exists()):
         return lab_files, "", f"{source} has no current context"
     if wants_existing:
         return files, "", f"it is the current context of {_user_kubeconfig_source()}"

@@ -18,10 +18,10 @@ _RETENTION_S = 86_400.0  # one day
 def log_fault(
     cluster: Cluster, target: str, seconds: float | None, run: str = "", clock: Callable[[], float] | None = None
 ) -> None:
-    """Add a fault that is about to start to the cluster's fault log, and drop entries older than a day.
+    """Add an entry to the cluster's log of recent faults, and drop entries older than a day.
 
-    Pass `clock` to record a past fault; the default is the cluster's clock. If `seconds`, the fault's duration, is
-    None, the entry only records the run, so that its data can be cleaned up if it dies.
+    `seconds` is the fault's duration. Pass None to record only that a run has started, so that its data can be cleaned
+    up if it dies. `clock` returns the fault's start as Unix time; the default is the cluster's current time.
     """
     now = clock() if clock else cluster.now().timestamp()
     existing = entries(cluster)

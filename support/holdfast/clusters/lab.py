@@ -30,9 +30,7 @@ class AddCommand(Protocol):
     def __call__(
         self, name: str, text: str, run: Callable[[Namespace], int], *, verbatim: bool = False
     ) -> ArgumentParser:
-        """Add a subcommand with this help text. With `verbatim`, no argument is parsed as an option, not
-        even --help.
-        """
+        """Add a subcommand with this help text. With `verbatim`, not even --help is parsed as an option."""
 
 
 class Lab:
@@ -41,14 +39,14 @@ class Lab:
     run_hooks = ""  # "module:name" of the subclass of RunHooks for its clusters
 
     def add_commands(self, after: str, add: AddCommand) -> None:
-        """Add the lab's subcommands that should follow the command `after` in the help."""
+        """Register the subcommands of `holdfast_lab` that `--help` should list next. `after` is the preceding one."""
 
     def kubeconfigs(self) -> Mapping[str, Path]:
         """Return the kubeconfig path of each kind of test cluster, such as "embedded". The files may not exist yet."""
         return {}
 
     def provider(self, platform: str) -> ClusterProvider:
-        """Return the provider for a kind of test cluster that `kubeconfigs` lists."""
+        """Return the provider for a kind of test cluster. Raises KeyError unless `kubeconfigs` lists that kind."""
         raise KeyError(platform)
 
     def default_platform(self) -> str:

@@ -25,7 +25,7 @@ _CHUNK_SIZE = 1_000_000  # bytes; a ConfigMap holds at most 1,048,576
 _ARCHITECTURE = "kubernetes.io/arch"  # a node label
 
 
-def build_for_cluster(cluster: Cluster, steps: ProgressReporter) -> tuple[Path, str]:
+def build_for_cluster(cluster: Cluster, progress: ProgressReporter) -> tuple[Path, str]:
     """Build vegeta for the cluster's nodes, and return its path and CPU architecture. Raises Refusal on failure."""
     architecture = ""
     for node in cluster.list("nodes"):
@@ -36,22 +36,22 @@ def build_for_cluster(cluster: Cluster, steps: ProgressReporter) -> tuple[Path, 
     if not architecture:
         remedy = f"A node must be ready, neither cordoned nor tainted, and have the label {_ARCHITECTURE}."
         raise Refusal("No node can run the load generator.", remedy, ExitCode.PLATFORM_FAILED)
-    return go_build.build(VEGETA, cache_dir(), steps, architecture), architecture
+    return go_build.build(VEGETA, cache_dir(), progress, architecture), architecture
 
 
-def build_if_needed(scenarios: Collection[Collection[str]], cluster: Cluster, steps: ProgressReporter) -> None:
+def build_if_needed(scenarios: Collection[Collection[str]], cluster: Cluster, progress: ProgressReporter) -> None:
     """Build vegeta if any scenario, given by its tags, needs it. If the build fails, those scenarios are skipped."""
     if optional.needed_by(scenarios, {VEGETA.name: "needs.load_generator"}):
         with suppress(Refusal, ApiError):  # the load scenarios report problems with the nodes themselves
-            optional.try_build(VEGETA.name, lambda: build_for_cluster(cluster, steps), steps)
+            optional.try_build(VEGETA.name, lambda: build_for_cluster(cluster, progress), progress)
 
 
-def install_load_generator(cluster: Cluster, source: ObserverSection, steps: ProgressReporter) -> Generator:
+def install_load_generator(cluster: Cluster, source: ObserverSection, progress: ProgressReporter) -> Generator:
     """Build vegeta if needed, and upload it to the cluster. `source` gives the image of the pods that will run it.
 
     Raises Refusal if it cannot be built, and ApiError or NotAdmitted if the cluster rejects it.
     """
-    program, architecture = build_for_cluster(cluster, steps)
+    program, architecture = build_for_cluster(cluster, progress)
     compressed = zlib.compress(program.read_bytes(), level=9)
     config_maps: list[str] = []
     for number, offset in enumerate(range(0, len(compressed), _CHUNK_SIZE)):

@@ -5,7 +5,7 @@ Start with `base`, which has the `Fault` protocol and the runner. `means` lists 
 - Pods and processes: `crashes`, `pods`, `processes`, `volumes`.
 - Workloads: `sizes`, `releases`, `load`, and `copies` for restored backups.
 - Networks and nodes: `node_agent`, `policies`, `calls`, `nodes`, `drain`.
-- Whether a fault may run: `guards`, `consent`, `stop`.
+- Whether a fault may run: `guards`, `opt_ins`, `stop`.
 - Reverting after a run has died: `intents`, `lease`, `janitor`, `janitor_agent`, `halt`.
 
 This package knows nothing of steps or scenarios. `holdfast.scenario.injection` connects it to them.

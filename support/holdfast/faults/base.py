@@ -43,7 +43,7 @@ class Fault(Protocol):
 
     A stop condition may call `revert` from another thread, even during `inject`. These attributes are optional:
 
-    - `pod`, `pods`, `place`, `places`, `machine`: what it hits, which the guards check. See `blast_radius_of`.
+    - `pod` or `pods` (names), `place` or `places` (containers), `machine` (a node): what it hits, for the guards.
     - `unstoppable`: why a stop condition could not end it early.
     - `corrected_within`: seconds for the system to correct a fault that has no duration, before the janitor does.
     """
@@ -71,7 +71,7 @@ class Fault(Protocol):
         """Describe the target's current state without changing it. Raise Refusal if the target is unfit."""
 
     def remedies(self) -> Sequence[Remedy]:
-        """Return how the janitor or `holdfast halt` reverts the fault. Called after `precheck`."""
+        """Return the steps with which the janitor or `holdfast halt` reverts the fault. Called after `precheck`."""
 
     def inject(self, cluster: Cluster) -> None:
         """Start the fault. Raise ApiError or FaultFailed if that fails."""
@@ -104,9 +104,7 @@ class LeavesTraces(Protocol):
 
 @runtime_checkable
 class NeedsDisarming(Protocol):
-    """A fault whose preparation is removed only after its record is deleted, because the janitor needs it
-    to revert.
-    """
+    """A fault whose preparation the janitor needs for the revert, so it is removed only after the fault's record."""
 
     def disarm(self, cluster: Cluster) -> None:
         """Remove what `arm` has prepared. This must be idempotent."""
@@ -114,9 +112,7 @@ class NeedsDisarming(Protocol):
 
 @runtime_checkable
 class SupportsDryRun(Protocol):
-    """A fault that needs a dry run first, because admission control could deny one of its later calls or
-    its revert.
-    """
+    """A fault that needs a dry run, because admission control could deny one of its later calls or its revert."""
 
     def rehearse(self, dry: Cluster) -> None:
         """Make the fault's API calls as dry runs, after `precheck`. Raise ApiError if one fails."""
@@ -138,6 +134,7 @@ class NothingToRevert:
     seconds = 0.0
 
     def remedies(self) -> Sequence[Remedy]:
+        """Return a placeholder revert step that says why there is nothing to revert."""
         return [ByItself(self.why)]
 
     def revert(self, cluster: Cluster) -> None:
@@ -403,7 +400,7 @@ class FaultRunner:
 
 
 def blast_radius_of(fault: Fault) -> BlastRadius:
-    """Return the blast radius of a fault, from its attributes `place`, `places`, `pod`, `pods` and `machine`."""
+    """Return the pods and nodes that a fault hits, read from the optional attributes that `Fault` lists."""
     if getattr(fault, "hits_nothing", False):
         return BlastRadius()
     places = getattr(fault, "places", None) or [getattr(fault, "place", None)]

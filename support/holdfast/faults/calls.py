@@ -57,12 +57,14 @@ class ProxyFault:
         return [Permission("create", "pods", self.namespace, "exec")]
 
     def precheck(self, cluster: Cluster) -> str:
+        """Raise Refusal unless the proxy's pod is Ready. Return a description of the state before the fault."""
         self._uid = container_state(cluster, self.proxy, must_be_ready=True).uid
         return "forwarded normally"
 
     def remedies(self) -> Sequence[Remedy]:
-        place = self.proxy
-        return [InContainer(place.namespace, place.pod, self._uid, place.container, self._plan_command(_NO_PLAN))]
+        """Return the revert step that clears the fault plan in the proxy."""
+        proxy = self.proxy
+        return [InContainer(proxy.namespace, proxy.pod, self._uid, proxy.container, self._plan_command(_NO_PLAN))]
 
     def inject(self, cluster: Cluster) -> None:
         self._run_plan_command(cluster, f"id={self.id},{self.plan}", f"{self.seconds:.0f}")
@@ -80,6 +82,7 @@ class ProxyFault:
             self._run_plan_command(cluster, _NO_PLAN)
 
     def verify_reverted(self, cluster: Cluster, within: float) -> str:
+        """Wait until the proxy has no fault plan for the route, and return a message that confirms it."""
         with contextlib.suppress(NotFound):
             expectation = f"The proxy must forward {self.target} normally again"
             wait_for_evidence(lambda _: self._run_plan_command(cluster), equal_to(_NO_PLAN), within, expectation)

@@ -22,7 +22,7 @@ class SpecChange:
 
     namespace: str
     kind: str  # as the cluster client calls it, such as deployments
-    original_object: Json  # the whole object
+    original_object: Json
     spec_key: str  # the key below `spec` that is changed
     new_value: Any  # its new value, or a strategic merge patch of it
     changed_fields: FlatFields | None = None  # the fields that have changed, as the API server has stored them
@@ -104,10 +104,9 @@ class SpecChange:
 
     def remains_in(self, replica_set: Json, cluster: Cluster) -> bool:
         """Return whether a ReplicaSet still has values from the fault that its Deployment no longer has."""
-        return bool(
-            self._fields_with_fault_values(replica_set).keys()
-            - self._fields_with_fault_values(self.read(cluster)).keys()
-        )
+        in_replica_set = self._fields_with_fault_values(replica_set)
+        in_deployment = self._fields_with_fault_values(self.read(cluster))
+        return bool(in_replica_set.keys() - in_deployment.keys())
 
     def _fields_with_fault_values(self, body: Json) -> FlatFields:
         """Return the fields of the object, or of one of its ReplicaSets, that still have the fault's values."""

@@ -70,7 +70,7 @@ def pods_to_evict(
 ) -> list[Json]:
     """Return the pods that a drain of the node evicts: those in `namespace` that `system_pods` names.
 
-    With `everybody`, also return every other pod that a controller would recreate, except holdfast's own.
+    With `all_teams`, also return every other pod that a controller would recreate, except holdfast's own.
     """
 
     def should_evict(pod: Json) -> bool:
@@ -101,9 +101,8 @@ class NodeDrained:
     seconds: float
     everybody: bool = False
     kind: str = field(default="node-drained", init=False)
-    refused: dict[NamespacedName, ApiError] = field(
-        default_factory=dict, init=False
-    )  # the latest error of each failed eviction
+    # The latest error of each failed eviction.
+    refused: dict[NamespacedName, ApiError] = field(default_factory=dict, init=False)
     emptied_at: float = field(default=0.0, init=False)  # when the last of `pods` was gone, on the local clock
     node_vanished: bool = field(default=False, init=False)  # whether the node was deleted or replaced
     _node_uid: str = field(default="", init=False)
@@ -133,6 +132,9 @@ class NodeDrained:
         return drain_permissions(None if self.everybody else self.namespace)
 
     def precheck(self, cluster: Cluster) -> str:
+        """Find the pods to evict, and return a message that lists them. Raise Refusal unless the node is
+        schedulable.
+        """
         node = cluster.get("nodes", self.machine)
         self._node_uid = node["metadata"].get("uid", "")
         if not is_schedulable(node):
@@ -148,6 +150,7 @@ class NodeDrained:
         return f"schedulable, with {names}"
 
     def remedies(self) -> Sequence[Remedy]:
+        """Return the revert step that deletes the uncordon Job, which then uncordons the node."""
         return [self._job.remedy]
 
     def rehearse(self, dry: Cluster) -> None:
@@ -271,6 +274,7 @@ class NodeDrained:
                 self.refused.pop(pod, None)
 
     def verify_injected(self, cluster: Cluster, within: float) -> str:
+        """Check that the node is cordoned, and return a summary of the granted and the refused evictions."""
         del within
         if not cluster.get("nodes", self.machine)["spec"].get("unschedulable"):
             raise FaultFailed(f"the node {self.machine} is schedulable although it was cordoned")
@@ -292,6 +296,7 @@ class NodeDrained:
         self._job.remove(cluster)
 
     def verify_reverted(self, cluster: Cluster, within: float) -> str:
+        """Check that holdfast's cordon is gone from the node, and return a message that confirms it."""
         del within
         if self._uncordon_patch(cluster):
             raise FaultFailed(f"the node {self.machine} is still cordoned")

@@ -38,7 +38,7 @@ _WORKLOAD_KINDS = ("deployments", "statefulsets")
 
 @dataclass(frozen=True, slots=True)
 class BlastRadius:
-    """The blast radius and duration of a fault. A node in `nodes` is hit with all its pods."""
+    """The pods and nodes that a fault hits, and for how long. A node is hit with all its pods."""
 
     pods: Sequence[tuple[str, str]] = ()  # namespace and name
     nodes: Sequence[str] = ()
@@ -106,15 +106,15 @@ class Guards:
             raise unsafe_target(f"The cluster and namespace could not be verified ({error}).", "") from error
 
     def _run_checks(
-        self, namespace: str, permissions: Sequence[Permission], alongside: bool, reach: BlastRadius
+        self, namespace: str, permissions: Sequence[Permission], alongside: bool, blast_radius: BlastRadius
     ) -> None:
         """Run every safety check for a fault, and raise the Refusal of the first that fails."""
         self._check_cluster()
-        pod_namespaces = [pod_namespace for pod_namespace, _ in reach.pods]
+        pod_namespaces = [pod_namespace for pod_namespace, _ in blast_radius.pods]
         for affected_namespace in dict.fromkeys([namespace, *pod_namespaces]):
             if affected_namespace:
                 self._check_namespace(affected_namespace)
-        self._check_duration_and_duplicates(reach)
+        self._check_duration_and_duplicates(blast_radius)
         system_namespace = namespace or self.system  # a node fault has no namespace
         with ThreadPoolExecutor(_CONCURRENT_CHECKS) as pool:
 
@@ -128,19 +128,23 @@ class Guards:
             }
             run_concurrently(
                 lambda: self._check_permissions([*_RECORDING_PERMISSIONS, *permissions]),
-                lambda: self._check_active_faults(namespace, alongside, reach),
+                lambda: self._check_active_faults(namespace, alongside, blast_radius),
                 lambda: self._check_janitor(alongside),
             )
             pods_by_part = {name: future.result() for name, future in pod_futures.items()}
             # A fault that has a target but names no pods may hit any of them.
-            targeted = _targeted_pods_by_part(pods_by_part, reach) if reach.pods or not reach.target else pods_by_part
+            targeted = (
+                _targeted_pods_by_part(pods_by_part, blast_radius)
+                if blast_radius.pods or not blast_radius.target
+                else pods_by_part
+            )
             run_concurrently(
                 lambda: self._reject_terminating_claims(system_namespace),
                 lambda: self._reject_paused_deployments(system_namespace, list(targeted)),
                 lambda: self._reject_cordoned_nodes(list(chain.from_iterable(targeted.values()))),
                 lambda: self._check_system_health(namespace, pods_by_part) if namespace and not alongside else None,
             )
-        self._check_blast_radius(reach, pods_by_part)
+        self._check_blast_radius(blast_radius, pods_by_part)
 
     def _check_cluster(self) -> None:
         """Raise Refusal unless the kubeconfig context and the cluster's fingerprint match the profile."""
@@ -197,17 +201,19 @@ class Guards:
                 ExitCode.MISSING_RIGHT,
             )
 
-    def _check_duration_and_duplicates(self, reach: BlastRadius) -> None:
+    def _check_duration_and_duplicates(self, blast_radius: BlastRadius) -> None:
         """Raise Refusal if the fault's duration is out of range, or if it lists a pod twice."""
-        if not (math.isfinite(reach.seconds) and 0 <= reach.seconds <= MAX_FAULT_DURATION_S):
+        if not (math.isfinite(blast_radius.seconds) and 0 <= blast_radius.seconds <= MAX_FAULT_DURATION_S):
             raise unsafe_target(
-                f"A fault of {reach.seconds:g} s at {reach.target} is not allowed.",
+                f"A fault of {blast_radius.seconds:g} s at {blast_radius.target} is not allowed.",
                 f"Use a duration of at most {MAX_FAULT_DURATION_S:g} s.",
             )
-        if (reach.nodes or len(reach.pods) > 1) and len(set(reach.pods)) != len(reach.pods):
-            raise unsafe_target(f"A pod is named twice in the fault's target, {reach.target}.", "Name each pod once.")
+        if (blast_radius.nodes or len(blast_radius.pods) > 1) and len(set(blast_radius.pods)) != len(blast_radius.pods):
+            raise unsafe_target(
+                f"A pod is named twice in the fault's target, {blast_radius.target}.", "Name each pod once."
+            )
 
-    def _check_active_faults(self, namespace: str, alongside: bool, reach: BlastRadius) -> None:
+    def _check_active_faults(self, namespace: str, alongside: bool, blast_radius: BlastRadius) -> None:
         """Raise Refusal if an active fault conflicts with the new one, or if too many are active.
 
         A node fault has no namespace, so it conflicts with the faults in every namespace.
@@ -216,7 +222,7 @@ class Guards:
         if namespace:
             active = [intent for intent in active if not intents.is_in_other_namespace(intent, self.run, namespace)]
         for intent in active:
-            same_target = reach.target and intent.target == reach.target
+            same_target = blast_radius.target and intent.target == blast_radius.target
             if alongside and intent.run == self.run and not same_target:
                 continue
             raise Refusal(
@@ -331,33 +337,34 @@ class Guards:
                 f"Find out why: kubectl -n {namespace} describe {kind} {name}",
             )
 
-    def _check_blast_radius(self, reach: BlastRadius, pods_by_part: Mapping[str, Sequence[Json]]) -> None:
+    def _check_blast_radius(self, blast_radius: BlastRadius, pods_by_part: Mapping[str, Sequence[Json]]) -> None:
         """Raise Refusal if the fault hits more than the profile allows.
 
         It may hit only pods of the profile's workloads. A node, or all pods of a workload, also need `destructive`.
         """
-        if reach.nodes and not self.destructive:
+        if blast_radius.nodes and not self.destructive:
             raise unsafe_target(
-                f"The profile does not allow node faults ({', '.join(reach.nodes)}).",
-                "If this is a test cluster, remove lacks.destructive from the profile.",
+                f"The profile does not allow node faults ({', '.join(blast_radius.nodes)}).",
+                "To allow them on a test cluster, remove lacks.destructive from the profile.",
             )
-        if reach.target and not (reach.nodes or reach.pods or self.destructive):
+        if blast_radius.target and not (blast_radius.nodes or blast_radius.pods or self.destructive):
             raise unsafe_target(
-                f"The fault at {reach.target} names no pods, so it counts as destructive, which the profile forbids.",
-                "If this is a test system, remove lacks.destructive from the profile.",
+                f"The fault at {blast_radius.target} names no pods, so it counts as destructive, "
+                "which the profile forbids.",
+                "To allow it on a test system, remove lacks.destructive from the profile.",
             )
         system_pods = {pod["metadata"]["name"] for pod in chain.from_iterable(pods_by_part.values())}
         if self.parts:
-            for namespace, name in reach.pods:
+            for namespace, name in blast_radius.pods:
                 if name not in system_pods:
                     self._reject_foreign_pod(namespace, name)
         if self.destructive:
             return
-        for part_name in _targeted_pods_by_part(pods_by_part, reach):
-            if not any(self._is_stable(pod) and not _is_targeted(pod, reach) for pod in pods_by_part[part_name]):
+        for part_name in _targeted_pods_by_part(pods_by_part, blast_radius):
+            if not any(self._is_stable(pod) and not _is_targeted(pod, blast_radius) for pod in pods_by_part[part_name]):
                 raise unsafe_target(
                     f"The fault would leave {part_name} without a healthy pod, and the profile does not allow that.",
-                    "If this is a test system, remove lacks.destructive from the profile.",
+                    "To allow it on a test system, remove lacks.destructive from the profile.",
                 )
 
     def _is_stable(self, pod: Json) -> bool:
@@ -380,17 +387,19 @@ class Guards:
         )
 
 
-def _targeted_pods_by_part(pods_by_part: Mapping[str, Sequence[Json]], reach: BlastRadius) -> dict[str, list[Json]]:
+def _targeted_pods_by_part(
+    pods_by_part: Mapping[str, Sequence[Json]], blast_radius: BlastRadius
+) -> dict[str, list[Json]]:
     """Return the pods that the fault targets, by part of the profile. Parts without any are omitted."""
     targeted: dict[str, list[Json]] = {}
     for part_name, pods in pods_by_part.items():
-        if targeted_pods := [pod for pod in pods if _is_targeted(pod, reach)]:
+        if targeted_pods := [pod for pod in pods if _is_targeted(pod, blast_radius)]:
             targeted[part_name] = targeted_pods
     return targeted
 
 
-def _is_targeted(pod: Json, reach: BlastRadius) -> bool:
-    return pod["metadata"]["name"] in {name for _, name in reach.pods}
+def _is_targeted(pod: Json, blast_radius: BlastRadius) -> bool:
+    return pod["metadata"]["name"] in {name for _, name in blast_radius.pods}
 
 
 def reject_paused(deployment: Json, namespace: str) -> None:

@@ -34,7 +34,7 @@ class FaultSpan:
 
 
 def recent_fault_spans(cluster: Cluster) -> Sequence[FaultSpan]:
-    """Return the time spans of the faults that were injected in the last day."""
+    """Return the time spans of the faults in the fault log, which keeps them for at least a day."""
     durations = {float(key): json.loads(text)["seconds"] for key, text in (entries(cluster) or {}).items()}
     return [FaultSpan(begin, begin + float(seconds)) for begin, seconds in durations.items() if seconds is not None]
 
@@ -48,5 +48,6 @@ def mark_cleaned_up(cluster: Cluster, run: str) -> None:
 
 
 def unfinished_runs(cluster: Cluster) -> set[str]:
-    """Return the ids of the last day's runs that have not cleaned up, whether they are dead or still running."""
-    return {str(json.loads(text).get("run", "")) for text in (entries(cluster) or {}).values()} - {""}
+    """Return the ids of the runs in the fault log that have not cleaned up, whether they are dead or still running."""
+    records = [json.loads(text) for text in (entries(cluster) or {}).values()]
+    return {str(record.get("run", "")) for record in records} - {""}  # `mark_cleaned_up` empties the id

@@ -197,6 +197,7 @@ class _NamespaceClient:
         self.cluster.delete(kind, name, self.namespace, grace=removing.GRACE_S if kind == removing.PODS else None)
 
 
+# One step of a fault's revert. Unlike the remedy in an error message, holdfast carries it out itself.
 Remedy = InContainer | ByPlatform | ByPatch | ByDeletion | ByJob | ByRemoval | ByItself
 
 

@@ -42,8 +42,7 @@ def ensure(
 ) -> str:
     """Install the janitor if necessary, wait until it is ready, and grant it a Role in the system's namespace.
 
-    Set `node_faults` if node faults are possible, so that it may also read nodes. `rollout_kinds` lists the workload kinds that
-    may be rolled out.
+    With `node_faults`, it may also read nodes. `rollout_kinds` lists the workload kinds that may be rolled out.
 
     Return the name of its Deployment. Raise NotInstalled if it does not become ready, Skipped if admission control
     denies it, and ApiError if another request fails.

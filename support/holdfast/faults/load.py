@@ -37,13 +37,12 @@ class LoadSpikeFault:
         return [Permission("create", "jobs", NAMESPACE), Permission("create", "secrets", NAMESPACE)]
 
     def precheck(self, cluster: Cluster) -> str:
-        """Describe the state before the load. There is nothing to check, since the guards cover the
-        system's health.
-        """
+        """Describe the state before the load. The guards have already checked the system's health."""
         del cluster
         return "no generated load"
 
     def remedies(self) -> Sequence[Remedy]:
+        """Return a placeholder revert step, because the load generator's Job ends by itself."""
         return [ByItself(f"the Job {self.load.name} stops at its deadline and is deleted automatically")]
 
     def inject(self, cluster: Cluster) -> None:
@@ -64,6 +63,8 @@ class LoadSpikeFault:
         self.load.remove()
 
     def verify_reverted(self, cluster: Cluster, within: float) -> str:
+        """Wait until the load generator's pods are gone, and return a message that confirms it."""
+
         def count_pods(_: Deadline) -> int:
             return len(cluster.list("pods", NAMESPACE, f"job-name={self.load.name}"))
 

@@ -95,5 +95,5 @@ def _kinds_in_this_module() -> frozenset[str]:
     return frozenset(kinds)
 
 
-# A fault of any other kind is a plugin's version of one of these mechanisms, so only its reach is checked.
+# A fault of any other kind is a plugin's version of one of these mechanisms, so only its blast radius is checked.
 KNOWN_KINDS = _kinds_in_this_module()

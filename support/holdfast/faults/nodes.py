@@ -67,6 +67,7 @@ class NodeFault:
         return "powered, connected, ready"
 
     def remedies(self) -> Sequence[Remedy]:
+        """Return the revert step in which the cluster provider powers on, reconnects or unfreezes the node."""
         return [ByPlatform(self._provider_calls().end_name, self.machine)]
 
     def inject(self, cluster: Cluster) -> None:
@@ -140,6 +141,7 @@ class ClusterPowerOff:
         return [Permission("list", "nodes")]
 
     def precheck(self, cluster: Cluster) -> str:
+        """Raise FaultFailed unless all nodes are Ready. Save their names, and return a description of their state."""
         nodes = cluster.list("nodes")
         unready = [node["metadata"]["name"] for node in nodes if not is_ready(node)]
         if unready or not nodes:
@@ -149,6 +151,7 @@ class ClusterPowerOff:
         return "powered and ready"
 
     def remedies(self) -> Sequence[Remedy]:
+        """Return the revert steps in which the cluster provider powers each node on."""
         return [ByPlatform("power_on", node_name) for node_name in self._node_names]
 
     def inject(self, cluster: Cluster) -> None:
@@ -156,6 +159,7 @@ class ClusterPowerOff:
         self.node_faults.power_off_all(back_after=self.seconds)
 
     def verify_injected(self, cluster: Cluster, within: float) -> str:
+        """Check that no node has power, and return a message that confirms it."""
         del cluster, within
         running = [node_name for node_name in self._node_names if self.node_faults.is_powered(node_name)]
         if running:

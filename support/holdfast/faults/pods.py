@@ -41,6 +41,7 @@ class PodDeleted(NothingToRevert):
         return [Permission("delete", "pods", self.namespace)]
 
     def precheck(self, cluster: Cluster) -> str:
+        """Raise Refusal unless the pod is Ready. Save its uid, and return that as text for the fault's record."""
         pod = cluster.get("pods", self.pod, self.namespace)
         require_pod_ready(self.pod, pod)
         self._uid = pod["metadata"]["uid"]
@@ -50,6 +51,8 @@ class PodDeleted(NothingToRevert):
         cluster.delete("pods", self.pod, self.namespace, grace=FORCED_GRACE_PERIOD_S if self.by_force else None)
 
     def verify_injected(self, cluster: Cluster, within: float) -> str:
+        """Wait until the pod is gone, and return a message that confirms it."""
+
         def pod_exists(_: Deadline) -> bool:
             return uid_of(cluster, "pods", self.pod, self.namespace) == self._uid
 
@@ -75,6 +78,7 @@ class PodsDeleted(NothingToRevert):
         return [Permission("delete", "pods", self.namespace)]
 
     def precheck(self, cluster: Cluster) -> str:
+        """Raise Refusal unless all pods are Ready. Return their names and uids as text for the fault's record."""
         self._deletions = [PodDeleted(self.namespace, name) for name in self.pods]
         return ", ".join(f"{deletion.pod} {deletion.precheck(cluster)}" for deletion in self._deletions)
 
@@ -87,6 +91,7 @@ class PodsDeleted(NothingToRevert):
             deletion.inject(cluster)
 
     def verify_injected(self, cluster: Cluster, within: float) -> str:
+        """Wait until the pods are gone, and return a message that confirms it."""
         return "; ".join(deletion.verify_injected(cluster, within) for deletion in self._deletions)
 
 
@@ -120,6 +125,7 @@ class PodsEvicted(NothingToRevert):
         return [Permission("create", "pods", self.namespace, "eviction")]
 
     def precheck(self, cluster: Cluster) -> str:
+        """Raise Refusal unless all pods are Ready. Return their names and uids as text for the fault's record."""
         for name in self.pods:
             pod = cluster.get("pods", name, self.namespace)
             require_pod_ready(name, pod)

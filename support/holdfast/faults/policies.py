@@ -33,7 +33,7 @@ class ConnectionKill:
 
 @dataclass(slots=True)
 class PolicyPartition:
-    """For `seconds`, no NetworkPolicy of the pods labelled `destination_labels` admits the pods labelled `source_labels`.
+    """Changes the destination pods' NetworkPolicies so that they block the source pods for `seconds`.
 
     A policy affects only new connections; `connection_kills` kills the established ones once it is enforced.
     """
@@ -49,7 +49,9 @@ class PolicyPartition:
 
     @property
     def target(self) -> str:
-        return f"{_format_selector(self.source_labels)} from {_format_selector(self.destination_labels)} in {self.namespace}"
+        source = _format_selector(self.source_labels)
+        destination = _format_selector(self.destination_labels)
+        return f"{source} from {destination} in {self.namespace}"
 
     @property
     def namespace(self) -> str:
@@ -59,8 +61,8 @@ class PolicyPartition:
         return [Permission("patch", _KIND, self.namespace), Permission("create", "pods", self.namespace, "exec")]
 
     def precheck(self, cluster: Cluster) -> str:
-        """Check that a NetworkPolicy admits the traffic and that all targets are reachable. Save the
-        original rules.
+        """Check that NetworkPolicies admit the traffic and that it flows. Save them, and return a message
+        naming them.
         """
         applicable = [body for body in cluster.list(_KIND, self.namespace) if self._applies_to_destination(body)]
         policies = [self._partition_change(body) for body in applicable if body["spec"].get("ingress")]
@@ -76,6 +78,7 @@ class PolicyPartition:
         return f"allowed by {', '.join(policy.name for policy in self._policies)}"
 
     def remedies(self) -> Sequence[Remedy]:
+        """Return the revert steps that restore the original ingress rules of each NetworkPolicy."""
         return [policy.remedy for policy in self._policies]
 
     def undone(self, cluster: Cluster) -> list[str]:
@@ -99,6 +102,7 @@ class PolicyPartition:
                 raise FaultFailed(f"could not kill the open connections in {kill.place}: {result.stderr.strip()}")
 
     def verify_injected(self, cluster: Cluster, within: float) -> str:
+        """Wait until every connection is blocked, and return a message that confirms it."""
         path_count = len(self.places) * len(self.destinations)
         wait_for_evidence(
             lambda _: len(self._blocked_paths(cluster)),
@@ -114,6 +118,7 @@ class PolicyPartition:
             policy.revert(cluster)
 
     def verify_reverted(self, cluster: Cluster, within: float) -> str:
+        """Wait until every connection succeeds again, and return a message that confirms it."""
         reason = f"{self.target}: every connection must succeed again"
         wait_for_evidence(lambda _: self._blocked_paths(cluster, check_protocol=True), equal_to([]), within, reason)
         return f"{_format_selector(self.source_labels)} can connect again"

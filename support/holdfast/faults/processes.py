@@ -62,7 +62,7 @@ class ContainerState:
     """Identifies a pod and the current run of its container."""
 
     uid: str
-    container_id: str  # id of the running container, empty while there is none
+    container_id: str  # empty while the container is not running
     restarts: int
 
 
@@ -90,10 +90,12 @@ class ProcessesFrozen:
         return [Permission("create", "pods", self.namespace, "exec")]
 
     def precheck(self, cluster: Cluster) -> str:
+        """Raise Refusal unless all pods are Ready. Save their uids, and return a description of their state."""
         self._uids = {place: container_state(cluster, place, must_be_ready=True).uid for place in self.places}
         return "running"
 
     def remedies(self) -> Sequence[Remedy]:
+        """Return the revert steps that send SIGCONT in each container."""
         return [
             InContainer(place.namespace, place.pod, self._uids[place], place.container, scripts.resume())
             for place in self.places
@@ -123,6 +125,7 @@ class ProcessesFrozen:
                 output_of(cluster, place, scripts.resume())
 
     def verify_reverted(self, cluster: Cluster, within: float) -> str:
+        """Wait until the processes have resumed or exited, and return a message that confirms it."""
         for place, pids in self._pids.items():
             read_states = self._state_reader(cluster, place, pids)
             wait_for_evidence(read_states, not_(equal_to({_STOPPED})), within, f"The processes in {place} must resume")

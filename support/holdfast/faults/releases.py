@@ -40,7 +40,7 @@ class RolloutFault:
     namespace: str
     deployment: str
     change: Json  # the patch for the pod template
-    description: str  # a description for messages, such as "version 2.0.0"
+    description: str  # for messages, such as "version 2.0.0"
     seconds: float
     workload: str = field(default=_DEPLOYMENTS, kw_only=True)  # the kind of the workload
     other_workloads: Sequence[str] = field(default=(), kw_only=True)  # more workloads of that kind to roll out together
@@ -72,15 +72,17 @@ class RolloutFault:
         for name, body in bodies.items():
             reject_paused(body, self.namespace)
             if not rolled_out(body):
+                singular_kind = self.workload[:-1]
                 raise unsafe_target(
                     f"A rollout of {name} is already in progress.",
-                    f"Wait for it: kubectl -n {self.namespace} rollout status {self.workload[:-1]}/{name}",
+                    f"Wait for it: kubectl -n {self.namespace} rollout status {singular_kind}/{name}",
                 )
         self._earlier_replica_sets = [replica_set["metadata"]["name"] for replica_set in self._replica_sets(cluster)]
         metadata = bodies[self.deployment]["metadata"]
         return f"revision {metadata.get('annotations', {}).get('deployment.kubernetes.io/revision', '?')}"
 
     def remedies(self) -> Sequence[Remedy]:
+        """Return the revert steps that restore the pod templates, and delete a StatefulSet's defective pods."""
         return [*(change.remedy for change in self._changes), *self._stuck_pod_deletions]
 
     def undone(self, cluster: Cluster) -> list[str]:
@@ -132,9 +134,10 @@ class RolloutFault:
         grace_s = max(change.original["spec"].get("terminationGracePeriodSeconds", 0) for change in self._changes)
         expected = "fail to pull its image" if unpullable else "be created"
         not_empty: Matcher[list[str]] = is_not(equal_to([]))
-        return wait_for_evidence(list_defects, not_empty, within + grace_s, f"A pod of {self.target} must {expected}")[
-            0
-        ]
+        defects = wait_for_evidence(
+            list_defects, not_empty, within + grace_s, f"A pod of {self.target} must {expected}"
+        )
+        return defects[0]
 
     def _reject_denied_pods(self, cluster: Cluster) -> None:
         """Raise NotAdmitted if a workload's conditions show that admission control has denied its new pods."""

@@ -17,9 +17,8 @@ from holdfast.kube import Json
 from holdfast.kube.client import Cluster
 from holdfast.kube.rbac import Permission
 
-_CORRECTION_TIMEOUT_S = (
-    600.0  # the maximum for any fault: an earlier revert by the janitor could be mistaken for the HPA's
-)
+# The maximum for any fault: an earlier revert by the janitor could be mistaken for the HPA's.
+_CORRECTION_TIMEOUT_S = 600.0
 _REPLICAS_FIELD = ("f:spec", "f:replicas")
 
 
@@ -59,6 +58,7 @@ class ReplicasSet:
         return f"{self._change.original} replicas"
 
     def remedies(self) -> Sequence[Remedy]:
+        """Return the revert step that restores the replica count."""
         return [self._change.remedy]
 
     def undone(self, cluster: Cluster) -> list[str]:
@@ -80,9 +80,7 @@ class ReplicasSet:
         self._change.inject(cluster, subresource="scale")
 
     def verify_injected(self, cluster: Cluster, within: float) -> str:
-        """Check that the Deployment's generation has changed, since the HPA may already have corrected the
-        replicas.
-        """
+        """Check that the Deployment's generation has changed. The HPA may already have corrected the replicas."""
         del within
         metadata = cluster.get("deployments", self.name, self.namespace)["metadata"]
         if metadata["generation"] == self._change.original_object["metadata"]["generation"]:
@@ -104,7 +102,7 @@ class ReplicasSet:
 
 @dataclass(slots=True)
 class ScaledDown:
-    """Scales a Deployment or StatefulSet down to `remaining_replicas` replicas until reverted."""
+    """Scales a Deployment or StatefulSet down to `remaining_replicas` until reverted."""
 
     namespace: str
     workload: str  # its kind, such as deployments
@@ -135,6 +133,7 @@ class ScaledDown:
         return f"{self._change.original} replicas"
 
     def remedies(self) -> Sequence[Remedy]:
+        """Return the revert step that restores the replica count."""
         return [self._change.remedy]
 
     def undone(self, cluster: Cluster) -> list[str]:
@@ -149,6 +148,8 @@ class ScaledDown:
         self._change.inject(cluster)
 
     def verify_injected(self, cluster: Cluster, within: float) -> str:
+        """Wait until the removed pods are gone, and return a message with the new replica count."""
+
         def remaining_pods(_: Deadline) -> set[str]:
             return {pod["metadata"]["name"] for pod in cluster.list("pods", self.namespace)} & set(self.pods)
 

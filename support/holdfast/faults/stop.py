@@ -17,7 +17,7 @@ from holdfast.base.waiting import SYSTEM_CLOCK
 from holdfast.kube.client import Cluster
 
 EVERY_S = 1.0  # between the starts of two checks of the conditions, which may overlap
-_NOTE_POLL_S = 0.1  # between two checks of whether another worker has stopped the run
+_MARKER_POLL_S = 0.1  # between two checks of whether another worker has stopped the run
 _REVERT_S = 30.0  # how long a revert is retried; the scenario's clean-up tries again later
 _RETRY_S = 0.3
 _REMEDY = "Fix the cause, check the stop conditions with `holdfast profile check`, then run: holdfast test --failed"
@@ -64,7 +64,7 @@ class _TrackedFault:
     cluster: Cluster
     lock: threading.Lock = field(default_factory=threading.Lock)  # one revert at a time
     injected: bool = False  # whether `inject` had returned before any trip; if not, only the last revert counts
-    ended: float | None = None  # on the clock of Trip.at
+    ended: float | None = None  # on the clock of `TrippedCondition.at`
     error: str = "it is still being reverted"
 
     def revert(self) -> None:
@@ -102,9 +102,9 @@ class _ScenarioState:
 class StopMonitor:
     """Monitors the profile's stop conditions during a scenario, and reverts its faults when one trips.
 
-    Workers share a stop through `note`. It is None if no profile of the run has stop conditions, and then this class
-    does nothing. Without `conditions`, it only reacts to stops by other workers. `tell` is called with a summary as
-    soon as the faults have ended.
+    `note` is the marker file through which workers share a stop. It is None if no profile of the run has stop
+    conditions, and then this class does nothing. Without `conditions`, it only reacts to stops by other workers. `tell`
+    is called with a summary as soon as the faults have ended.
     """
 
     def __init__(
@@ -113,13 +113,13 @@ class StopMonitor:
         conditions: Conditions | None = None,
         tell: Callable[[RunStop], object] = lambda _: None,
     ) -> None:
-        self._note = note
+        self._marker = note
         self._conditions = conditions
         self._on_stop = tell
         self._lock = threading.Lock()
         self._state = _ScenarioState()
         self._watching = False
-        self._earlier_trip: TrippedCondition | None = None  # remembered here in case the note cannot be written
+        self._earlier_trip: TrippedCondition | None = None  # remembered here in case the marker cannot be written
 
     @property
     def tripped(self) -> bool:
@@ -133,27 +133,27 @@ class StopMonitor:
 
     def require_run_not_stopped(self) -> None:
         """Raise Stopped if a stop condition has stopped the run. Called before each disruptive scenario."""
-        if self._earlier_trip or (self._note and self._note.read()):
+        if self._earlier_trip or (self._marker and self._marker.read()):
             raise Stopped(_NOT_STARTED)
 
     def check_before_fault(self, fault: Revertible) -> None:
         """Check the stop conditions before a fault, and keep checking them in the background until `close`.
 
-        Raise Stopped if one has tripped, and Skipped if the fault could not be ended early.
+        Raise Stopped if one has tripped, and Skipped if this kind of fault cannot be ended early.
         """
-        if self._note is None:
+        if self._marker is None:
             return
         if reason := getattr(fault, "unstoppable", ""):
             raise Skipped(f"`stop_when` could not end this fault early: {reason}")
         state = self._state
-        trip = self._earlier_trip or self._note.read()
+        trip = self._earlier_trip or self._marker.read()
         if self._conditions and not trip:
             trip = self._conditions.prepare() or self._conditions.read()
         self._handle_trip(state, trip)
         self._raise_if_stopped(state)
         if not self._watching:
             self._watching = True
-            _start_thread(self._poll_conditions, state, self._note)
+            _start_thread(self._poll_conditions, state, self._marker)
 
     @contextlib.contextmanager
     def injecting(self, fault: Revertible, cluster: Cluster) -> Iterator[Cluster]:
@@ -164,7 +164,7 @@ class StopMonitor:
         automatic revert.
         """
         state = self._state
-        if self._note is None:
+        if self._marker is None:
             yield cluster
             return
         with self._lock:
@@ -231,18 +231,18 @@ class StopMonitor:
         if stopped := _await_stop_error(state):
             raise stopped
 
-    def _poll_conditions(self, state: _ScenarioState, note: StopMarker) -> None:
-        """Poll the stop conditions and the other workers' note until the scenario ends or is stopped."""
+    def _poll_conditions(self, state: _ScenarioState, marker: StopMarker) -> None:
+        """Poll the stop conditions and the workers' shared marker file until the scenario ends or is stopped."""
         due = time.monotonic() + EVERY_S
         while True:
-            wait_s = min(_NOTE_POLL_S, max(0.0, due - time.monotonic()))
+            wait_s = min(_MARKER_POLL_S, max(0.0, due - time.monotonic()))
             if state.closed.wait(wait_s) or state.trip:
                 return
             if time.monotonic() >= due:
                 due = time.monotonic() + EVERY_S
                 if self._conditions:
                     _start_thread(lambda conditions: self._handle_trip(state, conditions.read()), self._conditions)
-            self._handle_trip(state, note.read())
+            self._handle_trip(state, marker.read())
 
     def _handle_trip(self, state: _ScenarioState, trip: TrippedCondition | None) -> None:
         """Revert the scenario's faults in parallel and notify the other workers, when a stop condition first trips."""
@@ -256,8 +256,8 @@ class StopMonitor:
         threads = [_start_thread(tracked.revert_with_retries, until) for tracked in state.active_at_trip]
         try:
             with contextlib.suppress(OSError):  # a full disk must not keep this worker from stopping
-                if self._note:
-                    self._note.write(trip)
+                if self._marker:
+                    self._marker.write(trip)
             for thread in threads:
                 thread.join(max(0.0, until + _RETRY_S - SYSTEM_CLOCK.now()))
         finally:
@@ -316,5 +316,5 @@ def _summarise(state: _ScenarioState, trip: TrippedCondition) -> RunStop:
     elif state.injection_started:
         outcome = "No active fault had to be reverted, and no further fault was injected."
     else:
-        outcome = "This was before the scenario's first fault, so nothing was broken."
+        outcome = "This was before the scenario's first fault, so no fault was injected."
     return RunStop(f"{STOP_REASON_PREFIX} {trip.words}. {outcome}", faults_ended=all_ended)

@@ -79,9 +79,8 @@ class VolumeFull(ExecFault):
         mount_point, _, mountinfo = self._script_output(cluster, _PRINT_MOUNTS, self.folder).partition("\n")
         all_mounts = mounts.parse_mountinfo(mountinfo)
         mount = next((entry for entry in reversed(all_mounts) if entry.point == mount_point), None)
-        if reason := mounts.why_shared(
-            mount, space.size, describe_claim_mount(cluster, pod, self.place, self.folder), all_mounts
-        ):
+        claim_mount = describe_claim_mount(cluster, pod, self.place, self.folder)
+        if reason := mounts.why_shared(mount, space.size, claim_mount, all_mounts):
             raise unsafe_target(
                 f"The volume {self._claim} {reason}: filling it could also fill the node's disk or other volumes.",
                 "Use a storage class that gives each volume a disk of its own.",
@@ -101,9 +100,7 @@ class VolumeFull(ExecFault):
         )
 
     def verify_injected(self, cluster: Cluster, within: float) -> str:
-        """Check that the volume is full, using the figures from `inject` because the container may have
-        crashed since.
-        """
+        """Check that the volume was full right after `inject`. The container may have crashed since then."""
         del cluster, within
         space = self._usage_after_fill
         if space is None or space.free > _NEGLIGIBLE_BYTES or not space.fillers:

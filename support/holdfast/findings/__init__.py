@@ -4,7 +4,7 @@ Start with rules.py. It defines the findings of any workload, and says how to ad
 A rule whose only detection needs a higher layer is defined beside it. docs/findings.md links each code to its file.
 
 finding.py    `Rule` is a kind of finding, and `Finding` is one occurrence of it.
-scope.py      Registers the functions that detect and fix findings. A detection receives a `Subject`.
+scope.py      Registers the functions that detect and fix findings. A detection receives a `DetectionTarget`.
 workload.py   What those functions can read of a workload.
 fixer.py      A fix receives a `Fixer`, which builds a `Change` (change.py) with a kubectl command (commands.py).
 keepers.py    Turns a change into values (values.py) if Helm or an operator (charts.yaml) manages the object.

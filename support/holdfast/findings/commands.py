@@ -20,15 +20,15 @@ def selected_options() -> Mapping[str, str]:
     """Return the platform, kubeconfig, context and profile that the user selected, for use in printed commands."""
     if STARTED_WITH in os.environ:
         return dict(json.loads(os.environ[STARTED_WITH]))
-    chosen = {}
+    options = {}
     for name in ("platform", "kubeconfig", "context", "profile"):
-        chosen[name] = os.environ.get(f"HOLDFAST_{name.upper()}", "")
-    if chosen["kubeconfig"] == os.path.expanduser("~/.kube/config"):
-        chosen["kubeconfig"] = ""
-    return chosen
+        options[name] = os.environ.get(f"HOLDFAST_{name.upper()}", "")
+    if options["kubeconfig"] == os.path.expanduser("~/.kube/config"):
+        options["kubeconfig"] = ""
+    return options
 
 
-def kubectl(namespace: str, *words: str) -> str:
+def kubectl(namespace: str, *arguments: str) -> str:
     """Return a kubectl command for the tested cluster.
 
     It names the kubeconfig too, because in another shell a context such as `default` may be another cluster.
@@ -40,7 +40,7 @@ def kubectl(namespace: str, *words: str) -> str:
         program = ["env", f"KUBECONFIG={kubeconfig}", "kubectl", *_context_flag()]
     else:
         program = ["kubectl", *_kubeconfig_flag(), *_context_flag()]
-    return shlex.join([*program, "-n", namespace, *words])
+    return shlex.join([*program, "-n", namespace, *arguments])
 
 
 def patch(namespace: str, target: str, body: object, kind: str = "") -> str:
@@ -78,10 +78,10 @@ def _kubeconfig_flag() -> list[str]:
 
 
 def _context_flag() -> list[str]:
-    chosen = selected_options()
-    if not chosen["context"] and not chosen["platform"]:
+    options = selected_options()
+    if not options["context"] and not options["platform"]:
         return []
-    return ["--context", chosen["context"] or _CONTEXT_PLACEHOLDER]
+    return ["--context", options["context"] or _CONTEXT_PLACEHOLDER]
 
 
 def _profile_flag(selected: str) -> list[str]:

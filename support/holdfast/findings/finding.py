@@ -67,9 +67,10 @@ class Rule:
             object.__setattr__(self, "explains", _as_tuple(self.explains))
 
     def found(self, seen: str, promises: PromiseIds | None = None, *, passing: bool = False) -> Finding:
-        """Return a finding of this kind. `seen` is its text, which names the object and the setting.
+        """Create a finding of this rule with the message `seen`, which should name the object and the setting.
 
-        `promises` replaces the rule's own. A `passing` finding may end by itself within seconds, so guards wait for it.
+        `promises` overrides the rule's promises at risk. Set `passing` if the finding is transient, so that the safety
+        checks wait for it to clear.
         """
         finding = Finding(seen) if passing else _LastingFinding(seen)
         finding.rule = self

@@ -90,9 +90,10 @@ class Fixer:
         body: Json | None = None,
         helm_values: Json | None = None,
     ) -> Change:
-        """Return a fix with this command, or with values or YAML if a tool such as Helm manages the object.
+        """Return a fix that runs this kubectl command, or that edits the source if a tool like Helm manages the object.
 
-        `manifest` is what the command sets in the workload, or in the related object `body`.
+        `manifest` holds the fields that the command sets. `body` is the object to change, if that is not the workload
+        itself. `recipe` is the fix's name in tried.yaml.
         """
         at_source = change_at_source(
             self.workload, self.finding.rule, text, manifest, body, recipe=recipe, helm_values=helm_values
@@ -107,6 +108,6 @@ def in_profile(title: str, line: str) -> Change:
     """Return the edit of the profile that must follow a change of the number of replicas."""
     text = (
         f"Then put this into the profile's entry for {title}, unless that has `at_least`. "
-        "Otherwise the next run is refused, because the profile expects 1 replica by default."
+        "Without this edit, the next run is refused, because the profile expects 1 replica by default."
     )
     return Change(text, line, recipe="profile-entry")

@@ -1,6 +1,6 @@
-"""Says where a change belongs if an object has a keeper: Helm, Argo CD, Flux or an operator.
+"""Says where a change belongs if Helm, Argo CD, Flux or an operator manages the object.
 
-A keeper would undo a patch, so the change must go into the source from which it makes the object.
+Such a tool would undo a patch, so the change must go into the source from which it creates the object.
 """
 
 from __future__ import annotations
@@ -89,21 +89,21 @@ def change_at_source(
     The object is the workload, unless `body` is a related one such as its Service. `manifest` is the part of it that
     must change, and `helm_values` makes that change in a chart from `helm create`. `recipe` is its name in tried.yaml.
     """
-    keeper = find_managing_source(body or workload.body)
-    if keeper is None and not body and workload.kind not in _BUILT_IN_WORKLOADS:
-        keeper = ManagingSource(f"the {workload.kind} {workload.name}")
-    if keeper is None:
+    manager = find_managing_source(body or workload.body)
+    if manager is None and not body and workload.kind not in _BUILT_IN_WORKLOADS:
+        manager = ManagingSource(f"the {workload.kind} {workload.name}")
+    if manager is None:
         return None
     if chart_id := chart_with_values(workload, rule):
-        return _change_for_known_chart(workload, rule, text, keeper, chart_id)
+        return _change_for_known_chart(workload, rule, text, manager, chart_id)
     if helm_values and is_from_helm_create(workload, body):
-        into = f"Add this to {keeper.settings}, {IF_AS_CREATED}, and upgrade:"
-        in_words = f"{text} In {keeper.settings}, look at {setting_names(helm_values)}."
+        into = f"Add this to {manager.settings}, {IF_AS_CREATED}, and upgrade:"
+        in_words = f"{text} In {manager.settings}, look at {setting_names(helm_values)}."
         return Change(
             f"{text} {into}", as_yaml(helm_values), into, recipe=recipe, installation=HELM_CREATE, in_words=in_words
         )
 
-    place = _describe_place(keeper)
+    place = _describe_where_to_edit(manager)
     if not manifest:
         return Change(f"{text} {place}")
     title = f"{body.get('kind', 'object')} {body['metadata']['name']}" if body else f"{workload.kind} {workload.name}"
@@ -113,7 +113,7 @@ def change_at_source(
 
 
 def change_in_words(workload: WorkloadView, rule: Rule, text: str) -> Change:
-    """Return a fix without a command. It says what manages the workload, and has values if its chart is known."""
+    """Return a fix without a command, naming any tool that manages the workload. A known chart adds Helm values."""
     return change_at_source(workload, rule, text) or Change(text)
 
 
@@ -149,31 +149,31 @@ def chart_with_values(workload: WorkloadView, rule: Rule) -> str | None:
 
 def is_from_helm_create(workload: WorkloadView, body: Json | None = None) -> bool:
     """Return whether the workload, or its related object `body`, seems to come from a chart made by `helm create`."""
-    keeper = find_managing_source(body or workload.body)
-    if keeper is None or not keeper.is_chart or workload.kind != "Deployment":
+    manager = find_managing_source(body or workload.body)
+    if manager is None or not manager.is_chart or workload.kind != "Deployment":
         return False
     # `helm create` names the only container after the chart.
     return [container["name"] for container in workload.containers] == [chart_name(workload.body)]
 
 
-def _describe_place(keeper: ManagingSource) -> str:
+def _describe_where_to_edit(manager: ManagingSource) -> str:
     """Return the sentences that say where to change a managed object, and why not to patch it."""
     reason = "a patch would be undone, or conflict with the next upgrade"
-    if not keeper.is_chart:
-        return f"The change belongs in {keeper.title}: {reason}."
+    if not manager.is_chart:
+        return f"The change belongs in {manager.title}: {reason}."
     return (
-        f"The change belongs in the templates or values of {keeper.title}: {reason}. "
+        f"The change belongs in the templates or values of {manager.title}: {reason}. "
         "To find the value for it, read the output of `helm show values` for this chart."
     )
 
 
 def _change_for_known_chart(
-    workload: WorkloadView, rule: Rule, text: str, keeper: ManagingSource, chart_id: str
+    workload: WorkloadView, rule: Rule, text: str, manager: ManagingSource, chart_id: str
 ) -> Change:
     """Return a fix with the values that the rule defines for a known chart or operator."""
     values = rule.chart_values[chart_id]
     installation = f"{known_charts()[chart_id].name}, {workload.kind}"
-    into = f"Add this to {keeper.settings}, appending to any existing text or list, and upgrade:"
+    into = f"Add this to {manager.settings}, appending to any existing text or list, and upgrade:"
     return Change(
         f"{text} {into}",
         as_yaml(values),
@@ -181,7 +181,7 @@ def _change_for_known_chart(
         before=_switch_to_recreate(workload, installation) if "Recreate" in values.values() else (),
         recipe=rule.code,
         installation=installation,
-        in_words=f"{text} In {keeper.settings}, look at {setting_names(values)}.",
+        in_words=f"{text} In {manager.settings}, look at {setting_names(values)}.",
     )
 
 
@@ -195,7 +195,7 @@ def _switch_to_recreate(workload: WorkloadView, installation: str) -> tuple[Chan
         return ()
     text = (
         f"Before the upgrade, switch {workload.name} to `Recreate`, or Helm's server-side apply fails. "
-        "No pod is replaced:"
+        "This patch does not restart any pod:"
     )
     manifest = {"spec": {"strategy": {"type": "Recreate", "rollingUpdate": None}}}
     command = patch(workload.around.name, f"deployment/{workload.name}", manifest)

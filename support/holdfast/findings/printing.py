@@ -106,7 +106,7 @@ def _group_by_destination(findings: Iterable[Finding]) -> list[list[tuple[Change
 
 
 def _merge(group: Sequence[Change]) -> Change:
-    """Merge the changes for one place into one change with one block of YAML."""
+    """Merge changes to the same file or Helm release into one change with one block of YAML."""
     changes = list(dict.fromkeys(group))
     if len(changes) == 1:
         return Change(changes[0].text, changes[0].copy)

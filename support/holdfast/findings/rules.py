@@ -42,9 +42,9 @@ _WEBSITE_PROMISES = PromisesAtRisk(
 
 def check_application(workload: WorkloadView, container: Json) -> Iterator[Finding]:
     """Yield the findings in the manifests of a workload that serves a website."""
-    subject = DetectionTarget(workload, container, _WEBSITE_PROMISES)
-    yield from ANY_WORKLOAD.findings(subject)
-    yield from APPLICATION.findings(subject)
+    target = DetectionTarget(workload, container, _WEBSITE_PROMISES)
+    yield from ANY_WORKLOAD.findings(target)
+    yield from APPLICATION.findings(target)
 
 
 # --- Replicas ---
@@ -66,9 +66,9 @@ SINGLE_PROXY = Rule(
 
 
 @ANY_WORKLOAD.detects
-def _detect_single_replica(subject: DetectionTarget) -> Iterator[Finding]:
-    if subject.workload.size == 1 and subject.at_risk.spare:
-        yield SINGLE_REPLICA.found("there is only one replica, so nothing can take over", subject.at_risk.spare)
+def _detect_single_replica(target: DetectionTarget) -> Iterator[Finding]:
+    if target.workload.size == 1 and target.at_risk.spare:
+        yield SINGLE_REPLICA.found("there is only one replica, so nothing can take over", target.at_risk.spare)
 
 
 def detect_single_proxy(proxy: WorkloadView, program: str, promises: PromiseIds) -> Iterator[Finding]:
@@ -81,7 +81,10 @@ def detect_single_proxy(proxy: WorkloadView, program: str, promises: PromiseIds)
 @APPLICATION.fixes(SINGLE_REPLICA)
 @ANY_WORKLOAD.fixes(SINGLE_PROXY)
 def _add_second_replica(fixer: Fixer) -> Change:
-    """Return the fix that runs two replicas, followed by the profile edit and any disruption budget that they need."""
+    """Return the fix that runs two replicas, followed by the profile edit and any disruption budget that they need.
+
+    A DaemonSet, or a workload that already has several replicas, gets only advice.
+    """
     workload = fixer.workload
     if workload.size > 1:  # the check that blamed the rule has counted only the ready pods
         return Change(f"Find out why only one of the {workload.size} pods of {fixer.title} was ready.")
@@ -156,15 +159,15 @@ _READINESS_TIMES = {"periodSeconds": 2, "timeoutSeconds": 2, "failureThreshold":
 
 
 @ANY_WORKLOAD.detects
-def _detect_missing_readiness_probe(subject: DetectionTarget) -> Iterator[Finding]:
-    if "readinessProbe" not in subject.container:
+def _detect_missing_readiness_probe(target: DetectionTarget) -> Iterator[Finding]:
+    if "readinessProbe" not in target.container:
         text = "no readiness probe: pods get requests before they can respond"
-        yield NO_READINESS_PROBE.found(text, subject.at_risk.readiness)
+        yield NO_READINESS_PROBE.found(text, target.at_risk.readiness)
 
 
 @APPLICATION.detects
-def _detect_weak_readiness_probe(subject: DetectionTarget) -> Iterator[Finding]:
-    probe = subject.container.get("readinessProbe")
+def _detect_weak_readiness_probe(target: DetectionTarget) -> Iterator[Finding]:
+    probe = target.container.get("readinessProbe")
     if not probe:
         return
     seconds = seconds_to_fail(probe)
@@ -222,14 +225,14 @@ _LIVENESS_TIMES = {"periodSeconds": 5, "timeoutSeconds": 5, "failureThreshold": 
 
 
 @APPLICATION.detects
-def _detect_weak_liveness_probe(subject: DetectionTarget) -> Iterator[Finding]:
-    probe = subject.container.get("livenessProbe")
+def _detect_weak_liveness_probe(target: DetectionTarget) -> Iterator[Finding]:
+    probe = target.container.get("livenessProbe")
     if not probe:
         yield NO_RESTART.found("no liveness probe: a hung pod is never restarted")
     elif "tcpSocket" in probe:
         yield NO_RESTART.found("the liveness probe is a tcpSocket: a hung pod is never restarted")
     else:
-        grace_s = probe.get("terminationGracePeriodSeconds", _grace_period(subject.workload.template))
+        grace_s = probe.get("terminationGracePeriodSeconds", _grace_period(target.workload.template))
         seconds = seconds_to_fail(probe) + grace_s
         if seconds > _RESTARTED_WITHIN_S:
             yield NO_RESTART.found(f"liveness probe and grace period take up to {seconds} s to restart a hung pod")
@@ -274,9 +277,9 @@ _PRE_STOP_PAUSE_S = 5  # until proxies have dropped a pod's endpoint
 
 
 @APPLICATION.detects
-def _detect_early_exit(subject: DetectionTarget) -> Iterator[Finding]:
+def _detect_early_exit(target: DetectionTarget) -> Iterator[Finding]:
     # A sidecar's hook delays only the sidecar.
-    without_sidecars = {**subject.workload.template, "containers": [subject.container]}
+    without_sidecars = {**target.workload.template, "containers": [target.container]}
     if setting := early_exit(without_sidecars):
         yield NO_PRE_STOP.found(f"{setting}: a pod may exit while requests are still sent to it")
 
@@ -344,8 +347,8 @@ ROLLOUT_GAP = Rule(
 
 
 @APPLICATION.detects
-def _detect_rollout_gap(subject: DetectionTarget) -> Iterator[Finding]:
-    workload = subject.workload
+def _detect_rollout_gap(target: DetectionTarget) -> Iterator[Finding]:
+    workload = target.workload
     if workload.kind == "Deployment" or workload.size > 1:
         gaps = [rollout_downtime_cause(part.body) for part in workload.separately()]
         if all(gaps):
@@ -389,10 +392,10 @@ _BUDGETS = "poddisruptionbudgets"
 
 
 @ANY_WORKLOAD.detects
-def _detect_missing_budget(subject: DetectionTarget) -> Iterator[Finding]:
-    workload = subject.workload
-    if workload.size > 1 and subject.at_risk.budget and _lacks_budget(workload, _pod_labels(workload)):
-        yield NO_BUDGET.found("no PodDisruptionBudget: a drain may evict all pods at once", subject.at_risk.budget)
+def _detect_missing_budget(target: DetectionTarget) -> Iterator[Finding]:
+    workload = target.workload
+    if workload.size > 1 and target.at_risk.budget and _lacks_budget(workload, _pod_labels(workload)):
+        yield NO_BUDGET.found("no PodDisruptionBudget: a drain may evict all pods at once", target.at_risk.budget)
 
 
 def _lacks_budget(workload: WorkloadView, pod_labels: Sequence[Mapping[str, str]]) -> bool:
@@ -442,10 +445,10 @@ BUDGET_ALLOWS_ALL = Rule(
 
 
 @ANY_WORKLOAD.detects
-def _detect_unfit_budgets(subject: DetectionTarget) -> Iterator[Finding]:
+def _detect_unfit_budgets(target: DetectionTarget) -> Iterator[Finding]:
     """Yield a finding for each PodDisruptionBudget that allows no eviction, or that of all pods at once."""
-    workload = subject.workload
-    if workload.size <= 1 or not subject.at_risk.budget:
+    workload = target.workload
+    if workload.size <= 1 or not target.at_risk.budget:
         return
     for budget in workload.around.selecting(_BUDGETS, _pod_labels(workload)):
         name = budget["metadata"]["name"]
@@ -454,10 +457,10 @@ def _detect_unfit_budgets(subject: DetectionTarget) -> Iterator[Finding]:
             continue
         if evictable <= 0:
             text = f"the PodDisruptionBudget {name} allows no eviction: no node with one of its pods can be drained"
-            yield BUDGET_BLOCKS_DRAIN.found(text, subject.at_risk.budget).of(budget=name)
+            yield BUDGET_BLOCKS_DRAIN.found(text, target.at_risk.budget).of(budget=name)
         elif evictable >= workload.size:
             text = f"the PodDisruptionBudget {name} allows the eviction of all {workload.size} pods at once"
-            yield BUDGET_ALLOWS_ALL.found(text, subject.at_risk.budget).of(budget=name)
+            yield BUDGET_ALLOWS_ALL.found(text, target.at_risk.budget).of(budget=name)
 
 
 def _evictable_pods(workload: WorkloadView, budget_spec: Json) -> int | None:
@@ -527,10 +530,10 @@ ONE_NODE = Rule(
 
 
 @ANY_WORKLOAD.detects
-def _detect_all_pods_on_one_node(subject: DetectionTarget) -> Iterator[Finding]:
-    workload = subject.workload
-    if workload.size > 1 and subject.at_risk.machines:
-        yield from detect_crowded_node(workload, workload.size - 1, subject.at_risk.machines)
+def _detect_all_pods_on_one_node(target: DetectionTarget) -> Iterator[Finding]:
+    workload = target.workload
+    if workload.size > 1 and target.at_risk.machines:
+        yield from detect_crowded_node(workload, workload.size - 1, target.at_risk.machines)
 
 
 def detect_crowded_node(workload: WorkloadView, spare_pods: int, promises: PromiseIds) -> Iterator[Finding]:
@@ -627,9 +630,9 @@ _MIB = 2**20
 
 
 @ANY_WORKLOAD.detects
-def _detect_missing_volume(subject: DetectionTarget) -> Iterator[Finding]:
-    if subject.at_risk.volume and not subject.workload.has_lasting_volume(subject.container):
-        yield NO_VOLUME.found("the data is not on a volume: it is lost when the pod is deleted", subject.at_risk.volume)
+def _detect_missing_volume(target: DetectionTarget) -> Iterator[Finding]:
+    if target.at_risk.volume and not target.workload.has_lasting_volume(target.container):
+        yield NO_VOLUME.found("the data is not on a volume: it is lost when the pod is deleted", target.at_risk.volume)
 
 
 def detect_full_disks(pod: str, free_bytes_by_mount: Mapping[str, int], needed_bytes: int) -> Iterator[Finding]:
@@ -669,9 +672,7 @@ OUTDATED_PODS = Rule(
 
 
 def check_live_pods(state: LiveWorkload) -> Iterator[Finding]:
-    """Yield findings for missing, surplus, outdated or failing pods. They may be transient, so guards wait
-    for them.
-    """
+    """Yield findings for missing, surplus, outdated or failing pods. They may be transient, so guards wait."""
     if not state.exists:
         yield INCOMPLETE.found(f"{state.title} is missing", passing=True)
         return
@@ -703,8 +704,8 @@ def detect_scaled_down(state: LiveWorkload) -> Iterator[Finding]:
 
 
 @ANY_WORKLOAD.detects
-def _detect_outdated_pods(subject: DetectionTarget) -> Iterator[Finding]:
-    for part in subject.workload.separately():
+def _detect_outdated_pods(target: DetectionTarget) -> Iterator[Finding]:
+    for part in target.workload.separately():
         newest = part.body.get("status", {}).get("updateRevision")
         if not newest:
             continue

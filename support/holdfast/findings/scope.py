@@ -61,10 +61,10 @@ class RuleScope:
 
         return register
 
-    def findings(self, subject: DetectionTarget) -> Iterator[Finding]:
+    def findings(self, target: DetectionTarget) -> Iterator[Finding]:
         """Run the detections in the order in which they were registered."""
         for detection in self._detections:
-            yield from detection(subject)
+            yield from detection(target)
 
     def fix_of(self, rule: Rule) -> Fix | None:
         """Return the fix that is registered for a rule, or None."""

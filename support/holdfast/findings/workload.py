@@ -161,11 +161,11 @@ def wait_for_rollout(workload: WorkloadView) -> str:
 
 
 def manual_rollout_warning(workload: WorkloadView) -> str:
-    """Return the sentence to append to a change of the pod template, if that change would replace no pods."""
+    """Return a warning to append to a fix if `OnDelete` or a partition would keep old pods running, or else ""."""
     strategy = workload.body["spec"].get("updateStrategy") or {}
     rolling_update = strategy.get("rollingUpdate") or {}
     if strategy.get("type") == "OnDelete" or rolling_update.get("partition"):
-        return " Its `updateStrategy` keeps the old pods: then delete them one by one, a primary last."
+        return " Its `updateStrategy` keeps the old pods, so delete them afterwards one by one, a primary last."
     return ""
 
 

@@ -59,11 +59,13 @@ class CredentialProvider:
     """
 
     def __init__(
-        self, access: KubeContext, *, announce_after: float = _ANNOUNCE_AFTER_S, within: float = _PLUGIN_TIMEOUT_S
+        self, kube_context: KubeContext, *, announce_after: float = _ANNOUNCE_AFTER_S, within: float = _PLUGIN_TIMEOUT_S
     ) -> None:
-        self._access, self._announce_after, self._timeout = access, announce_after, within
+        self._kube_context = kube_context
+        self._announce_after = announce_after
+        self._timeout = within
         self._lock = threading.Lock()
-        self._token = str(access.user.get("token") or "")  # the last good one
+        self._token = str(kube_context.user.get("token") or "")  # the last good one
         self._plugin_result: Credential | Refusal | None = None
         self._renew_at = math.inf  # Unix time of the next background renewal
         self._not_before = 0.0  # monotonic time before which the plugin is not run again
@@ -71,13 +73,13 @@ class CredentialProvider:
     @property
     def remedy(self) -> str:
         """The advice to show when the API server rejects this context's credentials."""
-        if "auth-provider" in self._access.user:  # kubectl renews this token and saves it in the kubeconfig
-            return f"Let kubectl renew them: kubectl --context {self._access.context} version"
+        if "auth-provider" in self._kube_context.user:  # kubectl renews this token and saves it in the kubeconfig
+            return f"Let kubectl renew them: kubectl --context {self._kube_context.context} version"
         return "Sign in again or choose another context."
 
     def credential(self, refused: Credential | None = None) -> Credential:
         """Return the credential for the next request, or raise Refusal. `refused` is one that was just rejected."""
-        user = self._access.user
+        user = self._kube_context.user
         if user.get("tokenFile") or user.get("token"):
             return self._bearer_credential(self._newest_token(user.get("tokenFile")))
         if user.get("username"):
@@ -85,14 +87,14 @@ class CredentialProvider:
         if user.get("exec"):
             return self._plugin_credential(refused)
         if user.get("auth-provider"):
-            return self._bearer_credential(_auth_provider_token(user["auth-provider"], self._access.context))
+            return self._bearer_credential(_auth_provider_token(user["auth-provider"], self._kube_context.context))
         return Credential()
 
     def _bearer_credential(self, token: str) -> Credential:
         """Return a credential for a bearer token. Raises Refusal if the token is empty or has invalid characters."""
         if _TOKEN.fullmatch(token):
             return Credential(token)
-        message = f'The token of the context "{self._access.context}" is empty or has invalid characters.'
+        message = f'The token of the context "{self._kube_context.context}" is empty or has invalid characters.'
         raise Refusal(message, "Copy it again, on one line.", ExitCode.MISSING_RIGHT)
 
     def _newest_token(self, file: str | None) -> str:
@@ -104,7 +106,7 @@ class CredentialProvider:
             self._token = (Path(file).read_text(encoding="utf-8") if file else "") or self._token
         except (OSError, UnicodeDecodeError) as error:
             if not self._token:
-                message = f'The token of the context "{self._access.context}" cannot be read ({error}).'
+                message = f'The token of the context "{self._kube_context.context}" cannot be read ({error}).'
                 raise Refusal(message, "Sign in again or choose another context.", ExitCode.MISSING_RIGHT) from error
         return self._token.strip()
 
@@ -128,9 +130,9 @@ class CredentialProvider:
     def _cached_credential(self, refused: Credential | None) -> Credential | None:
         """Return the cached credential, or None if there is none, it has expired, or it is the rejected one."""
         result = self._plugin_result
-        return (
-            result if isinstance(result, Credential) and result != refused and time.time() < result.expires_at else None
-        )
+        if isinstance(result, Credential) and result != refused and time.time() < result.expires_at:
+            return result
+        return None
 
     def _renew(self) -> None:
         """Run the exec plugin, then release the lock. If it fails, the old credential is used until it expires."""
@@ -149,22 +151,22 @@ class CredentialProvider:
     def _try_plugin(self) -> Credential | Refusal:
         """Run the exec plugin, and return its credential or the error."""
         try:
-            return run_exec_plugin(self._access, self._announce_after, self._timeout)
+            return run_exec_plugin(self._kube_context, self._announce_after, self._timeout)
         except Refusal as refusal:
             return refusal
 
 
-def run_exec_plugin(access: KubeContext, announce_after: float, within: float) -> Credential:
+def run_exec_plugin(kube_context: KubeContext, announce_after: float, within: float) -> Credential:
     """Run a context's exec credential plugin, with a timeout of `within` seconds. Raises Refusal if it fails.
 
     After `announce_after` seconds, a line on stderr tells the user what holdfast is waiting for.
     """
-    plugin = access.user["exec"]
+    plugin = kube_context.user["exec"]
     argv = [str(plugin.get("command")), *map(str, plugin.get("args") or [])]
-    name, context = _command_without_options(argv), f'the context "{access.context}"'
+    name, context = _command_without_options(argv), f'the context "{kube_context.context}"'
     waiting_message = f"waiting for `{name}` to sign in to {context}"
     try:
-        process = _run_plugin_process(argv, _plugin_environment(access), waiting_message, announce_after, within)
+        process = _run_plugin_process(argv, _plugin_environment(kube_context), waiting_message, announce_after, within)
     except OSError as error:
         problem = (
             "is not installed" if isinstance(error, FileNotFoundError) else f"cannot be started ({error.strerror})"
@@ -216,15 +218,15 @@ def _run_plugin_process(
                 raise
 
 
-def _plugin_environment(access: KubeContext) -> dict[str, str]:
+def _plugin_environment(kube_context: KubeContext) -> dict[str, str]:
     """Return the environment variables for a context's exec plugin, including KUBERNETES_EXEC_INFO."""
-    plugin = access.user["exec"]
+    plugin = kube_context.user["exec"]
     spec: Json = {"interactive": _is_interactive()}
     if plugin.get("provideClusterInfo"):
-        cluster = {key: value for key, value in access.cluster.items() if key != "extensions"}
+        cluster = {key: value for key, value in kube_context.cluster.items() if key != "extensions"}
         if authority := cluster.pop("certificate-authority", None):
             cluster.setdefault("certificate-authority-data", base64.b64encode(Path(authority).read_bytes()).decode())
-        for extension in access.cluster.get("extensions") or []:
+        for extension in kube_context.cluster.get("extensions") or []:
             if extension["name"] == "client.authentication.k8s.io/exec":  # the part that is meant for the program
                 cluster["config"] = extension["extension"]
         spec["cluster"] = cluster
@@ -234,9 +236,7 @@ def _plugin_environment(access: KubeContext) -> dict[str, str]:
 
 
 def _is_interactive() -> bool:
-    """Return whether this is a terminal's foreground process. In the background, a prompting plugin would
-    be stopped.
-    """
+    """Return whether this is a terminal's foreground process, the only kind in which a plugin can prompt the user."""
     try:
         return os.tcgetpgrp(0) == os.getpgrp()
     except OSError:  # standard input is no terminal

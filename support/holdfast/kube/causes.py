@@ -17,10 +17,8 @@ from holdfast.kube.errors import ApiError
 E = TypeVar("E", bound=BaseException)
 
 START_CLUSTER_REMEDY = "Run `holdfast up` to start a cluster here, or point HOLDFAST_KUBECONFIG at a running one."
-_NAME_MISMATCH_CODES = {
-    62,
-    64,
-}  # OpenSSL's verify codes: the certificate is valid, but not for this host name or address
+# OpenSSL's verify codes.
+_NAME_MISMATCH_CODES = {62, 64}  # the certificate is valid, but not for this host name or address
 _VALIDITY_PERIOD_CODES = {9, 10}  # not yet valid, expired
 _CHECK_NETWORK = "Check the connection (network, VPN, firewall), or choose another context."
 

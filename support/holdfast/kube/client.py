@@ -63,7 +63,7 @@ class DryRun:
     def send_raw(self, method: str, path: str, body: bytes | None, within: float, **headers: str) -> tuple[int, bytes]:
         """Raise TypeError, because a request that is proxied to a pod cannot be a dry run."""
         del body, within, headers
-        raise TypeError(f"there is no dry run of {method} {path}")
+        raise TypeError(f"{method} {path} is proxied to a pod, so it cannot be sent as a dry run")
 
     def now(self) -> datetime:
         return self._real.now()
@@ -144,7 +144,7 @@ class Cluster:
         """Patch an object and return it. `how` is the patch type; for "json", `body` is a list of operations."""
         self._record("patch", kind, name, namespace, subresource)
         path = kind_of(kind).path(namespace, name, subresource)
-        body = [*body] if how == "json" else body  # the package would send anything else as a strategic patch
+        body = [*body] if how == "json" else body  # `kubernetes` would send anything but a list as a strategic patch
         return self._json("PATCH", path, {"fieldManager": _FIELD_MANAGER}, body, _PATCHES[how])
 
     def delete(self, kind: str, name: str, namespace: str | None = None, *, grace: int | None = None) -> None:

@@ -29,10 +29,10 @@ def open_transport(kubeconfig: Path | Sequence[Path], context: str | None, withi
     This takes at most `within` seconds, plus the time of an exec credential plugin, which has its own timeout. Raises
     Refusal if the kubeconfig or context is missing, the server is unreachable, or it rejects the credentials.
     """
-    access = _load_context(kubeconfig, context)
-    _reject_impersonation(access)
-    sign_in = CredentialProvider(access)
-    transport = ApiTransport(access, sign_in)
+    kube_context = _load_context(kubeconfig, context)
+    _reject_impersonation(kube_context)
+    credentials = CredentialProvider(kube_context)
+    transport = ApiTransport(kube_context, credentials)
     outcome: list[Exception | None] = []
     # A thread, because name resolution cannot be given a time limit.
     attempt = threading.Thread(target=lambda: outcome.append(_check_credentials(transport, within)), daemon=True)
@@ -45,8 +45,8 @@ def open_transport(kubeconfig: Path | Sequence[Path], context: str | None, withi
     error = outcome[0] if outcome else TimeoutError(f"no response after {within:g} s")
     if error is None:
         transport.travel_s = min(within - deadline.left(), _MAX_LATENCY_S)
-        return transport, access.context
-    raise explain_connection_error(error, transport.server, access.context, sign_in.remedy) from error
+        return transport, kube_context.context
+    raise explain_connection_error(error, transport.server, kube_context.context, credentials.remedy) from error
 
 
 def _load_context(kubeconfig: Path | Sequence[Path], context: str | None) -> KubeContext:
@@ -56,14 +56,15 @@ def _load_context(kubeconfig: Path | Sequence[Path], context: str | None) -> Kub
     return read([kubeconfig] if isinstance(kubeconfig, Path) else kubeconfig).resolve_context(context or "")
 
 
-def _reject_impersonation(access: KubeContext) -> None:
+def _reject_impersonation(kube_context: KubeContext) -> None:
     """Raise Refusal if the context uses impersonation.
 
     holdfast sends no impersonation headers, so it would act with more permissions than the context intends.
     """
-    if keys := [f"`{key}`" for key in _IMPERSONATION if access.user.get(key)]:
+    if keys := [f"`{key}`" for key in _IMPERSONATION if kube_context.user.get(key)]:
         raise Refusal(
-            f'The context "{access.context}" impersonates somebody ({", ".join(keys)}), which holdfast cannot do.',
+            f'The context "{kube_context.context}" impersonates somebody ({", ".join(keys)}), '
+            "which holdfast cannot do.",
             "Choose a context with that account's own credentials, such as a token from `kubectl create token`.",
             ExitCode.WRONG_CONTEXT,
         )

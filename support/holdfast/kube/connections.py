@@ -39,14 +39,14 @@ _LOOPBACK = "localhost,127.0.0.0/8,::1"
 _MAX_CONNECTIONS = 64  # kept open at most; urllib3 warns of each one beyond it
 _LOADERS: Any = kubernetes_config  # the package has no types here
 _CERTIFICATE_KEYS = ("certificate-authority", "client-certificate", "client-key")
-# Older versions of the package ignore a fractional timeout, and read an error's body without any deadline.
-_PACKAGE_KEEPS_DEADLINES = "_preload_content" not in inspect.signature(RESTClientObject.request).parameters
+# Older versions of `kubernetes` ignore a fractional timeout, and read an error's body without any deadline.
+_REST_CLIENT_HONOURS_TIMEOUTS = "_preload_content" not in inspect.signature(RESTClientObject.request).parameters
 _CONFIG_ERRORS = (_LOADERS.ConfigException, urllib3.exceptions.HTTPError, TypeError, KeyError, OSError, ValueError)
 
 
 @dataclass(frozen=True, slots=True)
 class ApiClient:
-    """The package's REST client, and the headers that every request carries, such as the token."""
+    """The `kubernetes` package's REST client, and the headers that every request carries, such as the token."""
 
     rest: Any
     headers: dict[str, str] = field(repr=False)
@@ -58,7 +58,7 @@ class ApiClient:
 
     def request(self, method: str, url: str, headers: Json, body: Any, within: float) -> urllib3.BaseHTTPResponse:
         """Send a request with a JSON body, and return the unread response, whatever its status."""
-        if not _PACKAGE_KEEPS_DEADLINES:
+        if not _REST_CLIENT_HONOURS_TIMEOUTS:
             payload = None if body is None or method in ("GET", "HEAD") else json.dumps(body)
             timeout = urllib3.Timeout(total=within)
             return self.pools.request(
@@ -77,24 +77,24 @@ class ApiClients:
     Raises Refusal if the context's settings are invalid.
     """
 
-    def __init__(self, access: KubeContext, credential: Credential) -> None:
-        self._access, self._credential, self._mtimes = access, credential, _certificate_mtimes(access)
-        self._client = _create_client(access, credential)
+    def __init__(self, kube_context: KubeContext, credential: Credential) -> None:
+        self._kube_context = kube_context
+        self._credential = credential
+        self._mtimes = _certificate_mtimes(kube_context)
+        self._client = _create_client(kube_context, credential)
         self._lock = threading.Lock()
 
     def for_credential(self, credential: Credential) -> ApiClient:
-        """Return a client that uses this credential and the current certificate files, rebuilding it if
-        they changed.
-        """
+        """Return a client for this credential and the current certificate files. It is rebuilt if they changed."""
         with self._lock:
             if credential != self._credential:
-                client = _create_client(self._access, credential)
+                client = _create_client(self._kube_context, credential)
                 if credential.certificate == self._credential.certificate:  # a new token needs no new handshakes
                     client = replace(client, rest=self._client.rest)
                 self._client, self._credential = client, credential
-            if (mtimes := _certificate_mtimes(self._access)) != self._mtimes:
+            if (mtimes := _certificate_mtimes(self._kube_context)) != self._mtimes:
                 with contextlib.suppress(Refusal):  # mid-rotation, the new certificate may lack its key
-                    self._client, self._mtimes = _create_client(self._access, credential), mtimes
+                    self._client, self._mtimes = _create_client(self._kube_context, credential), mtimes
             return self._client
 
 
@@ -113,14 +113,14 @@ def open_socket(client: ApiClient, url: str, within: float) -> socket.socket:
     return sock
 
 
-def _create_client(access: KubeContext, credential: Credential) -> ApiClient:
+def _create_client(kube_context: KubeContext, credential: Credential) -> ApiClient:
     """Create an HTTP client for a context with this credential. Raises Refusal if its settings are invalid."""
     configuration: Any = Configuration()
     try:
         with tempfile.TemporaryDirectory() as folder:
-            kubeconfig = _single_context_kubeconfig(access, credential, Path(folder))
+            kubeconfig = _single_context_kubeconfig(kube_context, credential, Path(folder))
             _LOADERS.load_kube_config_from_dict(kubeconfig, client_configuration=configuration, persist_config=False)
-            proxy_url = _proxy_url(access)
+            proxy_url = _proxy_url(kube_context)
             tls = _tls_context(configuration, proxy_url)
             if configuration.cert_file:  # an empty password: OpenSSL would ask for one at the terminal
                 tls.load_cert_chain(configuration.cert_file, configuration.key_file, password="")
@@ -129,7 +129,7 @@ def _create_client(access: KubeContext, credential: Credential) -> ApiClient:
             rest.pool_manager = _pool_manager(configuration, tls, proxy_url)
     except _CONFIG_ERRORS as error:
         reason = re.sub(r"//\S*@", "//", str(error).splitlines()[0]) if str(error) else type(error).__name__
-        message = f'The context "{access.context}" has settings that cannot be used ({reason}).'
+        message = f'The context "{kube_context.context}" has settings that cannot be used ({reason}).'
         raise Refusal(message, "Correct it in the kubeconfig or choose another one.", ExitCode.NO_PLATFORM) from error
     headers = {"User-Agent": "holdfast"}  # for the cluster's audit log
     # Older versions of the package store the header under the second name.
@@ -175,31 +175,31 @@ def _tls_context(configuration: Any, proxy_url: str | None) -> ssl.SSLContext:
     return tls
 
 
-def _certificate_mtimes(access: KubeContext) -> list[int]:
+def _certificate_mtimes(kube_context: KubeContext) -> list[int]:
     """Return the modification times of the context's certificate files, to detect when they are rotated."""
     mtimes = []
-    settings = access.cluster | access.user
+    settings = kube_context.cluster | kube_context.user
     for file in filter(None, map(settings.get, _CERTIFICATE_KEYS)):
         with contextlib.suppress(OSError):
             mtimes.append(os.stat(file).st_mtime_ns)
     return mtimes
 
 
-def _single_context_kubeconfig(access: KubeContext, credential: Credential, folder: Path) -> Json:
+def _single_context_kubeconfig(kube_context: KubeContext, credential: Credential, folder: Path) -> Json:
     """Return a kubeconfig with only this context, using `credential` instead of its plugin, provider or token file."""
-    name = access.context
-    user = {key: value for key, value in access.user.items() if key.startswith("client-")}
+    name = kube_context.context
+    user = {key: value for key, value in kube_context.user.items() if key.startswith("client-")}
     if credential.certificate:
         pair = {"client-certificate-data": credential.certificate, "client-key-data": credential.key}
         user = {key: base64.b64encode(value.encode()).decode() for key, value in pair.items()}
     if credential.token:
         user["token"] = credential.token
-    elif access.user.get("username"):
-        user |= {"username": access.user["username"], "password": access.user.get("password") or ""}
+    elif kube_context.user.get("username"):
+        user |= {"username": kube_context.user["username"], "password": kube_context.user.get("password") or ""}
     return {
         "current-context": name,
         "contexts": [{"name": name, "context": {"cluster": name, "user": name}}],
-        "clusters": [{"name": name, "cluster": _with_certificate_files(access.cluster, folder)}],
+        "clusters": [{"name": name, "cluster": _with_certificate_files(kube_context.cluster, folder)}],
         "users": [{"name": name, "user": _with_certificate_files(user, folder)}],
     }
 
@@ -207,8 +207,8 @@ def _single_context_kubeconfig(access: KubeContext, credential: Credential, fold
 def _with_certificate_files(settings: Json, folder: Path) -> Json:
     """Write the inline certificates and keys of a cluster or user into `folder`; return settings that name the files.
 
-    The package would write them itself, but keep the files until Python exits, so a killed run would leave a private
-    key behind. Its files cannot be deleted earlier: a team's own calls of the package reuse them.
+    The `kubernetes` package would write them itself, but keep the files until Python exits, so a killed run would leave
+    a private key behind. Its files cannot be deleted earlier: a team's own calls of that package reuse them.
     """
     settings = dict(settings)
     for key in _CERTIFICATE_KEYS:
@@ -220,15 +220,15 @@ def _with_certificate_files(settings: Json, folder: Path) -> Json:
     return settings
 
 
-def _proxy_url(access: KubeContext) -> str | None:
+def _proxy_url(kube_context: KubeContext) -> str | None:
     """Return the URL of the proxy that kubectl would use for this context, or None for a direct connection.
 
     The cluster's `proxy-url` always applies. A proxy from the environment does not apply to a server that is on this
     host or listed in NO_PROXY.
     """
-    if configured_proxy := access.cluster.get("proxy-url"):
+    if configured_proxy := kube_context.cluster.get("proxy-url"):
         return str(configured_proxy)
-    server = access.cluster["server"]
+    server = kube_context.cluster["server"]
     proxies = getproxies()
     for entry in f"{proxies.get('no', '')},{_LOOPBACK}".split(","):
         if _matches_no_proxy(server, entry.strip().lower()):

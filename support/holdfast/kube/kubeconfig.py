@@ -117,9 +117,7 @@ def _invalid_kubeconfig_error(file: Path, reason: str) -> Refusal:
 
 
 def _keep_as_text(value: Any, text: str, key_path: yaml_files.YamlKeyPath) -> Any:
-    """Keep an unquoted YAML value as text, since a name or token may be all digits. Nulls and extensions
-    stay typed.
-    """
+    """Keep an unquoted YAML value as text, except nulls and extensions. A name or token may be all digits."""
     return value if value is None or "extensions" in key_path else text
 
 

@@ -42,9 +42,9 @@ def stored_certificates(cluster: Cluster, reference: str, namespace: str) -> lis
 
     Raises ApiError if the object cannot be read.
     """
-    pem = stored_text(cluster, "secrets", reference, namespace) or stored_text(
-        cluster, "configmaps", reference, namespace
-    )
+    pem = stored_text(cluster, "secrets", reference, namespace)
+    if not pem:
+        pem = stored_text(cluster, "configmaps", reference, namespace)
     certificates = re.findall(r"-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----", pem)
     try:
         ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT).load_verify_locations(cadata="\n".join(certificates))

@@ -21,7 +21,10 @@ def containers_without_sidecars(spec: Json) -> Sequence[Json]:
 
 
 def services_behind_waypoint(cluster: Cluster, namespace: str, pod: Json, addresses: Collection[str]) -> list[str]:
-    """Return the names of the Services that use an Istio ambient waypoint, and select this pod or have these IPs."""
+    """Return the names of the Services behind an Istio waypoint that either select this pod or have one of these IPs.
+
+    Headless Services are skipped. The result is empty unless the pod is in Istio's ambient mode.
+    """
     if (pod["metadata"].get("annotations") or {}).get(_AMBIENT) != "enabled":
         return []
     default_waypoint = _labels(cluster.get("namespaces", namespace)).get(USE_WAYPOINT, "none")

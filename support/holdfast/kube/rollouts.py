@@ -45,9 +45,9 @@ def _in_place_downtime_cause(rolling: Json, replicas: int) -> str:
         or _pod_count(unavailable, replicas, math.ceil) < replicas
     ):
         return ""
-    return (
-        f"maxUnavailable: {unavailable} with {replicas} pods" if replicas > 1 else "its only pod is replaced in place"
-    )
+    if replicas > 1:
+        return f"maxUnavailable: {unavailable} with {replicas} pods"
+    return "its only pod is replaced in place"
 
 
 def why_cannot_roll_out(cluster: Cluster, namespace: str, workload: PodOwners) -> str:

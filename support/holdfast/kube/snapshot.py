@@ -52,9 +52,7 @@ class SelectorIndex:
 
 
 class Snapshot(Cluster):
-    """A client that serves reads from objects that were listed earlier, and sends all other calls to the
-    API server.
-    """
+    """A client that serves reads from objects listed earlier, and sends all other calls to the API server."""
 
     def __init__(self, live: Cluster, namespace: str, listed: Mapping[str, Sequence[Json]]) -> None:
         super().__init__(live._transport, live.context, live.server)
@@ -70,9 +68,7 @@ class Snapshot(Cluster):
         return index.by_name[name]
 
     def list(self, kind: str, namespace: str | None = None, labels: str = "", fields: str = "") -> Objects:
-        """List objects from the snapshot, or from the API server if the snapshot lacks the kind or cannot
-        filter so.
-        """
+        """List objects from the snapshot, or from the API server for an unlisted kind or an unsupported selector."""
         index, selector = self._indexes.get((kind, namespace or "")), parse_selector(labels)
         if index is None or selector is None or fields:
             return super().list(kind, namespace, labels, fields)

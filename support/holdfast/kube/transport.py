@@ -40,9 +40,10 @@ _CLOSED_ERRORS = (ConnectionResetError, ConnectionAbortedError, BrokenPipeError,
 class ApiTransport:
     """Sends requests to one API server with the credentials of one context."""
 
-    def __init__(self, access: KubeContext, sign_in: CredentialProvider) -> None:
-        self.server: str = access.cluster["server"].rstrip("/")
-        self._sign_in, self._clients = sign_in, ApiClients(access, sign_in.credential())
+    def __init__(self, kube_context: KubeContext, credentials: CredentialProvider) -> None:
+        self.server: str = kube_context.cluster["server"].rstrip("/")
+        self._credential_provider = credentials
+        self._clients = ApiClients(kube_context, credentials.credential())
         self.travel_s = 0.0  # network latency, added to every timeout because callers assume a nearby server
         self._date = datetime.now(UTC), time.monotonic()  # the last Date header and its arrival; local time at first
 
@@ -70,7 +71,7 @@ class ApiTransport:
     def send_raw(self, method: str, path: str, body: bytes | None, within: float, **headers: str) -> tuple[int, bytes]:
         """Send a request through the API server's proxy, and return the target's status and body.
 
-        Raises ApiError if the API server could not reach the target.
+        `body` must be JSON. Raises ApiError if the API server could not reach the target.
         """
         if body is not None:
             headers["Content-Type"] = "application/json"
@@ -122,7 +123,9 @@ class ApiTransport:
 
         It retries once after a 401 if there is a newer credential, after each 429 while time remains
         (`retry_if_throttled`), and once after a closed connection (`retry_if_closed`, which is only safe for reads).
-        The time that a credential plugin takes does not count towards the timeout.
+        A truncated response counts as a closed connection, unless the request was `proxied` to a pod.
+
+        The timeout is extended by the network latency, and by the time that a credential plugin takes.
         """
         credential, renewed = self._credential(), False
         deadline = Deadline(within + self.travel_s)
@@ -132,7 +135,9 @@ class ApiTransport:
                 return attempt(client, deadline)
             except ApiError as error:
                 remaining, pause = deadline.left(), max(error.retry_after, _MIN_RETRY_DELAY_S)
-                closed = not proxied if isinstance(error, TruncatedResponse) else _was_closed(error)
+                closed = _was_closed(error)
+                if isinstance(error, TruncatedResponse):
+                    closed = not proxied
                 if error.status == 401 and not renewed and (newer := self._credential(credential)) != credential:
                     credential, renewed, deadline = newer, True, Deadline(remaining)
                 elif error.status == 429 and retry_if_throttled and pause < remaining:
@@ -142,7 +147,8 @@ class ApiTransport:
                     client.pools.clear()  # the other idle connections lead to the same server that has gone
                 else:
                     raise
-            BEFORE_REPEAT.get()()
+            raise_if_run_stopped = BEFORE_REPEAT.get()
+            raise_if_run_stopped()
 
     def _request(
         self,
@@ -178,7 +184,7 @@ class ApiTransport:
     def _credential(self, refused: Credential | None = None) -> Credential:
         """Return the current credential, renewing `refused` if possible. Raises ApiError (401) if there is none."""
         try:
-            return self._sign_in.credential(refused)
+            return self._credential_provider.credential(refused)
         except Refusal as refusal:
             raise ApiError(401, "not signed in", refusal.sentence) from refusal
 

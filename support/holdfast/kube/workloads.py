@@ -37,9 +37,7 @@ class PodOwners(Protocol):
 
     @property
     def owner(self) -> str:
-        """The "<Kind>/<name>" of a custom controller, of which holdfast only reads the pods and
-        ReplicaSets; else "".
-        """
+        """The "<Kind>/<name>" of a custom controller, or else "". holdfast reads only its pods and ReplicaSets."""
 
     @property
     def selector(self) -> str:
@@ -70,7 +68,7 @@ def objects_of(cluster: Cluster, namespace: str, workload: PodOwners) -> list[Js
 
 
 def desired_pod_count(body: Json) -> int:
-    """Return a workload's desired pod count: `replicas`, an operator's `list_owned_pods`, or a DaemonSet's node count."""
+    """Return a workload's desired pod count: `replicas`, an operator's `instances`, or a DaemonSet's node count."""
     spec, on_nodes = body["spec"], body.get("status", {}).get("desiredNumberScheduled", 1)
     return int(spec.get("replicas", spec.get("instances", on_nodes)))
 

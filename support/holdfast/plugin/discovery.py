@@ -1,6 +1,7 @@
 """The API that lets `holdfast discover` recognise a plugin's store or PostgreSQL manager.
 
-The plugin's `discover` function receives the `Namespace` and its workloads, and yields one `DiscoveredComponent` per profile entry.
+The plugin's `discover` function receives the `Namespace` and its workloads, and yields one `DiscoveredComponent` per
+profile entry.
 """
 
 from holdfast.discovery.addresses import Address

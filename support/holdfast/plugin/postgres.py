@@ -4,8 +4,8 @@ The entry point names a `ManagerKind`, which combines a `ManagerSection` (its ke
 A switchover is a `Switchover` from `holdfast.plugin.store`, or a `Fault` from `holdfast.plugin.faults`.
 
 The section must define `roles`; three empty strings mean that no pod label holds the role. `discover` builds its
-profile entries with `entry_of`. A workload for which it yields no `Found` is described as if there were no plugin. A
-crash fault also kills the manager's `processes`.
+profile entries with `entry_of`. A workload for which it yields no `DiscoveredComponent` is described as if there were
+no plugin. A crash fault also kills the manager's `processes`.
 """
 
 from holdfast.faults.scripts import Processes

@@ -3,7 +3,7 @@
     class Bakery(Installation):
         def customers(self, doing: str) -> Traffic:
             probe = HttpProbe("shelf", 20, [self.website.base + "/shelf"], {"Host": self.website.host})
-            run = self.observer.start(ProbePlan([probe], LONGEST_S))
+            run = self.observer.start(ProbePlan([probe], MAX_PROBE_RUN_S))
             return Traffic(run, "", probe.name, specification=TrafficSpec(titles={"shelf": "looks at the shelf"}))
 
 The shared step "customers are ..." calls that hook. A `Given` of your own passes its traffic to `start_traffic`.

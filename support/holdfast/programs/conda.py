@@ -63,7 +63,7 @@ class Environment:
         (record,) = (self.prefix / "conda-meta").glob(f"{package}-[0-9]*.json")
         return str(json.loads(record.read_text(encoding="utf-8"))["version"])
 
-    def install(self, steps: ProgressReporter) -> None:
+    def install(self, progress: ProgressReporter) -> None:
         """Install the environment if it is missing. Raises Refusal with the end of the conda client's output."""
         if self.is_installed():
             return
@@ -71,11 +71,11 @@ class Environment:
         if not program:
             remedy = "Install one of them (micromamba is a single file), then run the same command again."
             if self.name == "kubernetes":
-                remedy += " Or run `holdfast down`, so that Kubernetes is compiled from source for the next cluster."
+                remedy += " Or delete this cluster with `holdfast down`: a new one can be built without conda."
             raise Refusal(f"{self.name} cannot be fetched from conda-forge: {MISSING}.", remedy, ExitCode.BUILD_FAILED)
         with exclusive_lock(self.prefix.with_suffix(".lock")):
             if not self.is_installed():
-                with steps.step(f"fetching {', '.join(self.specs)} from conda-forge", usually_s=20):
+                with progress.step(f"fetching {', '.join(self.specs)} from conda-forge", usually_s=20):
                     self._create(program)
 
     def _create(self, program: str) -> None:

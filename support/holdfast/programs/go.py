@@ -16,7 +16,8 @@ from holdfast.programs.cache import remove
 from holdfast.programs.commands import CommandFailed, run
 
 COMPILERS = (os.cpu_count() or 1) + 1  # parallel jobs; the extra one uses the time spent waiting for the disk
-_CACHES = ("go-build", "go-mod")
+_BUILD_CACHE = "go-build"
+_MODULE_CACHE = "go-mod"
 # Parallel downloads: enough to request every module within seconds, instead of after the large ones.
 _DOWNLOADS = 64
 # A line of `go mod download -x` with a proxy's error status.
@@ -36,10 +37,10 @@ class Go:
     cache: Path
 
     @classmethod
-    def for_module(cls, source: Path, cache: Path, steps: ProgressReporter) -> Go:
+    def for_module(cls, source: Path, cache: Path, progress: ProgressReporter) -> Go:
         """Find or download a Go version that is new enough for the module in `source`. Raises Refusal on failure."""
         (minimum,) = re.findall(r"^go (\S+)$", (source / "go.mod").read_text(), re.MULTILINE)
-        return cls(toolchain.find(toolchain.go(minimum), steps), source, cache)
+        return cls(toolchain.find(toolchain.go(minimum), progress), source, cache)
 
     def _env(self) -> dict[str, str]:
         """Return the environment variables for a static Linux build that uses holdfast's own Go caches."""
@@ -48,8 +49,8 @@ class Go:
             "GOROOT": "",  # ignore the user's setting, which may belong to another Go
             "GOTOOLCHAIN": "local",  # never fetch another one
             "GOWORK": "off",
-            "GOCACHE": str(self.cache / _CACHES[0]),
-            "GOMODCACHE": str(self.cache / _CACHES[1]),
+            "GOCACHE": str(self.cache / _BUILD_CACHE),
+            "GOMODCACHE": str(self.cache / _MODULE_CACHE),
             "GOFLAGS": "-modcacherw -buildvcs=false",  # the first so that the cache can be removed
             "CGO_ENABLED": "0",
         }
@@ -71,9 +72,8 @@ class Go:
 
     def run_query(self, *arguments: str) -> str:
         """Run a Go command that does not compile, such as `go list`, and return its stdout. Raises CommandFailed."""
-        return run(
-            [self.program, *arguments], cwd=self.source, env=self._env() | {"GOMAXPROCS": str(_DOWNLOADS)}
-        ).stdout
+        env = self._env() | {"GOMAXPROCS": str(_DOWNLOADS)}
+        return run([self.program, *arguments], cwd=self.source, env=env).stdout
 
     def download(self) -> None:
         """Download every pinned module. Raises ModuleUnavailable as soon as the proxy rejects one, or CommandFailed.
@@ -87,9 +87,8 @@ class Go:
         with subprocess.Popen(command, cwd=self.source, env=env, stderr=subprocess.PIPE, text=True) as process:
             try:
                 for line in process.stderr or ():
-                    if (refused := _REFUSED.match(line)) and is_final_rejection(
-                        refused["url"], int(refused["why"][:3]), proxies
-                    ):
+                    refused = _REFUSED.match(line)
+                    if refused and is_final_rejection(refused["url"], int(refused["why"][:3]), proxies):
                         module = self._module_from_url(refused["url"])
                         raise ModuleUnavailable(f"{module}@{unquote(refused['version'])} ({refused['why'].strip()})")
                     if not line.startswith("#"):
@@ -130,5 +129,5 @@ def _without_credentials(text: str) -> str:
 
 def remove_caches(cache: Path) -> None:
     """Remove Go's build and module caches, which are larger than all the built programs together."""
-    for name in _CACHES:
+    for name in (_BUILD_CACHE, _MODULE_CACHE):
         remove(cache / name)

@@ -49,27 +49,28 @@ def path_of(program: Program, cache: Path) -> Path:
     return cache / "programs" / f"{program.name}-{cache_key(program)}"
 
 
-def build(program: Program, cache: Path, steps: ProgressReporter, architecture: str = "") -> Path:
+def build(program: Program, cache: Path, progress: ProgressReporter, architecture: str = "") -> Path:
     """Build a Go program unless it is cached, and return its path. Raises Refusal if the download or build fails.
 
-    `architecture` is a GOARCH value, and defaults to that of this host.
+    `architecture` is a GOARCH value, and defaults to that of this host. After a build, the program's oldest builds and
+    Go's caches are deleted.
     """
     built = path_of(program, cache)
     target = built.with_name(f"{built.name}-{architecture}") if architecture else built
     if target.exists():
         return target
-    with compiler(program, cache, steps) as tool:
+    with compiler(program, cache, progress) as toolchain:
         if not target.exists():  # another process may have built it meanwhile
-            download(tool, steps)
-            with steps.step(f"compiling {program.name}", usually_s=program.usually_s):
-                build_once(target, lambda unfinished: compile_into(tool, [program], unfinished, architecture))
+            download(toolchain, progress)
+            with progress.step(f"compiling {program.name}", usually_s=program.usually_s):
+                build_once(target, lambda unfinished: compile_into(toolchain, [program], unfinished, architecture))
             prune_old_builds(program, target)
             go.remove_caches(cache)
     return target
 
 
 @contextmanager
-def compiler(program: Program, cache: Path, steps: ProgressReporter) -> Iterator[go.Go]:
+def compiler(program: Program, cache: Path, progress: ProgressReporter) -> Iterator[go.Go]:
     """Yield the Go toolchain under a host-wide lock, and turn build errors into a Refusal.
 
     Only one build may run at a time, because it uses all CPUs and half of the memory, and clears Go's caches.
@@ -77,7 +78,7 @@ def compiler(program: Program, cache: Path, steps: ProgressReporter) -> Iterator
     name = program.source.name
     with exclusive_lock(cache / "programs" / ".go.lock"):
         try:
-            yield go.Go.for_module(program.source, cache, steps)
+            yield go.Go.for_module(program.source, cache, progress)
         except go.ModuleUnavailable as refused:
             raise Refusal(
                 f"{name} cannot be built: the Go module proxy refuses {refused}.",
@@ -93,26 +94,31 @@ def compiler(program: Program, cache: Path, steps: ProgressReporter) -> Iterator
             ) from failed
 
 
-def download(tool: go.Go, steps: ProgressReporter) -> None:
+def download(toolchain: go.Go, progress: ProgressReporter) -> None:
     """Download the pinned Go modules, showing progress."""
-    with steps.step(f"downloading the Go modules of {tool.source.name}", usually_s=20):
-        tool.download()
+    with progress.step(f"downloading the Go modules of {toolchain.source.name}", usually_s=20):
+        toolchain.download()
 
 
-def compile_into(tool: go.Go, programs: Sequence[Program], target: Path, architecture: str = "") -> None:
-    """Compile several programs of one module into the folder `target`, or a single program into that file."""
+def compile_into(toolchain: go.Go, programs: Sequence[Program], target: Path, architecture: str = "") -> None:
+    """Apply the programs' patches to their dependencies, and compile the programs, which must share one module.
+
+    `target` is the output file for a single program, or the output folder for several.
+    """
     for program in programs:
         if patch := program.patch:  # in holdfast's own module cache, which is deleted after the build
-            file = tool.folder_of(patch.module) / patch.file
+            file = toolchain.folder_of(patch.module) / patch.file
             patched = file.with_suffix(".patched")  # renamed, so that an interrupted build leaves no partial file
             patched.write_text(file.read_text().replace(patch.old, patch.new))
             patched.replace(file)
+    build_tags = ["providerless", *(program.tags for program in programs if program.tags)]
+    link_flags = ["-s", "-w", *(program.link_flags for program in programs)]
     # Without DWARF, compiling takes a sixth less time.
-    flags = ["-trimpath", f"-p={go.COMPILERS}", "-gcflags=all=-dwarf=false"]
-    flags += [",".join(["-tags=providerless", *(program.tags for program in programs if program.tags)])]
-    flags += [f"-gcflags={package}/...=-dwarf=false -l" for package in programs[0].seldom_run]
-    flags += [" ".join(["-ldflags=-s -w", *(program.link_flags for program in programs)])]
-    tool.build(*flags, "-o", target, *(program.package for program in programs), architecture=architecture)
+    flags = ["-trimpath", f"-p={go.COMPILERS}", "-gcflags=all=-dwarf=false", "-tags=" + ",".join(build_tags)]
+    for package in programs[0].seldom_run:
+        flags.append(f"-gcflags={package}/...=-dwarf=false -l")  # -l turns inlining off
+    flags.append("-ldflags=" + " ".join(link_flags))
+    toolchain.build(*flags, "-o", target, *(program.package for program in programs), architecture=architecture)
 
 
 def prune_old_builds(program: Program, built: Path) -> None:

@@ -20,9 +20,8 @@ from packaging.utils import canonicalize_name
 from holdfast.base.paths import is_checkout, shipped_dir
 from holdfast.programs import toolchain
 
-_UV_CACHE_FOLDER = re.compile(
-    r"(archive|builds|environments)-v\d+"
-)  # folders in uv's cache, which other commands share
+# The folders in uv's cache, which other commands share.
+_UV_CACHE_FOLDER = re.compile(r"(archive|builds|environments)-v\d+")
 
 
 def install_instructions(requirements: Sequence[Requirement]) -> str:

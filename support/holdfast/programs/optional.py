@@ -1,6 +1,4 @@
-"""Builds optional programs when a run first needs them. If that fails, only the scenarios that need them
-are skipped.
-"""
+"""Builds optional programs on first use. If a build fails, only the scenarios that need it are skipped."""
 
 from __future__ import annotations
 
@@ -28,7 +26,7 @@ def needed_by(
     return [name for name, tag in tag_of.items() if any(tag in tags for tags in scenarios)]
 
 
-def try_build(name: str, build: Callable[[], object], steps: ProgressReporter) -> None:
+def try_build(name: str, build: Callable[[], object], progress: ProgressReporter) -> None:
     """Build an optional program, unless that has already failed in this run. Report and remember a build failure."""
     if build_error(name):
         return
@@ -37,7 +35,7 @@ def try_build(name: str, build: Callable[[], object], steps: ProgressReporter) -
     except Refusal as refusal:
         if refusal.exit_code not in (ExitCode.BUILD_FAILED, ExitCode.IN_THE_WAY):
             raise
-        steps.say(f"{refusal} Scenarios that need {name} are skipped.")
+        progress.say(f"{refusal} Scenarios that need {name} are skipped.")
         os.environ[VARIABLE] = json.dumps(_failures() | {name: refusal.sentence})
 
 

@@ -243,7 +243,7 @@ def test_the_choice_survives_a_change_of_the_current_context(home: Path, own: St
     (home / "mine").write_text(yaml.safe_dump({**mine, "current-context": "other"}))
     assert str(choice.choose_and_export(said.append)) == str(first)
     assert said == [
-        f"Cluster: context far at {far.server}, because KUBECONFIG says so; the example systems deployed there"
+        f"Cluster: context far at {far.server}, because KUBECONFIG says so; using the example systems deployed there"
     ]
 
 

@@ -14,7 +14,9 @@ START = """
 import ctypes, signal, socket, subprocess, threading, time
 def warned(*_): open("warned", "w")
 """
-WARY = "for one in 'TERM INT HUP QUIT XCPU'.split(): signal.signal(signal.Signals['SIG' + one], warned)\n"
+RECORD_WARNING_SIGNALS = (
+    "for name in 'TERM INT HUP QUIT XCPU'.split(): signal.signal(signal.Signals['SIG' + name], warned)\n"
+)
 NO_PTRACE = "ctypes.CDLL(None).prctl(4, 0)\n"  # PR_SET_DUMPABLE: as Yama does, it keeps tracers out
 YAMA = Path("/proc/sys/kernel/yama/ptrace_scope")
 BY_YAMA = YAMA.exists() and int(YAMA.read_text()) > 0  # only a parent may trace
@@ -29,12 +31,12 @@ IDLE = {
 @pytest.mark.parametrize("kind", IDLE)
 @pytest.mark.parametrize("denial", ["", NO_PTRACE], ids=["as it is", "not dumpable"])
 def test_an_idle_process_1_is_killed_without_warning(tmp_path, kind, denial):
-    way = "RLIMIT_CPU" if denial or BY_YAMA else "PTRACE_O_EXITKILL"
-    with container(tmp_path, PYTHON, "-c", START + WARY + denial + IDLE[kind]) as running:
-        told = running.exec([*AGENT, "kill", "0,8080"])
-        assert (told.returncode, running.signal_that_ended_it()) == (137, 9), told.stderr
-    assert way in told.stdout.splitlines()[-2:]
-    assert ("RLIMIT_CPU" in told.stdout) == (way == "RLIMIT_CPU")
+    mechanism = "RLIMIT_CPU" if denial or BY_YAMA else "PTRACE_O_EXITKILL"
+    with container(tmp_path, PYTHON, "-c", START + RECORD_WARNING_SIGNALS + denial + IDLE[kind]) as running:
+        result = running.exec([*AGENT, "kill", "0,8080"])
+        assert (result.returncode, running.signal_that_ended_it()) == (137, 9), result.stderr
+    assert mechanism in result.stdout.splitlines()[-2:]
+    assert ("RLIMIT_CPU" in result.stdout) == (mechanism == "RLIMIT_CPU")
     assert not (tmp_path / "warned").exists()
 
 
@@ -58,5 +60,5 @@ def test_in_a_shared_namespace_nothing_is_killed_that_is_not_the_containers(tmp_
 
 def test_an_ephemeral_container_in_a_namespace_of_its_own_is_noticed(tmp_path):
     with container(tmp_path, PYTHON, "-c", f"{START}{READY}time.sleep(99)  # holdfast-crash") as running:
-        told = running.exec([*AGENT, "look"])
-    assert (told.returncode, "targetContainerName" in told.stdout) == (agent.NO_PROCESS, True)
+        result = running.exec([*AGENT, "look"])
+    assert (result.returncode, "targetContainerName" in result.stdout) == (agent.NO_PROCESS, True)

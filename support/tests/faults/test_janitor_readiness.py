@@ -56,16 +56,16 @@ def account(tmp_path: Path) -> Path:
 
 @pytest.fixture
 def listening() -> Iterator[socket.socket]:
-    with socket.create_server(("127.0.0.1", 0)) as made:
-        made.settimeout(0.1)
-        yield made
+    with socket.create_server(("127.0.0.1", 0)) as listener:
+        listener.settimeout(0.1)
+        yield listener
 
 
-def probed(listening: socket.socket) -> int:
-    line = HTTPConnection(*listening.getsockname(), timeout=10)
-    line.request("GET", "/")
-    with line.getresponse() as answer:
-        return answer.status
+def readiness_status(listening: socket.socket) -> int:
+    connection = HTTPConnection(*listening.getsockname(), timeout=10)
+    connection.request("GET", "/")
+    with connection.getresponse() as response:
+        return response.status
 
 
 def test_the_janitor_is_ready_only_after_a_recent_successful_poll(account: Path, listening: socket.socket) -> None:
@@ -73,17 +73,17 @@ def test_the_janitor_is_ready_only_after_a_recent_successful_poll(account: Path,
     readiness = Readiness(lambda: clock[0])
     threading.Thread(target=readiness.serve, args=(listening,), daemon=True).start()
     with running_http_server(Api, TLS) as port:
-        mender = Janitor(HttpApi(f"https://127.0.0.1:{port}", account), "holdfast")
-        assert probed(listening) == 503
-        readiness.poll(mender)
-        assert probed(listening) == 200
+        polling_janitor = Janitor(HttpApi(f"https://127.0.0.1:{port}", account), "holdfast")
+        assert readiness_status(listening) == 503
+        readiness.poll(polling_janitor)
+        assert readiness_status(listening) == 200
         clock[0] += FRESH_S
-        assert probed(listening) == 503, "a look that hangs"
-        readiness.poll(mender)
-        assert probed(listening) == 200
+        assert readiness_status(listening) == 503, "a poll that hangs"
+        readiness.poll(polling_janitor)
+        assert readiness_status(listening) == 200
         (account / "token").write_text("withdrawn")
-        readiness.poll(mender)
-        assert probed(listening) == 503
+        readiness.poll(polling_janitor)
+        assert readiness_status(listening) == 503
 
 
 def test_the_manifest_has_the_readiness_probe() -> None:
@@ -131,7 +131,7 @@ def test_a_remedy_that_raises_keeps_no_other_from_being_applied(monkeypatch: pyt
     assert "not reverted, will be tried again" in world.log[0]
 
 
-def test_a_run_is_told_why_its_janitor_is_not_ready(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_the_error_says_why_the_janitor_is_not_ready(monkeypatch: pytest.MonkeyPatch) -> None:
     api = Nodes()
     api.status_of, cluster = lambda *_: {}, api.cluster()
     monkeypatch.setattr(cluster, "logs", lambda *_, **__: "could not poll the API server: URLError: timed out\n")

@@ -32,16 +32,14 @@ class RestoredCopyFault:
     It does not affect the live store.
     """
 
-    live_namespace: str  # the live namespace
+    live_namespace: str
     place: str  # the namespace for the copy
     objects: Sequence[Json]
     corrected_within: float  # seconds after which the janitor deletes the copy, even if the run is alive
     ports: Sequence[int] = ()  # the store's ports: open from the observer to the copy, closed from it to the live pods
     egress: Sequence[Json] = ()  # NetworkPolicy rules in addition to DNS and the copy's own pods
     ingress: Sequence[Json] = ()
-    backup_server_objects: Sequence[
-        Json
-    ] = ()  # objects for the live namespace, which serve a backup that is on a PVC there
+    backup_server_objects: Sequence[Json] = ()  # created in the live namespace, to serve a backup from a PVC there
     live_labels: Mapping[str, str] = field(default_factory=dict)  # the labels of the live store's pods, if it has any
     external_addresses: Sequence[str] = ()  # the addresses of a live store outside the cluster
     kind: str = field(default="copy-restored", init=False)
@@ -59,6 +57,7 @@ class RestoredCopyFault:
         return self.live_namespace
 
     def rights(self) -> Sequence[Permission]:
+        """Validate the manifests, and return the RBAC permissions needed to create and delete the restored copy."""
         self._check_manifests()
         permissions: list[Permission] = []
         for removal in self.remedies():
@@ -80,6 +79,7 @@ class RestoredCopyFault:
         return f"no pod ran in {self.place}"
 
     def remedies(self) -> Sequence[ByRemoval]:
+        """Return the revert steps that delete the restored backup's objects, one step for each namespace."""
         removals: list[ByRemoval] = []
         for namespace in self._namespaces:
             names = [
@@ -104,7 +104,7 @@ class RestoredCopyFault:
     def arm(self, cluster: Cluster, image: str) -> None:
         """Note the PVCs that already exist, and grant the janitor the permissions to delete the copy."""
         del image
-        self._preexisting_claims = set(self._new_claims(cluster))
+        self._preexisting_claims = set(self._new_claims(cluster))  # until this is set, every PVC counts as new
         for removal in self.remedies():
             janitor.grant_removal_role(cluster, removal)
 
@@ -200,10 +200,9 @@ class RestoredCopyFault:
         ]
         new_policies = [body for body in self._manifests(self.place) if resource_type_of(body) == POLICIES]
         for policy in [*new_policies, *cluster.list(POLICIES, self.place)]:
-            if hole := isolation.find_isolation_gap(
-                policy, namespace_labels, live_pods, self.external_addresses, self.ports
-            ):
-                reason = f"the NetworkPolicy {policy['metadata']['name']} in {self.place} {hole}"
+            gap = isolation.find_isolation_gap(policy, namespace_labels, live_pods, self.external_addresses, self.ports)
+            if gap:
+                reason = f"the NetworkPolicy {policy['metadata']['name']} in {self.place} {gap}"
                 refusals.reject_restore(reason, "Limit its rule to the peers and ports of the backup storage.")
 
     def _manifests(self, namespace: str = "") -> list[Json]:

@@ -153,7 +153,8 @@ def check_names(cluster: Cluster, objects: Sequence[Json], namespace: str, live_
         labels = pod_in(body).get("metadata", {}).get("labels")
         for service in services:
             if labels and selects({"matchLabels": service["spec"]["selector"]}, labels):
-                reason = f"the {kind_and_name(body)} has the labels that the live Service {service['metadata']['name']} selects"
+                service_name = service["metadata"]["name"]
+                reason = f"the {kind_and_name(body)} has the labels that the live Service {service_name} selects"
                 reject_restore(reason, "Give the copy labels of its own.")
 
 

@@ -42,7 +42,7 @@ def ephemeral_container_permission(namespace: str) -> Permission:
 
 @dataclass(frozen=True, slots=True)
 class CrashAgent:
-    """A running ephemeral container."""
+    """A running ephemeral container from which `agent.py` can kill the container `place`."""
 
     place: ContainerRef
     name: str

@@ -78,6 +78,7 @@ class PodsKilled(NothingToRevert):
             dry.delete("pods", name, self.namespace, grace=FORCED_GRACE_PERIOD_S)
 
     def arm(self, cluster: Cluster, image: str) -> None:
+        """Prepare the kill of each container, adding an ephemeral container with this image where one is needed."""
         _in_parallel(lambda kill: kill.arm(cluster, image), self._kills)
 
     def traces(self) -> list[str]:
@@ -88,7 +89,7 @@ class PodsKilled(NothingToRevert):
         return traces
 
     def inject(self, cluster: Cluster) -> None:
-        """Kill the pods in parallel, or else the first would be back before the last is gone."""
+        """Kill and delete the pods in parallel, or else the first would be back before the last is gone."""
         _in_parallel(lambda name: self._kill_and_delete(cluster, name), self.pods)
 
     def _kill_and_delete(self, cluster: Cluster, pod: str) -> None:
@@ -101,6 +102,8 @@ class PodsKilled(NothingToRevert):
         cluster.delete("pods", pod, self.namespace, grace=FORCED_GRACE_PERIOD_S)
 
     def verify_injected(self, cluster: Cluster, within: float) -> str:
+        """Wait until the pods are gone, and return a message that says how they were killed."""
+
         def remaining_uids(_: Deadline) -> set[str]:
             existing = {pod["metadata"]["uid"] for pod in cluster.list("pods", self.namespace)}
             return existing.intersection(self._uids.values())
@@ -128,13 +131,16 @@ class ProcessesKilled(ExecFault):
         return f"{' and '.join(self.processes)} in {self.place}"
 
     def precheck(self, cluster: Cluster) -> str:
+        """Raise Refusal unless the pod is Ready. Return the container's id and restart count as text."""
         state = container_state(cluster, self.place, must_be_ready=True)
         return f"container {state.container_id}, {state.restarts} restarts"
 
     def remedies(self) -> Sequence[Remedy]:
+        """Return a placeholder revert step, because the kubelet restarts the container."""
         return [ByItself("the kubelet restarts the container")]
 
     def arm(self, cluster: Cluster, image: str) -> None:
+        """Prepare the kill, adding an ephemeral container with this image if one is needed."""
         self._kill.arm(cluster, image)
 
     def traces(self) -> list[str]:

@@ -13,9 +13,8 @@ from datetime import UTC, datetime
 from .api import REQUEST_ERRORS, Api, Json, is_ready
 from .reverting import GIVE_UP_AFTER_S, Reverter, latest_first_key
 
-LEASE_TIMEOUT_S = (
-    30.0  # a run is dead after this long without a Lease renewal; a live one on a busy host has taken 18 s
-)
+# A run is dead after this long without a Lease renewal. A live one on a busy host has taken 18 s.
+LEASE_TIMEOUT_S = 30.0
 NODE_STATUS_DELAY_S = 20.0  # until Kubernetes marks a lost node NotReady: its grace period of 16 s, plus a margin
 OBSERVER_PORT = 8088
 TOKEN_HEADER = "x-holdfast-token"  # noqa: S105 (as the observer reads it)
@@ -37,9 +36,8 @@ class Janitor:
     log: Callable[[str], None] = lambda line: print(line, flush=True)  # noqa: T201 (its log)
     name: str = _LEGACY_JANITOR
     _janitor_by_run: dict[str, str] = field(default_factory=dict)
-    _lease_versions: dict[str, tuple[str, float]] = field(
-        default_factory=dict
-    )  # Lease -> resourceVersion, and when it appeared
+    # By Lease name: its resourceVersion, and when that first appeared.
+    _lease_versions: dict[str, tuple[str, float]] = field(default_factory=dict)
     _notified: set[tuple[str, str]] = field(default_factory=set)  # a dead run, and the uid of a notified observer
 
     def poll(self) -> None:

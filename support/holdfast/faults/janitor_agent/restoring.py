@@ -229,9 +229,8 @@ def _ownership_patch(body: Json, remedy: Mapping[str, Any]) -> list[Json]:
         return []
     entry_by_manager = {_manager_key(entry): entry for entry in [*recorded, *entries]}
     restored = [{**entry_by_manager[manager], "fieldsV1": _to_fields_v1(fields)} for manager, fields in desired.items()]
-    return [
-        _replace_operation("/metadata/managedFields", restored or [{}])
-    ]  # the API server's spelling of "no managers"
+    # To the API server, [{}] means "no managers".
+    return [_replace_operation("/metadata/managedFields", restored or [{}])]
 
 
 def _manager_key(entry: Mapping[str, Any]) -> tuple[Any, ...]:

@@ -61,7 +61,7 @@ def _network_plan(pod: Json, witnesses: Sequence[Witness]) -> Json:
 class PodsCutOff(AgentFault):
     """Drops the packets of these pods that match `rules`, including those of established connections."""
 
-    description: str  # a description of the fault for messages
+    description: str  # for messages
     rules: Sequence[Json]
     witnesses: Sequence[Witness] = DEFAULT_WITNESSES
     probed: bool = True  # whether the kubelet's probes still arrive
@@ -74,6 +74,7 @@ class PodsCutOff(AgentFault):
         return f"{self.pod_list_text} ({self.description})"
 
     def plan_of(self, cluster: Cluster, pod: Json) -> Json:
+        """Return the node agent's drop rules for this pod. Raise Skipped if an Istio waypoint would bypass them."""
         blocked: set[str] = set()
         for rule in self.rules:
             if rule["share"]:
@@ -106,6 +107,7 @@ class PacketsDelayed(AgentFault):
         return f"{self.pod_list_text} ({self.delay_s * 1000:g} ms late)"
 
     def plan_of(self, cluster: Cluster, pod: Json) -> Json:
+        """Return the node agent's parameters for delaying this pod's packets."""
         del cluster
         return _network_plan(pod, DEFAULT_WITNESSES) | {"late": self.delay_s}
 
@@ -123,6 +125,7 @@ class ContainersFrozen(AgentFault):
         return f"the container {self.container} of {self.pod_list_text}"
 
     def plan_of(self, cluster: Cluster, pod: Json) -> Json:
+        """Return the node agent's parameters for freezing this pod's container."""
         del cluster
         return _container_plan(pod, self.container)
 
@@ -141,6 +144,7 @@ class VolumesFilled(AgentFault):
         return f"the volume at {self.folder} of {self.pod_list_text}"
 
     def plan_of(self, cluster: Cluster, pod: Json) -> Json:
+        """Return the node agent's parameters for filling this pod's volume."""
         place = ContainerRef(self.namespace, pod["metadata"]["name"], self.container)
         return _container_plan(pod, self.container) | describe_claim_mount(cluster, pod, place, self.folder)
 

@@ -88,6 +88,9 @@ class AgentFault(ABC):
         return NODE_AGENT_PERMISSIONS
 
     def precheck(self, cluster: Cluster) -> str:
+        """Check that the pods run outside a sandbox, and plan one agent per node. Return a message naming
+        the nodes.
+        """
         self._plans = {}
         for name in self.pods:
             pod = cluster.get("pods", name, self.namespace)
@@ -101,6 +104,7 @@ class AgentFault(ABC):
         return f"running on {', '.join(self._plans)}"
 
     def remedies(self) -> Sequence[Remedy]:
+        """Return the revert steps that delete the agents' Jobs, which ends the fault."""
         return [job.remedy for job in self._jobs.values()]
 
     def arm(self, cluster: Cluster, image: str) -> None:
@@ -136,14 +140,17 @@ class AgentFault(ABC):
             self.revert(cluster)
 
     def verify_injected(self, cluster: Cluster, within: float) -> str:
+        """Wait until the agents report evidence of the fault in every pod, and return that evidence."""
         proofs: dict[str, str] = {}
-        doubts: dict[str, str] = {}
+        why_unproved: dict[str, str] = {}
 
         def list_unproved_pods(_: Deadline) -> list[str]:
             for response in _parallel_map(lambda job: job.send_request(cluster, "proof"), self._jobs.values()):
                 proofs.update({pod: proof for pod, proof in response["proofs"].items() if proof})
-                doubts.update({pod: f": {doubt}" for pod, doubt in response.get("doubts", {}).items() if doubt})
-            return [pod + doubts.get(pod, "") for pod in self.pods if pod not in proofs]
+                why_unproved.update(
+                    {pod: f": {reason}" for pod, reason in response.get("doubts", {}).items() if reason}
+                )
+            return [pod + why_unproved.get(pod, "") for pod in self.pods if pod not in proofs]
 
         wait_for_evidence(
             list_unproved_pods,

@@ -36,9 +36,7 @@ class Effect(Protocol):
         """Inject the fault."""
 
     def proof(self) -> str:
-        """Return evidence that the fault is in effect, or "" if there is none. An attribute `doubt` may say
-        why not.
-        """
+        """Return evidence that the fault is in effect, or else "". The optional attribute `doubt` then says why."""
 
     def end(self) -> None:
         """End the fault. This must be idempotent, and must also work after a restart of the agent."""

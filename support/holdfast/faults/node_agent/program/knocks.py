@@ -57,9 +57,7 @@ class ConnectionTester:
         self._network, self._uid = network, uid
 
     def find_route(self, endpoint: HostAndPort) -> PacketRoute | None:
-        """Find a socket identity whose connections to the endpoint leave the pod. Return None if a proxy intercepts
-        all.
-        """
+        """Find a socket identity whose connections to the endpoint leave the pod, or None if all are proxied."""
         for caller in self._candidate_identities():
             with self.timed_connection(endpoint, caller) as (connection, elapsed):
                 if elapsed is None or not self._is_accepted_locally(connection):
@@ -94,9 +92,7 @@ class ConnectionTester:
         return {int(local.partition(":")[2], 16) for local, _, state in self._sockets() if state == _LISTEN}
 
     def _candidate_identities(self) -> Iterator[SocketIdentity]:
-        """Yield the socket identities that may bypass a mesh: the default, each user in the pod, and
-        ztunnel's mark.
-        """
+        """Yield the socket identities that may bypass a mesh: the default, the pod's users, and ztunnel's mark."""
         yield DEFAULT_IDENTITY
         matches = (_OWNER.search(kernel.read(pid, "status")) for pid in kernel.cgroup_pids(self._uid))
         yield from sorted(

@@ -149,10 +149,11 @@ class PacketDropEffect(_NetworkEffect):
         return evidence + self._remark
 
     def _drops_proxy_traffic(self) -> bool:
-        """Return whether the rules drop the packets that the mesh's proxy sends.
+        """Connect through the service mesh's proxy, and return whether the nftables drop counter shows any packets.
 
-        Call this before any test connection that bypasses the proxy, whose packets would be counted too. It connects
-        to Services, because a mesh forwards a connection to a pod's address directly even if its Service has a gateway.
+        Call this before any test connection that bypasses the proxy, because that would raise the counter too. The
+        targets are Services rather than pods, since only traffic to a Service may evade the rules through a mesh
+        gateway.
         """
         assert self._route is not None
         with contextlib.ExitStack() as connections:
@@ -193,9 +194,7 @@ class PacketDelayEffect(_NetworkEffect):
             raise Impossible("it reaches neither DNS nor the API server, so no delay could be proved")
 
     def _add_netem_request(self, device: int) -> bytes:
-        """Return the netlink request that adds the netem qdisc. The kernel rejects it if the device already has a
-        qdisc.
-        """
+        """Return the netlink request that adds the netem qdisc. It fails if the device already has a qdisc."""
         options = struct.pack("6I", int(self._delay_s * 1e9) >> 6, _QUEUE_LIMIT, 0, 0, 0, 0)  # ticks of 64 ns
         body = _qdisc(device) + kernel.attribute(2, options)
         return kernel.message(_NEWQDISC, kernel.ACK | kernel.CREATE | kernel.EXCL, body)

@@ -86,9 +86,7 @@ class Table:
             return False
 
     def packet_count(self, chain: str) -> int:
-        """Return a chain's packet count: `DROPPED` for dropped packets, `SEEN` for all that were subject to random
-        loss.
-        """
+        """Return a chain's packet count. `DROPPED` counts dropped packets, and `SEEN` all subject to random loss."""
         rules = self._netlink.request(_message(_GETRULE, DUMP, self._name, attribute(2, chain)))
         packets = 0
         for rule in rules:
