@@ -137,9 +137,8 @@ def _init(options: argparse.Namespace) -> int:
     if first_summary:
         updated_summary: list[str] = []
         _discover_profile(options.namespace, updated_summary.append, PROFILE_FILE)
-        print(
-            first_summary[0], *updated_summary[1:], sep="\n"
-        )  # only the first heading knows why this cluster was chosen
+        # Only the first heading knows why this cluster was chosen.
+        print(first_summary[0], *updated_summary[1:], sep="\n")
     for line in lines:
         print(line)
     return ExitCode.OK

@@ -64,9 +64,8 @@ def _artifact_name() -> str:
     name = _input("name") or f"holdfast-{job}-{digest[:8]}"
     if not re.fullmatch(r"[\w.-]{1,200}", name):
         _exit_with_error("The input `name` may have only letters, digits, `.`, `_` and `-`.")
-    counter_file = Path(
-        os.environ["RUNNER_TEMP"], f"{name}.holdfast-uses"
-    )  # the runner empties this folder for each job
+    # The runner empties this folder for each job.
+    counter_file = Path(os.environ["RUNNER_TEMP"], f"{name}.holdfast-uses")
     count = int(counter_file.read_text()) + 1 if counter_file.exists() else 1
     counter_file.write_text(str(count))
     return name if count == 1 else f"{name}-use-{count}"

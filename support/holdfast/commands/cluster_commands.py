@@ -15,7 +15,10 @@ if TYPE_CHECKING:
 
 
 def status(options: argparse.Namespace) -> int:
-    """Print the state of the cluster, its active faults and leftover test data. Return the exit code."""
+    """Print the state of the cluster, its active faults and leftover test data. Return the exit code.
+
+    With --forget, also dismiss the matching notices about leftover data.
+    """
     from holdfast.clusters import choice
     from holdfast.faults import intents
     from holdfast.kube import ApiError
@@ -86,9 +89,10 @@ def doctor(_: argparse.Namespace) -> int:
     others = [lab.installed().provider(name) for name in lab.installed().kubeconfigs() if name != chosen.name]
     for platform in (chosen, *others):
         print(f"{platform.name}:")
-        for need in platform.doctor():
-            if platform.name == chosen.name and not need.present:
-                code = code or need.exit_code
-            remedy = f"; to get it: {need.remedy}" if need.remedy and not need.present else ""
-            print(f"  {'ok     ' if need.present else 'missing'} {need.title}: {need.detail.rstrip('.')}{remedy}")
+        for prerequisite in platform.doctor():
+            if platform.name == chosen.name and not prerequisite.present:
+                code = code or prerequisite.exit_code
+            remedy = f"; to get it: {prerequisite.remedy}" if prerequisite.remedy and not prerequisite.present else ""
+            state = "ok" if prerequisite.present else "missing"
+            print(f"  {state:7} {prerequisite.title}: {prerequisite.detail.rstrip('.')}{remedy}")
     return code

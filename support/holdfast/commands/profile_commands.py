@@ -83,9 +83,8 @@ def check(echo: Echo, *, offline: bool, read_only: bool = False, full: bool = Fa
     code = int(ExitCode.OK)
     for name, profile in target.profiles.items():
         checked = compare(cluster, target.platform, name, profile)
-        could_begin = bool(
-            checked.matching_entries or not (checked.profile or profile).entries
-        )  # a website needs no workload
+        # A website needs no workload.
+        could_begin = bool(checked.matching_entries or not (checked.profile or profile).entries)
         if could_begin and not checked.wake_command:
             for line in observer_notices(cluster, target.platform, profile):
                 echo(line)

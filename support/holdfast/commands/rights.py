@@ -15,13 +15,13 @@ from holdfast.profiles import DEFAULT_PROFILE, load_profile, profile_names
 from holdfast.runner import rbac, rbac_manifest
 
 
-def print_rights(uses: Sequence[str], user: str) -> int:
-    """Print RBAC manifests for the permission sets `uses`, or by default for what the profiles' features need."""
+def print_rights(groups: Sequence[str], user: str) -> int:
+    """Print RBAC manifests for these permission groups, or by default for what the profiles' features need."""
     known = rbac.permission_groups()
-    if unknown := [use for use in uses if use not in known]:
+    if unknown := [group for group in groups if group not in known]:
         raise Refusal(f"Unknown permission set {unknown[0]!r}.", f"Choose from: {', '.join(known)}.", ExitCode.USAGE)
     profiles = [load_profile(name) for name in profile_names() or [DEFAULT_PROFILE]]
-    chosen = [use for use in known if use in (rbac.BASE_GROUP, *uses)]
+    chosen = [group for group in known if group in (rbac.BASE_GROUP, *groups)]
     has_node_faults = True
     privileged = False
     with contextlib.suppress(Refusal, ApiError):  # they can be printed before there is any cluster
@@ -30,13 +30,13 @@ def print_rights(uses: Sequence[str], user: str) -> int:
         replaced = [rbac_manifest.role_name_for(profile.cluster.namespace, NAMESPACE, user) for profile in profiles]
         privileged = is_privileged_for_others(target.connect(), replaced)
     needed = [
-        (profile, chosen if uses else rbac.groups_for_profile(profile, machines=has_node_faults))
+        (profile, chosen if groups else rbac.groups_for_profile(profile, machines=has_node_faults))
         for profile in profiles
     ]
     sys.stdout.write(f"---\n{rbac.manifest(needed, user, privileged=privileged)}")
     if not all(profile.allow.namespaces for profile in profiles):
-        for use in (use for use in uses if use in rbac.CLUSTER_WIDE_GROUPS):
-            sys.stderr.write(f"# `{use}` is printed only for a profile with `allow: {{namespaces: ...}}`.\n")
+        for group in (group for group in groups if group in rbac.CLUSTER_WIDE_GROUPS):
+            sys.stderr.write(f"# `{group}` is printed only for a profile with `allow: {{namespaces: ...}}`.\n")
     return ExitCode.OK
 
 

@@ -57,15 +57,10 @@ class StepCatalogue(StepsUsageFormatter):  # type: ignore[misc]
             ):
                 used = self.step_usage_database.get(definition, [])
                 used_in_folder = [step for step in used if f"features/{search_text}/" in step.location.filename]
-                entry, step_types = (
-                    _describe_step(kind, definition, used_in_folder or used),
-                    re.findall(r":(\w+)\}", definition.pattern),
-                )
-                if (
-                    used_in_folder
-                    or search_text
-                    in _FUNCTION_REFERENCE.sub("", "\n".join([entry, *describe_types(step_types)])).lower()
-                ):
+                entry = _describe_step(kind, definition, used_in_folder or used)
+                step_types = re.findall(r":(\w+)\}", definition.pattern)
+                full_text = "\n".join([entry, *describe_types(step_types)])
+                if used_in_folder or search_text in _FUNCTION_REFERENCE.sub("", full_text).lower():
                     self.stream.write(entry)
                     types.update(step_types)
         if types:

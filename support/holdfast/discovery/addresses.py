@@ -131,9 +131,7 @@ def _parse_dsn(text: str, kind: str, sources: Sources) -> Iterator[Address]:
 
 
 def _parse_variables(settings: Mapping[str, str], kind: str, sources: Sources | None) -> Iterator[Address]:
-    """Yield an address for each variable such as DB_HOST, completed by DB_PORT, DB_USER and others with
-    that prefix.
-    """
+    """Yield an address for each variable such as DB_HOST, completed by DB_PORT, DB_USER and the like."""
     secrets = sources.secrets if sources and any(map(_HOST_KEY.fullmatch, settings)) else {}
     for name, host in settings.items():
         if not (key := _HOST_KEY.fullmatch(name)) or pattern("outside.others").search(name):
@@ -157,22 +155,23 @@ def _parse_variables(settings: Mapping[str, str], kind: str, sources: Sources | 
 def _config_blocks(text: str) -> Iterator[dict[str, str]]:
     """Yield each run of equally indented `key: value` or `key = value` lines of a configuration file as a dict.
 
-    Keys are prefixed with the heading above them, so `host` below `db:` becomes DB_HOST. Secrets are left out.
+    Keys are prefixed with the heading above them, so `host` below `db:` becomes DB_HOST. Secrets are left out, and some
+    of the dicts are empty.
     """
     block: dict[str, str] = {}
-    depth = -1
-    above = title = ""
+    block_indent = -1
+    pending_heading = heading = ""
     for line in text.splitlines():
         field, indent = _FIELD.fullmatch(line), len(line) - len(line.lstrip())
-        if not (field and field[2]) or indent != depth:
+        if not (field and field[2]) or indent != block_indent:
             yield block
-            block, depth, title = {}, indent, re.sub(r"\W", "", above)
+            block, block_indent, heading = {}, indent, re.sub(r"\W", "", pending_heading)
         if field and field[2] and not _is_secret(field[1]):
-            block[f"{title}_{field[1]}".replace(".", "_").upper()] = field[2]
+            block[f"{heading}_{field[1]}".replace(".", "_").upper()] = field[2]
         if field and field[2]:
-            above = ""
+            pending_heading = ""
         else:
-            above, depth = line[:40], -1
+            pending_heading, block_indent = line[:40], -1
     yield block
 
 
@@ -197,12 +196,12 @@ def _address_from_fields(
     if host_port := _HOST_PORT.fullmatch(first_value("host", "server")):
         port, user = host_port[2] or first_value("port"), first_value("user", "username", "userid")
         yield Address(
-            host_port[1].strip("[]").rstrip(".").lower(),
-            int(port) if re.fullmatch(r"[0-9]{1,5}", port) and int(port) < 2**16 else 0,
-            kind_is_known,
-            bool(_TLS.fullmatch(first_value("sslmode", "ssl", "tls", "usetls", "usessl"))),
-            plain_name(user),
-            secret_reference(user),
-            secret_reference(first_value("password", "pass", "pwd", "auth")),
-            plain_name(first_value("dbname", "database", "db", "name")),
+            host=host_port[1].strip("[]").rstrip(".").lower(),
+            port=int(port) if re.fullmatch(r"[0-9]{1,5}", port) and int(port) < 2**16 else 0,
+            told=kind_is_known,
+            tls=bool(_TLS.fullmatch(first_value("sslmode", "ssl", "tls", "usetls", "usessl"))),
+            user=plain_name(user),
+            user_from=secret_reference(user),
+            password=secret_reference(first_value("password", "pass", "pwd", "auth")),
+            database=plain_name(first_value("dbname", "database", "db", "name")),
         )

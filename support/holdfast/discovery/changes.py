@@ -28,9 +28,8 @@ def with_fixes(installation: DiscoveredComponent | None, findings: Iterable[Find
 def with_health_page(installation: DiscoveredComponent, entry: WorkloadSection) -> DiscoveredComponent:
     """Return the discovered application with its fixes rebuilt to use the profile's `health` path for probes."""
     port = entry.health_port or entry.port
-    if (
-        installation.section != "workloads" or not entry.health or not port or "?" in entry.health
-    ):  # a query may hold a key
+    # A path with a query string is not used, because it may hold an API key.
+    if installation.section != "workloads" or not entry.health or not port or "?" in entry.health:
         return installation
     installation = replace(
         installation, entry={**installation.entry, _HEALTH_PAGE: {"path": entry.health, "port": port}}
@@ -39,9 +38,7 @@ def with_health_page(installation: DiscoveredComponent, entry: WorkloadSection) 
 
 
 def _changes_for(installation: DiscoveredComponent, finding: Finding) -> list[Change]:
-    """Return the changes that fix a finding without losing data. A store-specific fix is preferred to the
-    general one.
-    """
+    """Return the changes that fix a finding without losing data, preferring a store-specific fix."""
     changes: Sequence[Change] = ()
     if finding.rule in installation.changes:
         changes = installation.changes[finding.rule](finding)

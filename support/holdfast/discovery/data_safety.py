@@ -93,11 +93,9 @@ def _save_and_restore(workload: DeclaredWorkload, data: StoreData, warning: str)
 
     The backup uses `set -C`, so that pasting it a second time cannot overwrite the only copy.
     """
-    namespace, target, file = (
-        workload.around.name,
-        f"{workload.kind.lower()}/{workload.name}",
-        f"{workload.name}.{data.suffix}",
-    )
+    namespace = workload.around.name
+    target = f"{workload.kind.lower()}/{workload.name}"
+    file = f"{workload.name}.{data.suffix}"
     shell = ("-c", data.container, "--", "sh", "-c")
     save = kubectl(namespace, "exec", workload.pods[0]["metadata"]["name"], *shell, data.save)
     restore = kubectl(namespace, "exec", "-i", target, *shell, data.restore)

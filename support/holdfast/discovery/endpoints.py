@@ -154,7 +154,8 @@ def _is_shared(service: Json, workload: DeclaredWorkload) -> bool:
 def _single_pod_services(workload: DeclaredWorkload, *, fails_over: bool) -> list[Json]:
     """Return the Services that select only the store's primary pod, by its name or by a label set at run time.
 
-    If each pod has such a Service, they only address the members. The first pod's then counts only without failover.
+    Without failover, pod 0 is taken to be the primary. With failover, the result is empty if several pods have a
+    Service of their own, because such Services do not follow the primary.
     """
     pods = {pod["metadata"]["name"]: pod["metadata"].get("labels") or {} for pod in workload.pods}
     if not pods and workload.kind == "StatefulSet":

@@ -47,9 +47,11 @@ def stores_outside(
     kind: str,
     describe: Callable[[DiscoveredComponent, Address], DiscoveredComponent],
 ) -> Iterator[DiscoveredComponent]:
-    """Yield each external store of one technology that the namespace `around` refers to.
+    """Yield each store outside the cluster that a namespace's Services or workloads refer to.
 
-    `describe` adds the account to the store's profile entry.
+    `around` is the namespace's snapshot, `clients` are the workloads whose settings are searched, and `kind` is the
+    technology, such as "postgres". `describe` is called with each testable store and its address, and returns the store
+    with the credentials added to its profile entry.
     """
     is_outside = cache(partial(_is_outside, around))
     external_services = dict(_external_services(around, is_outside))
@@ -90,7 +92,14 @@ def _describe_store(kind: str, host: str, port: int, references: Sequence[_Store
     entry: dict[str, Any] = {"external": {"host": host, "port": port}}
     comments = {"external": "check that this is the store you want to test: holdfast will sign in to it"}
     return DiscoveredComponent(
-        kind, name, f"a {title} {location}", entry, (), [_NOT_CHECKED], comments, ways=services, clients=clients
+        kind,
+        name,
+        f"a {title} {location}",
+        entry,
+        unseen=[_NOT_CHECKED],
+        comments=comments,
+        ways=services,
+        clients=clients,
     )
 
 

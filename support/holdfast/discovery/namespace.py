@@ -146,7 +146,14 @@ def read_namespace(cluster: Cluster, name: str) -> Namespace:
         unread.append(f"{kind}: {response.reason}")
     timed_out = any(isinstance(responses[kind], Unreachable) for kind in (*_KINDS, *_ROUTES))
     return Namespace(
-        name, objects, unread, any(map(is_ingress_pod, controllers)), controllers, classes, cluster, timed_out
+        name,
+        objects,
+        unread,
+        entrance=any(map(is_ingress_pod, controllers)),
+        controllers=controllers,
+        classes=classes,
+        cluster=cluster,
+        silent=timed_out,
     )
 
 

@@ -95,9 +95,7 @@ def proxies_in(workload: DeclaredWorkload, ports: Collection[int], kind: str) ->
 
 
 def _configuration_texts(workload: DeclaredWorkload) -> list[str]:
-    """Return every text that may hold a proxy's configuration: mounted files, environment variables and the
-    command.
-    """
+    """Return every text that may hold a proxy's configuration: mounted files, variables and the command."""
     main, *init_containers = map(
         workload.sources, (workload.containers[0], *workload.template.get("initContainers", []))
     )

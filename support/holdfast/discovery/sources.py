@@ -23,9 +23,7 @@ class Sources:
 
     @property
     def settings(self) -> dict[str, str]:
-        """The container's environment variables, with ConfigMap references resolved. Values from a Secret
-        are empty.
-        """
+        """The container's environment variables, with ConfigMap references resolved and Secret values empty."""
         variables: dict[str, str] = {}
         for source in self.container.get("envFrom", []):
             data = self._config_map(source.get("configMapRef", {}).get("name", ""))
@@ -95,8 +93,9 @@ class Sources:
         return "", ""
 
     def resolve_credential(self, word: str) -> str:
-        """Resolve a shell word such as `$(PASSWORD)` or `$(cat /a/file)` to `<secret>/<key>` or `env:NAME`,
-        or else "".
+        """Resolve a shell word such as `$(PASSWORD)` or `$(cat /a/file)` to `<secret>/<key>` or `env:NAME`.
+
+        Return "" if its source is not found.
         """
         if read := re.search(r"(?:cat|<)\s+\"?(/[^\s)\"`]+)", word):
             return self.secret_at_path(read[1])
@@ -133,9 +132,7 @@ class Sources:
         return None
 
     def mounted_key(self, key: str) -> str:
-        """Return `<secret>/<key>` if exactly one key of the mounted Secrets matches the pattern `key`, and otherwise
-        "".
-        """
+        """Return `<secret>/<key>` if exactly one key of the mounted Secrets matches the pattern `key`, or ""."""
         secrets = [source["secret"] for _, source in self._mounts() if "secret" in source]
         matches: list[str] = []
         for name in {secret.get("secretName") or secret["name"] for secret in secrets}:

@@ -15,9 +15,7 @@ _HOST = r"([a-z0-9][a-z0-9.-]*+)(?![\w$])"
 
 
 def hosts_in(text: str, ports: Collection[int]) -> frozenset[str]:
-    """Return the hosts that a proxy's configuration mentions with one of these ports, or in a setting such
-    as `host=`.
-    """
+    """Return the hosts that a proxy's configuration names with one of these ports, or in a setting like `host=`."""
     with_port = re.findall(rf"(?<![\w.$}})-]){_HOST}:(?:{'|'.join(map(str, ports))})\b", text)
     without_port = re.findall(rf"(?m)(?:{pattern('any.upstream').pattern}){_HOST}", text)
     return frozenset((*with_port, *without_port))

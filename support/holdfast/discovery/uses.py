@@ -11,6 +11,8 @@ from holdfast.discovery.hints import pattern
 from holdfast.discovery.sources import Sources
 from holdfast.discovery.workload import DeclaredWorkload, DiscoveredComponent
 
+# A possible host name. The groups are its first label, the rest of its domain, and the start of a port.
+# The lookahead rules out URL schemes, user names, and the keys of settings.
 _NAME = re.compile(r"(?<![\w.-])([a-z0-9][a-z0-9-]*+)((?:\.[a-z0-9-]+)*+)(?!://|[^\s/,]*@|\w|\s*=|:\s)(:\d)?")
 # What stands before a host: the beginning of a URL, or a word such as host= or --server.
 _HOST_PREFIX = re.compile(r"""(//|@|((host|addr|server|endpoint)\w*|\s-h)["']?[\s=:,]+["'\[(]*)$""", re.IGNORECASE)
@@ -18,8 +20,8 @@ _PREFIX_WINDOW = 40  # characters before a name
 _NON_HOST_VARIABLE = re.compile(
     r"(USER(NAME)?|(?<!HOST)NAME|DB|DATABASE|ENGINE|TYPE|DRIVER|BACKEND|CLIENT|PASSWORD|PREFIX)$"
 )
-_USES_COMMENT = "the website's pods refer to these stores' Services or Secrets; WB-111 crashes each store"
-_EXTERNAL_USES_COMMENT = "the website's pods refer to these stores; for an external store, WB-111 needs its `fail_over`"
+_USES_COMMENT = "the website's pods refer to these stores' Services or Secrets; a scenario crashes each store"
+_EXTERNAL_USES_COMMENT = "the website's pods refer to these stores; to test an external one, set its `fail_over`"
 _UNREAD_ADDRESS = "the address in {}, which is in a Secret. If the store is outside the cluster, add it with `external`"
 
 
@@ -114,9 +116,7 @@ def _local_hosts(text: str, variable_values: set[str], namespace: str) -> Iterat
 
 
 def referenced_names(workload: DeclaredWorkload) -> set[str]:
-    """Return what a workload's configuration refers to: host names in its namespace, and "secret <name>"
-    for Secrets.
-    """
+    """Return what a workload's configuration refers to: hosts in its namespace, and Secrets as "secret <name>"."""
     names = set[str]()
     for container in workload.containers:
         sources = Sources(workload.around, workload.template, container)

@@ -21,7 +21,7 @@ from holdfast.profiles.workload import Autoscaler
 
 _URL_COMMENT = "add `contains` with some text from the page; otherwise even an empty page passes"
 _PAGE_COMMENT = "only this path is routed here; if it is not a page, use a page below it, or set `status`"
-_BYPASS_NOTE = "requests from inside the cluster {}; set `from_outside` in the profile to test through it too"
+_BYPASS_NOTE = "requests from inside the cluster {}; set `from_outside` in the profile to test the public route too"
 
 Port = tuple[Json, Json]  # a Service, and one of its ports
 
@@ -35,7 +35,7 @@ class _Site:
     backends: Sequence[Port]
     comment: str = ""
     risks: Sequence[str] = ()
-    skipped: str = ""  # completes "requests from inside the cluster ...", where they do not pass a load balancer
+    bypass: str = ""  # completes "requests from inside the cluster ...", where they do not pass a load balancer
 
 
 def websites(namespace: Namespace, programs: Sequence[DeclaredWorkload]) -> Iterator[DiscoveredComponent]:
@@ -77,7 +77,8 @@ def unresolved_route_notes(namespace: Namespace, components: Sequence[Discovered
         for workload in component.covers:
             known.update(service["metadata"]["name"] for service in workload.services)
     unresolved = (route for route in namespace.routes if route.service not in known)
-    return list(dict.fromkeys(f"what serves {route.source} behind the Service {route.service}" for route in unresolved))
+    notes = (f"which workload is behind the Service {route.service} of {route.source}" for route in unresolved)
+    return list(dict.fromkeys(notes))
 
 
 def _describe_website(site: _Site, names: Sequence[str], server: Mapping[str, Any]) -> DiscoveredComponent:
@@ -89,9 +90,9 @@ def _describe_website(site: _Site, names: Sequence[str], server: Mapping[str, An
             entry["page"] = health_path
         comments["page"] = _PAGE_COMMENT
     summary = f"a website at {entry['url']}{entry.get('page', '')}, served by {', '.join(names)}"
-    unseen = [_BYPASS_NOTE.format(site.skipped)] if site.skipped else []
+    notes = [_BYPASS_NOTE.format(site.bypass)] if site.bypass else []
     return DiscoveredComponent(
-        "web", site.name, summary, {**entry, "workloads": list(names)}, site.risks, unseen, comments
+        "web", site.name, summary, {**entry, "workloads": list(names)}, site.risks, notes, comments
     )
 
 
@@ -130,11 +131,9 @@ def _routed_sites(namespace: Namespace, by_service: Mapping[str, Sequence[Declar
             yield _Site(public + suffix, entry, backends, "", risks, _describe_bypass(namespace, first))
         else:  # the route's address is unknown, so requests go to the Service
             comment = f"customers come through {first.source}: set `url` and `address` to match it"
-            name, skipped = (
-                f"{first.body['metadata']['name']}{suffix} site",
-                bypass_phrase(describe_balancer((), [first])),
-            )
-            yield _Site(name, _service_url_entry(*backends[0]), backends, comment, risks, skipped)
+            name = f"{first.body['metadata']['name']}{suffix} site"
+            bypass = bypass_phrase(describe_balancer((), [first]))
+            yield _Site(name, _service_url_entry(*backends[0]), backends, comment, risks, bypass)
 
 
 def _describe_bypass(namespace: Namespace, route: Route) -> str:
@@ -169,7 +168,7 @@ def _load_balancer_sites(namespace: Namespace, by_service: Mapping[str, Sequence
                 f"{name} site",
                 _service_url_entry(service, port, bracket_ipv6(address)),
                 [(service, port)],
-                skipped=bypass_phrase(describe_bypassed_balancer([service], [address])),
+                bypass=bypass_phrase(describe_bypassed_balancer([service], [address])),
             )
 
 
@@ -186,9 +185,7 @@ def _internal_sites(namespace: Namespace, by_service: Mapping[str, Sequence[Decl
 
 
 def _http_ports(namespace: Namespace, by_service: Mapping[str, Sequence[DeclaredWorkload]]) -> Iterator[Port]:
-    """Yield each Service with its first HTTP port. Those with the most workloads come first, and headless
-    ones last.
-    """
+    """Yield each Service with its first HTTP port, those with the most workloads first and headless ones last."""
     services = [body for body in namespace.all("services") if body["metadata"]["name"] in by_service]
     for service in sorted(services, key=lambda body: (_is_headless(body), -len(by_service[body["metadata"]["name"]]))):
         workload, ports = by_service[service["metadata"]["name"]][0], service["spec"].get("ports", [])

@@ -9,7 +9,7 @@ from holdfast.discovery.hints import first_matching_name, pattern
 from holdfast.discovery.uses import referenced_names
 from holdfast.discovery.workload import DeclaredWorkload, DiscoveredComponent, program_of
 
-_BACKGROUND_COMMENT = "add `job` and `running` to test background jobs; otherwise WB-115 is skipped"
+_BACKGROUND_COMMENT = "add `job` and `running` to test background jobs; otherwise their scenario (WB-115) is skipped"
 
 
 def with_workers(
@@ -51,8 +51,9 @@ def with_workers(
 
 
 def _detect_worker(workload: DeclaredWorkload) -> Iterator[DiscoveredComponent]:
-    """Yield a profile entry if the workload is a job worker, judging by its command or, without a Service,
-    its name.
+    """Yield a profile entry if the workload is a job worker.
+
+    A worker is recognised by its command or, if it has no Service, by its name.
     """
     commands = [(container, workload.sources(container).command) for container in workload.containers]
     known = [

@@ -136,8 +136,7 @@ class DeclaredWorkload:
         replica_sets = self.around.index("replicasets").by_name
 
         def owns(body: Json) -> bool:
-            """Return whether this workload owns the pod or ReplicaSet. An unreadable ReplicaSet is assumed to be its
-            own.
+            """Return whether this workload owns the pod or ReplicaSet. If a ReplicaSet is unreadable, assume so.
 
             The selector is not enough, because that of a stable Deployment may match its canary too.
             """
@@ -154,15 +153,11 @@ class DeclaredWorkload:
 
     @cached_property
     def services(self) -> Sequence[Json]:
-        """The Services that select the workload's pods, including those that select a role that no pod has
-        right now.
-        """
+        """The Services that select the workload's pods, including those for a role that no pod has right now."""
         pod_names, pods = {pod["metadata"]["name"] for pod in self.pods}, self.around.index("pods")
 
         def selects_workload(selector: Mapping[str, str]) -> bool:
-            """Return whether a selector matches this workload's template or pods, or currently matches no
-            pod at all.
-            """
+            """Return whether a selector matches this workload's template or pods, or matches no pod at all."""
             if any(selector.items() <= part.labels.items() for part in self.parts):
                 return True
             selected = {pod["metadata"]["name"] for pod in pods.selected({"matchLabels": selector})}
@@ -203,8 +198,9 @@ class DeclaredWorkload:
         return [service for service in self.services if service["spec"].get("clusterIP") != "None"] or self.services[:1]
 
     def entry(self, container: Json, usual_port: int = 0) -> dict[str, Any]:
-        """Return the profile keys that identify the workload and this container. `port` is omitted if it is
-        `usual_port`.
+        """Return the profile keys that identify the workload and this container.
+
+        The key `port` is omitted if it equals `usual_port`.
         """
         keys: dict[str, Any] = {self.kind.lower(): self.names if self.others else self.name}
         if self.kind not in _KINDS.values():
@@ -254,9 +250,7 @@ class DeclaredWorkload:
         return None
 
     def _is_private_sidecar(self, container: Json) -> bool:
-        """Return whether the container is a sidecar of a Deployment whose Services lead only to its first
-        container.
-        """
+        """Return whether this is a sidecar of a Deployment whose Services lead only to its first container."""
         if self.kind != "Deployment" or container["name"] == self.containers[0]["name"]:
             return False
         exposed: set[int] = set()
@@ -353,9 +347,7 @@ class DeclaredWorkload:
         ]
 
     def volume(self, container: Json) -> dict[str, Any]:
-        """Return the profile's `volume` key for the first claim template that the container mounts, or an
-        empty dict.
-        """
+        """Return the profile's `volume` key for the first claim template that the container mounts, or {}."""
         paths = {mount["name"]: mount["mountPath"] for mount in container.get("volumeMounts", [])}
         for claim in () if self.others else self.body["spec"].get("volumeClaimTemplates", []):
             name, size = claim["metadata"]["name"], claim["spec"]["resources"]["requests"]["storage"]
@@ -421,7 +413,9 @@ def merge_workloads(several: Sequence[DeclaredWorkload]) -> DeclaredWorkload:
     Those of another kind than the first are left out, because one profile entry cannot mix kinds.
     """
     first = several[0]
-    others = [workload for workload in several[1:] if workload.kind == first.kind in ("Deployment", "StatefulSet")]
+    if first.kind not in ("Deployment", "StatefulSet"):
+        return first
+    others = [workload for workload in several[1:] if workload.kind == first.kind]
     return replace(first, others=others) if others else first
 
 

@@ -116,7 +116,7 @@ def _validate_target(text: str) -> str:
 def _validate_value_name(text: str) -> str:
     """Require the name of a placeholder's value to be an ASCII identifier."""
     if not re.fullmatch(r"[A-Za-z_]\w*", text, re.ASCII):
-        raise ValueError(f"{text!r} is not a valid name for a value: use letters, digits and _")
+        raise ValueError(f"{text!r} is not a valid name for a value: use letters, digits and _, with no digit first")
     return text
 
 
@@ -135,7 +135,7 @@ def _validate_comparison(expected: Any) -> Any:
     if "matches" in expected:
         expected = expected | {"matches": _validate_regex(str(_number_to_text(expected["matches"])))}
     if not isinstance(expected.get("exists", True), bool):
-        raise ValueError("exists takes true or false")
+        raise ValueError("`exists` takes true or false")
     for key in {"count", "at_least", "at_most"} & expected.keys():
         if not any(form.fullmatch(str(_number_to_text(expected[key]))) for form in (exact.NUMBER, PLACEHOLDER)):
             raise ValueError(f"{key} takes a number")
@@ -336,8 +336,9 @@ class Action(Section):
 
     @property
     def signs_in(self) -> bool:
-        """Whether the action looks like a sign-in: it sets headers for later requests, or sends a secret and writes
-        nothing.
+        """Whether the action looks like a sign-in.
+
+        It does if it sets headers for later requests, or if it sends a secret and writes nothing.
         """
         sent = placeholders([self.json, self.form, self.text])
         sends_credentials = self.basic or any(":" in name for name in sent)

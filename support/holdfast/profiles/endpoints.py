@@ -19,8 +19,9 @@ _ADDRESS = re.compile(r"[a-z0-9][a-z0-9.-]*(:\d{1,5})?")
 
 @dataclass(frozen=True, slots=True)
 class WriteEndpoint:
-    """An endpoint for writes. Without a port, `name` is what clients query to find the primary, such as
-    "Sentinels".
+    """An endpoint through which clients write to a store.
+
+    Without a port, `name` is what clients query to find the primary, such as "Sentinels".
     """
 
     name: str  # a Service, or <pod>.<Service>, or several of these with commas between them
@@ -100,9 +101,7 @@ class EndpointsSection(StoreSection):
         return list(dict.fromkeys(self.parse_endpoint(name) for name in names if name))
 
     def parse_endpoint(self, word: str) -> WriteEndpoint:
-        """Parse `word`, one item of `writes_to`. A missing port is taken from the key `service`, or else
-        from `port`.
-        """
+        """Parse one item of `writes_to`. A missing port is taken from the key `service`, or else from `port`."""
         if word in self.asked:
             return WriteEndpoint(word, 0, word)
         if "," in word:

@@ -50,7 +50,7 @@ def file_of(name: str) -> Path:
 
 
 def read(file: Path) -> yaml_files.YamlDocument:
-    """Parse a profile's YAML file without validating it. Raises Unreadable."""
+    """Parse a profile's YAML file without validating it. Raises UnreadableYaml."""
     return yaml_files.read(file, unquoted=_interpret_unquoted)
 
 
@@ -88,7 +88,7 @@ def _interpret_unquoted(value: Any, text: str, key_path: yaml_files.YamlKeyPath)
     if not text and inside_action_key and (len(key_path) > 6 or key_path[4] not in ("expect", "keep")):
         if key_path[4] in ("form", "query") and not key_path[6:]:
             return ""
-        raise ValueError('has a key without a value: put a {name} in quotes, as in "{id}", or write null')
+        raise ValueError('has a key without a value: put a placeholder in quotes, as in "{id}", or write null')
     if not text:
         body_path = key_path[4:] if key_path[2:4] == ("write", "body") else ()
         if body_path[1:] and body_path[-1] == "id":
@@ -102,8 +102,11 @@ def _interpret_unquoted(value: Any, text: str, key_path: yaml_files.YamlKeyPath)
 
 
 def _preserve_digits(number: float, text: str, key_path: yaml_files.YamlKeyPath) -> Any:
-    """Return a YAML number with its original digits if it is sent or compared, so that 1.10 does not become 1.1."""
-    key = key_path[4:6] if key_path[2:3] == ("actions",) else ()
+    """Return a YAML number with its original digits if it is part of a request, an expected response or a variable.
+
+    Otherwise 1.10 would be sent as 1.1. Numbers elsewhere in the profile are returned unchanged.
+    """
+    key = key_path[4:6] if key_path[2:3] == ("actions",) else ()  # what follows web.<site>.actions.<name>
     if key_path[2:4] == ("write", "body") or key == ("expect", "json") or (key and key[0] in _JSON_KEYS):
         return exact.number_to_wire(text) if exact.NUMBER.fullmatch(text) else number
     is_text = key and key[0] in _TEXT_KEYS and key != ("expect", "status")

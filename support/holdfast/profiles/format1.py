@@ -53,7 +53,7 @@ def convert_and_warn(body: dict[str, Any], file: Path) -> dict[str, Any]:
     noted = os.environ.get(_WARNED_VARIABLE, "")
     if str(file.absolute()) not in noted.splitlines():
         os.environ[_WARNED_VARIABLE] = f"{noted}\n{file.absolute()}"
-        sys.stderr.write(f"{file.name} is in format 1 (c1a437c); `holdfast upgrade {file}` converts it. {note}\n")
+        sys.stderr.write(f"{file.name} is in format 1, which is old; `holdfast upgrade {file}` converts it. {note}\n")
     return new
 
 
@@ -81,7 +81,10 @@ def _flatten(node: Any, path: YamlKeyPath) -> Iterator[tuple[YamlKeyPath, Any]]:
 
 
 def _current_key_path(path: YamlKeyPath) -> tuple[YamlKeyPath, str]:
-    """Return the current path for a key path of format 1, or () if it is obsolete, and a suffix for its value."""
+    """Translate a key path of format 1. Return the current path, and text to append to the key's value.
+
+    The path is () if the key is obsolete or unknown.
+    """
     for old, new in upgrade_table("profile_keys").items():
         keys = old.split(".")
         if len(keys) <= len(path) and all(key in ("*", actual) for key, actual in zip(keys, path, strict=False)):

@@ -40,9 +40,7 @@ def limit_type_errors(limits: Mapping[str, ChangedLimit]) -> Iterator[str]:
 
 
 def _step_template(step_text: str) -> str:
-    """Return a step's text with its quantities replaced by their types, such as `<time>`, and without
-    plural endings.
-    """
+    """Return a step's text without plural endings, and with each quantity replaced by its type, like `<time>`."""
     for kind, amount in _AMOUNTS.items():
         step_text = re.sub(rf"(?<![\w.]){amount}(?!\w)", kind, step_text)
     return re.sub(r"s\b", "", step_text)

@@ -15,7 +15,7 @@ ErrorLocation = tuple[int | str, ...]  # keys and names from the top of the file
 
 MAX_REPORTED_ERRORS = 50  # mistakes reported for one file: more do not help, and each takes time to explain
 
-_MISSING, _UNKNOWN, _CHECKED, _VALUE = "missing", "extra_forbidden", "value_error", "value"
+_MISSING_KEY, _UNKNOWN_KEY, _VALIDATOR_ERROR, _INVALID_VALUE = "missing", "extra_forbidden", "value_error", "value"
 # These replace pydantic's messages, which quote regular expressions or use a parser's terms.
 _PLAIN_MESSAGES = {
     "string_pattern_mismatch": "the value has the wrong format",
@@ -33,13 +33,13 @@ def describe_errors(error: ValidationError, model: type[BaseModel], parent_key: 
     errors = [
         _collapse_union_error(*_parse_error(details), model) for details in error.errors()[: 4 * MAX_REPORTED_ERRORS]
     ]
-    misspelt = {(location[:-1], _closest_key(location, model)) for kind, location, _ in errors if kind == _UNKNOWN}
+    misspelt = {(location[:-1], _closest_key(location, model)) for kind, location, _ in errors if kind == _UNKNOWN_KEY}
     messages = {
         location: _format_error(kind, location, message, model, parent_key)
         for kind, location, message in reversed(errors)
     }
     redundant = [
-        location for kind, location, _ in errors if kind == _MISSING and (location[:-1], location[-1]) in misspelt
+        location for kind, location, _ in errors if kind == _MISSING_KEY and (location[:-1], location[-1]) in misspelt
     ]
     return [text for location, text in reversed(messages.items()) if location not in redundant]
 
@@ -48,9 +48,13 @@ def _parse_error(error: Mapping[str, Any]) -> tuple[str, ErrorLocation, str]:
     """Return the type, key path and message of a pydantic error, with a better message for common YAML mistakes."""
     kind, value = error["type"], error["input"]
     if kind.endswith("_type") and kind != "model_type" and value in ({}, None):
-        return _VALUE, error["loc"], "it has no value; text that begins with # needs quotes"
-    if kind not in (_MISSING, _UNKNOWN) and isinstance(value, str) and "${" in value:
-        return _VALUE, error["loc"], "it contains a variable, which is replaced only if it is listed under `variables`"
+        return _INVALID_VALUE, error["loc"], "it has no value; text that begins with # needs quotes"
+    if kind not in (_MISSING_KEY, _UNKNOWN_KEY) and isinstance(value, str) and "${" in value:
+        return (
+            _INVALID_VALUE,
+            error["loc"],
+            "it contains a variable, which is replaced only if it is listed under `variables`",
+        )
     return kind, error["loc"], error["msg"]
 
 
@@ -62,7 +66,7 @@ def _collapse_union_error(
         section = _section_at(model, location[: end - 1])
         field = section.model_fields.get(str(location[end - 1])) if section else None
         if field and _is_union(field.annotation):
-            return _VALUE, location[:end], "the value is not valid"
+            return _INVALID_VALUE, location[:end], "the value is not valid"
     return kind, tuple(key for key in location if key != "[key]"), message
 
 
@@ -82,20 +86,20 @@ def _closest_key(location: ErrorLocation, model: type[BaseModel]) -> str:
 
 def _format_error(kind: str, location: ErrorLocation, message: str, model: type[BaseModel], parent_key: str) -> str:
     """Return the message for one validation error, with the key's path and a description of what is expected."""
-    if not location and kind == _CHECKED:
+    if not location and kind == _VALIDATOR_ERROR:
         return f"{message.removeprefix('Value error, ')}."
     if not location:
         return f"it has no keys: at least {', '.join(_required_keys(model))} are needed."
     *path, key = location
     section = _section_at(model, path)
     section_path = ".".join(map(str, [parent_key, *path] if parent_key else path)) or "the profile"
-    if kind == _UNKNOWN and section:
+    if kind == _UNKNOWN_KEY and section:
         if meant := _closest_key(location, model):
             description = _key_description(section, meant)
             return f"{section_path} has no key {key!r}. Did you mean {meant!r}? Expected: {description}."
         hint = " That key belongs at the top level." if key in model.model_fields and not parent_key else ""
         return f"{section_path} has no key {key!r}; it may have {', '.join(section.model_fields)}.{hint}"
-    if kind == _MISSING and section:
+    if kind == _MISSING_KEY and section:
         return f"{section_path} lacks {key!r}: {_key_description(section, str(key))}."
     key_path = ".".join(map(str, [parent_key, *location] if parent_key else location)) or "the profile"
     description = _key_description(section, str(key)) if section else ""

@@ -213,9 +213,7 @@ class Profile(_Stores):
 
     @property
     def nouns(self) -> list[str]:
-        """The generic names by which features may refer to a store: "database", "cache", and those of this profile's
-        stores.
-        """
+        """The generic names by which features refer to stores: "database", "cache", and any others in use here."""
         return nouns_of(key for key in KINDS if getattr(self, key))
 
     def runs_per_entry(self, folder: str) -> bool:
@@ -224,9 +222,7 @@ class Profile(_Stores):
 
     @property
     def entries(self) -> Mapping[str, WorkloadSection]:
-        """Every entry that has pods, by name: applications, stores in the cluster, and their companions, such as
-        Sentinels.
-        """
+        """Every entry that has pods, by name: applications, in-cluster stores, and companions like Sentinels."""
         stores = {name: entry for name, entry in self.stores.items() if entry.has_pods}
         companions: dict[str, WorkloadSection] = {}
         for name, store in stores.items():
@@ -242,9 +238,7 @@ class Profile(_Stores):
         return ""
 
     def section(self, word: str) -> Mapping[str, Any]:
-        """Return the entries under the top-level key `word`. For a generic name such as "database", return those
-        stores.
-        """
+        """Return the entries under the top-level key `word`, or the stores with a generic name like "database"."""
         if word not in type(self).model_fields or word in self.nouns:
             return {name: entry for name, entry in self.stores.items() if entry.noun == word}
         entries: Mapping[str, Any] = getattr(self, word)

@@ -32,7 +32,7 @@ class ChangedLimit(Section):
     @model_validator(mode="before")
     @classmethod
     def _collect_replacements(cls, raw: Any) -> Any:
-        """Move every key other than `validate_reason` into `words`, the mapping from old text to new text."""
+        """Move every key other than `reason` into `words`, the mapping from old text to new text."""
         if not isinstance(raw, dict) or "words" in raw:
             return raw
         if empty := [key for key, value in raw.items() if key != "reason" and value in ({}, "", None)]:

@@ -23,8 +23,9 @@ _PAIR = re.compile(
 
 
 def contexts_in(file: Path) -> list[str]:
-    """Return the kubeconfig contexts that a possibly invalid profile seems to name. Raises Unreadable on
-    I/O errors.
+    """Return the kubeconfig contexts that a possibly invalid profile seems to name.
+
+    Raises UnreadableYaml on I/O errors.
     """
     with suppress(yaml_files.UnreadableYaml):
         document = yaml_files.read(file)

@@ -19,8 +19,9 @@ class Section(BaseModel):
     )
 
     def __init_subclass__(cls, **options: Any) -> None:
-        """Register the subclass's file with `inspect`, which would search all modules when pydantic reads its
-        docstrings.
+        """Register the subclass's file with `inspect`.
+
+        Otherwise `inspect` would search all modules when pydantic reads the subclass's docstrings.
         """
         super().__init_subclass__(**options)
         if file := getattr(sys.modules.get(cls.__module__), "__file__", None):
@@ -39,9 +40,8 @@ class Section(BaseModel):
     @classmethod
     def _no_amount_is_negative(cls, value: Any, info: ValidationInfo) -> Any:
         """Reject negative numbers, except in free-form values. A subclass may override this validator by name."""
-        is_free_form = Any in get_args(
-            cls.model_fields[info.field_name or ""].annotation
-        )  # such as the body of a request
+        # The body of a request, for example, is free-form.
+        is_free_form = Any in get_args(cls.model_fields[info.field_name or ""].annotation)
         if not is_free_form and any(isinstance(item, int | float) and item < 0 for item in _values(value)):
             raise ValueError("it cannot be negative")
         return value

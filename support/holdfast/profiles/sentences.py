@@ -114,17 +114,17 @@ def sign_in_pages(actions: Mapping[str, Action]) -> list[str]:
         if action.sign_in:
             forms.extend(step for step in walk_action(actions, name) if step.form)
     if not forms:
-        forms = [action for action in actions.values() if action.form and action.signs_in and action.sign_in is None][
-            :1
-        ]
+        forms = [action for action in actions.values() if action.form and action.signs_in and action.sign_in is None]
+        forms = forms[:1]
     targets = (getattr(action, action.verb) for action in forms)
     return [urlsplit(target).path.rstrip("/") for target in targets if "{" not in target.partition("?")[0]]
 
 
 def with_raw_cookies(actions: Mapping[str, Action]) -> dict[str, Action]:
-    """Return the actions with `raw` set on each extracted cookie that is later sent in a Cookie header or raw body.
+    """Return the actions with percent-decoding switched off for extracted cookies that are sent back verbatim.
 
-    Nothing would encode the value again there, so it must not be decoded.
+    That applies to a cookie whose value is used in a Cookie header or a `text` body, where nothing would encode it
+    again.
     """
     sent_verbatim: set[str] = set()
     for action in actions.values():
@@ -180,11 +180,8 @@ def mistakes(actions: Mapping[str, Action], journey: Iterable[str]) -> list[str]
 
 def _name_errors(name: str) -> Iterator[str]:
     """Yield what is wrong with the syntax or the parameters of an action's name."""
-    if (
-        name != " ".join(name.split())
-        or not re.match(r"[^\W\d]", name)
-        or re.search("[{}]", _NAME_TOKEN.sub(r"\5", name))
-    ):
+    literal_text = _NAME_TOKEN.sub(r"\5", name)  # group 5 matches a literal character
+    if name != " ".join(name.split()) or not re.match(r"[^\W\d]", name) or re.search("[{}]", literal_text):
         yield "is not a valid name: begin with a verb, put one space between words, and write a parameter as {word}"
     names = parameters(name)
     has_invalid = any(word in BUILT_IN or not re.fullmatch(r"[A-Za-z_]\w*", word, re.ASCII) for word in names)

@@ -93,8 +93,9 @@ class StopCondition(Section):
     @field_validator("query")
     @classmethod
     def _validate_query(cls, query: str) -> str:
-        """Reject common PromQL mistakes that need no parser. `holdfast profile check` tests the query on
-        Prometheus.
+        """Reject common PromQL mistakes that can be found without a parser.
+
+        `holdfast profile check` also tests the query on Prometheus.
         """
         bare = _QUOTED.sub(" ", query)
         if non_ascii := re.search(r"[^\x00-\x7f]", bare):
@@ -106,7 +107,10 @@ class StopCondition(Section):
         if re.search(r"""[()\[\]{}"'`]""", bare):
             raise ValueError("its brackets or quotes do not match; in YAML, put the whole query in single quotes")
         if _TRAILING_COMPARISON.search(bare):
-            raise ValueError("a comparison leaves no result while it is false; put the number under `above` or `below`")
+            raise ValueError(
+                "the query must not end in a comparison, because a comparison leaves no result while it is false; "
+                "put the number under `above` or `below`"
+            )
         return query.strip()
 
     @field_validator("headers", mode="before")
@@ -136,7 +140,10 @@ class StopCondition(Section):
         if self.query and (parts.query or parts.fragment or re.search(r"/(api/v1.*|graph/?|query/?)$", parts.path)):
             raise ValueError("`url` is the base URL of Prometheus: leave out /api/v1, /graph and whatever follows")
         if self.above is not None and self.below is not None and self.below > self.above:
-            raise ValueError(f"every number is above {self.above:g} or below {self.below:g}; swap the two")
+            raise ValueError(
+                f"`below` ({self.below:g}) is greater than `above` ({self.above:g}), "
+                "so any value would stop the run; swap the two"
+            )
         return self
 
     @model_validator(mode="after")

@@ -48,9 +48,7 @@ class Server(WorkloadSection):
         return ""
 
     def labels_behind(self, service: str) -> Mapping[str, str]:
-        """Return the role labels, such as that of the primary, that pods behind this Service must have. By default
-        none.
-        """
+        """Return the role labels, such as the primary's, that pods behind this Service must have, if any."""
         del service
         return {}
 
@@ -81,9 +79,7 @@ class StoreSection(Server):
     @field_validator("fail_over", mode="before")
     @classmethod
     def _validate_fail_over_command(cls, value: Any) -> Any:
-        """Require a non-empty list of arguments. Errors never repeat the value, because an argument may be
-        a secret.
-        """
+        """Require a non-empty list of arguments. Errors never repeat the value, because it may hold a secret."""
         if not isinstance(value, list) or not value:
             raise ValueError("write a list, the program first: [aws, rds, failover-db-cluster, ...]")
         arguments = [str(argument) if type(argument) is int else argument for argument in value]
@@ -158,16 +154,12 @@ class StoreSection(Server):
 
     @property
     def unproven_recovery(self) -> str:
-        """A phrase for the part of this setup that is not known to recover from a total outage, or "" if
-        all of it is.
-        """
+        """A phrase for the part of this setup that is not known to recover from a total outage, or ""."""
         return "" if self.recovers_from_outage else "this kind of store"
 
     @property
     def failover(self) -> object:
-        """A true value, such as the failover manager's settings, if the store survives the loss of a member
-        by itself.
-        """
+        """A true value, such as the failover manager's settings, if the store fails over automatically."""
         return self.min_pods > 1
 
     @property

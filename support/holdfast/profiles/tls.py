@@ -31,9 +31,7 @@ class ClientTls(Section):
 
 
 def section_from_boolean(given: Any) -> Any:
-    """Let a section be written as a boolean: turn `true` into {}, so that all defaults apply, and `false`
-    into None.
-    """
+    """Let a section be written as a boolean: `true` becomes {}, so that defaults apply, and `false` becomes None."""
     if isinstance(given, bool | str) and (word := str(given).lower()) in ("true", "yes", "false", "no"):
         return {} if word in ("true", "yes") else None
     return given

@@ -30,9 +30,7 @@ def validate_reason(value: object) -> object:
 
 
 def validate_opt_in(value: object) -> object:
-    """Validate the reason for an opt-in. Reject a yes or no, a text like "not allowed", and an unfilled
-    placeholder.
-    """
+    """Validate the reason for an opt-in. Reject yes, no, texts like "not allowed", and unfilled placeholders."""
     if _PLACEHOLDER.search(str(value)):
         raise ValueError("this is a placeholder that was not filled in; write the reason, or leave it out")
     text = re.sub(r"data[ _-]?loss", " ", str(validate_reason(value)).lower().replace("n/a", "none"))

@@ -57,8 +57,9 @@ class Write(Section):
             return f"{{{name}}}".join(part.replace("{", "{brace}") for part in text.split("{id}"))
 
         def request_for(verb: str, path: str) -> dict[str, Any]:
-            """Return the action keys that request a record. A server-assigned id may have slashes, so it is not
-            escaped.
+            """Return the action keys that request a record.
+
+            A server-assigned id may have slashes, so it is not escaped.
             """
             page = {"values": {"page": to_template(path, "given")}, verb: "{page}"}
             return page if self.id else {verb: to_template(path)}
@@ -173,7 +174,7 @@ class Web(Section):
     @model_validator(mode="after")
     def _require_https_for_authority(self) -> Web:
         if self.authority and not self.https_address:
-            raise ValueError("authority is named, but url does not begin with https://")
+            raise ValueError("`authority` is set, but `url` does not begin with https://")
         return self
 
     @model_validator(mode="after")
@@ -189,9 +190,7 @@ class Web(Section):
 
     @property
     def default_journey(self) -> tuple[Mapping[str, Action], Journey] | None:
-        """The actions and the journey that the shipped scenarios use, from `journey` or `write`. None if neither is
-        set.
-        """
+        """The actions and the journey that the shipped scenarios use, from `journey` or `write`, or else None."""
         if self.write:
             return self.write.actions, Journey(again=[_WRITE_ACTION])
         return (self.actions, self.journey) if self.journey else None

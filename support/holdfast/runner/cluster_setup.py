@@ -150,14 +150,14 @@ def open_fault_session(
 
 def create_guards(cluster: Cluster, profile: Profile, run: str) -> Guards:
     """Create the safety checks that run before each fault, from the profile's settings."""
-    kube = profile.cluster
+    location = profile.cluster
     return Guards(
         cluster,
         run,
-        kube.context,
-        kube.fingerprint,
-        kube.fault_label,
-        system=kube.namespace,
+        location.context,
+        location.fingerprint,
+        location.fault_label,
+        system=location.namespace,
         parts=profile.entries,
         destructive=not profile.lacks.destructive,
         requires_janitor=True,

@@ -69,18 +69,20 @@ def coverage_lines(verdict: RunVerdict) -> list[str]:
 
     It counts the items that have a checked promise, and names the others.
     """
-    tested_systems = {promises()[judged.id].system for judged in verdict.judged if judged.id in promises()}
+    tested_systems = {
+        promises()[promise_results.id].system for promise_results in verdict.judged if promise_results.id in promises()
+    }
     groups: dict[str, dict[str, bool]] = {}
-    for part in document_items():
-        if part.system in tested_systems:
+    for item in document_items():
+        if item.system in tested_systems:
             checked = any(
-                promises()[promise].tests or _is_conclusive(verdict.for_promise(promise)) for promise in part.promises
+                promises()[promise].tests or _is_conclusive(verdict.for_promise(promise)) for promise in item.promises
             )
-            groups.setdefault(part.group, {})[part.name] = checked and not part.untested
+            groups.setdefault(item.group, {})[item.name] = checked and not item.untested
     lines = []
-    for group, parts in groups.items():
-        missing = ", ".join(name for name, checked in parts.items() if not checked)
-        line = f"{group} with a checked promise: {sum(parts.values())} of {len(parts)}"
+    for group, items in groups.items():
+        missing = ", ".join(name for name, checked in items.items() if not checked)
+        line = f"{group} with a checked promise: {sum(items.values())} of {len(items)}"
         if missing:
             line += f"; not checked: {missing}"
         lines.append(line)
@@ -112,11 +114,9 @@ def _output_folders(run_dir: Path) -> set[Path]:
 def chat_message_for_run(run_dir: Path) -> str:
     """Return the chat message with a run's outcome, or "" if the run has no results."""
     results = run_dir / "results"
-    return (
-        messages.run_result_message(read_run_verdict(results), read_fault_outages(results))
-        if any(results.glob("*-result.json"))
-        else ""
-    )
+    if not any(results.glob("*-result.json")):
+        return ""
+    return messages.run_result_message(read_run_verdict(results), read_fault_outages(results))
 
 
 def write_placeholder_report(message: str) -> None:
@@ -167,13 +167,13 @@ def catalogue_page(verdict: RunVerdict | None, run_name: str) -> str:
     names = scenarios_by_promise()
     latest = _latest_verdicts(names)
     sabotages = lab.installed().sabotages()
-    ids_in_run = {judged.id for judged in verdict.judged} if verdict else set()
+    ids_in_run = {promise_results.id for promise_results in verdict.judged} if verdict else set()
     entries = []
     # The promises of this run come first.
     for promise in sorted(promises().values(), key=lambda promise: promise.id not in ids_in_run):
         current = verdict.for_promise(promise.id) if verdict and promise.id in ids_in_run else None
         checked_in_run = current is not None and current.state != "not checked"
-        judged, run = (current, run_name) if checked_in_run else latest.get(promise.id, (current, ""))
+        promise_results, run = (current, run_name) if checked_in_run else latest.get(promise.id, (current, ""))
         entries.append(
             CatalogueRow(
                 promise.id,
@@ -182,7 +182,7 @@ def catalogue_page(verdict: RunVerdict | None, run_name: str) -> str:
                 promise.limit,
                 promise.source,
                 names.get(promise.id, []),
-                judged,
+                promise_results,
                 run,
                 [SabotageSummary(*sabotage) for sabotage in sabotages.get(promise.id, ())],
                 promise.tests,
@@ -199,9 +199,9 @@ def render_catalogue_text() -> str:
     latest = _latest_verdicts(names)
     lines = []
     for promise in promises().values():
-        judged, run = latest.get(promise.id, (None, ""))
-        if judged:
-            state = "inconclusive" if judged.state == "not known" else judged.state
+        promise_results, run = latest.get(promise.id, (None, ""))
+        if promise_results:
+            state = "inconclusive" if promise_results.state == "not known" else promise_results.state
             status = f"{state} ({folders.format_run_date(run)})"
         elif promise.tests:
             status = own_tests_status(promise.untested)
@@ -220,11 +220,11 @@ def _latest_verdicts(scenarios: Mapping[str, list[str]]) -> dict[str, tuple[Prom
     for results in regular_runs[:_MAX_RUNS_SEARCHED]:
         verdict = read_run_verdict(results, scenarios)
         for promise in dict.fromkeys(entry.id for entry in verdict.judged):
-            if (judged := verdict.for_promise(promise)).state != "not checked":
-                latest.setdefault(promise, (judged, results.parent.name))
+            if (promise_results := verdict.for_promise(promise)).state != "not checked":
+                latest.setdefault(promise, (promise_results, results.parent.name))
     return latest
 
 
-def _is_conclusive(judged: PromiseResults) -> bool:
+def _is_conclusive(promise_results: PromiseResults) -> bool:
     """Return whether a promise was kept or broken, as opposed to inconclusive or not checked."""
-    return judged.state in ("kept", "kept in part", "broken")
+    return promise_results.state in ("kept", "kept in part", "broken")

@@ -28,7 +28,7 @@ from holdfast.profiles.observer import ObserverSection
 from holdfast.runner.in_cluster import job as in_cluster
 
 _RUN_ID = "check"
-_DEFINITE_STATUSES = range(401, 500)  # status codes
+_DEFINITE_STATUSES = range(401, 500)  # HTTP statuses that show that the request was evaluated
 _POD_SECURITY_LABEL = "pod-security.kubernetes.io/enforce"
 
 
@@ -76,9 +76,8 @@ class DryRuns:
             job = ArmedJob("agent", _RUN_ID, self.source).body({"seconds": 1}, *agent_pod_settings(node))
             if self._dry_run_job("the node agent", job) or not self._has_namespace:
                 return
-            level = (self._live.get("namespaces", NAMESPACE)["metadata"].get("labels") or {}).get(
-                _POD_SECURITY_LABEL, "privileged"
-            )
+            labels = self._live.get("namespaces", NAMESPACE)["metadata"].get("labels") or {}
+            level = labels.get(_POD_SECURITY_LABEL, "privileged")
             if level != "privileged":
                 reason = f"the namespace {NAMESPACE} enforces Pod Security {level}"
                 raise not_admitted("the node agent", reason, NAMESPACE, "apply `holdfast rights`")

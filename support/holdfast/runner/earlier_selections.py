@@ -1,4 +1,7 @@
-"""Keeps a --name or --tags that was written for release 15a9604 from injecting more faults than it did then."""
+"""Keeps a --name or --tags that was written for an old release from injecting more faults than it did then.
+
+Throughout this module, "the old release" is commit 15a9604. Scenarios have since been renamed, merged and added.
+"""
 
 from __future__ import annotations
 
@@ -15,7 +18,7 @@ from holdfast.runner.order import disruption_level_of
 
 
 def drop_newer_faults(scenario: Any, tags: set[str], config: Any) -> str:
-    """Remove the faults from a shipped scenario that the same --name or --tags did not select in release 15a9604.
+    """Remove the faults from a shipped scenario that the same --name or --tags did not select in the old release.
 
     `tags` are the scenario's tags, including inherited ones. Return a message that says what was removed, or "".
     """
@@ -66,7 +69,7 @@ def name_matches(name: str, titles: Iterable[str]) -> bool:
 
 
 def _excluding_tags(tags: set[str], selection: Any) -> str:
-    """Return the tags by which --tags excluded every scenario with this fault in release 15a9604, or ""."""
+    """Return the tags by which --tags excluded every scenario with this fault in the old release, or ""."""
     ids, together = tags & promises().keys(), set(_load_old_release()["together"])
     old_tags = {old for new, old in _load_old_release()["tags"].items() if new in tags}
     inseparable = together if together <= ids else set()
@@ -82,7 +85,7 @@ def _excluding_tags(tags: set[str], selection: Any) -> str:
 
 
 def _first_unselected_fault(scenario: Any, config: Any) -> int | None:
-    """Return the index of the first step whose fault --name did not select in release 15a9604, or None."""
+    """Return the index of the first step whose fault --name did not select in the old release, or None."""
     old_names: list[str] = []
     for promise in promises().values():
         old_names.extend(old for old, new in promise.formerly.items() if new == scenario.name)
@@ -102,7 +105,11 @@ def _first_unselected_fault(scenario: Any, config: Any) -> int | None:
 
 
 def _is_selected_by_name(title: str, old_titles: Sequence[str], names: Iterable[str]) -> bool:
-    """Return whether a --name matches an old title, or matches the current one and nothing in release 15a9604."""
+    """Return whether a --name value selects a renamed or new scenario on purpose.
+
+    A match with one of its `old_titles` counts. A match with its current `title` counts only if the value matched no
+    scenario in the old release, because it may have been written for that scenario instead.
+    """
     return any(
         name_matches(name, old_titles)
         or (name_matches(name, [title]) and not name_matches(name, _load_old_release()["names"]))
@@ -112,6 +119,6 @@ def _is_selected_by_name(title: str, old_titles: Sequence[str], names: Iterable[
 
 @cache
 def _load_old_release() -> Mapping[str, Any]:
-    """Load the scenario names, tags and outage steps of release 15a9604 from the YAML file next to this module."""
+    """Load the scenario names, tags and outage steps of the old release from the YAML file next to this module."""
     table: Mapping[str, Any] = yaml.safe_load(Path(__file__).with_suffix(".yaml").read_text(encoding="utf-8"))
     return table

@@ -23,21 +23,20 @@ class NothingRunGuard(Reporter):  # type: ignore[misc]
         super().__init__(config)
         self.executed_count = 0
         self._skipped: list[tuple[FeatureTarget, str, Any]] = []  # target, promise and scenario
-        self._tested_topologies: dict[
-            tuple[FeatureTarget, str], set[str]
-        ] = {}  # target and promise -> such as "leader" or "no_leader"
+        # For each target and promise, the topologies that were tested, such as "leader" or "no_leader".
+        self._tested_topologies: dict[tuple[FeatureTarget, str], set[str]] = {}
 
     def feature(self, feature: Any) -> None:
         """Count the scenarios of a finished feature that ran, and remember those that were skipped."""
         self.executed_count += sum(1 for scenario in feature.walk_scenarios() if scenario.status in _EXECUTED_STATUSES)
-        if (subject := target_of_feature(feature)).skip_reason:  # already reported at the start of the run
+        if (target := target_of_feature(feature)).skip_reason:  # already reported at the start of the run
             return
         for scenario in feature.walk_scenarios():
             for name in promise_ids({str(tag) for tag in scenario.effective_tags}) or [scenario.name]:
                 if scenario.skip_reason:
-                    self._skipped.append((subject, name, scenario))
+                    self._skipped.append((target, name, scenario))
                 elif scenario.status in _EXECUTED_STATUSES:
-                    self._tested_topologies.setdefault((subject, name), set()).update(
+                    self._tested_topologies.setdefault((target, name), set()).update(
                         required_topologies(scenario.effective_tags)
                     )
 
@@ -47,10 +46,10 @@ class NothingRunGuard(Reporter):  # type: ignore[misc]
         behave itself exits only with 0 or 1.
         """
         by_reason: dict[str, list[str]] = {}
-        for subject, name, scenario in self._skipped:
-            if opposite_topologies(self._tested_topologies.get((subject, name), ())).isdisjoint(
-                required_topologies(scenario.effective_tags)
-            ):
+        for target, name, scenario in self._skipped:
+            # Do not list a skip if the promise was tested by its scenario for the opposite topology.
+            tested = self._tested_topologies.get((target, name), ())
+            if opposite_topologies(tested).isdisjoint(required_topologies(scenario.effective_tags)):
                 by_reason.setdefault(scenario.skip_reason, []).append(name)
         for reason, promises in by_reason.items():
             sys.stdout.write(f"Skipped {', '.join(dict.fromkeys(promises))}: {reason}\n")

@@ -37,9 +37,8 @@ class FeatureTarget:
     profile: str = ""  # the name by which the profile was selected; empty for the run's first profile
     entry: str = ""  # the store or website in the profile; empty for the whole platform
     title: str = ""
-    shown_in_name: bool = (
-        False  # whether the title is added to the feature's name, to distinguish it from other targets
-    )
+    # Whether the title is added to the feature's name, to distinguish it from other targets.
+    shown_in_name: bool = False
     skip_reason: str = ""  # why the feature has no target, and is skipped
     store: str = ""  # in a feature that runs for each store that a website uses: that store
     unpromised_folder: str = ""  # the feature's folder, if no profile has a target for it
@@ -61,18 +60,18 @@ def expand_for_targets(features: Iterable[Any], profiles: Mapping[str, Profile])
     """
     expanded: list[Any] = []
     for feature in features:
-        subjects = targets_of_file(str(feature.filename), profiles, feature.tags)
-        expanded += [_bind_to_target(feature, subject, profiles) for subject in subjects]
+        targets = targets_of_file(str(feature.filename), profiles, feature.tags)
+        expanded += [_bind_to_target(feature, target, profiles) for target in targets]
     profile_order = [*profiles, ""]
     return sorted(expanded, key=lambda feature: profile_order.index(target_of_feature(feature).profile))
 
 
-def _with_each_store(subject: FeatureTarget, profiles: Mapping[str, Profile]) -> list[FeatureTarget]:
+def _with_each_store(target: FeatureTarget, profiles: Mapping[str, Profile]) -> list[FeatureTarget]:
     """Return a website's target once for each store that it uses. Return any other target unchanged."""
-    site = profiles[subject.profile].web.get(subject.entry)
+    site = profiles[target.profile].web.get(target.entry)
     if site is None or not site.uses:
-        return [subject]
-    return [replace(subject, store=store) for store in dict.fromkeys(site.uses)]
+        return [target]
+    return [replace(target, store=store) for store in dict.fromkeys(site.uses)]
 
 
 def runs_for(file: str | Path, profile: Profile) -> bool:
@@ -106,7 +105,7 @@ def targets_of_file(file: str, profiles: Mapping[str, Profile], tags: Collection
             for entry in profile.section(folder):
                 targets.append(FeatureTarget(name, entry, f"{entry} of {titles[name]}", shown_in_name=True))
     if _PER_STORE_TAG in tags:
-        targets = list(chain.from_iterable(_with_each_store(subject, profiles) for subject in targets))
+        targets = list(chain.from_iterable(_with_each_store(target, profiles) for target in targets))
     if targets:
         return targets
     requirement = "has an entry for it" if applicable else "lists it under `promises`"
@@ -142,27 +141,27 @@ def _profile_titles(profiles: Mapping[str, Profile]) -> dict[str, str]:
     return {name: title if counts[title] == 1 else name for name, title in short.items()}
 
 
-def substitute_store(subject: FeatureTarget, profile: Profile, step_name: str) -> str:
+def substitute_store(target: FeatureTarget, profile: Profile, step_name: str) -> str:
     """Return a step's text with "the database or cache that it uses" replaced by the target's store, if it has one."""
-    if not subject.store:
+    if not target.store:
         return step_name
-    store = profile.stores[subject.store]
+    store = profile.stores[target.store]
     if not store.has_pods:  # nobody can crash it
         step_name = step_name.replace(f"{ANY_STORE} crashes", f"{ANY_STORE} is failed over by its provider")
-    return step_name.replace(ANY_STORE, f'the {store.noun} "{subject.store}" that it uses')
+    return step_name.replace(ANY_STORE, f'the {store.noun} "{target.store}" that it uses')
 
 
-def _bind_to_target(feature: Any, subject: FeatureTarget, profiles: Mapping[str, Profile]) -> Any:
+def _bind_to_target(feature: Any, target: FeatureTarget, profiles: Mapping[str, Profile]) -> Any:
     """Return the feature for one target, with the target's name, store and limits. It is a copy if it is renamed."""
-    bound = copy.deepcopy(feature) if subject.shown_in_name else feature
-    bound.subject = subject
-    if subject.shown_in_name:
-        store_suffix = f", with {subject.store}" if subject.store else ""
-        bound.name = f"{feature.name} ({subject}{store_suffix})"
-    if subject.store:
+    bound = copy.deepcopy(feature) if target.shown_in_name else feature
+    bound.subject = target
+    if target.shown_in_name:
+        store_suffix = f", with {target.store}" if target.store else ""
+        bound.name = f"{feature.name} ({target}{store_suffix})"
+    if target.store:
         for scenario in bound.walk_scenarios():
             for step in scenario.all_steps:
-                step.name = substitute_store(subject, profiles[subject.profile], step.name)
-    if subject.profile:
-        apply_limits(bound, profiles[subject.profile].limits)
+                step.name = substitute_store(target, profiles[target.profile], step.name)
+    if target.profile:
+        apply_limits(bound, profiles[target.profile].limits)
     return bound

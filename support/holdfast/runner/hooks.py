@@ -63,17 +63,17 @@ def after_all(context: Any) -> None:
 @not_repeated_by_team_hook
 def before_scenario(context: Any, scenario: Any) -> None:
     """Skip a scenario that cannot run here, with the reason. Otherwise create its `World`."""
-    tags, subject = {str(tag) for tag in scenario.effective_tags}, target_of_feature(scenario.feature)
+    tags, target = {str(tag) for tag in scenario.effective_tags}, target_of_feature(scenario.feature)
     if is_requested_wip(scenario, context.config):
         tags.remove("wip")
-    suite = lifecycle.suite_of(context.holdfast_suites, subject)
+    suite = lifecycle.suite_of(context.holdfast_suites, target)
     context_state.store(context, "suite", suite)
-    reason = subject.skip_reason or outline_rows.reason_to_skip(scenario)
-    reason = reason or lifecycle.reason_to_skip(suite, tags, subject.entry)
+    reason = target.skip_reason or outline_rows.reason_to_skip(scenario)
+    reason = reason or lifecycle.reason_to_skip(suite, tags, target.entry)
     if reason:
         scenario.skip(reason)
         return
-    world = lifecycle.begin_scenario(suite, tags, subject.entry)
+    world = lifecycle.begin_scenario(suite, tags, target.entry)
     context_state.store(context, "world", world)
     advising.accept_pass_if_fixed(world, scenario)
     maintenance.avoid_drained_observers(world, step_faults.faults_named_in(scenario.all_steps, world))

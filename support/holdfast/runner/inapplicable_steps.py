@@ -33,41 +33,39 @@ _PARAMETER = re.compile(r"\{(\w+):(\w+)\}")
 
 def find_inapplicable_steps(scenarios: Sequence[Any], step_registry: StepRegistry) -> list[str]:
     """Return an error message for each step that does not apply to its target, or does not declare its faults."""
-    subjects_for = cache(partial(_find_targets, vocabulary.load_valid_profiles(profile_names())))
+    targets_for = cache(partial(_find_targets, vocabulary.load_valid_profiles(profile_names())))
     first_file_by_folder: dict[Path, str] = {}  # all files in a folder have the same targets
     targeted: list[tuple[Any, list[_Target]]] = []
     for scenario in scenarios:
         filename = str(scenario.feature.filename)
         file = first_file_by_folder.setdefault(Path(filename).parent, filename)
-        targeted.append((scenario, [subject for subject in subjects_for(file) if not subject.skips(scenario)]))
+        targeted.append((scenario, [target for target in targets_for(file) if not target.skips(scenario)]))
     definitions: list[tuple[Any, list[_Target], Any]] = []
-    for scenario, subjects in targeted:
-        if subjects:
-            definitions.extend(
-                (step, subjects, step_registry.find_step_definition(step)) for step in scenario.all_steps
-            )
+    for scenario, targets in targeted:
+        if targets:
+            definitions.extend((step, targets, step_registry.find_step_definition(step)) for step in scenario.all_steps)
 
     checker = _StepChecker(vocabulary.registered_scope())
     errors: list[str] = []
-    for step, subjects, definition in definitions:
+    for step, targets, definition in definitions:
         if definition:
-            errors += checker.find_errors(step, definition, subjects)
+            errors += checker.find_errors(step, definition, targets)
     journey_errors: list[str] = []
-    for scenario, subjects in targeted:
-        journey_errors += _find_journey_errors(scenario, subjects, step_registry)
+    for scenario, targets in targeted:
+        journey_errors += _find_journey_errors(scenario, targets, step_registry)
     errors += dict.fromkeys(journey_errors)
-    if undefined := [(step, subjects) for step, subjects, definition in definitions if not definition]:
+    if undefined := [(step, targets) for step, targets, definition in definitions if not definition]:
         with vocabulary.all_steps_loaded():  # they may belong to a system that this run has not loaded
             checker = _StepChecker(vocabulary.registered_scope())
-            for step, subjects in undefined:
+            for step, targets in undefined:
                 if definition := registry.find_step_definition(step):
-                    errors += checker.find_errors(step, definition, subjects)
+                    errors += checker.find_errors(step, definition, targets)
     return [*undeclared_fault_errors(step_registry), *errors]
 
 
-def _find_journey_errors(scenario: Any, subjects: Sequence[_Target], step_registry: StepRegistry) -> Iterator[str]:
+def _find_journey_errors(scenario: Any, targets: Sequence[_Target], step_registry: StepRegistry) -> Iterator[str]:
     """Yield an error for each journey action that lacks a value, or that has the same text as a shipped step."""
-    profiles = [subject.profile for subject in subjects if subject.profile]
+    profiles = [target.profile for target in targets if target.profile]
     if not step_text.all_action_names(vocabulary.registered_scope().profiles):
         return
     action_steps, other_steps = [], []
@@ -159,26 +157,24 @@ class _StepChecker:
             for file in vocabulary.kind_step_files(key):
                 self._store_kind_by_file[file.resolve()] = key
 
-    def find_errors(self, step: Any, definition: Any, subjects: Sequence[_Target]) -> Iterator[str]:
+    def find_errors(self, step: Any, definition: Any, targets: Sequence[_Target]) -> Iterator[str]:
         """Yield an error message for each target that the step does not apply to."""
-        for subject in subjects:
-            if reason := self._why_inapplicable(step, definition, subject):
+        for target in targets:
+            if reason := self._why_inapplicable(step, definition, target):
                 yield f'{step.location}: "{step.name}" {reason}'
 
-    def _why_inapplicable(self, step: Any, definition: Any, subject: _Target) -> str:
+    def _why_inapplicable(self, step: Any, definition: Any, target: _Target) -> str:
         """Return why a step does not apply to a target, worded to follow the step's text, or "" if it applies."""
         owners = vocabulary.owners_of(definition.location.filename)
         types = dict(_PARAMETER.findall(definition.pattern))
-        candidates = [name for name in self._systems if subject.systems is None or name in subject.systems]
-        search_term = next(iter(subject.systems or owners or ()), "WORD")
+        candidates = [name for name in self._systems if target.systems is None or name in target.systems]
+        search_term = next(iter(target.systems or owners or ()), "WORD")
         remedy = f"`holdfast steps {search_term}` lists the available steps."
         if owners and not (candidates := [name for name in candidates if name in owners]):
-            return f"is a step of {' and '.join(owners)}, not of {subject.title}. {remedy}"
+            return f"is a step of {' and '.join(owners)}, not of {target.title}. {remedy}"
         key = self._store_kind_by_file.get(Path(definition.location.filename).resolve())
-        if key and subject.profile and not subject.profile.section(key):
-            return (
-                f"is a step of {KINDS[key].title}, which {subject.title} does not have. {_missing_part_hint(subject)}"
-            )
+        if key and target.profile and not target.profile.section(key):
+            return f"is a step of {KINDS[key].title}, which {target.title} does not have. {_missing_part_hint(target)}"
         is_general = owners == []
         vocabulary.prefer_systems(systems_in(candidates))
         arguments = definition.match(step.name).arguments or ()
@@ -189,16 +185,18 @@ class _StepChecker:
             if matching := [name for name in candidates if name in word_owners]:
                 if not is_general_word:
                     candidates, is_general = matching, False
-            elif is_general_word and word not in subject.words.get(type_name, ()):
-                return f'refers to "{word}", which {subject.title} does not have. {_missing_part_hint(subject)}'
+            elif is_general_word and word not in target.words.get(type_name, ()):
+                return f'refers to "{word}", which {target.title} does not have. {_missing_part_hint(target)}'
             elif word_owners and not is_general_word:
-                target = " and ".join(candidates) if subject.systems is None else subject.title
-                return f'uses "{word}", which is defined for {" and ".join(word_owners)}, not for {target}. {remedy}'
+                target_name = " and ".join(candidates) if target.systems is None else target.title
+                return (
+                    f'uses "{word}", which is defined for {" and ".join(word_owners)}, not for {target_name}. {remedy}'
+                )
         values = {argument.name: argument.value for argument in arguments}
         if isinstance(values.get("victim"), Victim) and (reason := _why_fault_unsupported(values)):
             return f"cannot be done: {reason}."
-        if is_general and (noun := subject.find_missing_part(step.name)):
-            return f"refers to the {noun}, which {subject.title} does not have. {_missing_part_hint(subject)}"
+        if is_general and (noun := target.find_missing_part(step.name)):
+            return f"refers to the {noun}, which {target.title} does not have. {_missing_part_hint(target)}"
         return ""
 
 
@@ -210,8 +208,8 @@ def _why_fault_unsupported(arguments: Mapping[str, Any]) -> str:
     )
 
 
-def _missing_part_hint(subject: _Target) -> str:
+def _missing_part_hint(target: _Target) -> str:
     """Return the advice for a step that names a workload or store that the profile lacks."""
-    if not (parts := ", ".join(subject.words["Part"])):
+    if not (parts := ", ".join(target.words["Part"])):
         return "Add what is missing to the profile; `holdfast discover` prints it."
     return f"Name one of its parts ({parts}), or add what is missing to the profile."

@@ -74,10 +74,8 @@ def features_for_targets(features: Sequence[Any], config: Any) -> list[Any]:
     respond.
     """
     cluster_choice = choice.choose_and_export(lambda line: sys.stdout.write(f"{line}\n"))
-    expanded, hooks = (
-        expand_for_targets(features, choice.choose_profiles(cluster_choice)),
-        hooks_for(cluster_choice.platform),
-    )
+    expanded = expand_for_targets(features, choice.choose_profiles(cluster_choice))
+    hooks = hooks_for(cluster_choice.platform)
     deploy_problems = {
         name: hooks.why_not_deployed(name) for name in {target_of_feature(feature).profile for feature in expanded}
     }
@@ -89,9 +87,12 @@ def features_for_targets(features: Sequence[Any], config: Any) -> list[Any]:
     return expanded
 
 
-def _reasons_for_skipping(subjects: Sequence[FeatureTarget]) -> list[str]:
-    """Return each distinct reason why features have no target. Folders that no profile covers share one line."""
-    folder_by_reason = {subject.skip_reason: subject.unpromised_folder for subject in subjects if subject.skip_reason}
+def _reasons_for_skipping(targets: Sequence[FeatureTarget]) -> list[str]:
+    """Return the distinct texts to print after "Skipped:" for features that have no target.
+
+    If several folders are covered by no profile, a single text lists them all.
+    """
+    folder_by_reason = {target.skip_reason: target.unpromised_folder for target in targets if target.skip_reason}
     folders = [folder for folder in folder_by_reason.values() if folder]
     if len(folders) <= 1:
         return list(folder_by_reason)
@@ -127,8 +128,8 @@ def start_run(features: Sequence[Any], config: Any) -> Mapping[str, Suite]:
         profile = _check_and_complete_profile(
             profiles[name], cluster, cluster_choice.platform, scenario_tags
         ).model_copy(update={"observer": source})
-        watch = create_stop_watch(cluster, profile, [profiles[other] for other in tags], observer)
-        faults = _lazy_fault_session(cluster, profile, limits, settings, cluster_choice.platform, watch)
+        stop_monitor = create_stop_watch(cluster, profile, [profiles[other] for other in tags], observer)
+        faults = _lazy_fault_session(cluster, profile, limits, settings, cluster_choice.platform, stop_monitor)
         notices = _leftover_notices(cluster, profile, settings.run)
         suites[name] = Suite(
             settings,
@@ -138,7 +139,7 @@ def start_run(features: Sequence[Any], config: Any) -> Mapping[str, Suite]:
             limits,
             observer,
             faults,
-            stop=watch,
+            stop=stop_monitor,
             leftover_notices=notices,
         )
     scenarios = list(itertools.chain.from_iterable(tags.values()))
@@ -149,9 +150,8 @@ def start_run(features: Sequence[Any], config: Any) -> Mapping[str, Suite]:
     titles = ", ".join(dict.fromkeys(suite.profile.title for suite in suites.values()))
     patience = "" if settings.patience == 1 else f", with timeouts multiplied by {settings.patience:g}"
     sys.stdout.write(f"Run {settings.run}: {titles} in {cluster.context}{patience}.\n")
-    if notices := list(
-        dict.fromkeys(itertools.chain.from_iterable(suite.leftover_notices for suite in suites.values()))
-    ):
+    all_notices = itertools.chain.from_iterable(suite.leftover_notices for suite in suites.values())
+    if notices := list(dict.fromkeys(all_notices)):
         sys.stdout.write("".join(f"Note: {line}\n" for line in notices))
         write_environment(results_dir(), {LEFTOVER_DATA_PROPERTY: " ".join(notices)})
     presence.begin(cluster, settings.run, {suite.profile.cluster.namespace for suite in suites.values()})
@@ -342,9 +342,9 @@ def _tags_by_profile(
     default_profile = next(iter(profiles))
     tags_by_profile: dict[str, list[set[str]]] = {}
     for feature in features:
-        subject = target_of_feature(feature)
-        if not subject.skip_reason and (tags := order.selected_scenario_tags([feature], config)):
-            tags_by_profile.setdefault(subject.profile or default_profile, []).extend(tags)
+        target = target_of_feature(feature)
+        if not target.skip_reason and (tags := order.selected_scenario_tags([feature], config)):
+            tags_by_profile.setdefault(target.profile or default_profile, []).extend(tags)
     return tags_by_profile or {default_profile: []}
 
 
@@ -367,7 +367,7 @@ def _lazy_fault_session(
     limits: Limits,
     settings: RunSettings,
     platform: ClusterProvider,
-    watch: StopMonitor | None = None,
+    stop_monitor: StopMonitor | None = None,
 ) -> Lazy[FaultSession]:
     """Return a fault session that is opened on first use, and then warns the chat that faults are starting."""
 
@@ -377,7 +377,7 @@ def _lazy_fault_session(
             profile,
             limits,
             settings.run,
-            stop=watch,
+            stop=stop_monitor,
             machines=platform.node_faults is not None,
             in_worker=bool(settings.worker),
         )

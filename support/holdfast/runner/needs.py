@@ -120,10 +120,8 @@ class NeedsChecker:
 
         A tainted node may be reserved for that system.
         """
-        namespace, workloads = (
-            self._profile.cluster.namespace,
-            self._website_workloads or self._profile.entries.values(),
-        )
+        namespace = self._profile.cluster.namespace
+        workloads = self._website_workloads or self._profile.entries.values()
         pods = chain.from_iterable(list_owned_pods(self._cluster, namespace, workload) for workload in workloads)
         return any(pod["spec"].get("nodeName") == node["metadata"]["name"] for pod in pods)
 
@@ -184,11 +182,9 @@ class NeedsChecker:
         """
         workload = next((database for database in self._profile.section(DATABASE).values() if database.volume), None)
         container = self._find_ready_container(workload)
-        return (
-            volumes.why_cannot_fill(self._cluster, container, workload.volume.path)
-            if workload and workload.volume and container
-            else ""
-        )
+        if workload and workload.volume and container:
+            return volumes.why_cannot_fill(self._cluster, container, workload.volume.path)
+        return ""
 
     def _why_no_freezing(self) -> str:
         """Return why the target's processes cannot be frozen, or "" if they can.
@@ -229,12 +225,10 @@ class NeedsChecker:
     def _why_no_rollout(self) -> str:
         """Return why holdfast cannot roll out a new version of the website's workloads, or "" if it can."""
         namespace = self._profile.cluster.namespace
-        return next(
-            filter(
-                None, (why_cannot_roll_out(self._cluster, namespace, workload) for workload in self._website_workloads)
-            ),
-            "",
-        )
+        for workload in self._website_workloads:
+            if reason := why_cannot_roll_out(self._cluster, namespace, workload):
+                return reason
+        return ""
 
     def _why_no_ingress(self) -> str:
         """Return a skip reason if there is neither an Ingress nor a website with a public address, or ""."""

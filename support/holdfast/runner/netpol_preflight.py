@@ -63,9 +63,9 @@ def _start_test_pods(probe_pods: ProbePods) -> ConnectionTest:
 
 
 def await_enforcement(try_connections: ConnectionTest) -> str:
-    """Wait until only the isolated pod is unreachable, and return "". Return a skip reason if both stay reachable.
+    """Wait until the open pod is reachable and the isolated pod is not, and return "".
 
-    Raises Unknown for any other outcome.
+    Return a skip reason if the two pods both stay reachable. Raises Unknown for any other outcome.
     """
 
     def observe(_: Deadline) -> tuple[ConnectionOutcome, ConnectionOutcome]:

@@ -44,9 +44,8 @@ class RunOrder:
     seed: int
     parallel: Sequence[WorkUnit]
     serial: Sequence[WorkUnit]
-    cross_profile_count: int = (
-        0  # how many scenarios run between the two groups, in parallel with those of other profiles
-    )
+    # How many scenarios run between the two groups, in parallel with those of other profiles.
+    cross_profile_count: int = 0
 
     def __str__(self) -> str:
         groups: list[tuple[int, str]] = []
@@ -83,9 +82,8 @@ def plan_run_order(features: Sequence[Any], config: Any, seed: int) -> RunOrder:
         (unit for unit in units if unit.disruption),
         key=lambda unit: (unit.disruption, profiles.index(profiles[unit.feature])),
     )
-    skipped = [
-        bool(target_of_feature(feature).skip_reason) for feature in features
-    ]  # last: they fill a worker's idle time
+    # Skipped features come last, where they fill a worker's idle time.
+    skipped = [bool(target_of_feature(feature).skip_reason) for feature in features]
     parallel = sorted(
         (unit for unit in units if not unit.disruption), key=lambda unit: (skipped[unit.feature], not unit.slow)
     )
@@ -94,8 +92,8 @@ def plan_run_order(features: Sequence[Any], config: Any, seed: int) -> RunOrder:
 
 def _make_unit(feature: int, scenario: int, tags: Collection[str]) -> WorkUnit:
     """Create a worker's unit of work from a scenario's indexes and tags."""
-    harm = disruption_level_of(tags)
-    return WorkUnit(feature, scenario, harm, "slow" in tags, local=harm == 1 and _CLUSTER_WIDE_TAGS.isdisjoint(tags))
+    level = disruption_level_of(tags)
+    return WorkUnit(feature, scenario, level, "slow" in tags, local=level == 1 and _CLUSTER_WIDE_TAGS.isdisjoint(tags))
 
 
 def is_scenario_selected(scenario: Any, config: Any) -> bool:

@@ -50,9 +50,8 @@ class _OwnStepsFirst(StepRegistry):  # type: ignore[misc]
                     definition.replaces = True
                 return
             team_registry = StepRegistry()
-            team_registry.steps[keyword.lower()] = team_definitions = [
-                candidate for candidate in definitions if not _is_shipped(candidate)
-            ]
+            team_definitions = [candidate for candidate in definitions if not _is_shipped(candidate)]
+            team_registry.steps[keyword.lower()] = team_definitions
             count_before = len(team_definitions)
             team_registry.add_step_definition(keyword, step_text, func)
             for definition in team_definitions[count_before:]:  # none if its module is imported a second time
@@ -85,10 +84,8 @@ class _OwnStepsFirst(StepRegistry):  # type: ignore[misc]
         The result is cached, because behave tries hundreds of patterns and every pre-run check repeats the search.
         """
         if self._cached_definitions != self.steps:
-            self._cached_definitions, self._match_cache = (
-                {kind: [*definitions] for kind, definitions in self.steps.items()},
-                {},
-            )
+            self._cached_definitions = {kind: [*definitions] for kind, definitions in self.steps.items()}
+            self._match_cache = {}
         if (key := (step.step_type, step.name)) not in self._match_cache:
             self._match_cache[key] = super().find_step_definition(step)
         return self._match_cache[key]

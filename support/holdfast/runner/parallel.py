@@ -136,14 +136,16 @@ class ParallelRunner(HoldfastRunner):
 
 
 class _WorkerPool:
-    """The worker processes of a run, and the queues of scenarios that remain."""
+    """The worker processes of a run, and the queues of scenarios that remain.
+
+    The queues run in this order: `_parallel` has the non-disruptive scenarios, `_lanes` the disruptive ones of profiles
+    that are independent of each other, and `_serial` those that must run alone.
+    """
 
     def __init__(self, runner: ParallelRunner, order: RunOrder, cluster_choice: choice.ClusterChoice) -> None:
         self._runner, self._config = runner, runner.config
-        self._profiles, self._scheduler = (
-            cluster_choice.profiles,
-            hooks_for(cluster_choice.platform).scheduler(cluster_choice.profiles),
-        )
+        self._profiles = cluster_choice.profiles
+        self._scheduler = hooks_for(cluster_choice.platform).scheduler(cluster_choice.profiles)
         self._parallel, self._serial = deque(order.parallel), deque(order.serial)
         self._jobs = max(1, int(self._config.jobs))
         self._workers: list[_Worker] = []
@@ -163,10 +165,8 @@ class _WorkerPool:
         )
         self._serial = deque(unit for unit in self._serial if unit not in self._lanes)
         parallel, serial = (list(filter(self._has_target, units)) for units in (self._parallel, self._serial))
-        order, worker_count = (
-            RunOrder(self._order.seed, parallel, serial, len(self._lanes)),
-            max(self._max_workers, self._lanes.concurrency),
-        )
+        order = RunOrder(self._order.seed, parallel, serial, len(self._lanes))
+        worker_count = max(self._max_workers, self._lanes.concurrency)
         _print_and_flush(f"{order}; {worker_count} workers.\n" if worker_count > 1 else f"{order}; one worker.\n")
 
     def _has_target(self, unit: WorkUnit) -> bool:
@@ -302,7 +302,10 @@ class _WorkerPool:
         return [worker.unit for worker in self._workers if worker.unit]
 
     def _lanes_may_start(self) -> bool:
-        """Return whether parallel faults may start: no harmless scenario is left that they would disturb."""
+        """Return whether the disruptive scenarios of independent profiles may start.
+
+        They wait until all non-disruptive scenarios have finished, because their faults would disturb those.
+        """
         return not self._parallel and all(unit in self._lanes for unit in self._running_units())
 
     def _next_in_lane(self) -> WorkUnit | None:

@@ -9,9 +9,8 @@ from holdfast.kube.kinds import Json, kind_of
 from holdfast.kube.rbac import Permission
 from holdfast.observer.install import NAMESPACE
 
-TESTED_NAMESPACE_LABEL = (
-    "holdfast.dev/rights-for"  # label of roles and bindings: the namespace of the system that they are for
-)
+# Label of roles and bindings: the namespace of the system that they are for.
+TESTED_NAMESPACE_LABEL = "holdfast.dev/rights-for"
 _PRIVILEGED = {"pod-security.kubernetes.io/enforce": "privileged"}
 _API = "rbac.authorization.k8s.io"
 _NAME = "holdfast-suite"
@@ -52,10 +51,8 @@ def roles(system_namespace: str, permissions: Iterable[Permission], user: str) -
     for permission in dict.fromkeys(permissions):
         by_namespace.setdefault(permission.namespace, []).append(permission)
     for role_namespace, role_permissions in by_namespace.items():
-        kind, metadata = (
-            "Role" if role_namespace else "ClusterRole",
-            _metadata(role_name_for(system_namespace, role_namespace, user), role_namespace),
-        )
+        kind = "Role" if role_namespace else "ClusterRole"
+        metadata = _metadata(role_name_for(system_namespace, role_namespace, user), role_namespace)
         metadata["labels"][TESTED_NAMESPACE_LABEL] = system_namespace
         head = {"apiVersion": f"{_API}/v1", "kind": kind, "metadata": metadata}
         yield {**head, "rules": _rules(role_permissions)}

@@ -18,9 +18,8 @@ from holdfast.report.verdict import parse_result
 from holdfast.runner.earlier_selections import drop_previously_omitted_steps
 
 ARGUMENTS = ("-D", "only_failed=yes")  # for behave; HOLDFAST_RUN_DIR names the folder of the run
-FINISHED_IDS_KEY = (
-    "done"  # for behave's -D: the comma-separated ids of the scenarios that a lost runner pod had finished
-)
+# For behave's -D: the comma-separated ids of the scenarios that a lost runner pod had finished.
+FINISHED_IDS_KEY = "done"
 TEAM_FEATURES = "*"  # in a set of feature folders: the user's own features, which run for any profile
 FAILED_STEP_SUFFIX = ".red"  # the suffix of the file that records a failed step, in the results folder
 

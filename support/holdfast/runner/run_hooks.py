@@ -49,7 +49,7 @@ class RunHooks:
     def install_missing(self, scenarios: Collection[Set[str]], profiles: Collection[str]) -> None:
         """Once behave has started, install any missing components that the scenarios need.
 
-        Each is given by its tags.
+        `scenarios` has one set of tags for each selected scenario.
         """
 
     def scheduler(self, profiles: Collection[str]) -> Scheduler:

@@ -47,9 +47,9 @@ from holdfast.runner.scenario_checks import (
     reject_inapplicable_steps,
     reject_untagged_faults,
 )
-from holdfast.runner.workspace import (
-    require_holdfast_runner as require_holdfast_runner,  # environment.py of release 0.1
-)
+
+# The environment.py of release 0.1 imports it from here.
+from holdfast.runner.workspace import require_holdfast_runner as require_holdfast_runner
 
 # behave has no setting for how it reads a file, and knows neither byte order marks nor no-break spaces.
 parser.parse_file = lambda filename, language=None: read(Path(filename), language)
@@ -214,10 +214,8 @@ class HoldfastRunner(Runner):  # type: ignore[misc]
         else:
             locations = selection.locations(self.config, lambda _: None)
             # Without a profile, the cluster tells whose steps are needed. A team's own files may use any system's.
-            has_team_files = team_folders or {system_of(location.filename) for location in locations} - {
-                *SYSTEMS,
-                *GENERAL_FOLDERS,
-            }
+            feature_folders = {system_of(location.filename) for location in locations}
+            has_team_files = team_folders or feature_folders - {*SYSTEMS, *GENERAL_FOLDERS}
             if not (has_team_files or self.config.dry_run or profile_names()):
                 choice.choose_profiles(choice.choose_cluster())
             vocabulary.load(location.filename for location in self._applicable_features(locations))

@@ -47,9 +47,9 @@ def describe_undefined_steps(
 def _similar_journey_steps(step: Any) -> list[str]:
     """Return similar steps from the profile's journey actions, which suit a team better than the shipped examples."""
     from holdfast.journeys import step_text
-    from holdfast.runner.vocabulary import (
-        registered_scope,  # imports every check; an early refusal must not wait for it
-    )
+
+    # Imported late, because it loads every check and would delay early errors.
+    from holdfast.runner.vocabulary import registered_scope
 
     repeated, names = "again and again" in step.name, step_text.all_action_names(registered_scope().profiles)
     text = " ".join(step.name.replace("again and again", "").split())
@@ -88,9 +88,8 @@ def reject_faults_without_configuration(scenarios: Iterable[Any]) -> None:
 
 def reject_inapplicable_steps(features: Iterable[Any], config: Any, step_registry: StepRegistry) -> None:
     """Raise Refusal with every selected step that does not apply to its target, such as one about a missing cache."""
-    from holdfast.runner.inapplicable_steps import (
-        find_inapplicable_steps,  # imports every check; an early refusal must not wait for it
-    )
+    # Imported late, because it loads every check and would delay early errors.
+    from holdfast.runner.inapplicable_steps import find_inapplicable_steps
 
     if "about" not in config.userdata:  # `holdfast steps` must still list what is possible
         scenarios = selected_scenarios(features, config)

@@ -25,7 +25,7 @@ def selections_for(config: Any, declared_tags: Iterable[str]) -> dict[str, Seque
 
     `declared_tags` are the names under [tool.holdfast.tags]. Feature files are read only if --tags has a fallback tag.
     """
-    fallback_tags = {part.tag for part in document_items() if part.tag_is_fallback}
+    fallback_tags = {item.tag for item in document_items() if item.tag_is_fallback}
     usable = {tag for tag in fallback_tags if tag in str(config.tags)} - set(declared_tags)
     if usable:
         for file in _feature_files(config.paths or ()):

@@ -31,9 +31,13 @@ class PerPromiseExpression:
         return bool(self.plain.check(names) or self.selected_promises(names))
 
     def selected_promises(self, tags: Collection[str]) -> set[str]:
-        """Return the promise ids in these tags that the expression would select if each had a scenario of its own."""
+        """Return the promise ids among a scenario's tags that the tag expression selects.
+
+        Each id is tested separately, together with the scenario's other tags but without the other ids.
+        """
         ids = _separable_promises(tags)
-        return {promise for promise in ids if self.plain.check({*tags} - {*ids} | {promise})}
+        other_tags = set(tags) - set(ids)
+        return {promise for promise in ids if self.plain.check(other_tags | {promise})}
 
     def __getattr__(self, name: str) -> Any:
         return getattr(self.plain, name)

@@ -45,9 +45,9 @@ def resolve_step_faults(match: Any, world: World) -> Hits:
         hits = hits_of(match.func, world, **_arguments(match))
     elif not vocabulary.is_shipped(match.location.filename):
         return None
-    elif is_disruptive(match.func):  # an earlier release's `steps/`, which has today's words
+    elif is_disruptive(match.func):  # a step of an earlier release declares no faults, but its arguments do
         hits = hits_of_step_arguments(world, **_arguments(match))
-    else:  # the words of a team's system may stand for anything
+    else:  # an argument that a team's own system defines could inject any fault
         systems = [] if world.subject else systems_in(world.suite.profile.promises)
         return [] if all(map(vocabulary.is_example, systems)) else None
     return hits and [hit.resolve(world) for hit in hits]

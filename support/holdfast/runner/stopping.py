@@ -14,7 +14,7 @@ from holdfast.report.outcome import describe_error
 
 
 @contextmanager
-def apply_stop_after_cleanup(scenario: Any, watch: StopMonitor) -> Iterator[None]:
+def apply_stop_after_cleanup(scenario: Any, monitor: StopMonitor) -> Iterator[None]:
     """Wrap a scenario's clean-up, and then stop monitoring the stop conditions.
 
     If one has tripped, the Stopped error replaces the scenario's own result.
@@ -22,17 +22,17 @@ def apply_stop_after_cleanup(scenario: Any, watch: StopMonitor) -> Iterator[None
     try:
         yield
     except Stopped as stopped_meanwhile:
-        if not _replace_step_errors(scenario, watch.close() or stopped_meanwhile):
+        if not _replace_step_errors(scenario, monitor.close() or stopped_meanwhile):
             raise
     except Exception as error:
-        if (stopped := watch.close()) and not _replace_step_errors(scenario, stopped):
+        if (stopped := monitor.close()) and not _replace_step_errors(scenario, stopped):
             raise Stopped(stopped.explanation.followed_by(describe_error(error), AFTERWARDS)) from error
         raise
     else:
-        if (stopped := watch.close()) and not _replace_step_errors(scenario, stopped):
+        if (stopped := monitor.close()) and not _replace_step_errors(scenario, stopped):
             raise stopped
     finally:
-        watch.close()
+        monitor.close()
 
 
 def _replace_step_errors(scenario: Any, stopped: Stopped) -> bool:

@@ -113,7 +113,7 @@ def needs_of_systems() -> list[Tag]:
 def needs_of_kind(key: str) -> list[Tag]:
     """Return the @needs tags of a kind of store, such as "redis".
 
-    They are not in REGISTRY, because this imports it.
+    They are not in REGISTRY, because finding them imports the store's plugin.
     """
     return [Tag(f"needs.{key}.{name}", "needs", meaning) for name, meaning in KINDS[key].needs.items()]
 

@@ -24,18 +24,20 @@ def versions_of(features: Iterable[Any], suites: Mapping[str, Suite]) -> dict[st
 
     Images that cannot be read are left out, and the report shows "not recorded".
     """
-    subjects = {
-        subject.title: subject
-        for subject in map(target_of_feature, features)
-        if subject.profile in suites and not subject.skip_reason
+    targets = {
+        target.title: target
+        for target in map(target_of_feature, features)
+        if target.profile in suites and not target.skip_reason
     }
     images = {
-        IMAGES_PROPERTY_PREFIX + title: _list_images(suites[subject.profile], subject.entry)
-        for title, subject in subjects.items()
+        IMAGES_PROPERTY_PREFIX + title: _list_images(suites[target.profile], target.entry)
+        for title, target in targets.items()
     }
-    return {"holdfast": version("holdfast")} | {
-        name: ", ".join(references) for name, references in images.items() if references
-    }
+    properties = {"holdfast": version("holdfast")}
+    for name, references in images.items():
+        if references:
+            properties[name] = ", ".join(references)
+    return properties
 
 
 def _list_images(suite: Suite, entry: str) -> list[str]:
@@ -44,12 +46,12 @@ def _list_images(suite: Suite, entry: str) -> list[str]:
     Return [] on API errors.
     """
     profile = suite.profile
-    parts = narrow_profile(profile, entry).entries
-    names = [name for name in profile.web[entry].workloads if name in parts] if entry in profile.web else parts
+    workloads = narrow_profile(profile, entry).entries
+    names = [name for name in profile.web[entry].workloads if name in workloads] if entry in profile.web else workloads
     pods_of = partial(list_owned_pods, suite.cluster, profile.cluster.namespace)
     try:
         with ThreadPoolExecutor(_CONCURRENT_REQUESTS) as pool:
-            pods = list(chain.from_iterable(pool.map(pods_of, [parts[name] for name in names])))
+            pods = list(chain.from_iterable(pool.map(pods_of, [workloads[name] for name in names])))
     except ApiError:
         return []
     images: set[str] = set()

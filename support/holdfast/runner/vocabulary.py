@@ -33,7 +33,7 @@ from holdfast.checks.victims import generic_victims
 from holdfast.checks.web import visitors
 from holdfast.checks.workloads import rollout
 from holdfast.failover import failures as store_failures
-from holdfast.failover import step_vocabulary as store_words
+from holdfast.failover import step_vocabulary
 from holdfast.failover.store import KINDS
 from holdfast.journeys import step_text
 from holdfast.profiles import GENERAL_FOLDERS, Profile, known_profiles, load_profile, profile_names
@@ -189,7 +189,7 @@ def _load(scope: StepScope) -> None:
 
 
 def _step_files(scope: StepScope) -> dict[Path, list[str]]:
-    """Return the step files of a scope in the order of matching, each with the systems that name it."""
+    """Return the step files of a scope in the order of matching, each with the systems that declare it."""
     systems_by_file: dict[Path, list[str]] = {}
     for file in _shipped_step_files("*.py"):
         belongs_to_store = file.stem.removesuffix("_steps") in KINDS
@@ -245,12 +245,12 @@ def _system_step_files(system: System) -> Iterator[Path]:
 
 
 def kind_step_files(key: str) -> list[Path]:
-    """Return the step files of a kind of store: the shipped one with its name, and those that its package names."""
+    """Return the step files of a kind of store: the shipped `<key>_steps.py`, and any that its plugin declares."""
     return [*(shipped_dir() / "steps").glob(f"{key}_steps.py"), *KINDS[key].steps]
 
 
 def owners_of(file: str) -> list[str] | None:
-    """Return the systems that name a step file: none for a shared file, and None if `load` has not loaded it."""
+    """Return the systems that declare a step file: [] for a shared file, and None if `load` has not loaded it."""
     return _STATE.systems_by_file.get(Path(file).resolve())
 
 
@@ -440,7 +440,7 @@ def _general_words(scope: StepScope) -> WordsByType:
         "Readable": secrecy.PLACES,
         "Demand": quota.pod_request_phrases(),
     }
-    noun_words = [store_words.vocabulary_for(noun) for noun in scope.nouns]
+    noun_words = [step_vocabulary.vocabulary_for(noun) for noun in scope.nouns]
     kind_words = [KINDS[key].words for key in scope.kinds]
     return _merge_words(words, *noun_words, *kind_words)
 

@@ -97,9 +97,8 @@ def _wrap_before_all(
     def before_all(context: Any) -> None:
         runner.config.reporters[:] = [reporter]
         prepare(context)
-        signal.signal(
-            signal.SIGTERM, debounced(raise_keyboard_interrupt)
-        )  # the parent repeats a signal sent to the process group
+        # The parent repeats a signal sent to the process group.
+        signal.signal(signal.SIGTERM, debounced(raise_keyboard_interrupt))
         runner.config.reporters[:] = [reporter]
         channel.send(("begun", console.read_and_clear()))
 

@@ -105,7 +105,7 @@ def test_a_retry_that_is_skipped_does_not_pass(project):
     project.run("behave", ExitCode.PROMISE_BROKEN)
 
 
-def test_a_worker_retries_each_scenario_as_often_as_asked(project):
+def test_a_worker_retries_each_scenario_as_often_as_configured(project):
     project.hooks(RETRY)
     scenarios = "".join(f"  Scenario: {name}\n    Given the till is stuck\n" for name in "ABC")
     project.write("features/till.feature", f"Feature: Till\n{scenarios}")

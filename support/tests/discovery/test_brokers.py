@@ -200,7 +200,7 @@ def test_a_listener_that_wants_a_client_certificate(tried: Try) -> None:
     assert _entry(trial, "tls") == [{"certificate": "shop/user.crt", "key": "shop/user.key"}]
 
 
-def test_what_is_scaled_to_zero_is_named(tried: Try) -> None:
+def test_workloads_that_are_scaled_to_zero_are_listed(tried: Try) -> None:
     idle = brokers.bitnami_rabbitmq()
     idle[0]["spec"]["replicas"] = 0
     with pytest.raises(Refusal, match="Scaled to 0, and so left out: mq"):

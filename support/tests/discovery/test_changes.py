@@ -199,7 +199,7 @@ def test_sentinels_are_reconfigured_live_and_in_their_file():
     assert "configmap/watching -o json | sed 's|down-after-milliseconds mymaster 60000|" in change.copy
 
 
-def test_each_manager_is_changed_in_its_own_way():
+def test_each_failover_manager_gets_its_own_fix():
     api = made.under_patroni(ttl=80)
     (change,) = changes(api, "slow-failover")
     assert change.copy.endswith("patronictl edit-config --force -s ttl=20 -s loop_wait=2 -s retry_timeout=8")

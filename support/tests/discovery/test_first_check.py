@@ -101,7 +101,7 @@ def test_fixes_mention_only_known_chart_values(trial: DiscoveryRun) -> None:
 
 
 @pytest.mark.parametrize(("live", "number"), [("none", 1), ("lasting", 1), ("passing", 2)])
-def test_the_manifests_do_not_repeat_what_the_servers_say(trial: DiscoveryRun, live: str, number: int) -> None:
+def test_manifest_findings_do_not_repeat_live_findings(trial: DiscoveryRun, live: str, number: int) -> None:
     said = [] if live == "none" else [rules.NOT_FLUSHED.found("db-0 has it", passing=live == "passing")]
     store = object.__new__(
         type("Asked", (Galera,), {"promises_at_risk": {}, "declared": trial.discovery.components[0].findings})

@@ -98,7 +98,7 @@ def test_the_listener_that_advertises_the_pods_is_drafted(tmp_path: Path, outsid
 
 
 @pytest.mark.parametrize("named", [[], ["strimzi.cruisecontrol.metrics"]])
-def test_the_topics_of_cruise_control_are_judged_only_if_named(named: list[str]) -> None:
+def test_cruise_control_topics_are_checked_only_if_named(named: list[str]) -> None:
     store = mock.Mock()
     store.entry.topics = named
     store._brokers.fetch_view.return_value.topics = ["orders", "strimzi.cruisecontrol.metrics"]

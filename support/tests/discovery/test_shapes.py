@@ -180,7 +180,7 @@ def test_the_path_with_a_known_page_is_preferred(tmp_path: Path) -> None:
 
 def test_a_route_to_an_unknown_workload_is_reported(tmp_path: Path) -> None:
     found = DiscoveryRun([*served("Deployment", "site", WEB), ingress({"/": "site", "/old": "elsewhere"})], tmp_path)
-    assert "what serves the Ingress public behind the Service elsewhere" in found.output
+    assert "which workload is behind the Service elsewhere of the Ingress public" in found.output
 
 
 @pytest.mark.parametrize("public", [True, False])

@@ -44,7 +44,7 @@ def assert_test_exists(test):
     assert f"def {name}(" in (TESTS / file).read_text(), test
 
 
-def test_a_recipe_is_pasteable_only_where_it_was_tried():
+def test_a_fix_has_a_command_only_where_it_was_tested():
     assert printed(TRIED) == [("Scale it:", "kubectl scale")]
     assert printed(replace(TRIED, installation="single kafka")) == [(f"{UNTESTED} Scale it.", "")]
     assert printed(UNTRIED) == [(f"{UNTESTED} Save it.", "")]

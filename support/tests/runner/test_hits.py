@@ -105,7 +105,7 @@ def test_every_disruptive_step_of_an_example_system_is_described(name: str) -> N
     assert any(found.values())
 
 
-def test_every_shipped_step_and_word_is_described_and_one_that_is_not_is_named(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_shipped_steps_declare_their_faults_and_an_omission_is_reported(monkeypatch: pytest.MonkeyPatch) -> None:
     with vocabulary.all_steps_loaded():
         assert step_faults.undeclared_fault_errors(registry) == []
         monkeypatch.setitem(postgres.VICTIMS[0].troubles, "melts", lambda *_: None)

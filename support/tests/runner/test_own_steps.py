@@ -57,13 +57,13 @@ def test_a_teams_pattern_keeps_its_steps_when_a_release_adds_a_victim() -> None:
 TEAM_STEPS = """
 from types import SimpleNamespace
 from holdfast import when
-from holdfast.commands.profile_check.fault_plan import sentences
+from holdfast.runner import step_faults
 
 @when("one database crashes")
 def crashes(context): ...
 
 drain = SimpleNamespace(step_type="when", name="the machine of the leading database is emptied for maintenance")
-print("described:", [hit.whom.value for hit in sentences.faults_named_in([drain], None)])
+print("described:", [hit.whom.value for hit in step_faults.faults_named_in([drain], None)])
 """
 TEAM_PROFILE = """
 promises: [database]

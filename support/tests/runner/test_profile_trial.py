@@ -170,7 +170,7 @@ def test_nothing_is_installed_where_no_run_could_begin(workspace: mock.Mock, mon
 
 
 @pytest.mark.parametrize(("profile", "is_tried"), [(site(), False), (profile_of(web={"w": {"url": "http://w"}}), True)])
-def test_a_profile_without_workloads_is_tried_but_none_whose_workloads_are_all_absent(
+def test_connections_are_tested_unless_all_workloads_are_missing(
     workspace: mock.Mock, monkeypatch: pytest.MonkeyPatch, profile: Profile, is_tried: bool
 ) -> None:
     monkeypatch.setattr(

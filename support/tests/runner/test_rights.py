@@ -70,7 +70,7 @@ def api() -> FakeApi:
     return found
 
 
-def test_what_a_run_needs_follows_from_its_scenarios() -> None:
+def test_required_permissions_follow_from_the_scenarios() -> None:
     assert rbac.groups_for_tags([]) == ["look"]
     assert rbac.groups_for_tags([{"smoke"}, {"JS-901"}]) == ["look"]
     assert rbac.groups_for_tags([{"destructive", "needs.node_power"}, {"disruptive"}]) == ["look", "faults", "machines"]
@@ -198,7 +198,7 @@ def test_a_missing_permission_is_reported_before_the_run(
     assert api.mutating == []
 
 
-def test_what_is_not_used_may_be_missing(api: FakeApi) -> None:
+def test_unused_permissions_may_be_missing(api: FakeApi) -> None:
     api.forbidden |= {("patch", "deployments"), ("create", "pods/eviction"), ("create", "namespaces")}
     rbac.require_permissions(api.cluster(), PROFILE, ["look"])
 

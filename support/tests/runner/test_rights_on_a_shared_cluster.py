@@ -122,7 +122,7 @@ def objects(namespace: str, user: str = "", **more: Any) -> dict[tuple[str, str,
     ("first", "second"),
     [(("shop", ""), ("blog", "")), (("shop", "ann"), ("blog", "bob")), (("shop", "ann"), ("shop", "bob"))],
 )
-def test_what_two_teams_both_apply_is_the_same(first: Any, second: Any) -> None:
+def test_manifests_that_two_teams_share_are_identical(first: Any, second: Any) -> None:
     ours, theirs = objects(*first, allow={"drain": "a test", "namespaces": "a test"}), objects(*second, allow=CORDON)
     assert [key for key in ours.keys() & theirs.keys() if ours[key] != theirs[key]] == []
     assert {ours[key]["metadata"]["labels"][TESTED_NAMESPACE_LABEL] for key in ours.keys() - theirs.keys()} == {

@@ -50,7 +50,7 @@ def test_a_search_lists_only_matching_steps() -> None:
     assert told("zeppelin") == [['No step matches "zeppelin".']]
 
 
-def test_only_the_victims_that_a_word_is_about_are_listed() -> None:
+def test_only_matching_fault_targets_are_listed() -> None:
     victims = next(entry[1:] for entry in told("cache") if entry[0] == "Victim is one of")
     names = [line.strip() for line in victims if not line.startswith(" " * 8)]
     assert "the leading cache server" in names

@@ -248,7 +248,7 @@ def test_a_mix_of_old_and_new_syntax_is_refused(expression: str) -> None:
         tags.tag_names_in_expressions([expression])
 
 
-def test_words_of_a_selection_are_its_tags() -> None:
+def test_tag_names_are_extracted_from_an_expression() -> None:
     selection = ["@smoke and not (@wip or @JS-101)", "@JS-5*"]
     assert tags.tag_names_in_expressions(selection) == ["smoke", "wip", "JS-101"]
 

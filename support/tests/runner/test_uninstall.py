@@ -190,7 +190,7 @@ def test_its_own_faults_are_reverted_and_its_dead_runs_leave_no_trace(api: Nodes
         ("node n1", ByPlatform("power_on", "n1"), False),
     ],
 )
-def test_a_fault_of_an_earlier_release_is_known_by_what_it_hits(
+def test_a_legacy_fault_is_attributed_by_its_target(
     api: Nodes, target: str, remedy: intents.Remedy, is_own: bool
 ) -> None:
     api.put("namespaces", NAMESPACE, metadata={"labels": dict(MANAGED)})
@@ -284,7 +284,7 @@ def test_a_foreign_object_keeps_the_namespace(api: Nodes) -> None:
     assert {path.rpartition("/")[2] for path in ours(api)} == {"holdfast", "pull", "default", "observer.1"}
 
 
-def test_what_an_earlier_release_has_installed_goes_with_its_last_team(api: Nodes) -> None:
+def test_legacy_objects_are_removed_with_their_last_team(api: Nodes) -> None:
     shop, blog = team(api, "shop"), team(api, "blog")
     earlier(api, "shop", "blog")
     assert "without a token" in agents.legacy_observer_warnings(api.cluster())[0]

@@ -41,9 +41,8 @@ def init(
     drafts = ((kind, read(file)) for kind, file, read in readers if file is not None)
     kind, draft = next(drafts, ("", None))  # first: if it fails, nothing is written
     names = [PROFILE_FILE, "environment.py", "behave.ini", "features/example.feature", "steps/example_steps.py"]
-    files = {name: (_TEMPLATE / name).read_text(encoding="utf-8") for name in names} | {
-        "reports/.gitignore": _REPORTS_GITIGNORE
-    }
+    files = {name: (_TEMPLATE / name).read_text(encoding="utf-8") for name in names}
+    files["reports/.gitignore"] = _REPORTS_GITIGNORE
     profile = Path(PROFILE_FILE)
     may_write_profile = not profile.exists() or profile.read_bytes() == files[PROFILE_FILE].encode()
     if discover_profile and may_write_profile:

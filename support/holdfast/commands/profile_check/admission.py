@@ -91,7 +91,7 @@ def _denial_reason(dry_run: Callable[[], None]) -> str:
 def mark_skipped(result: ProfileCheckResult, reasons: list[str]) -> ProfileCheckResult:
     """Return `result` with some of its scenarios marked as skipped.
 
-    `reasons` has one skip reason for each scenario in `result.chosen`. An empty reason keeps the scenario.
+    `reasons` has one skip reason for each scenario in `result.runnable`. An empty reason keeps the scenario.
     """
     skipped = {reason: list(skips) for reason, skips in result.skipped.items()}
     pairs = list(zip(result.runnable, reasons, strict=True))
@@ -101,14 +101,16 @@ def mark_skipped(result: ProfileCheckResult, reasons: list[str]) -> ProfileCheck
         if reason:
             skipped.setdefault(reason, []).append(Skip(promise_ids(tags) or [title], name))
     disruptive_reasons = [reason for (_, tags), reason in pairs if tags & FAULT_TAGS]
-    breaking = [scenario for scenario, reason in zip(result.disruptive, disruptive_reasons, strict=True) if not reason]
-    chosen = [scenario for scenario, reason in pairs if not reason]
+    disruptive = [
+        scenario for scenario, reason in zip(result.disruptive, disruptive_reasons, strict=True) if not reason
+    ]
+    runnable = [scenario for scenario, reason in pairs if not reason]
     return replace(
         result,
-        runnable=chosen,
+        runnable=runnable,
         skipped=skipped,
-        disruptive=breaking,
-        disruption_lines=result.disruption_lines if breaking else [],
+        disruptive=disruptive,
+        disruption_lines=result.disruption_lines if disruptive else [],
     )
 
 

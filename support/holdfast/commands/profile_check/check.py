@@ -145,9 +145,8 @@ class ProfileCheckResult:
 
 def check(cluster: Cluster, platform: ClusterProvider, name: str, profile: Profile) -> ProfileCheckResult:
     """Compare a profile with its cluster, within a time limit. Raises Refusal if the cluster cannot be read."""
-    checked = call_concurrently(
-        {"": partial(_compare_with_cluster, cluster, platform, name, profile)}, _CHECK_TIMEOUT_S
-    )[""]
+    compare = partial(_compare_with_cluster, cluster, platform, name, profile)
+    checked = call_concurrently({"": compare}, _CHECK_TIMEOUT_S)[""]
     if isinstance(checked, ApiError):
         code = ExitCode.MISSING_RIGHT if checked.status in (401, 403) else ExitCode.NO_PLATFORM
         raise Refusal(f"Could not read the profile's workloads from the cluster ({checked}).", "", code)
@@ -167,12 +166,12 @@ def _compare_with_cluster(live: Cluster, platform: ClusterProvider, name: str, p
     objects = {kind: response for kind, response in responses.items() if not isinstance(response, ApiError)}
     cluster = Snapshot(live, namespace, objects)
     profile = complete_from_cluster(profile, cluster)
-    parts = WorkloadReader(cluster, profile)
-    states = {entry: _result_or_error(partial(parts.state, entry)) for entry in profile.entries}
+    workload_reader = WorkloadReader(cluster, profile)
+    states = {entry: _result_or_error(partial(workload_reader.state, entry)) for entry in profile.entries}
     asleep = is_scaled_to_zero(cluster, namespace)
 
     problems = {entry: _workload_problems(state, asleep=asleep) for entry, state in states.items()}
-    for description, run_check in _reference_checks(cluster, profile, parts, asleep=asleep):
+    for description, run_check in _reference_checks(cluster, profile, workload_reader, asleep=asleep):
         problems[description] = _result_or_error(run_check)
     unreachable: list[str] = []
     for entry, store in profile.stores.items():
@@ -184,12 +183,12 @@ def _compare_with_cluster(live: Cluster, platform: ClusterProvider, name: str, p
     for description, outcome in problems.items():
         differences += _difference_messages(description, outcome)
 
-    chosen, skipped, disruptive = _plan_scenarios(cluster, platform, name, profile)
+    runnable, skipped, disruptive = _plan_scenarios(cluster, platform, name, profile)
     disrupted: set[str] = set()
-    for subject in {subject for subject, _ in disruptive}:
-        disrupted.update(_disrupted_entries(profile, subject))
+    for target in {target for target, _ in disruptive}:
+        disrupted.update(_disrupted_entries(profile, target))
     node_wide_tags = _DRAIN_AND_ZONE_TAGS if platform.node_faults else _DRAIN_AND_ZONE_TAGS | _NODE_FAULT_TAGS
-    if any(tags & node_wide_tags for _, tags in chosen):
+    if any(tags & node_wide_tags for _, tags in runnable):
         disrupted.update(profile.entries)
     targets = {entry: state for entry, state in states.items() if entry in disrupted}
     cordon_refusals, all_cordoned = _check_cordoned_nodes(cluster, targets) if targets else ([], False)
@@ -198,10 +197,10 @@ def _compare_with_cluster(live: Cluster, platform: ClusterProvider, name: str, p
         matching_entries=[entry for entry in states if not problems[entry] and entry not in unreachable],
         wake_command=lab.installed().up_command(namespace) if asleep else "",
         differences=list(dict.fromkeys(differences)),
-        runnable=chosen,
+        runnable=runnable,
         skipped=skipped,
-        disruption_lines=list(_describe_disruptions(targets, chosen, has_node_faults=bool(platform.node_faults))),
-        refusals=[*_run_preflight_checks(cluster, platform, profile, chosen), *cordon_refusals],
+        disruption_lines=list(_describe_disruptions(targets, runnable, has_node_faults=bool(platform.node_faults))),
+        refusals=[*_run_preflight_checks(cluster, platform, profile, runnable), *cordon_refusals],
         cordoned=all_cordoned,
         caveats=list(_ephemeral_container_warnings(cluster, profile)) if targets else [],
         warnings=list(_network_policy_warnings(cluster, profile, states)),
@@ -275,12 +274,12 @@ def _workload_problems(state: WorkloadState | ApiError, *, asleep: bool) -> Sequ
 
 
 def _reference_checks(
-    cluster: Cluster, profile: Profile, parts: WorkloadReader, *, asleep: bool
+    cluster: Cluster, profile: Profile, workload_reader: WorkloadReader, *, asleep: bool
 ) -> Iterator[tuple[str, ReferenceCheck]]:
     """Yield a description and a check for each Service, Secret or other object that the profile refers to."""
     namespace = profile.cluster.namespace
     if not asleep:
-        addresses = ServiceReader(cluster, profile, parts)
+        addresses = ServiceReader(cluster, profile, workload_reader)
 
         def check_addresses() -> list[str]:
             """Return the problems of the profile's Services."""
@@ -297,7 +296,7 @@ def _reference_checks(
         if entry.min_pods > 1 and not (asleep or entry.owner or entry.operated):
             yield (
                 f"the pods of {entry_name}",
-                partial(_check_unlisted_statefulsets, cluster, profile, parts, entry_name),
+                partial(_check_unlisted_statefulsets, cluster, profile, workload_reader, entry_name),
             )
         if entry.autoscaler:
             name = entry.autoscaler.name
@@ -344,7 +343,9 @@ def _check_secret_key(cluster: Cluster, namespace: str, reference: str) -> Seque
     return [] if key in keys else [f"the Secret {name} has no key {key}; it has {', '.join(keys) or 'none'}"]
 
 
-def _check_unlisted_statefulsets(cluster: Cluster, profile: Profile, parts: WorkloadReader, name: str) -> Sequence[str]:
+def _check_unlisted_statefulsets(
+    cluster: Cluster, profile: Profile, workload_reader: WorkloadReader, name: str
+) -> Sequence[str]:
     """Return advice if an entry has too few pods and its selector matches StatefulSets that it does not list."""
     entry = profile.entry(name)
     pods = cluster.list("pods", profile.cluster.namespace, entry.selector) if entry.statefulset else []
@@ -353,7 +354,7 @@ def _check_unlisted_statefulsets(cluster: Cluster, profile: Profile, parts: Work
         if not is_finished(pod):
             owner_names.update(names_of_owners(pod, entry.kind))
     owners = sorted(owner_names)
-    if set(owners) <= set(entry.names) or len(parts.pods(name)) >= entry.min_pods:
+    if set(owners) <= set(entry.names) or len(workload_reader.pods(name)) >= entry.min_pods:
         return []
     return [f"the selector of {name} matches pods of several StatefulSets: write `statefulset: [{', '.join(owners)}]`"]
 
@@ -363,7 +364,7 @@ def _plan_scenarios(
 ) -> tuple[list[PlannedScenario], dict[str, list[Skip]], list[tuple[FeatureTarget, Any]]]:
     """Return the scenarios that would run, the skipped ones by reason, and those that would inject faults."""
     today = datetime.now(UTC).date()
-    chosen: list[PlannedScenario] = []
+    runnable: list[PlannedScenario] = []
     skipped: dict[str, list[Skip]] = {}
     disruptive: list[tuple[FeatureTarget, Any]] = []
     profile_needs = NeedsChecker(cluster, platform, profile)
@@ -381,19 +382,19 @@ def _plan_scenarios(
         return str(_result_or_error(partial(needs_of_entry(entry).why_unmet, [tag])))
 
     for file, feature in features_that_may_run():
-        subjects = [
-            subject for subject in targets_of_file(str(file), {name: profile}, feature.tags) if not subject.skip_reason
+        feature_targets = [
+            target for target in targets_of_file(str(file), {name: profile}, feature.tags) if not target.skip_reason
         ]
-        if not subjects:
+        if not feature_targets:
             continue
         plans = []
         for scenario in feature.walk_scenarios():
             tags = set(map(str, scenario.effective_tags))
             plans.append((scenario, tags, why_disabled(tags, today), needs(tags), promise_ids(tags)))
-        for subject in subjects:
+        for target in feature_targets:
             title = (
-                f"{feature.name} ({subject})"
-                if subject.shown_in_name and len(subjects) <= _MAX_NAMED_TARGETS
+                f"{feature.name} ({target})"
+                if target.shown_in_name and len(feature_targets) <= _MAX_NAMED_TARGETS
                 else str(feature.name)
             )
             for scenario, tags, reason, required_tags, ids in plans:
@@ -401,27 +402,27 @@ def _plan_scenarios(
                 tags_to_check = [
                     tag
                     for tag in effective_needs(required_tags)
-                    if tag.name not in _TAGS_CHECKED_BY_EXEC or subject in subjects[:_MAX_NAMED_TARGETS]
+                    if tag.name not in _TAGS_CHECKED_BY_EXEC or target in feature_targets[:_MAX_NAMED_TARGETS]
                 ]
-                if reason := reason or why_skipped(tags_to_check, partial(unmet_need, subject.entry), profile):
+                if reason := reason or why_skipped(tags_to_check, partial(unmet_need, target.entry), profile):
                     skipped.setdefault(reason, []).append(Skip(ids or [title], bare_name_of(scenario)))
                 else:
-                    chosen.append((title, tags))
+                    runnable.append((title, tags))
                     if tags & _DISRUPTIVE_TAGS:
-                        disruptive.append((subject, scenario))
-    return chosen, skipped, disruptive
+                        disruptive.append((target, scenario))
+    return runnable, skipped, disruptive
 
 
-def _disrupted_entries(profile: Profile, subject: FeatureTarget) -> Iterable[str]:
-    """Return the names of the profile entries that the scenarios about `subject` may disrupt.
+def _disrupted_entries(profile: Profile, target: FeatureTarget) -> Iterable[str]:
+    """Return the names of the profile entries that the scenarios about `target` may disrupt.
 
     For a website, these are its workloads or the store that it uses. For a store, they include its companions, such as
     poolers. Scenarios about the whole profile may disrupt every entry.
     """
-    name = subject.entry
+    name = target.entry
     if site := profile.web.get(name):
         workers = site.background.workers if site.background and site.has_job else []
-        return [subject.store] if subject.store else [*site.workloads, *workers]
+        return [target.store] if target.store else [*site.workloads, *workers]
     return [name, *profile.stores[name].companions(name)] if name else profile.entries
 
 
@@ -431,13 +432,13 @@ def pods_line(entry: str, workload: str) -> str:
 
 
 def _describe_disruptions(
-    states: Mapping[str, WorkloadState | ApiError], chosen: Sequence[PlannedScenario], *, has_node_faults: bool
+    states: Mapping[str, WorkloadState | ApiError], runnable: Sequence[PlannedScenario], *, has_node_faults: bool
 ) -> Iterator[str]:
     """Yield lines that name the workloads and nodes that a full run may stop."""
     existing = {name: state for name, state in states.items() if isinstance(state, WorkloadState) and state.exists}
-    if any(tags & _DISRUPTIVE_TAGS for _, tags in chosen):
+    if any(tags & _DISRUPTIVE_TAGS for _, tags in runnable):
         yield from (pods_line(name, state.name) for name, state in existing.items())
-    if has_node_faults and any(tags & _NODE_FAULT_TAGS for _, tags in chosen):
+    if has_node_faults and any(tags & _NODE_FAULT_TAGS for _, tags in runnable):
         nodes: set[str] = set()
         for state in existing.values():
             nodes.update(pod.node for pod in state.pods if pod.node)
@@ -447,19 +448,18 @@ def _describe_disruptions(
 
 def _ephemeral_container_warnings(cluster: Cluster, profile: Profile) -> Iterator[str]:
     """Yield a warning if the account may not add ephemeral containers, which some crashes need."""
-    if find_missing_permissions(cluster, [right := ephemeral_container_permission(profile.cluster.namespace)]):
+    permission = ephemeral_container_permission(profile.cluster.namespace)
+    if find_missing_permissions(cluster, [permission]):
         yield (
-            f"This account may not {right}: a crash of process 1, or in an image without a shell, would be skipped. "
-            "`holdfast rights` prints the roles to grant."
+            f"This account may not {permission}: a crash of process 1, or in an image without a shell, "
+            "would be skipped. `holdfast rights` prints the roles to grant."
         )
 
 
 def _check_cordoned_nodes(
     cluster: Cluster, states: Mapping[str, WorkloadState | ApiError]
 ) -> tuple[list[Refusal], bool]:
-    """Return the error that a run would raise for pods on cordoned nodes, if any, and whether all pods are
-    affected.
-    """
+    """Return the errors that a run would raise for pods on cordoned nodes, and whether all pods are affected."""
     try:
         nodes = cluster.list("nodes")
     except Forbidden:  # already reported as a missing permission
@@ -479,14 +479,14 @@ def _check_cordoned_nodes(
 
 
 def _run_preflight_checks(
-    cluster: Cluster, platform: ClusterProvider, profile: Profile, chosen: Sequence[PlannedScenario]
+    cluster: Cluster, platform: ClusterProvider, profile: Profile, runnable: Sequence[PlannedScenario]
 ) -> list[Refusal]:
     """Run the RBAC and safety checks that precede a run and its first fault, and return their errors."""
-    absent = rbac.inapplicable_groups(profile, machines=platform.node_faults is not None)
-    uses = rbac.groups_for_tags((tags for _, tags in chosen), absent)
+    inapplicable = rbac.inapplicable_groups(profile, machines=platform.node_faults is not None)
+    groups = rbac.groups_for_tags((tags for _, tags in runnable), inapplicable)
     refusals: list[Refusal] = []
-    checks = [partial(rbac.require_permissions, cluster, profile, uses)]
-    if any(tags & _DISRUPTIVE_TAGS for _, tags in chosen):
+    checks = [partial(rbac.require_permissions, cluster, profile, groups)]
+    if any(tags & _DISRUPTIVE_TAGS for _, tags in runnable):
         checks.append(
             partial(create_guards(cluster, profile, "check").check_cluster_and_namespace, profile.cluster.namespace)
         )

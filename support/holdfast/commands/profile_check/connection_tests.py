@@ -133,8 +133,8 @@ def _with_stores_and_websites(
     if profile is None:
         return checked
     sites = [name for name, site in profile.web.items() if site.actions or "web" in profile.promises]
-    subjects = [*profile.stores, *sites]
-    if not subjects:
+    entry_names = [*profile.stores, *sites]
+    if not entry_names:
         return checked
     reason = observer if isinstance(observer, str) else ""
     if checked.wake_command:
@@ -144,14 +144,14 @@ def _with_stores_and_websites(
     assert isinstance(observer, Observer)
     suite = Suite(settings_from(), profile, cluster, platform, Limits(), Lazy(lambda: observer), Lazy(reject_faults))
     facts = _StoreFacts(checked.namespace_objects, dict(checked.findings))
-    reachable = [name for name in subjects if name not in checked.unreachable]
+    reachable = [name for name in entry_names if name not in checked.unreachable]
     with ThreadPoolExecutor(_MAX_THREADS) as pool:
         outcomes = pool.map(partial(_test_entry, suite, Deadline(_START_DEADLINE_S), facts), reachable)
         results = dict(zip(reachable, outcomes, strict=True))
     finished = {name: result for name, result in results.items() if result is not None}
     problems = []
-    for name, (complaints, _) in finished.items():
-        for text in map(complaint_text, complaints):
+    for name, (entry_problems, _) in finished.items():
+        for text in map(complaint_text, entry_problems):
             if text not in checked.differences:
                 problems.append(f"{name}: {text}")
     lines = [f"  {name}: {summary}" for name, (texts, summary) in finished.items() if not texts]
@@ -161,7 +161,7 @@ def _with_stores_and_websites(
     if lines:
         lines.insert(0, f"Connection tests, from the namespace {NAMESPACE}:")
     passed = {name for name, (texts, _) in finished.items() if not texts}
-    warnings = [] if passed == set(subjects) else checked.warnings
+    warnings = [] if passed == set(entry_names) else checked.warnings
     differences = [*checked.differences, *problems]
     checked = replace(checked, primaries=facts.primaries, findings=facts.findings)
     return replace(checked, differences=differences, connection_lines=lines, warnings=warnings)

@@ -72,8 +72,9 @@ def _steps_and_hooks(features: Iterable[Path], workspace: Path) -> list[Path]:
 
 
 def pack_archive(contents: Mapping[str, Path | str]) -> bytes:
-    """Return a tar.gz of the given files, folders and texts. Hidden files in folders may hold secrets, and
-    are omitted.
+    """Return a tar.gz of the given files, folders and texts.
+
+    Hidden files in folders are omitted, because they may hold secrets.
     """
     buffer = io.BytesIO()
     with tarfile.open(fileobj=buffer, mode="w:gz", compresslevel=1, dereference=True) as archive:  # the quickest
@@ -102,10 +103,8 @@ def dependencies_archive(python: str, platform: str, plugin_requirements: Sequen
     Versions come from the checkout's lock file, or else from the installed packages. `plugin_requirements` are added
     without their dependencies. Raises Refusal if a download fails.
     """
-    uv, installed = (
-        toolchain.uv_command(),
-        sorted({f"{package.name}=={package.version}" for package in distributions()}),
-    )
+    uv = toolchain.uv_command()
+    installed = sorted({f"{package.name}=={package.version}" for package in distributions()})
 
     def fetch(archive_file: Path) -> None:
         """Install the packages into a temporary folder, and pack that into `archive_file`."""

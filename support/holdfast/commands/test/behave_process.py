@@ -55,9 +55,7 @@ class _Fork:
         return int(self._process.exitcode or 0)
 
     def _run_child(self, receiver: Connection) -> None:
-        """Wait for the arguments, then run the equivalent of `python -m behave` in the workspace, in a new process
-        group.
-        """
+        """Wait for the arguments, then run behave in the workspace, in a new process group."""
         os.setpgid(0, 0)
         self._sender.close()
         os.chdir(workspace := workspace_dir())
@@ -99,7 +97,7 @@ def prefork() -> Iterator[None]:
 
 
 def start(arguments: Sequence[str], variables: Mapping[str, str]) -> Child:
-    """Starts behave in the workspace with exactly this environment, in a process group of its own."""
+    """Start behave in the workspace with exactly this environment, in a process group of its own."""
     if not _waiting:
         command = [sys.executable, "-m", "behave", *arguments]
         return subprocess.Popen(command, cwd=workspace_dir(), env=variables, process_group=0)

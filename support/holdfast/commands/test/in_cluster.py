@@ -61,7 +61,7 @@ _RECOVERY_TIMEOUT_S = 300.0  # 30 s for the janitor to notice a dead run, 180 s 
 def behave(
     arguments: Sequence[str], environment: Mapping[str, str], target: choice.ClusterChoice, steps: ProgressReporter
 ) -> int:
-    """Run behave as a Job with the ServiceAccount `runner_files`, and return its exit code, or INTERRUPTED after a signal.
+    """Run behave as a Job with the ServiceAccount `suite`, and return its exit code, or INTERRUPTED after a signal.
 
     The results go into the run's folder, which `environment` names. Raises Refusal if the run cannot start.
     """
@@ -138,7 +138,7 @@ class _Run:
     variables: dict[str, str]
     results: Path
     steps: ProgressReporter
-    lost_pods: list[str] = field(default_factory=list)  # pods
+    lost_pods: list[str] = field(default_factory=list)
     finished_scenarios: set[str] = field(default_factory=set)  # scenarios whose results have come back
     failed_step_notes: dict[str, str] = field(default_factory=dict)  # notes about failed steps, by file name
     signals: int = 0
@@ -146,18 +146,18 @@ class _Run:
     def run_to_completion(self) -> int:
         """Run behave in the Job's pod, replace the pod whenever it is lost, and return the exit code."""
         self.results.mkdir(parents=True, exist_ok=True)
-        (note := StopMarker(self.results)).remove()
+        (stop_marker := StopMarker(self.results)).remove()
         timeout = Limits().scaled(settings_from().patience).observer_ready
         while True:
             pod = self.job.await_pod(self.lost_pods, timeout)
             code = self._stream_results(pod) if self._start_behave(pod) else None
             if self.signals:
                 return ExitCode.INTERRUPTED
-            if code is not None:  # a pod may be lost when nothing is left to do
-                return (
-                    ExitCode.OK if code == ExitCode.NOTHING_RUN and self.lost_pods and self.finished_scenarios else code
-                )
-            if trip := note.read():
+            if code == ExitCode.NOTHING_RUN and self.lost_pods and self.finished_scenarios:
+                return ExitCode.OK  # the previous pod was lost when nothing was left to do
+            if code is not None:
+                return code
+            if trip := stop_marker.read():
                 self.steps.say(f"The runner pod {pod} was lost. The run is not resumed, because {trip.words}.")
                 return ExitCode.STOPPED
             self.lost_pods.append(pod)
@@ -254,8 +254,9 @@ class _Run:
         }
 
     def _stream_results(self, pod: str) -> int | None:
-        """Stream the pod's output and results, and forward signals. Return the exit code, or None if the
-        pod is lost.
+        """Stream the pod's output and results, and forward signals to it.
+
+        Return behave's exit code, or None if the pod is lost.
         """
         bytes_read = forwarded_signals = 0
         file_versions: dict[str, int] = {}
@@ -268,9 +269,10 @@ class _Run:
                     if forwarded_signals < self.signals:
                         self.job.call_agent(pod, "stop")
                         forwarded_signals += 1
-                    if pod not in self.job.ready_pod_names() or not (
-                        update := self.job.call_agent(pod, "news", read=bytes_read, known=file_versions)
-                    ):
+                    if pod not in self.job.ready_pod_names():
+                        return None
+                    update = self.job.call_agent(pod, "news", read=bytes_read, known=file_versions)
+                    if not update:  # the pod is terminating
                         return None
                     if output := base64.b64decode(update["output"]):
                         bytes_read += len(output)
@@ -292,8 +294,10 @@ class _Run:
             raise KeyboardInterrupt
 
     def _save_file(self, file: Path, content: bytes) -> None:
-        """Save a result file from the pod atomically. Notes about failed steps stay in memory, for a
-        replacement pod.
+        """Save a result file from the pod atomically.
+
+        A file that only names a failed step is kept in memory instead. If the pod is lost before it writes that
+        scenario's result, the next pod receives the file and reports the failure.
         """
         if file.suffix == FAILED_STEP_SUFFIX:
             self.failed_step_notes[file.name] = content.decode(errors="replace")

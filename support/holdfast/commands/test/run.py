@@ -20,8 +20,7 @@ from holdfast.base.stops import STOP_REASON_PREFIX
 from holdfast.base.terminal import HEARTBEAT, activity
 from holdfast.clusters import choice
 from holdfast.commands.test import behave_process
-from holdfast.report import folders as places
-from holdfast.report import junit, report, result_files
+from holdfast.report import folders, junit, report, result_files
 from holdfast.report.attempts import read_failed_results
 from holdfast.report.caveats import read_caveats
 from holdfast.report.chat import announcements, messages
@@ -53,14 +52,14 @@ def test(
     `failed` reruns only the last run's failures, and continues its report. `notify` is a webhook URL that receives the
     outcome, even if the run cannot start. `in_cluster` runs behave as a Job.
     """
-    steps = ProgressReporter()
+    progress = ProgressReporter()
 
     def announce(message: str) -> None:
         """Post a message to the webhook. Also print why a run was stopped, unless holdfast's console does."""
         # behave's own formatters would show the reason only after the clean-up.
         if message.startswith(STOP_REASON_PREFIX) and not workspace.has_console(config):
-            steps.say(message)
-        _notify(notify, messages.escape_slack(message), steps)
+            progress.say(message)
+        _notify(notify, messages.escape_slack(message), progress)
 
     config = None
     conclusion.write_placeholder_report(conclusion.UNFINISHED)  # what stays if it is killed
@@ -72,27 +71,27 @@ def test(
             selection.validate_arguments(behave_arguments)
         runner = config.defaults["runner"]
         if runner != "default" and not runner.startswith(("holdfast.", "behave.", "support.running.")):
-            steps.say(f"`holdfast test` has its own runner. To use yours, {runner}, run plain `behave`.")
+            progress.say(f"`holdfast test` has its own runner. To use yours, {runner}, run plain `behave`.")
         code, run_dir = _prepare_and_run(
-            behave_arguments, nodes, jobs, seed, steps, announce, failed=failed, in_cluster=in_cluster
+            behave_arguments, nodes, jobs, seed, progress, announce, failed=failed, in_cluster=in_cluster
         )
     except Refusal as refusal:
         announce(_record_no_results(f"The tests could not begin: {refusal}", config))
         raise
     if not any((run_dir / "results").glob("*-result.json")):  # a refused run has none
-        places.unfinished_marker_file(run_dir).unlink(missing_ok=True)
+        folders.unfinished_marker_file(run_dir).unlink(missing_ok=True)
         announce(_record_no_results(f"Nothing was checked: the tests ended with exit code {code}.", config))
         return code
     report_error = ""
     try:
         with HEARTBEAT.during("judging the results"):
-            return _conclude(run_dir, code, config, steps)
+            return _conclude(run_dir, code, config, progress)
     except Refusal as refusal:
         report_error = f"\n\n{messages.escape_slack(f'There is no report. {refusal}')}"
         raise
     finally:
         if notify:
-            _notify(notify, conclusion.chat_message_for_run(run_dir) + report_error, steps)
+            _notify(notify, conclusion.chat_message_for_run(run_dir) + report_error, progress)
 
 
 test.__test__ = False  # type: ignore[attr-defined]  # pytest takes functions of this name for tests
@@ -103,7 +102,7 @@ def _prepare_and_run(
     nodes: int,
     jobs: int | None,
     seed: int | None,
-    steps: ProgressReporter,
+    progress: ProgressReporter,
     announce: Callable[[str], object],
     *,
     failed: bool,
@@ -115,22 +114,22 @@ def _prepare_and_run(
 
     settings = settings_from()
     last_dir, failed_folders = rerun.last_run() if failed else (None, None)
-    requested_dir = places.run_dir_from_environment()
-    places.require_writable_results_dir()
+    requested_dir = folders.run_dir_from_environment()
+    folders.require_writable_results_dir()
     if requested_dir and not failed and any((requested_dir / "results").glob("*-result.json")):
-        message = f"{places.RUN_DIR_VARIABLE} names {requested_dir}, which holds the results of another run."
+        message = f"{folders.RUN_DIR_VARIABLE} names {requested_dir}, which holds the results of another run."
         raise Refusal(message, "Name a new folder, or continue that run with --failed.", ExitCode.USAGE)
-    target = choice.choose_and_export(steps.say)
+    target = choice.choose_and_export(progress.say)
     require_client_libraries(target.profiles.values())  # before a cluster is made for them, or a Job
     hooks = hooks_for(target.platform)
     with (
         nullcontext() if in_cluster else behave_process.prefork(),
         HEARTBEAT.during("preparing the run"),
-        hooks.prepared(target, RunRequest(settings.run, arguments, nodes, failed_folders), steps),
+        hooks.prepared(target, RunRequest(settings.run, arguments, nodes, failed_folders), progress),
     ):
-        run_dir = last_dir or requested_dir or places.new_run_dir(settings.run)
+        run_dir = last_dir or requested_dir or folders.new_run_dir(settings.run)
         run_dir.mkdir(parents=True, exist_ok=True)
-        environment = {places.RUN_DIR_VARIABLE: str(run_dir), "HOLDFAST_RUN": settings.run}
+        environment = {folders.RUN_DIR_VARIABLE: str(run_dir), "HOLDFAST_RUN": settings.run}
         if seed is not None:
             environment[SEED_VARIABLE] = str(seed)
         profiles = choice.choose_profiles(target)
@@ -144,18 +143,17 @@ def _prepare_and_run(
         if not wants_workers:
             behave_arguments += ["-D", DEFAULT_JOBS]
         behave_arguments += [argument for argument in arguments if argument != workspace.RUNNER]
-        if (
-            last_dir and places.unfinished_marker_file(last_dir).exists()
-        ):  # --failed misses what a killed run never reached
+        # --failed misses what a killed run never reached.
+        if last_dir and folders.unfinished_marker_file(last_dir).exists():
             report_run_failure(selection.parse_behave_config(arguments), last_dir / "results", _KILLED)
-        places.unfinished_marker_file(run_dir).touch()
+        folders.unfinished_marker_file(run_dir).touch()
         report.preload_renderer()
         with (
             record_resource_usage(run_dir, target.connect, profiles),
             announcements.forwarding_messages(run_dir / "results", announce),
         ):
             code = (
-                _behave_in_cluster(behave_arguments, environment, target, steps)
+                _behave_in_cluster(behave_arguments, environment, target, progress)
                 if in_cluster
                 else behave(behave_arguments, environment)
             )
@@ -179,17 +177,17 @@ def _write_junit_error(message: str, config: Any) -> None:
 
 def _junit_files(config: Any) -> set[Path]:
     """Return where the JUnit file goes. A folder from a team's own configuration is in addition to reports/latest."""
-    folders = {str(config.junit_directory)}
+    directories = {str(config.junit_directory)}
     has_own_configuration = workspace.FORMATTER not in config.defaults.get("format", ())
     if has_own_configuration and config.junit_directory == config.defaults.get("junit_directory"):
-        folders.add("reports/latest")
-    return {workspace_dir() / folder / junit.FILE for folder in folders}
+        directories.add("reports/latest")
+    return {workspace_dir() / folder / junit.FILE for folder in directories}
 
 
-def _notify(address: str, text: str, steps: ProgressReporter) -> None:
+def _notify(address: str, text: str, progress: ProgressReporter) -> None:
     """Post `text` to the webhook at `address`, if there is one. A failure is printed, and does not fail the run."""
     if address and (error := post_to_webhook(text, address)):
-        steps.say(f"Could not post to the --notify webhook: {error}")
+        progress.say(f"Could not post to the --notify webhook: {error}")
 
 
 def behave(arguments: Sequence[str], environment: dict[str, str]) -> int:
@@ -207,23 +205,23 @@ def behave(arguments: Sequence[str], environment: dict[str, str]) -> int:
 
 
 def _behave_in_cluster(
-    arguments: Sequence[str], environment: dict[str, str], target: choice.ClusterChoice, steps: ProgressReporter
+    arguments: Sequence[str], environment: dict[str, str], target: choice.ClusterChoice, progress: ProgressReporter
 ) -> int:
     """Run behave as a Job in the cluster, and return its exit code."""
-    from holdfast.commands.test import in_cluster as run
+    from holdfast.commands.test import in_cluster
 
     with activity("waiting for the runner pod"):
-        return run.behave(arguments, environment, target, steps)
+        return in_cluster.behave(arguments, environment, target, progress)
 
 
 def rebuild_report() -> int:
     """Rebuild the newest run's report and the promise catalogue page."""
-    steps = ProgressReporter()
+    progress = ProgressReporter()
     report.preload_renderer()
     newest = report.newest_results()
     verdict = conclusion.finalize_run(newest.parent)
-    _print_verdict(verdict, newest.parent, steps)
-    _print_report_paths(conclusion.build_report(newest.parent, verdict), steps)
+    _print_verdict(verdict, newest.parent, progress)
+    _print_report_paths(conclusion.build_report(newest.parent, verdict), progress)
     return ExitCode.OK
 
 
@@ -231,12 +229,14 @@ def show_catalogue() -> int:
     """Print every promise with its latest result, and write catalogue.html."""
     print(conclusion.render_catalogue_text())  # noqa: T201 (what the command is for)
     _print_unreadable_features(ProgressReporter())
-    page = write_atomically(places.reports_dir() / "latest" / "catalogue.html", conclusion.catalogue_page(None, "none"))
+    page = write_atomically(
+        folders.reports_dir() / "latest" / "catalogue.html", conclusion.catalogue_page(None, "none")
+    )
     ProgressReporter().say(f"catalogue: {page}")
     return ExitCode.OK
 
 
-def _conclude(run_dir: Path, code: int, config: Any, steps: ProgressReporter) -> int:
+def _conclude(run_dir: Path, code: int, config: Any, progress: ProgressReporter) -> int:
     """Print a finished run's verdict, write its JUnit file and report, and return the final exit code.
 
     These always agree on whether the run has passed.
@@ -244,7 +244,7 @@ def _conclude(run_dir: Path, code: int, config: Any, steps: ProgressReporter) ->
     results = run_dir / "results"
     verdict = conclusion.read_run_verdict(results)
     if code == ExitCode.OK and not verdict.green:
-        steps.say(f"behave exited with code 0, but the results show a problem: {verdict.failure_reasons}")
+        progress.say(f"behave exited with code 0, but the results show a problem: {verdict.failure_reasons}")
         code = ExitCode.PROMISE_BROKEN
     if code not in (ExitCode.OK, ExitCode.NOTHING_RUN) and not read_failed_results(results):
         reason = "See the console output." if verdict.checked else "No scenario with the id of a promise was run."
@@ -252,7 +252,7 @@ def _conclude(run_dir: Path, code: int, config: Any, steps: ProgressReporter) ->
     if config.junit:
         for file in _junit_files(config):
             junit.write(read_raw_results(results), file)
-    places.unfinished_marker_file(run_dir).unlink(missing_ok=True)
+    folders.unfinished_marker_file(run_dir).unlink(missing_ok=True)
     verdict = conclusion.finalize_run(run_dir)
     for folder in formatter_setup.allure_folders(config):  # behave has exported, but not the results added since
         result_files.export(results, workspace_dir() / folder)
@@ -260,28 +260,28 @@ def _conclude(run_dir: Path, code: int, config: Any, steps: ProgressReporter) ->
     already_printed = [f"Note: {caveat}" for caveat in read_caveats(results) if caveat in leftovers]
     if workspace.has_console(config):
         already_printed.extend(verdict.stop_messages)
-    _print_verdict(verdict, run_dir, steps, already_printed=already_printed)
-    with steps.step("building the report", usually_s=2):
+    _print_verdict(verdict, run_dir, progress, already_printed=already_printed)
+    with progress.step("building the report", usually_s=2):
         built = conclusion.build_report(run_dir, verdict)
-    _print_report_paths(built, steps)
+    _print_report_paths(built, progress)
     return code
 
 
-def _print_unreadable_features(steps: ProgressReporter) -> None:
+def _print_unreadable_features(progress: ProgressReporter) -> None:
     for error in find_parse_errors():
-        steps.say(f"{error} Its scenarios are not counted.")
+        progress.say(f"{error} Its scenarios are not counted.")
 
 
 def _print_verdict(
-    verdict: RunVerdict, run_dir: Path, steps: ProgressReporter, already_printed: Sequence[str] = ()
+    verdict: RunVerdict, run_dir: Path, progress: ProgressReporter, already_printed: Sequence[str] = ()
 ) -> None:
     """Print the run's verdict and caveats, except for the lines in `already_printed`."""
-    _print_unreadable_features(steps)
+    _print_unreadable_features(progress)
     for line in (*verdict.lines(), *(f"Note: {caveat}" for caveat in read_caveats(run_dir / "results"))):
         if line not in already_printed:
-            steps.say(line)
+            progress.say(line)
 
 
-def _print_report_paths(report_file: Path, steps: ProgressReporter) -> None:
-    steps.say(f"report: {report_file}")
-    steps.say(f"catalogue of promises: {report_file.with_name('catalogue.html')}")
+def _print_report_paths(report_file: Path, progress: ProgressReporter) -> None:
+    progress.say(f"report: {report_file}")
+    progress.say(f"catalogue of promises: {report_file.with_name('catalogue.html')}")

@@ -37,52 +37,52 @@ def command(echo: Callable[[str], object], *, dry_run: bool) -> int:
         raise Refusal(message, "Run `holdfast uninstall` again.", ExitCode.NO_PLATFORM) from error
 
 
-def uninstall(removal: Uninstaller, platform: ClusterProvider, profiles: Collection[Profile]) -> int:
+def uninstall(uninstaller: Uninstaller, platform: ClusterProvider, profiles: Collection[Profile]) -> int:
     """Stop the profiles' runs, remove holdfast's data and objects, and return the exit code.
 
     Objects that other teams use are kept. Raises Refusal, ApiError, NotInstalled or ObserverError.
     """
-    cluster, namespaces = removal.cluster, {profile.cluster.namespace for profile in profiles}
+    cluster, namespaces = uninstaller.cluster, {profile.cluster.namespace for profile in profiles}
     _check_cluster_fingerprint(cluster, profiles)
     initial_runs = ClusterRuns.read(cluster, namespaces)
-    runs = team_objects.end_runs(removal, platform, initial_runs)
+    runs = team_objects.end_runs(uninstaller, platform, initial_runs)
     ended_runs = initial_runs.own_runs | runs.own_runs
-    team_objects.await_fault_pods(removal, runs.without_foreign_faults(ended_runs))
+    team_objects.await_fault_pods(uninstaller, runs.without_foreign_faults(ended_runs))
     if not runs.unattributed:
         for profile in profiles:
-            remove_data(removal, platform, profile, ended_runs)
+            remove_data(uninstaller, platform, profile, ended_runs)
     is_installed = has_namespace(cluster)  # one that appears later is a new run's
-    will_modify = is_installed and not removal.dry_run
+    will_modify = is_installed and not uninstaller.dry_run
     with presence.removing(cluster, in_turn=True) if will_modify else contextlib.nullcontext():
         # Read under the lock: a run that is not seen here waits until the block has ended, and of two teams that
         # uninstall at once the second one sees that it is the last.
         runs = ClusterRuns.read(cluster, namespaces)
         if will_modify and (new_runs := runs.own_runs & runs.alive):
             raise team_objects.active_run_error(min(new_runs))
-        teams, busy_reason = (
-            OtherTeams.find_except(cluster, namespaces),
-            runs.busy_reason or workloads.detect_legacy_run(cluster),
-        )
-        team_objects.remove_run_records(removal, runs, ended_runs)
+        teams = OtherTeams.find_except(cluster, namespaces)
+        busy_reason = runs.busy_reason or workloads.detect_legacy_run(cluster)
+        team_objects.remove_run_records(uninstaller, runs, ended_runs)
         if is_installed:
             workloads.remove_unused_agents(
-                removal, namespaces, teams, busy_reason, workloads.agents_in_use(cluster, runs)
+                uninstaller, namespaces, teams, busy_reason, workloads.agents_in_use(cluster, runs)
             )
-            workloads.remove_legacy_agents(removal, teams, busy_reason)
+            workloads.remove_legacy_agents(uninstaller, teams, busy_reason)
         for profile in profiles:
-            team_objects.remove_restore_roles(removal, profile)
-        team_objects.remove_roles(removal, runs)
+            team_objects.remove_restore_roles(uninstaller, profile)
+        team_objects.remove_roles(uninstaller, runs)
         if will_modify:
             presence.forget(cluster, ended_runs)
         if not (keep_reason := busy_reason or teams.reason_to_keep()):
-            shared.remove_shared(removal, namespace=is_installed)
+            shared.remove_shared(uninstaller, namespace=is_installed)
         elif is_installed:
-            removal.report_kept(f"the namespace {NAMESPACE} with its shared objects", keep_reason)
-            shared.warn_if_privileged(removal)
-    if (will_modify and not keep_reason) or (not removal.dry_run and stuck_namespace.terminating_namespace(cluster)):
-        shared.finish(removal)
-    _print_summary(removal)
-    return removal.code
+            uninstaller.report_kept(f"the namespace {NAMESPACE} with its shared objects", keep_reason)
+            shared.warn_if_privileged(uninstaller)
+    if (will_modify and not keep_reason) or (
+        not uninstaller.dry_run and stuck_namespace.terminating_namespace(cluster)
+    ):
+        shared.finish(uninstaller)
+    _print_summary(uninstaller)
+    return uninstaller.code
 
 
 def _check_cluster_fingerprint(cluster: Cluster, profiles: Collection[Profile]) -> None:
@@ -96,13 +96,13 @@ def _check_cluster_fingerprint(cluster: Cluster, profiles: Collection[Profile]) 
             )
 
 
-def _print_summary(removal: Uninstaller) -> None:
+def _print_summary(uninstaller: Uninstaller) -> None:
     """Print the closing lines of an uninstall, with any commands that an administrator must run."""
-    if removal.admin_commands:
-        removal.echo("This account may not remove the rest. Ask an administrator to run `holdfast uninstall`, or:")
-        for line in removal.admin_commands:
-            removal.echo(f"  {line}")
-    elif not (removal.removed_count or removal.code):
-        removal.echo("There was nothing to remove.")
-    if removal.dry_run:
-        removal.echo("Nothing was changed (--dry-run).")
+    if uninstaller.admin_commands:
+        uninstaller.echo("This account may not remove the rest. Ask an administrator to run `holdfast uninstall`, or:")
+        for line in uninstaller.admin_commands:
+            uninstaller.echo(f"  {line}")
+    elif not (uninstaller.removed_count or uninstaller.code):
+        uninstaller.echo("There was nothing to remove.")
+    if uninstaller.dry_run:
+        uninstaller.echo("Nothing was changed (--dry-run).")

@@ -28,35 +28,42 @@ _RETRY_ADVICE = "Run `holdfast profile check` to install an observer, then unins
 _STOP_TIMEOUT_S = 15.0  # for an agent to end a run's probes and clean up after them
 
 
-def remove_data(removal: Uninstaller, platform: ClusterProvider, profile: Profile, ended_runs: Collection[str]) -> None:
+def remove_data(
+    uninstaller: Uninstaller, platform: ClusterProvider, profile: Profile, ended_runs: Collection[str]
+) -> None:
     """Remove the test data that `ended_runs` have left in the profile's stores.
 
     This goes through the observer, so call it before the observer is removed.
     """
-    observer = _find_observer(removal, profile)
-    if removal.dry_run:
+    observer = _find_observer(uninstaller, profile)
+    if uninstaller.dry_run:
         if observer and profile.stores:
-            removal.echo(f"would look for holdfast's own table and keys in: {', '.join(profile.stores)}")
+            uninstaller.echo(f"would look for holdfast's own table and keys in: {', '.join(profile.stores)}")
         return
     if not observer:
         if ended_runs and profile.stores:
             keep_reason = f"no observer is running. {_RETRY_ADVICE}"
-            removal.report_kept(
+            uninstaller.report_kept(
                 "what a killed run may have written into the stores", keep_reason, ExitCode.PLATFORM_FAILED
             )
         return
-    if profile.stores and (
-        keep_reason := detect_legacy_run(removal.cluster)
-    ):  # it may be the profile's, and be writing
-        removal.report_kept("holdfast's own table and keys, if there are any", keep_reason)
+    # That run may belong to this profile, and may still be writing.
+    if profile.stores and (keep_reason := detect_legacy_run(uninstaller.cluster)):
+        uninstaller.report_kept("holdfast's own table and keys, if there are any", keep_reason)
         return
     for agent in observer.agents() if ended_runs else ():
         for run in ended_runs:  # or its writers would go on
             with contextlib.suppress(ObserverError):
                 agent.call("POST", "stop", {"of": run}, _STOP_TIMEOUT_S)
-    full_profile = complete_from_cluster(profile, removal.cluster)
+    full_profile = complete_from_cluster(profile, uninstaller.cluster)
     suite = Suite(
-        settings_from(), full_profile, removal.cluster, platform, Limits(), Lazy(lambda: observer), Lazy(reject_faults)
+        settings_from(),
+        full_profile,
+        uninstaller.cluster,
+        platform,
+        Limits(),
+        Lazy(lambda: observer),
+        Lazy(reject_faults),
     )
     for name, entry in full_profile.stores.items():
         world = World(suite, "uninstall", name)
@@ -66,27 +73,29 @@ def remove_data(removal: Uninstaller, platform: ClusterProvider, profile: Profil
             store = find_any_store(world.installation, entry.noun)
             is_running = bool(store.pods()) or not entry.has_pods
             if is_running and isinstance(store, RemovesTestData) and (removed := store.remove_own_data()):
-                removal.report_removed(f"{removed} in {name}")
+                uninstaller.report_removed(f"{removed} in {name}")
             for spared, reason in world.installation.left_data.kept_reasons.items():
-                removal.report_kept(f"{spared} in {name}", reason)
+                uninstaller.report_kept(f"{spared} in {name}", reason)
         except CONNECTION_ERRORS as error:
             cause = redact(explanation_of(error).headline.rstrip("."))
             keep_reason = f"the store could not be queried ({cause}). {_RETRY_ADVICE}"
             code = ExitCode.PLATFORM_FAILED if ended_runs else ExitCode.OK
-            removal.report_kept(f"whatever a killed run has written into {name}", keep_reason, code)
+            uninstaller.report_kept(f"whatever a killed run has written into {name}", keep_reason, code)
 
 
-def _find_observer(removal: Uninstaller, profile: Profile) -> Observer | None:
+def _find_observer(uninstaller: Uninstaller, profile: Profile) -> Observer | None:
     """Return a running observer that this profile has used, or None. No other is trusted with its passwords."""
     namespace = profile.cluster.namespace
     daemonsets = [
-        body for body in installed_versions(removal.cluster, DAEMONSETS, "observer") if namespace in users_of(body)
+        body for body in installed_versions(uninstaller.cluster, DAEMONSETS, "observer") if namespace in users_of(body)
     ]
     for selector in [
         *(f"{INSTANCE}={body['metadata']['name']}" for body in daemonsets),
         f"{ROLE}=observer,!{INSTANCE}",
     ]:
         with contextlib.suppress(ObserverError):  # another account of the team has made it, with a token for itself
-            if (observer := Observer(removal.cluster, "uninstall", [profile])).adopt(selector) and observer.agents():
+            if (observer := Observer(uninstaller.cluster, "uninstall", [profile])).adopt(
+                selector
+            ) and observer.agents():
                 return observer
     return None

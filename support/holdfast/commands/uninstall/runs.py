@@ -16,14 +16,13 @@ from holdfast.observer import presence
 from holdfast.observer.install import NAMESPACE
 from holdfast.observer.instances import users_of
 
-_NAMESPACE_IN_TARGET = re.compile(
-    r"(?:^|\s)([a-z0-9-]+)/|^([a-z0-9-]+) \("
-)  # namespace/pod, or the namespace under load
+# Matches the namespace in `namespace/pod`, or the namespace under load.
+_NAMESPACE_IN_TARGET = re.compile(r"(?:^|\s)([a-z0-9-]+)/|^([a-z0-9-]+) \(")
 
 
 @dataclass(frozen=True, slots=True)
 class ClusterRuns:
-    """The runs that are recorded in the cluster. `own_namespaces` are the namespaces of the profiles being uninstalled."""
+    """The runs that are recorded in the cluster. `own_namespaces` are those of the profiles being uninstalled."""
 
     own_namespaces: frozenset[str]
     namespaces_by_run: Mapping[str, Collection[str]]  # run -> its profiles' namespaces; earlier releases record none
@@ -48,9 +47,8 @@ class ClusterRuns:
         for fault in faults:
             if fault.run in without_namespace:
                 run_namespaces.setdefault(fault.run, set()).update(_namespaces_of(fault))
-        alive = {entry.run for entry in entries if entry.alive} | {
-            run for run in leases if _is_renewed(cluster, leases[run])
-        }
+        alive = {entry.run for entry in entries if entry.alive}
+        alive |= {run for run in leases if _is_renewed(cluster, leases[run])}
         return cls(frozenset(namespaces), run_namespaces, frozenset(alive), frozenset(leases), faults)
 
     @property
@@ -72,8 +70,9 @@ class ClusterRuns:
 
     @property
     def busy_reason(self) -> str:
-        """A message that names another team's active run or fault, which needs the shared objects, or "" if there is
-        none.
+        """A message that names another team's active run or fault, or "" if there is none.
+
+        Such a run or fault still needs the shared objects.
         """
         if running := sorted(self.alive - self.own_runs):
             return f"the run {running[0]} is active"

@@ -37,56 +37,57 @@ _DELETION_TIMEOUT_S = 90.0
 _MAX_NAMES = 3
 
 
-def remove_shared(removal: Uninstaller, *, namespace: bool) -> None:
-    """Delete the objects that all teams share. If `namespace` is False, delete only those outside
-    holdfast's namespace.
+def remove_shared(uninstaller: Uninstaller, *, namespace: bool) -> None:
+    """Delete the objects that all teams share.
+
+    If `namespace` is False, delete only those outside holdfast's namespace.
     """
-    cluster = removal.cluster
-    if not removal.dry_run:
+    cluster = uninstaller.cluster
+    if not uninstaller.dry_run:
         for line in probe_pods.remove_abandoned_namespaces(cluster, 0):
-            removal.echo(line)
+            uninstaller.echo(line)
     for kind in _KINDS if namespace else ():
-        for body in removal.find(kind, NAMESPACE):
-            if _is_marked(removal, kind, body["metadata"]) and not _is_run_registry(kind, body):
-                removal.delete(kind, body["metadata"]["name"])
+        for body in uninstaller.find(kind, NAMESPACE):
+            if _is_marked(uninstaller, kind, body["metadata"]) and not _is_run_registry(kind, body):
+                uninstaller.delete(kind, body["metadata"]["name"])
     for kind in RBAC_KINDS:
-        roles = [body for body in removal.find(kind, None, MANAGED_BY) if _base_role_name(body) in _ROLES]
-        removal.delete_all(kind, roles, verb=ADMIN_VERB)
+        roles = [body for body in uninstaller.find(kind, None, MANAGED_BY) if _base_role_name(body) in _ROLES]
+        uninstaller.delete_all(kind, roles, verb=ADMIN_VERB)
     if not namespace:
         return
     if is_foreign(cluster, "namespaces", NAMESPACE, None):
-        removal.report_kept(f"the namespace {NAMESPACE}", NO_PROOF)
-        warn_if_privileged(removal)
+        uninstaller.report_kept(f"the namespace {NAMESPACE}", NO_PROOF)
+        warn_if_privileged(uninstaller)
         return
     try:
-        foreign = _find_foreign_objects(removal)
+        foreign = _find_foreign_objects(uninstaller)
     except ApiError as error:
-        stuck_namespace.report_unlistable(removal, error)
+        stuck_namespace.report_unlistable(uninstaller, error)
         return
     if foreign:
         more = f" and {len(foreign) - _MAX_NAMES} more" if foreign[_MAX_NAMES:] else ""
         names = ", ".join(foreign[:_MAX_NAMES])
-        removal.report_kept(
+        uninstaller.report_kept(
             f"the namespace {NAMESPACE}", f"it contains objects that holdfast did not create: {names}{more}"
         )
-        warn_if_privileged(removal)
+        warn_if_privileged(uninstaller)
     else:
-        removal.delete("namespaces", NAMESPACE, None)
+        uninstaller.delete("namespaces", NAMESPACE, None)
 
 
-def warn_if_privileged(removal: Uninstaller) -> None:
+def warn_if_privileged(uninstaller: Uninstaller) -> None:
     """Warn if holdfast's namespace still admits privileged pods although no remaining Role runs the node agent."""
-    cluster = removal.cluster
+    cluster = uninstaller.cluster
     if is_privileged(cluster.get("namespaces", NAMESPACE)) and not is_privileged_for_others(cluster, ()):
         command = f"kubectl label namespace {NAMESPACE} pod-security.kubernetes.io/enforce-"
-        removal.echo(f"The namespace still admits privileged pods. If only the node agent needed that, run: {command}")
+        uninstaller.echo(
+            f"The namespace still admits privileged pods. If only the node agent needed that, run: {command}"
+        )
 
 
-def finish(removal: Uninstaller) -> None:
-    """Delete the ConfigMap that lists runs, and wait for all deletions to finish. Do neither if a new run
-    has started.
-    """
-    cluster, deadline = removal.cluster, Deadline(_DELETION_TIMEOUT_S)
+def finish(uninstaller: Uninstaller) -> None:
+    """Delete the ConfigMap that lists runs and wait for all deletions, unless a new run has started."""
+    cluster, deadline = uninstaller.cluster, Deadline(_DELETION_TIMEOUT_S)
     if has_namespace(cluster):
         if any(run.alive for run in presence.entries(cluster)):
             return
@@ -94,10 +95,10 @@ def finish(removal: Uninstaller) -> None:
             delete_owned(cluster, "configmaps", presence.CONFIG_MAP, NAMESPACE)
     while _is_deletion_pending(cluster):
         if deadline.over:
-            if not stuck_namespace.report_if_stuck(removal):
-                removal.echo(f"Kubernetes is still deleting; follow it with: kubectl -n {NAMESPACE} get pods")
+            if not stuck_namespace.report_if_stuck(uninstaller):
+                uninstaller.echo(f"Kubernetes is still deleting; follow it with: kubectl -n {NAMESPACE} get pods")
             return
-        stuck_namespace.force_delete_stranded_pods(removal)
+        stuck_namespace.force_delete_stranded_pods(uninstaller)
         SYSTEM_CLOCK.sleep(0.5)
 
 
@@ -112,34 +113,37 @@ def _is_deletion_pending(cluster: Cluster) -> bool:
     return not restarted and bool(cluster.list("pods", NAMESPACE, MANAGED_BY))
 
 
-def _find_foreign_objects(removal: Uninstaller) -> list[str]:
+def _find_foreign_objects(uninstaller: Uninstaller) -> list[str]:
     """Return `kind/name` of each object in holdfast's namespace that neither holdfast nor the cluster has created."""
-    cluster = removal.cluster
+    cluster = uninstaller.cluster
     foreign = []
     for kind in cluster.namespaced_kinds():
         plural = kind.rpartition("/")[2]
         for body in cluster.list(kind, NAMESPACE) if plural != "events" else ():
             name, owners = body["metadata"]["name"], body["metadata"].get("ownerReferences") or []
             owned = owners and all(owner["kind"] in _OWNERS for owner in owners)
-            if not (owned or _is_ours(removal, plural, body) or (plural, name) in _IN_EVERY_NAMESPACE):
+            if not (owned or _is_ours(uninstaller, plural, body) or (plural, name) in _IN_EVERY_NAMESPACE):
                 foreign.append(f"{plural}/{name}")
     return foreign
 
 
-def _is_ours(removal: Uninstaller, kind: str, body: Json) -> bool:
-    """Return whether an object has holdfast's mark, or goes with a temporary namespace of probe pods anyway."""
+def _is_ours(uninstaller: Uninstaller, kind: str, body: Json) -> bool:
+    """Return whether holdfast created an object, or one of its temporary probe namespaces owns it.
+
+    Kubernetes deletes such an owned object together with that namespace.
+    """
     owners = body["metadata"].get("ownerReferences") or []
     is_probe = any(owner["name"].startswith("holdfast-strangers-") for owner in owners)
-    return is_probe or _is_marked(removal, kind, body["metadata"])
+    return is_probe or _is_marked(uninstaller, kind, body["metadata"])
 
 
-def _is_marked(removal: Uninstaller, kind: str, metadata: Json) -> bool:
+def _is_marked(uninstaller: Uninstaller, kind: str, metadata: Json) -> bool:
     """Return whether an object that a listing has found is holdfast's.
 
     The field manager counts only together with a known name, because a team's steps use holdfast's client too.
     """
     if (kind, metadata["name"]) in _UNLABELLED:
-        return removal.is_ours(kind, metadata)
+        return uninstaller.is_ours(kind, metadata)
     return has_label(kind, metadata)
 
 

@@ -13,32 +13,32 @@ from holdfast.observer.install import NAMESPACE, ROLE
 _NAMESPACE_TITLE = f"the namespace {NAMESPACE}"
 
 
-def force_delete_stranded_pods(removal: Uninstaller) -> None:
+def force_delete_stranded_pods(uninstaller: Uninstaller) -> None:
     """Force-delete observer and janitor pods that are stuck Terminating on a node that is not ready.
 
     No kubelet will confirm that they have stopped, and they hold no state that needs such a confirmation.
     """
-    pods = removal.find("pods", NAMESPACE, f"{ROLE} in (observer,janitor)")
+    pods = uninstaller.find("pods", NAMESPACE, f"{ROLE} in (observer,janitor)")
     if terminating_pods := [pod for pod in pods if "deletionTimestamp" in pod["metadata"]]:
-        lost_nodes = {node["metadata"]["name"] for node in removal.find("nodes", None) if not is_ready(node)}
+        lost_nodes = {node["metadata"]["name"] for node in uninstaller.find("nodes", None) if not is_ready(node)}
         for pod in terminating_pods:
-            if pod["spec"].get("nodeName") in lost_nodes and removal.cluster.allowed("delete", "pods", NAMESPACE):
-                removal.cluster.delete("pods", pod["metadata"]["name"], NAMESPACE, grace=0)
+            if pod["spec"].get("nodeName") in lost_nodes and uninstaller.cluster.allowed("delete", "pods", NAMESPACE):
+                uninstaller.cluster.delete("pods", pod["metadata"]["name"], NAMESPACE, grace=0)
 
 
-def report_unlistable(removal: Uninstaller, error: ApiError) -> None:
+def report_unlistable(uninstaller: Uninstaller, error: ApiError) -> None:
     """Report that holdfast's namespace is kept because its contents could not be listed."""
     code = ExitCode.MISSING_RIGHT if isinstance(error, Forbidden) else ExitCode.PLATFORM_FAILED
     down = [
         service["metadata"]["name"]
-        for service in removal.find("apiservices", None)
+        for service in uninstaller.find("apiservices", None)
         if not _true_conditions(service, "Available")
     ]
     if down and code == ExitCode.PLATFORM_FAILED:
         reason = f"it would stay Terminating while the APIService {down[0]} is not Available. Fix that, then retry"
     else:
         reason = f"its contents could not all be listed ({error})"
-    removal.report_kept(_NAMESPACE_TITLE, reason, code)
+    uninstaller.report_kept(_NAMESPACE_TITLE, reason, code)
 
 
 def terminating_namespace(cluster: Cluster) -> Json | None:
@@ -47,15 +47,17 @@ def terminating_namespace(cluster: Cluster) -> Json | None:
     return namespace if "deletionTimestamp" in namespace.get("metadata", {}) else None
 
 
-def report_if_stuck(removal: Uninstaller) -> bool:
+def report_if_stuck(uninstaller: Uninstaller) -> bool:
     """If holdfast's namespace is still Terminating, report the reasons from its conditions and return True."""
-    if not (namespace := terminating_namespace(removal.cluster)):
+    if not (namespace := terminating_namespace(uninstaller.cluster)):
         return False
     reasons = (
         "; ".join(condition.get("message", "") for condition in _true_conditions(namespace)) or "no reason is given yet"
     )
     advice = f"No run can begin until it is gone: kubectl describe namespace {NAMESPACE}"
-    removal.report_kept(_NAMESPACE_TITLE, f"it is still Terminating ({reasons}). {advice}", ExitCode.PLATFORM_FAILED)
+    uninstaller.report_kept(
+        _NAMESPACE_TITLE, f"it is still Terminating ({reasons}). {advice}", ExitCode.PLATFORM_FAILED
+    )
     return True
 
 

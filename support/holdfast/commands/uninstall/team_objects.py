@@ -26,23 +26,23 @@ _STOPPING_S = 60.0  # for the pod of a deleted Job to end
 _DEAD_S = presence.HEARTBEAT_TIMEOUT_S + 5.0  # for a killed run to count as dead
 
 
-def end_runs(removal: Uninstaller, platform: ClusterProvider, runs: ClusterRuns) -> ClusterRuns:
+def end_runs(uninstaller: Uninstaller, platform: ClusterProvider, runs: ClusterRuns) -> ClusterRuns:
     """Stop the profiles' runs, revert their faults, and return the updated state of all runs.
 
     Raises Refusal if a run does not stop or a fault cannot be reverted.
     """
-    cluster, before = removal.cluster, runs
-    if removal.dry_run:
+    cluster, before = uninstaller.cluster, runs
+    if uninstaller.dry_run:
         for run in sorted(runs.own_runs & runs.alive):
-            removal.echo(f"would stop, or wait for: the run {run}")
+            uninstaller.echo(f"would stop, or wait for: the run {run}")
         for fault in runs.own_faults:
-            removal.echo(f"would revert: {fault.kind} at {fault.target} (run {fault.run})")
-            removal.mark_handled("configmaps", fault.name)
+            uninstaller.echo(f"would revert: {fault.kind} at {fault.target} (run {fault.run})")
+            uninstaller.mark_handled("configmaps", fault.name)
         return runs
     for line in [*lease.stop_runs(cluster, runs.own_runs), *halt(cluster, platform, runs.own_faults)]:
-        removal.echo(line)
+        uninstaller.echo(line)
     if runs.own_runs & runs.alive:
-        removal.echo(f"waiting for the end of the run {', '.join(sorted(runs.own_runs & runs.alive))}")
+        uninstaller.echo(f"waiting for the end of the run {', '.join(sorted(runs.own_runs & runs.alive))}")
     deadline = Deadline(_HALTED_S if runs.own_runs & runs.leased else _DEAD_S)
     while True:
         runs = ClusterRuns.read(cluster, runs.own_namespaces)
@@ -53,7 +53,7 @@ def end_runs(removal: Uninstaller, platform: ClusterProvider, runs: ClusterRuns)
             raise active_run_error(min(waiting, key=before.own_runs.__contains__))
         SYSTEM_CLOCK.sleep(1.0)
     for line in halt(cluster, platform, runs.own_faults):  # those made meanwhile, and a second try
-        removal.echo(line)
+        uninstaller.echo(line)
     if left := ClusterRuns.read(cluster, runs.own_namespaces).own_faults:
         raise Refusal(
             f"A fault could not be reverted ({left[0].kind} at {left[0].target}), so nothing was removed.",
@@ -63,16 +63,16 @@ def end_runs(removal: Uninstaller, platform: ClusterProvider, runs: ClusterRuns)
     return runs
 
 
-def await_fault_pods(removal: Uninstaller, ended_runs: set[str]) -> None:
+def await_fault_pods(uninstaller: Uninstaller, ended_runs: set[str]) -> None:
     """Delete the fault Jobs of these runs, and wait for their pods to stop. Raises Refusal on a timeout.
 
     Such a pod reverts its fault as it stops, and needs its ServiceAccount to uncordon a node.
     """
-    if removal.dry_run or not ended_runs:
+    if uninstaller.dry_run or not ended_runs:
         return
     selector, deadline = f"{ROLE}=fault,{intents.RUN} in ({','.join(sorted(ended_runs))})", Deadline(_STOPPING_S)
-    removal.delete_all("jobs", removal.find("jobs", NAMESPACE, selector))
-    while pods := [pod for pod in removal.find("pods", NAMESPACE, selector) if not is_finished(pod)]:
+    uninstaller.delete_all("jobs", uninstaller.find("jobs", NAMESPACE, selector))
+    while pods := [pod for pod in uninstaller.find("pods", NAMESPACE, selector) if not is_finished(pod)]:
         if deadline.over:
             raise Refusal(
                 f"Cannot uninstall: the pod {NAMESPACE}/{pods[0]['metadata']['name']} has not reverted its fault yet.",
@@ -88,25 +88,23 @@ def active_run_error(run: str) -> Refusal:
     return Refusal(message, "Wait for it to finish, then run `holdfast uninstall` again.", ExitCode.IN_THE_WAY)
 
 
-def remove_run_records(removal: Uninstaller, runs: ClusterRuns, ended_runs: set[str]) -> None:
-    """Delete the Leases, Jobs and probe pods of ended runs. Print, then delete, the notices about leftover
-    test data.
-    """
-    cluster = removal.cluster
+def remove_run_records(uninstaller: Uninstaller, runs: ClusterRuns, ended_runs: set[str]) -> None:
+    """Delete the Leases, Jobs and probe pods of ended runs. Print and delete the notices about leftover data."""
+    cluster = uninstaller.cluster
     for run in sorted(runs.without_foreign_faults(ended_runs)):
         if run in runs.leased:
-            removal.delete("leases", f"run-{run}")
-        removal.delete_all("jobs", removal.find("jobs", NAMESPACE, f"{intents.RUN}={run}"))
-    if not removal.dry_run:
+            uninstaller.delete("leases", f"run-{run}")
+        uninstaller.delete_all("jobs", uninstaller.find("jobs", NAMESPACE, f"{intents.RUN}={run}"))
+    if not uninstaller.dry_run:
         for line in probe_pods.remove_abandoned_namespaces(cluster, 0, ended_runs):
-            removal.echo(line)
+            uninstaller.echo(line)
     for namespace in sorted(runs.own_namespaces):
         for line in leftovers.notices(cluster, namespace):
-            removal.echo(f"for you to remove: {line}")
-        removal.delete("configmaps", leftovers.config_map_name(namespace))
+            uninstaller.echo(f"for you to remove: {line}")
+        uninstaller.delete("configmaps", leftovers.config_map_name(namespace))
 
 
-def remove_restore_roles(removal: Uninstaller, profile: Profile) -> None:
+def remove_restore_roles(uninstaller: Uninstaller, profile: Profile) -> None:
     """Delete the Roles that let the janitor remove a store's restored copy.
 
     A run leaves such a Role behind if it dies before it can record the copy.
@@ -116,25 +114,23 @@ def remove_restore_roles(removal: Uninstaller, profile: Profile) -> None:
         namespaces.update(store.restore_namespaces())
     if namespaces:
         for namespace in sorted({*namespaces, profile.cluster.namespace}):
-            removal.delete("roles", removing.ROLE, namespace)
+            uninstaller.delete("roles", removing.ROLE, namespace)
 
 
-def remove_roles(removal: Uninstaller, runs: ClusterRuns) -> None:
-    """Delete the janitor's Roles in the profiles' namespaces, and the RBAC objects that came from `holdfast
-    rights`.
-    """
+def remove_roles(uninstaller: Uninstaller, runs: ClusterRuns) -> None:
+    """Delete the janitor's Roles in the profiles' namespaces, and the RBAC objects from `holdfast rights`."""
     if runs.unattributed:
         reason = f"the run {runs.unattributed[0]} of an earlier release is active, and may need them"
-        removal.report_kept("the profile's Roles", reason, ExitCode.IN_THE_WAY)
+        uninstaller.report_kept("the profile's Roles", reason, ExitCode.IN_THE_WAY)
         return
     for namespace in sorted(runs.own_namespaces):
         for kind in RBAC_KINDS[:2]:
-            removal.delete(kind, janitor.ROLE_NAME, namespace)
+            uninstaller.delete(kind, janitor.ROLE_NAME, namespace)
         selector = f"{TESTED_NAMESPACE_LABEL}={namespace}"
-        if not all(removal.cluster.allowed(ADMIN_VERB, kind) for kind in RBAC_KINDS):
-            removal.leave_to_administrator(f"delete {','.join(RBAC_KINDS)} --all-namespaces -l {selector}")
+        if not all(uninstaller.cluster.allowed(ADMIN_VERB, kind) for kind in RBAC_KINDS):
+            uninstaller.leave_to_administrator(f"delete {','.join(RBAC_KINDS)} --all-namespaces -l {selector}")
         for kind in RBAC_KINDS:
-            objects = removal.find(kind, None, selector) or removal.find(kind, namespace, selector)
-            removal.delete_all(kind, objects, verb=ADMIN_VERB)
+            objects = uninstaller.find(kind, None, selector) or uninstaller.find(kind, namespace, selector)
+            uninstaller.delete_all(kind, objects, verb=ADMIN_VERB)
         for kind in RBAC_KINDS[:2]:
-            removal.delete(kind, LEGACY_ROLE_NAME, namespace, verb=ADMIN_VERB)
+            uninstaller.delete(kind, LEGACY_ROLE_NAME, namespace, verb=ADMIN_VERB)

@@ -36,17 +36,17 @@ class OtherTeams:
             for body in installed_versions(cluster, workload.kind, workload.role):
                 current.update(users_of(body))
         try:
-            bindings, all_seen = cluster.list("rolebindings", None, MANAGED_BY), True
+            bindings, is_complete = cluster.list("rolebindings", None, MANAGED_BY), True
             earlier = {binding["metadata"]["namespace"] for binding in bindings if _is_team_binding(cluster, binding)}
         except Forbidden:
-            bindings, earlier, all_seen = [], set(), False
+            bindings, earlier, is_complete = [], set(), False
         current |= {binding["metadata"]["labels"].get(TESTED_NAMESPACE_LABEL, "") for binding in bindings} - {""}
         existing = {name for name in (current | earlier) - {*own_namespaces} if has_namespace(cluster, name)}
         return cls(
-            frozenset(current & existing),
-            frozenset((earlier - current) & existing),
-            frozenset(current - existing),
-            all_seen,
+            current=frozenset(current & existing),
+            earlier=frozenset((earlier - current) & existing),
+            vanished=frozenset(current - existing),
+            is_complete=is_complete,
         )
 
     def reason_to_keep(self, *, only_earlier: bool = False) -> str:

@@ -43,47 +43,50 @@ def agents_in_use(cluster: Cluster, runs: ClusterRuns) -> set[str]:
 
 
 def remove_unused_agents(
-    removal: Uninstaller, namespaces: Collection[str], teams: OtherTeams, busy_reason: str, used: Collection[str]
+    uninstaller: Uninstaller, namespaces: Collection[str], teams: OtherTeams, busy_reason: str, used: Collection[str]
 ) -> None:
     """Unregister `namespaces` from every observer and janitor, and delete those that are then unused.
 
     Those named in `used` are kept while another team's run needs them, which `busy_reason` describes.
     """
     for workload in (agents.WORKLOAD, janitor.WORKLOAD):
-        for body in installed_versions(removal.cluster, workload.kind, workload.role):
-            instance, users = SharedWorkload(removal.cluster, workload.kind, body["metadata"]["name"]), users_of(body)
+        for body in installed_versions(uninstaller.cluster, workload.kind, workload.role):
+            instance, users = (
+                SharedWorkload(uninstaller.cluster, workload.kind, body["metadata"]["name"]),
+                users_of(body),
+            )
             needed = busy_reason if instance.name in used else ""
             others = users.keys() - namespaces - teams.vanished
-            if not removal.cluster.allowed("patch", workload.kind, NAMESPACE):
+            if not uninstaller.cluster.allowed("patch", workload.kind, NAMESPACE):
                 if users.keys() & namespaces:
-                    removal.report_kept(
+                    uninstaller.report_kept(
                         _display_name(instance), "this account may not change it", ExitCode.MISSING_RIGHT
                     )
                 continue
-            if users.keys() - others and not removal.dry_run:
+            if users.keys() - others and not uninstaller.dry_run:
                 instance.remove_users(users.keys() - others, shrink=not needed)
             if not (needed or others):
-                _remove_agent(removal, instance, instance.objects())
+                _remove_agent(uninstaller, instance, instance.objects())
             elif not others or users.keys() & namespaces:
-                removal.report_kept(_display_name(instance), needed or used_by(others))
+                uninstaller.report_kept(_display_name(instance), needed or used_by(others))
 
 
-def remove_legacy_agents(removal: Uninstaller, teams: OtherTeams, busy_reason: str) -> None:
+def remove_legacy_agents(uninstaller: Uninstaller, teams: OtherTeams, busy_reason: str) -> None:
     """Delete the observer and janitor of earlier releases, unless another team may need them.
 
     A team on an earlier release would reinstall them with its next run.
     """
     for objects in LEGACY_OBJECTS:
-        instance = SharedWorkload(removal.cluster, *objects[0])
-        if not removal.find("pods", NAMESPACE, f"{ROLE}={instance.name},!{INSTANCE}") and not teams.is_complete:
+        instance = SharedWorkload(uninstaller.cluster, *objects[0])
+        if not uninstaller.find("pods", NAMESPACE, f"{ROLE}={instance.name},!{INSTANCE}") and not teams.is_complete:
             continue
-        if not removal.may_exist(*objects[0]):
+        if not uninstaller.may_exist(*objects[0]):
             continue
         if reason := busy_reason or teams.reason_to_keep(only_earlier=True):
             warning = ", which is open to every pod" if instance.kind == DAEMONSETS else ""
-            removal.report_kept(f"{_display_name(instance)} of an earlier release{warning}", reason)
+            uninstaller.report_kept(f"{_display_name(instance)} of an earlier release{warning}", reason)
         else:
-            _remove_agent(removal, instance, objects)
+            _remove_agent(uninstaller, instance, objects)
 
 
 def detect_legacy_run(cluster: Cluster) -> str:
@@ -101,21 +104,21 @@ def detect_legacy_run(cluster: Cluster) -> str:
     return ""
 
 
-def _remove_agent(removal: Uninstaller, instance: SharedWorkload, objects: Collection[tuple[str, str]]) -> None:
+def _remove_agent(uninstaller: Uninstaller, instance: SharedWorkload, objects: Collection[tuple[str, str]]) -> None:
     """Delete an observer's or janitor's `objects`, each a (kind, name), of which the first is its workload.
 
     If the account may not delete the workload, stop its pods instead.
     """
     workload, *dependencies = objects
-    if not removal.delete(*workload):
+    if not uninstaller.delete(*workload):
         if instance.name in (OLD_OBSERVER, OLD_JANITOR):  # its release would not start it again
             return
         if instance.pods():
-            removal.report_removed(f"the pods of {_display_name(instance)}")
-        if not removal.dry_run:
+            uninstaller.report_removed(f"the pods of {_display_name(instance)}")
+        if not uninstaller.dry_run:
             instance.stop()
     for kind, name in dependencies:
-        removal.delete(kind, name)
+        uninstaller.delete(kind, name)
 
 
 def _display_name(instance: SharedWorkload) -> str:

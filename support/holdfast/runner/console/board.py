@@ -51,8 +51,8 @@ class _RunningScenario:
 class ProgressBoard:
     """Tracks the progress of a run, and renders it as lines.
 
-    If `live` is true, as on a terminal, a scenario is printed when it ends, and `status_lines` shows those that are running.
-    Otherwise each step is printed as it ends.
+    If `live` is true, as on a terminal, a scenario is printed when it ends, and `status_lines` shows those that are
+    running. Otherwise each step is printed as it ends.
     """
 
     def __init__(self, *, live: bool, clock: Callable[[], float] = monotonic) -> None:

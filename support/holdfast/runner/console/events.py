@@ -21,7 +21,7 @@ class Event:
 
     kind: EventKind
     text: str = ""  # the title of a scenario, step or activity, or a message about availability
-    status: str = ""  # behave's status of a step, Allure's status of a scenario, or a `availability.AvailabilityState`
+    status: str = ""  # behave's status of a step, Allure's status of a scenario, or an `AvailabilityState`
     seconds: float = 0.0
     message: Explanation | str = ""  # why it failed or was skipped, or why the run was stopped
     place: str = ""  # a scenario's file and line

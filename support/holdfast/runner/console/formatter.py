@@ -53,10 +53,10 @@ def print_run_stop(reason: RunStop | str) -> None:
 
 def scenario_title(scenario: Any) -> str:
     """Return a scenario's name with its promise ids, and with its target if it can run against several."""
-    subject = target_of_feature(scenario.feature)
+    target = target_of_feature(scenario.feature)
     details = promise_ids(set(map(str, scenario.effective_tags)))
-    if subject.shown_in_name:
-        details.append(subject.title)
+    if target.shown_in_name:
+        details.append(target.title)
     name = name_of(scenario)
     return f"{name} ({', '.join(details)})" if details else name
 
@@ -151,7 +151,7 @@ class ConsoleFormatter(Formatter):  # type: ignore[misc]
 
     def _is_in_results(self, error: str) -> bool:
         """Return whether the results already include this hook or clean-up error, so that behave need not print it."""
-        if self._runner:
+        if self._runner:  # a scenario is running, and its result will include the error
             return True
         return report.is_writing_results() if error.startswith("HOOK") else report.records_clean_up_errors()
 

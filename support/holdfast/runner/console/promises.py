@@ -19,37 +19,35 @@ _MIN_TITLE_WIDTH = 30  # columns; with fewer, the measurements are left out
 def print_table(run: RunReport, stream: TextIO, config: Any) -> None:
     """Print the checked promises, grouped by target, with the broken and inconclusive ones first."""
     rows = [
-        (promised, _describe_restores(run, promised) or _describe_outage(run, promised))
-        for promised in run.promises
-        if promised.verdict in _COLOURS
+        (report, _describe_restores(run, report) or _describe_outage(run, report))
+        for report in run.promises
+        if report.verdict in _COLOURS
     ]
     rows.sort(key=lambda row: (VERDICTS.index(row[0].verdict), not row[1]))
-    not_kept_count = sum(_COLOURS[promised.verdict] != "green" for promised, _ in rows)
+    not_kept_count = sum(_COLOURS[report.verdict] != "green" for report, _ in rows)
     shown = rows[: max(_MAX_ROWS, not_kept_count)]
     if not shown:
         return
     width = terminal_size_of(stream).columns - 1 if is_interactive_terminal(stream) else _LOG_WIDTH
     coloured = is_coloured(stream, config)
-    cells = [(_verdict_label(promised), _displayed_id(promised), measurement) for promised, measurement in shown]
+    cells = [(_verdict_label(report), _displayed_id(report), measurement) for report, measurement in shown]
     widths = [max(map(len, column)) for column in zip(*cells, strict=True)]
     if width - sum(widths) < _MIN_TITLE_WIDTH:
         widths.pop()
     lines = [""]
-    for subject in run.subjects.values():
+    for target in run.subjects.values():
         listed = [
-            (promised, row)
-            for (promised, _), row in zip(shown, cells, strict=True)
-            if promised.subject.id == subject.id
+            (report, row) for (report, _), row in zip(shown, cells, strict=True) if report.subject.id == target.id
         ]
-        omitted = sum(promised.subject.id == subject.id for promised, _ in rows) - len(listed)
+        omitted = sum(report.subject.id == target.id for report, _ in rows) - len(listed)
         if listed or omitted:
-            lines.append(fit_to_width(f"Promises of {subject.name}:", width, stream))
-        for promised, row in listed:
+            lines.append(fit_to_width(f"Promises of {target.name}:", width, stream))
+        for report, row in listed:
             padded = [cell.ljust(cell_width) for cell, cell_width in zip(row, widths, strict=False) if cell_width]
-            line = fit_to_width("  ".join(["", *padded, promised.promise.title]), width, stream)
+            line = fit_to_width("  ".join(["", *padded, report.promise.title]), width, stream)
             if coloured:
-                label = _verdict_label(promised)
-                line = line.replace(label, colourize(label, _COLOURS[promised.verdict]), 1)
+                label = _verdict_label(report)
+                line = line.replace(label, colourize(label, _COLOURS[report.verdict]), 1)
             lines.append(line)
         if omitted:
             count = f"{omitted} more" if listed else str(omitted)
@@ -57,26 +55,24 @@ def print_table(run: RunReport, stream: TextIO, config: Any) -> None:
     write(stream, "\n".join([*lines, "", ""]))
 
 
-def _verdict_label(promised: PromiseReport) -> str:
+def _verdict_label(report: PromiseReport) -> str:
     """Return a promise's verdict as the console spells it."""
-    return "inconclusive" if promised.verdict == "not known" else promised.verdict
+    return "inconclusive" if report.verdict == "not known" else report.verdict
 
 
-def _displayed_id(promised: PromiseReport) -> str:
+def _displayed_id(report: PromiseReport) -> str:
     """Return a promise's id, or "" for a user's own scenario, which has only a file and line as its id."""
-    return (
-        ""
-        if any(result.user_location == promised.promise.id for result in promised.judged.results)
-        else promised.promise.id
-    )
+    if any(result.user_location == report.promise.id for result in report.judged.results):
+        return ""
+    return report.promise.id
 
 
-def _describe_restores(run: RunReport, promised: PromiseReport) -> str:
+def _describe_restores(run: RunReport, report: PromiseReport) -> str:
     """Return the measurements of a promise's backup restore tests, or "" if it has none.
 
     Downtime says nothing about such a test, because it never disturbs the live database.
     """
-    results = {result.uuid for result in promised.judged.results}
+    results = {result.uuid for result in report.judged.results}
     measurements: list[str] = []
     for check in run.checks:
         if check.result.uuid in results:
@@ -84,22 +80,22 @@ def _describe_restores(run: RunReport, promised: PromiseReport) -> str:
     return ", ".join(dict.fromkeys(measurements))
 
 
-def _describe_outage(run: RunReport, promised: PromiseReport) -> str:
+def _describe_outage(run: RunReport, report: PromiseReport) -> str:
     """Describe the longest outage in a promise's scenarios, with its limit. Return "" if there is none to show.
 
     An outage with a different verdict is ignored, because it belongs to another promise of the same scenario.
     """
-    results = {result.uuid for result in promised.judged.results}
-    verdict = "kept" if promised.verdict == "kept in part" else promised.verdict
-    failures = [failure for failure in run.outages if failure.result.uuid in results]
-    same_verdict = [failure for failure in failures if (failure.verdict or "kept") == verdict]
-    same_promise = [failure for failure in same_verdict if failure.promise == promised.promise.id]
-    outages = [failure.outage for failure in same_promise or same_verdict]
+    results = {result.uuid for result in report.judged.results}
+    verdict = "kept" if report.verdict == "kept in part" else report.verdict
+    records = [record for record in run.outages if record.result.uuid in results]
+    same_verdict = [record for record in records if (record.verdict or "kept") == verdict]
+    same_promise = [record for record in same_verdict if record.promise == report.promise.id]
+    outages = [record.outage for record in same_promise or same_verdict]
     if not outages:
         return ""
     longest = max(outage.least for outage in outages)
-    other_verdict = [failure for failure in failures if failure.verdict not in (None, verdict)]
-    if not same_promise and any(failure.outage.least > longest for failure in other_verdict):
+    other_verdict = [record for record in records if record.verdict not in (None, verdict)]
+    if not same_promise and any(record.outage.least > longest for record in other_verdict):
         return ""  # the shorter outage would be read as the worst one
     if all(outage.is_pause for outage in outages) and verdict == "kept":
         return "no request failed"

@@ -122,9 +122,8 @@ class Screen:
             quiet_s = monotonic() - self._last_write_at
             if not self._live and quiet_s >= _QUIET_S:
                 self._print(self.board.heartbeat_lines())
-            elif (
-                self._live and not self._line_unfinished and quiet_s > TICK_S / 2
-            ):  # a refusal ends the process at once
+            # Do not redraw right after other output, which may be a fatal error that ends the process at once.
+            elif self._live and not self._line_unfinished and quiet_s > TICK_S / 2:
                 self._draw_status_area()
 
     def _tick_until(self, closing: threading.Event) -> None:

@@ -17,7 +17,7 @@ from holdfast.runner.console.screen import TICK_S, Screen
 class WorkersConsole:
     """Displays the events of all workers.
 
-    If `display_location` is false it is idle, and behave's own formatters print instead.
+    If `shown` is false it is idle, and behave's own formatters print instead.
     """
 
     def __init__(self, config: Any, total: int, *, shown: bool) -> None:

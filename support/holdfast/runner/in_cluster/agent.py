@@ -96,9 +96,10 @@ def _supervise() -> int:
     """
     signal.signal(signal.SIGTERM, lambda *_: _TERMINATING.touch())
     child = None
-    while not _TERMINATING.exists() and time.time() - _LAST_POLL.stat().st_mtime < (
-        _CALLER_TIMEOUT_S if child else _START_TIMEOUT_S
-    ):
+    while not _TERMINATING.exists():
+        timeout_s = _CALLER_TIMEOUT_S if child else _START_TIMEOUT_S
+        if time.time() - _LAST_POLL.stat().st_mtime >= timeout_s:
+            break
         if child is None and _COMMAND.exists():
             child = _start_python(*json.loads(_COMMAND.read_text()))
         elif child and child.poll() is not None and not _EXIT_CODE.exists():

@@ -42,7 +42,9 @@ def require_job_permissions(cluster: Cluster) -> None:
     """Raise Refusal if the caller lacks the permissions to start the Job, or its ServiceAccount does not exist."""
     if missing := find_missing_permissions(cluster, _REQUIRED_PERMISSIONS):
         problem = f"To run holdfast in the cluster, this account needs permission to {', '.join(map(str, missing))}."
-        raise Refusal(problem, "Use an account that has it, or leave out --in-cluster.", ExitCode.MISSING_RIGHT)
+        raise Refusal(
+            problem, "Use an account with these permissions, or leave out --in-cluster.", ExitCode.MISSING_RIGHT
+        )
     try:
         cluster.get("serviceaccounts", "suite", NAMESPACE)
     except NotFound as error:
@@ -127,10 +129,8 @@ class RunnerJob:
 
     def call_agent(self, pod: str, function: str, data: bytes = b"", /, **arguments: object) -> Any:
         """Call a function of agent.py in a pod, and return its result. `data` is sent on stdin after the arguments."""
-        request, timeout_s = (
-            f"{json.dumps(arguments)}\n".encode() + data,
-            _RESPONSE_TIMEOUT_S + len(data) / _MIN_BYTES_PER_S,
-        )
+        request = f"{json.dumps(arguments)}\n".encode() + data
+        timeout_s = _RESPONSE_TIMEOUT_S + len(data) / _MIN_BYTES_PER_S
         result = self.cluster.exec(
             NAMESPACE, pod, [*_AGENT_COMMAND, function], container="suite", stdin=request, within=timeout_s
         )

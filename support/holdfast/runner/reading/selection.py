@@ -45,7 +45,7 @@ def prepare_behave_arguments(arguments: Sequence[str]) -> list[str]:
 def parse_behave_config(arguments: Sequence[str]) -> Any:
     """Return the configuration that behave will have in the workspace with these arguments.
 
-    Raise Refusal if invalid.
+    Raises Refusal if they are invalid.
     """
     try:
         with contextlib.chdir(workspace_dir()):
@@ -155,7 +155,8 @@ def locations(config: Any, write: Callable[[str], object]) -> list[Any]:
         name for name in team_topic_tags() if name in tag_names and SHIPPED_TOPIC_PREFIX + name not in tag_names
     ):
         write(
-            f"Your own features use @{topic}, so it selects only those. @{SHIPPED_TOPIC_PREFIX}{topic} adds the shipped ones.\n"
+            f"Your own features use @{topic}, so it selects only those. "
+            f"@{SHIPPED_TOPIC_PREFIX}{topic} adds the shipped ones.\n"
         )
     return selected
 

@@ -192,5 +192,8 @@ def test_a_shipped_scenario_is_shown_by_a_path_that_selects_it(tmp_path, monkeyp
 
 @pytest.mark.process
 def test_a_command_that_draws_nothing_does_not_load_rich():
-    code = "import sys, holdfast.cli, holdfast.base.progress as p; p.ProgressReporter().say(str()); print('rich' in sys.modules)"
+    code = (
+        "import sys, holdfast.cli, holdfast.base.progress as p; p.ProgressReporter().say(str()); "
+        "print('rich' in sys.modules)"
+    )
     assert subprocess.check_output([sys.executable, "-c", code], stderr=subprocess.DEVNULL) == b"False\n"

@@ -12,7 +12,9 @@ from holdfast.runner.console.availability import AvailabilityMonitor
 from holdfast.scenario.traffic import Traffic
 
 
-class Observed:
+class FakeJournal:
+    """An observer's journal that the test writes, with an AvailabilityMonitor that reads it."""
+
     def __init__(self, *beside):
         self.file, self.seq = b"", 0
         self.agent = MagicMock(spec=["lines", "clock", "call"])
@@ -21,12 +23,12 @@ class Observed:
         run = ProbeRun("run", self.agent, 1.0)
         run.read()
         self.traffic = Traffic(run, "ledger", "page", beside=beside, titles={"proxy": "through the proxy"})
-        self.look = AvailabilityMonitor(self.traffic).poll
+        self.poll = AvailabilityMonitor(self.traffic).poll
 
     def write(self, event, **fields):
         self.file += json.dumps({"event": event, **fields}).encode() + b"\n"
 
-    def tried(self, *outcomes, probe="page"):
+    def add_attempts(self, *outcomes, probe="page"):
         for outcome in outcomes:
             self.seq += 1
             self.write("intent", probe=probe, seq=self.seq, planned=1.0, start=1.0)
@@ -45,41 +47,41 @@ class Observed:
     ],
 )
 def test_the_state_reflects_the_attempts_since_the_last_poll(outcomes, told):
-    observed = Observed()
-    observed.tried("fail", "ok")
-    observed.look()
-    observed.tried(*outcomes)
-    assert observed.look() == told
+    observed = FakeJournal()
+    observed.add_attempts("fail", "ok")
+    observed.poll()
+    observed.add_attempts(*outcomes)
+    assert observed.poll() == told
 
 
 def test_the_worst_endpoint_is_named():
-    observed = Observed("proxy")
-    observed.tried("ok")
-    assert observed.look()[0] == "unknown", "nothing is known of the proxy"
-    observed.tried("fail", probe="proxy")
-    assert observed.look()[1] == "customers are NOT served (through the proxy): connection refused"
+    observed = FakeJournal("proxy")
+    observed.add_attempts("ok")
+    assert observed.poll()[0] == "unknown", "nothing is known of the proxy"
+    observed.add_attempts("fail", probe="proxy")
+    assert observed.poll()[1] == "customers are NOT served (through the proxy): connection refused"
 
 
 def test_stale_results_and_an_unreachable_observer_give_an_unknown_state():
-    observed = Observed()
-    observed.tried("ok")
-    assert [observed.look()[0] for _ in range(6)] == [*["served"] * 5, "unknown"]
-    observed.tried("ok")
-    assert observed.look()[0] == "served"
+    observed = FakeJournal()
+    observed.add_attempts("ok")
+    assert [observed.poll()[0] for _ in range(6)] == [*["served"] * 5, "unknown"]
+    observed.add_attempts("ok")
+    assert observed.poll()[0] == "served"
     observed.agent.lines.side_effect = ObserverError("cut off")
-    assert observed.look() == (
+    assert observed.poll() == (
         "unknown",
         "not known whether customers are served: the observer cannot be read just now",
     )
 
 
 def test_it_leaves_the_journal_alone_and_skips_what_the_scenario_has_read():
-    observed = Observed()
-    observed.tried("ok")
-    observed.look()
+    observed = FakeJournal()
+    observed.add_attempts("ok")
+    observed.poll()
     assert observed.traffic.run.journal.count == 0
-    observed.tried(*["fail"] * 1000, *["ok"] * 1000)
+    observed.add_attempts(*["fail"] * 1000, *["ok"] * 1000)
     assert observed.traffic.run.read().count == 2001
-    assert observed.look()[0] == "served"
+    assert observed.poll()[0] == "served"
     assert len(observed.file) - observed.agent.lines.call_args.args[1] == 64_000
     observed.agent.call.assert_not_called()

@@ -46,7 +46,7 @@ class Admission:
                     self._check_api_request(dry_runs, hit, name, pod)
 
     def _check_api_request(self, dry_runs: DryRuns, hit: Hit, name: str, pod: Pod) -> None:
-        """Dry-run the API request that injects the planned fault, such as a deletion or an eviction."""
+        """Dry-run the API request that injects the planned fault `hit`, such as a deletion or an eviction."""
         if hit.means in (means.DELETE, means.KILL):
             dry_runs.deletion(pod.name)
         elif hit.means is means.EVICT:

@@ -69,7 +69,10 @@ def _blocking_application_findings(world: World, findings: Mapping[str, Sequence
 
 
 def _replaces_pod(world: World, hit: Hit, name: str) -> bool:
-    """Return whether the planned fault replaces a pod of the workload `name`."""
+    """Return whether the planned fault replaces a pod of the workload `name`.
+
+    A load spike counts, because an autoscaler may remove any pod afterwards.
+    """
     if hit.means is means.LOAD:
         return True
     if hit.whom is Whom.NODE and not any(name in site.workloads for site in world.installation.profile.web.values()):
@@ -99,9 +102,7 @@ def _blocks_fault(finding: Finding, hit: Hit, entry: StoreSection, promises: Col
 
 
 def _needs_safe_failover(hit: Hit, entry: StoreSection) -> bool:
-    """Return whether the planned fault targets a store member by its role, or is sure to hit one that
-    accepts writes.
-    """
+    """Return whether the planned fault targets a store member by its role, or is sure to hit a writable one."""
     if hit.whom in _PRIMARY_TARGETS:
         return hit.means in _GUARDED_ON_PRIMARY
     if hit.whom in (Whom.REPLICA, Whom.REPLICAS):

@@ -78,8 +78,8 @@ def add_fault_list(
     if profile is None or cluster is None or not checked.disruptive:
         return checked
     by_entry: dict[str, list[tuple[FeatureTarget, Any]]] = {}
-    for subject, scenario in checked.disruptive:
-        by_entry.setdefault(subject.entry, []).append((subject, scenario))
+    for target, scenario in checked.disruptive:
+        by_entry.setdefault(target.entry, []).append((target, scenario))
     entries = sorted(by_entry, key=bool)  # a team's own scenarios are never among those that are left out
     listed, omitted = (entries, []) if full else (entries[:_MAX_ENTRIES], entries[_MAX_ENTRIES:])
     get_observer = (lambda: observer) if isinstance(observer, Observer) else _raise_unavailable
@@ -97,17 +97,17 @@ def add_fault_list(
                 lines += rendered
     if omitted:
         lines.append(f"  {len(omitted)} more stores and websites are not shown. Use `holdfast profile check --full`.")
-    doubts: dict[str, None] = {}
-    hindered = 0
+    caveats: dict[str, None] = {}
+    blocked_count = 0
     reasons_by_entry: dict[str, Iterator[str]] = {}
     for entry, plan in plans.items():
         if plan.mechanisms:
-            doubts.update(plan.mechanisms.caveats)
+            caveats.update(plan.mechanisms.caveats)
         skip_reasons = _skip_reasons(plan)
-        hindered += sum(blocked and not reason for blocked, reason in zip(plan.blocked, skip_reasons, strict=True))
+        blocked_count += sum(blocked and not reason for blocked, reason in zip(plan.blocked, skip_reasons, strict=True))
         reasons_by_entry[entry] = iter(skip_reasons)
     # Put the reasons back into the order of the scenarios. Omitted entries and harmless scenarios have none.
-    disruptive_reasons = (next(reasons_by_entry.get(subject.entry, iter(())), "") for subject, _ in checked.disruptive)
+    disruptive_reasons = (next(reasons_by_entry.get(target.entry, iter(())), "") for target, _ in checked.disruptive)
     reasons = [next(disruptive_reasons) if tags & step_faults.FAULT_TAGS else "" for _, tags in checked.runnable]
     if any(reasons):
         checked = mark_skipped(checked, reasons)
@@ -118,8 +118,8 @@ def add_fault_list(
         checked,
         disruption_lines=stopped_lines,
         faults=lines,
-        blocked_count=hindered,
-        caveats=[*checked.caveats, *doubts],
+        blocked_count=blocked_count,
+        caveats=[*checked.caveats, *caveats],
     )
 
 
@@ -165,9 +165,9 @@ def _plan_faults(suite: Suite, entry: str, scenarios: Sequence[tuple[FeatureTarg
     """Collect the faults that the steps of these scenarios declare for one profile entry, without running them."""
     world = World(suite, "check", entry)
     system = world.installation = installation_for(world)
-    plan, find = _Plan(world), cache(_find_step_match)
-    for subject, scenario in scenarios:
-        system.store_names_by_noun, world.things = {}, Things()  # what the steps of the last scenario have named
+    plan, find_match = _Plan(world), cache(_find_step_match)
+    for target, scenario in scenarios:
+        system.store_names_by_noun, world.things = {}, Things()  # reset what the previous scenario has set
         tags = set(map(str, scenario.effective_tags))
         promises = set(promise_ids(tags)) or {str(scenario.location)}  # a team's scenario may have no promise id
         harmless = True
@@ -177,8 +177,8 @@ def _plan_faults(suite: Suite, entry: str, scenarios: Sequence[tuple[FeatureTarg
         for step in scenario.all_steps:
             if step.step_type == "then":
                 continue
-            step_text = substitute_store(subject, suite.profile, step.name)
-            match = find(step.step_type, step_text, step.filename)
+            step_text = substitute_store(target, suite.profile, step.name)
+            match = find_match(step.step_type, step_text, step.filename)
             if match and not is_disruptive(match.func):
                 continue
             harmless = False
@@ -197,17 +197,17 @@ def _plan_faults(suite: Suite, entry: str, scenarios: Sequence[tuple[FeatureTarg
                 plan.blocking_codes.setdefault(key, set(codes[0])).intersection_update(*codes)
                 blocked_steps.append(all(codes))
         plan.blocked.append(bool(blocked_steps) and blocked_steps[0])
-        if harmless and _has_undeclared_step(scenario, subject, world, find):  # it is tagged as disruptive
+        if harmless and _has_undeclared_step(scenario, target, world, find_match):  # it is tagged as disruptive
             plan.undeclared.setdefault(f"Scenario: {scenario.name}{suffix}", set()).update(promises)
     return plan
 
 
 def _has_undeclared_step(
-    scenario: Any, subject: FeatureTarget, world: World, find: Callable[[str, str, str], Any]
+    scenario: Any, target: FeatureTarget, world: World, find_match: Callable[[str, str, str], Any]
 ) -> bool:
     """Return whether any step of the scenario does not declare its faults, and so might inject one."""
-    worded = partial(substitute_store, subject, world.suite.profile)
-    matches = (find(step.step_type, worded(step.name), step.filename) for step in scenario.all_steps)
+    with_store_name = partial(substitute_store, target, world.suite.profile)
+    matches = (find_match(step.step_type, with_store_name(step.name), step.filename) for step in scenario.all_steps)
     return any(step_faults.resolve_step_faults(match, world) is None for match in matches)
 
 
@@ -226,9 +226,9 @@ def _render_plan(plan: _Plan, primaries: Mapping[str, str], dry: DryRuns | None,
     if system.subject in primaries:  # within a scenario, the store has a generic name such as "database"
         primaries = dict.fromkeys(system.profile.stores, primaries[system.subject])
     targets = Targets(system, primaries, full=full)
-    places = NodeTargets(plan.world, targets)
+    node_targets = NodeTargets(plan.world, targets)
     plan.mechanisms = Mechanisms(system, dry, installation_for(World(plan.world.suite, "check", "")))
-    rows_of = partial(_table_rows, targets, places, plan.mechanisms)
+    rows_of = partial(_table_rows, targets, node_targets, plan.mechanisms)
     # Two entries may share their pods, as a sidecar does.
     rows: dict[tuple[str, tuple[Hit, ...]], dict[Row, None]] = {}
     duration_width = mechanism_width = 0
@@ -240,7 +240,7 @@ def _render_plan(plan: _Plan, primaries: Mapping[str, str], dry: DryRuns | None,
             duration_width = max(duration_width, len(duration))
             mechanism_width = max(mechanism_width, len(mechanism))
     lines = [f"  {system.subject or _WHOLE_PROFILE}, in the namespace {system.namespace}"]
-    for line in _pod_lines(plan, targets, places):
+    for line in _pod_lines(plan, targets, node_targets):
         lines += textwrap.wrap(line, _WIDTH, initial_indent=" " * 4, subsequent_indent=" " * 8, break_on_hyphens=False)
     for key, promises in plan.promises.items():
         lines.append(f"    {_with_promise_ids(key[0], promises)}")
@@ -251,7 +251,8 @@ def _render_plan(plan: _Plan, primaries: Mapping[str, str], dry: DryRuns | None,
     if plan.undeclared:
         nodes = "" if system.profile.lacks.destructive or not platform.node_faults else ", any node"
         lines.append(
-            f"    No declared targets; these may hit any pod of the profile{nodes}, for up to {MAX_FAULT_DURATION_S:g} s:"
+            f"    No declared targets; these may hit any pod of the profile{nodes}, "
+            f"for up to {MAX_FAULT_DURATION_S:g} s:"
         )
         lines += [
             f"        {_with_promise_ids(step_text, promises)}" for step_text, promises in plan.undeclared.items()
@@ -259,7 +260,7 @@ def _render_plan(plan: _Plan, primaries: Mapping[str, str], dry: DryRuns | None,
     return lines
 
 
-def _pod_lines(plan: _Plan, targets: Targets, places: NodeTargets) -> list[str]:
+def _pod_lines(plan: _Plan, targets: Targets, node_targets: NodeTargets) -> list[str]:
     """Return lines that list the pods of each workload, node and zone that the plan's faults may hit."""
     hits: list[Hit] = []
     for _, step_hits in plan.promises:
@@ -276,8 +277,8 @@ def _pod_lines(plan: _Plan, targets: Targets, places: NodeTargets) -> list[str]:
     return [
         *dict.fromkeys(map(targets.pod_line, listed)),
         *rest,
-        *places.pod_lines(hits),
-        *places.cordon_warnings(hits),
+        *node_targets.pod_lines(hits),
+        *node_targets.cordon_warnings(hits),
     ]
 
 
@@ -286,12 +287,12 @@ def _with_promise_ids(step_text: str, promises: set[str]) -> str:
     return f"{' '.join(sorted(promises))}: {step_text}"
 
 
-def _table_rows(targets: Targets, places: NodeTargets, mechanisms: Mechanisms, hit: Hit) -> Iterator[Row]:
+def _table_rows(targets: Targets, node_targets: NodeTargets, mechanisms: Mechanisms, hit: Hit) -> Iterator[Row]:
     """Yield a row (duration, mechanism, targets) for each target of a planned fault."""
     duration = f"{hit.seconds:g} s" if hit.seconds else "once"
     condition = f"only if {hit.only}: " if hit.only else ""
     if hit.whom in NODE_TARGETS:
-        yield duration, mechanisms.describe(hit, ""), places.describe(hit)
+        yield duration, mechanisms.describe(hit, ""), node_targets.describe(hit)
     elif hit.whom is Whom.OTHER:
         yield duration, mechanisms.describe(hit, ""), hit.target
     else:

@@ -75,7 +75,10 @@ class Mechanisms:
             return f"{_SKIPPED}not admitted"
 
     def _might_not_recover(self, hit: Hit, name: str) -> bool:
-        """Return whether a run would skip the planned fault because a store might need manual recovery afterwards."""
+        """Return whether a run would skip the planned fault because a store might need manual recovery afterwards.
+
+        Record the reason in `denied`. If it applies only to some nodes, add it to `caveats` and return False.
+        """
         try:
             skip = predict_skip(self._system, self._platform, hit, name)
         except _EXPECTED_ERRORS:  # a run finds it out
@@ -90,7 +93,7 @@ class Mechanisms:
         return True
 
     def _rejects_switchover(self, hit: Hit, name: str) -> bool:
-        """Return whether the store itself would make a run skip its switchover."""
+        """Return whether the store would make a run skip its switchover. If so, record the reason in `denied`."""
         try:
             if name in self._system.profile.stores:
                 store = self._system.the(StoreWorkload, name)
@@ -208,9 +211,7 @@ class Mechanisms:
 
 
 def _switchover_mechanism(entry: WorkloadSection) -> str:
-    """Return a label that says who would perform a switchover: an operator, a manager such as Patroni, or
-    the store.
-    """
+    """Return a label for who would perform a switchover: an operator, a manager like Patroni, or the store."""
     if entry.operated:
         return "API (switchover by the operator)"
     managed = isinstance(entry, Server) and entry.manager_port

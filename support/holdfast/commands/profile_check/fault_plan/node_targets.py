@@ -36,7 +36,8 @@ class NodeTargets:
         preposition = "in" if hit.whom is Whom.ZONE_OF_WEBSITE else "on"
         description = f"{self._pod_scope(hit)} {preposition} {hit.whom.value}"
         if (current := self._current_target(hit)) in names:
-            return f"{description}, now {current}{alternatives_suffix(join_names([name for name in names if name != current]))}"
+            alternatives = join_names([name for name in names if name != current])
+            return f"{description}, now {current}{alternatives_suffix(alternatives)}"
         return f"{description}: {join_names(names, ' or ') or 'there is none'}"
 
     def pod_lines(self, hits: Sequence[Hit]) -> list[str]:
@@ -86,8 +87,9 @@ class NodeTargets:
         return _EVICTABLE_PODS if hit.means is means.DRAIN and self._system.profile.allow.drain else _PROFILE_PODS
 
     def _candidates(self, hit: Hit) -> Mapping[str, list[str]]:
-        """Return each node or zone that the fault may hit, mapped to its nodes. Replaced pods may later
-        move elsewhere.
+        """Return each node or zone that the fault may hit, mapped to its nodes.
+
+        This reflects where the pods run now. Replaced pods may later move elsewhere.
         """
         hosting: set[str] = set()
         for name in hit.entries:
@@ -120,16 +122,15 @@ class NodeTargets:
 
     def _describe_pods(self, scope: str, nodes: Sequence[str]) -> str:
         """List the affected pods on these nodes: first the profile's, then the others with their namespaces."""
-        namespace, profile_pods = (
-            self._system.namespace,
-            [pod.name for pod in disturbances.system_pods_on(self._world, nodes)],
-        )
+        namespace = self._system.namespace
+        profile_pods = [pod.name for pod in disturbances.system_pods_on(self._world, nodes)]
         affected: list[Json] = []
         try:
             for node in nodes:
                 affected.extend(body["metadata"] for body in self._list_affected_pods(scope, node, profile_pods))
         except ApiError:
-            return f"{self._targets.join_for_list(profile_pods) or 'none of the profile'}; this account may not list the others"
+            known_pods = self._targets.join_for_list(profile_pods) or "none of the profile"
+            return f"{known_pods}; this account may not list the others"
         identities = {(metadata.get("namespace", namespace), metadata["name"]) for metadata in affected}
         affected_profile_pods = (
             profile_pods

@@ -45,9 +45,7 @@ class Targets:
         return f"pods of {self._workload_name(name)}: {pods}"
 
     def describe(self, hit: Hit, name: str) -> str:
-        """Describe which pods of the workload `name` a planned fault would hit, such as "the primary, now
-        db-0 on n1".
-        """
+        """Describe which pods of a workload a planned fault would hit, such as "the primary, now db-0 on n1"."""
         pods, title, primary = self.pods(name), self._workload_name(name), self.primary(name)
         others = self.join_for_row([pod.name for pod in pods if pod != primary])
         all_pods = f"{title}: {self.join_for_row([pod.name for pod in pods])}" if pods else title
