@@ -32,9 +32,9 @@ def test_each_installation_method_gets_its_own_command(tmp_path, monkeypatch, fo
     monkeypatch.setattr(installer.importlib.util, "find_spec", lambda _: pip)
     monkeypatch.setattr(installer, "shipped_dir", lambda: tmp_path)
     monkeypatch.setenv("UV", "uv")
-    told = installer.install_instructions(WANTED)
-    assert told.endswith(f": {command.format(env=env, clone=tmp_path)}")
-    assert re.findall(r"`(\w+)`", told) == ["rabbitmq", "mysql"]
+    instructions = installer.install_instructions(WANTED)
+    assert instructions.endswith(f": {command.format(env=env, clone=tmp_path)}")
+    assert re.findall(r"`(\w+)`", instructions) == ["rabbitmq", "mysql"]
 
 
 def test_a_plugins_client_is_in_no_extra():

@@ -26,39 +26,39 @@ def _hears_ctrl_c() -> Iterator[None]:
 
 @pytest.mark.parametrize("number", interrupts.SIGNALS)
 def test_a_signal_is_deferred_until_the_cleanup_has_finished(number: signal.Signals) -> None:
-    told: list[str] = []
+    received: list[str] = []
     before = signal.getsignal(number)
-    with interrupts.defer_signals(told.append):
+    with interrupts.defer_signals(received.append):
         os.kill(os.getpid(), number)
-        told.append("cleaned up")
-    assert told == ["cleaned up", number.name]
+        received.append("cleaned up")
+    assert received == ["cleaned up", number.name]
     assert signal.getsignal(number) is before
 
 
 def test_a_deferred_signal_is_handled_even_if_the_cleanup_fails() -> None:
-    told: list[str] = []
+    received: list[str] = []
 
     def clean_up() -> None:
-        with interrupts.defer_signals(told.append):
+        with interrupts.defer_signals(received.append):
             os.kill(os.getpid(), signal.SIGTERM)
             raise ValueError("left behind")
 
     with pytest.raises(ValueError, match="left behind"):
         clean_up()
-    assert told == ["SIGTERM"]
+    assert received == ["SIGTERM"]
 
 
 def test_the_callback_is_not_called_without_a_signal() -> None:
-    told: list[str] = []
-    with interrupts.defer_signals(told.append):
+    received: list[str] = []
+    with interrupts.defer_signals(received.append):
         pass
-    assert told == []
+    assert received == []
 
 
 def test_a_second_signal_aborts_the_cleanup_but_a_duplicate_does_not(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(interrupts, "time", SimpleNamespace(monotonic=iter((0.0, 0.02, 2.0)).__next__))
-    told: list[str] = []
-    with interrupts.defer_signals(told.append):
+    received: list[str] = []
+    with interrupts.defer_signals(received.append):
         os.kill(os.getpid(), signal.SIGTERM)
         os.kill(os.getpid(), signal.SIGINT)
         assert interrupts.is_stopping()
@@ -70,10 +70,10 @@ def test_a_second_signal_aborts_the_cleanup_but_a_duplicate_does_not(monkeypatch
 def test_an_ignored_signal_stays_ignored_in_a_clean_up() -> None:
     before = signal.signal(signal.SIGINT, signal.SIG_IGN)
     try:
-        told: list[str] = []
-        with interrupts.defer_signals(told.append):
+        received: list[str] = []
+        with interrupts.defer_signals(received.append):
             os.kill(os.getpid(), signal.SIGINT)
-        assert told == []
+        assert received == []
     finally:
         signal.signal(signal.SIGINT, before)
 

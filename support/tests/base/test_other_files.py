@@ -23,7 +23,7 @@ DEEP = "a: " + "[" * 100_000
 
 
 @pytest.mark.parametrize(
-    ("text", "told"),
+    ("text", "expected"),
     [
         (CATALOGUE.replace("It works", "Checkout: it works"), "line 3 has a colon inside a value"),
         (CATALOGUE.replace("title", "Title"), "WB-900 has the key 'Title': write 'title'"),
@@ -39,12 +39,12 @@ DEEP = "a: " + "[" * 100_000
         pytest.param(DEEP, "50 levels", id="deep"),
     ],
 )
-def test_a_catalogue_error_names_the_file_and_the_mistake(tmp_path: Path, text: str, told: str) -> None:
+def test_a_catalogue_error_names_the_file_and_the_mistake(tmp_path: Path, text: str, expected: str) -> None:
     (tmp_path / "web.yaml").write_text(text)
     with pytest.raises(Refusal) as refusal:
         promises(tmp_path)
     assert str(refusal.value).startswith(f"The catalogue {tmp_path / 'web.yaml'} has a mistake: ")
-    assert told in str(refusal.value)
+    assert expected in str(refusal.value)
     assert refusal.value.exit_code == ExitCode.USAGE
 
 
@@ -78,15 +78,15 @@ def test_a_kubeconfig_is_read_however_it_was_saved(tmp_path: Path, content: byte
 
 
 @pytest.mark.parametrize(
-    ("token", "told"),
+    ("token", "expected"),
     [
         *(("*secret", "alias"), ("!secret a", "tag"), ('"secret', "not YAML"), ("a, exec: secret", "`exec`")),
         pytest.param(DEEP.removeprefix("a: "), "50 levels", id="deep"),
     ],
 )
-def test_a_kubeconfig_error_shows_no_credential(tmp_path: Path, token: str, told: str) -> None:
+def test_a_kubeconfig_error_shows_no_credential(tmp_path: Path, token: str, expected: str) -> None:
     (tmp_path / "config").write_text(KUBECONFIG.replace("01234", token))
-    with pytest.raises(Refusal, match=told) as refusal:
+    with pytest.raises(Refusal, match=expected) as refusal:
         read([tmp_path / "config"])
     assert "secret" not in str(refusal.value)
 

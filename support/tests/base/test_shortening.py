@@ -104,5 +104,5 @@ def test_a_matcher_of_hamcrest_shows_no_repr_either() -> None:
 
 @pytest.mark.parametrize("before", range(200, 240, 4))
 def test_a_cut_leaves_no_part_of_a_secret_which_redaction_would_miss(before: int) -> None:
-    told = str(broken(f"{'x' * before} at postgres://app:open-sesame-1234@db/shop {'y' * 200}"))
-    assert "postgres://app:" not in told or "1234@db" in told
+    message = str(broken(f"{'x' * before} at postgres://app:open-sesame-1234@db/shop {'y' * 200}"))
+    assert "postgres://app:" not in message or "1234@db" in message

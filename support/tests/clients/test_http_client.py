@@ -28,9 +28,9 @@ def test_a_form_is_sent_as_a_browser_does_it() -> None:
         return httpx.Response(302, headers={"location": "/dashboard/"})
 
     fields = {"login": "anna", "password": "a b"}
-    told = way(httpx.MockTransport(answer)).send_form("/accounts/login/", fields, {"Cookie": "a=b"})
-    assert (told.status, told.headers["location"]) == (302, "/dashboard/")
-    assert told.request_id.startswith("hf-run1-")
+    response = way(httpx.MockTransport(answer)).send_form("/accounts/login/", fields, {"Cookie": "a=b"})
+    assert (response.status, response.headers["location"]) == (302, "/dashboard/")
+    assert response.request_id.startswith("hf-run1-")
 
 
 def test_a_body_is_sent_as_json_and_no_response_gives_status_0() -> None:
@@ -38,8 +38,8 @@ def test_a_body_is_sent_as_json_and_no_response_gives_status_0() -> None:
         assert json.loads(request.content) == {"a": 1}
         raise httpx.ReadTimeout("time is over")
 
-    told = way(httpx.MockTransport(answer)).send("PUT", "/x", {"a": 1})
-    assert (told.status, told.error) == (0, "ReadTimeout: time is over")
+    response = way(httpx.MockTransport(answer)).send("PUT", "/x", {"a": 1})
+    assert (response.status, response.error) == (0, "ReadTimeout: time is over")
 
 
 def test_an_ingress_called_by_ip_address_gets_the_host_name_by_sni(tmp_path: Path) -> None:

@@ -206,10 +206,10 @@ def test_every_command_uses_and_names_the_chosen_cluster(
     variables, expected = WAYS[way]
     os.environ |= variables
     COMMANDS[command]()
-    said = "".join(capfd.readouterr())
+    output = "".join(capfd.readouterr())
     right, wrong = (far, own) if expected == "far" else (own, far)
-    assert f"context {right.context} at {right.server}" in said
-    assert wrong.server not in said
+    assert f"context {right.context} at {right.server}" in output
+    assert wrong.server not in output
     assert wrong.asked == []
     if command in ("behave", "halt"):
         assert right.asked
@@ -235,14 +235,14 @@ def test_only_the_nodes_of_a_lab_cluster_can_be_powered_off(home: Path, own: Stu
 
 
 def test_the_choice_survives_a_change_of_the_current_context(home: Path, own: Stub, far: Stub) -> None:
-    said: list[str] = []
+    announcements: list[str] = []
     os.environ["KUBECONFIG"] = str(home / "mine")
     far.write(home / "mine")
-    first = choice.choose_and_export(said.append)
+    first = choice.choose_and_export(announcements.append)
     mine = yaml.safe_load((home / "mine").read_text())
     (home / "mine").write_text(yaml.safe_dump({**mine, "current-context": "other"}))
-    assert str(choice.choose_and_export(said.append)) == str(first)
-    assert said == [
+    assert str(choice.choose_and_export(announcements.append)) == str(first)
+    assert announcements == [
         f"Cluster: context far at {far.server}, because KUBECONFIG says so; using the example systems deployed there"
     ]
 
@@ -315,7 +315,7 @@ def test_options_choose_as_variables_do(
 
 
 @pytest.mark.parametrize(
-    ("variables", "code", "told"),
+    ("variables", "code", "expected"),
     [
         ({"HOLDFAST_KUBECONFIG": "../none"}, ExitCode.NO_PLATFORM, "no Kubernetes configuration at"),
         (
@@ -327,9 +327,9 @@ def test_options_choose_as_variables_do(
         ({"HOLDFAST_PLATFORM": "embedded", "HOLDFAST_KUBECONFIG": "../far"}, ExitCode.USAGE, "another cluster"),
     ],
 )
-def test_an_invalid_choice_is_rejected(variables: dict[str, str], code: ExitCode, told: str, home: Path) -> None:
+def test_an_invalid_choice_is_rejected(variables: dict[str, str], code: ExitCode, expected: str, home: Path) -> None:
     os.environ |= variables
-    with pytest.raises(Refusal, match=told) as refusal:
+    with pytest.raises(Refusal, match=expected) as refusal:
         choice.choose_cluster()
     assert refusal.value.exit_code == code
 

@@ -56,8 +56,8 @@ def test_each_node_gets_one_agent_that_knows_only_its_own_pods_and_has_no_token(
     ready = runner(cluster)
     injection = ready.inject(cut(timing=lambda: cluster.mutations.append("the right moment")))
     specs = {name: body["spec"]["template"]["spec"] for name, body in cluster.jobs.items()}
-    told = {spec["nodeName"]: sorted(plan_of(cluster.jobs[name])["pods"]) for name, spec in specs.items()}
-    assert told == {"two": ["db-0", "db-2"], "three": ["db-1"]}
+    pods_by_node = {spec["nodeName"]: sorted(plan_of(cluster.jobs[name])["pods"]) for name, spec in specs.items()}
+    assert pods_by_node == {"two": ["db-0", "db-2"], "three": ["db-1"]}
     for spec in specs.values():
         assert (spec["automountServiceAccountToken"], spec.get("hostNetwork")) == (False, None)
         assert not any("hostPath" in volume for volume in spec["volumes"])
@@ -74,12 +74,12 @@ def test_the_code_fits_into_the_annotations_of_a_pod() -> None:
 
 
 @pytest.mark.parametrize(
-    ("spec", "told"),
+    ("spec", "expected"),
     [({"hostNetwork": True}, "uses hostNetwork"), ({"runtimeClassName": "gVisor"}, "runs in a sandbox")],
 )
-def test_an_unsupported_pod_skips_the_fault_before_any_job_starts(cluster: Any, spec: Any, told: str) -> None:
+def test_an_unsupported_pod_skips_the_fault_before_any_job_starts(cluster: Any, spec: Any, expected: str) -> None:
     cluster.objects["pods", "shop", "db-2"]["spec"] |= spec
-    with pytest.raises(Skipped, match=f"db-2 {told}"):
+    with pytest.raises(Skipped, match=f"db-2 {expected}"):
         runner(cluster).inject(cut())
     assert cluster.mutations == []
 
@@ -114,27 +114,27 @@ def test_a_crashed_agent_is_reported_with_its_last_log_line(cluster: Any, monkey
 
 
 @pytest.mark.parametrize(
-    ("words", "told"),
+    ("responses", "expected"),
     [
         ({"begin": {"error": "ptrace is refused"}}, "ptrace is refused"),
         ({"proof": {"proofs": {"db-0": "seen", "db-1": "", "db-2": "seen"}}}, "must show its effect in each"),
     ],
 )
-def test_a_fault_without_effect_in_one_pod_is_ended_in_all(cluster: Any, words: Any, told: str) -> None:
-    cluster.agent_responses = words
-    with pytest.raises(FaultFailed, match=told):
+def test_a_fault_without_effect_in_one_pod_is_ended_in_all(cluster: Any, responses: Any, expected: str) -> None:
+    cluster.agent_responses = responses
+    with pytest.raises(FaultFailed, match=expected):
         runner(cluster).inject(cut(), within=0.05)
     assert cluster.mutations.count("end") == 2
     assert nothing_is_left(cluster)
 
 
 @pytest.mark.parametrize(
-    ("answer", "told"), [(AWAY, "may have ended too early"), ({"left": ["db-1"]}, "still active in db-1")]
+    ("answer", "expected"), [(AWAY, "may have ended too early"), ({"left": ["db-1"]}, "still active in db-1")]
 )
-def test_an_unconfirmed_revert_is_an_error_and_still_deletes_the_jobs(cluster: Any, answer: Any, told: str) -> None:
+def test_an_unconfirmed_revert_is_an_error_and_still_deletes_the_jobs(cluster: Any, answer: Any, expected: str) -> None:
     ready = runner(cluster)
     injection, cluster.agent_responses = ready.inject(cut()), {"end": answer}
-    with pytest.raises(FaultFailed, match=told):
+    with pytest.raises(FaultFailed, match=expected):
         ready.end(injection)
     assert cluster.list("jobs") == []
 
@@ -173,8 +173,8 @@ def test_the_probed_ports_are_those_of_every_probe_over_the_network_and_of_sidec
 
 def test_halt_deletes_the_jobs_of_a_fault(cluster: Any) -> None:
     runner(cluster).inject(cut())
-    (told,) = halt(cluster, fake(node_faults=None))
-    assert all(f"deleted the Job {name}" in told for name in cluster.jobs)
+    (expected,) = halt(cluster, fake(node_faults=None))
+    assert all(f"deleted the Job {name}" in expected for name in cluster.jobs)
     assert nothing_is_left(cluster)
 
 

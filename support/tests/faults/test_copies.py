@@ -128,7 +128,7 @@ def made(api: Api, faults: FaultRunner) -> Any:
 
 
 @pytest.mark.parametrize(
-    ("told", "manifest"),
+    ("expected", "manifest"),
     [
         ("uses the live PVC data-db-0", READER),
         ("could write to its volume", mounting("archive-db-0")),
@@ -157,8 +157,8 @@ def made(api: Api, faults: FaultRunner) -> Any:
         ("reach the live pod db-0", policy(egress=[{"to": [{"ipBlock": {"cidr": "10.0.0.0/8"}}]}])),
     ],
 )
-def test_a_harmful_manifest_is_refused_before_anything_is_created(api: Api, told: str, manifest: Json) -> None:
-    with pytest.raises(Refusal, match=told):
+def test_a_harmful_manifest_is_refused_before_anything_is_created(api: Api, expected: str, manifest: Json) -> None:
+    with pytest.raises(Refusal, match=expected):
         runner(api).inject(copy_of(manifest))
     assert api.mutating == []
 
@@ -259,7 +259,7 @@ def test_a_janitor_that_knows_no_copies_keeps_the_record(api: Api) -> None:
     made(api, runner(api))
     [intent] = api.cluster().list("configmaps", "holdfast")
     intent["data"]["revert"] = intent["data"]["revert"].replace('"removal"', '"unheard-of"')
-    earlier, said = MagicMock(**{"get.return_value": None}), list[str]()
-    Reverter(earlier, "holdfast", said.append).revert(intent, "its run has died", 0.0, node_status_current=True)
-    assert "will be tried again: the pod copy-for-a-newer-holdfast is missing" in said[0]
+    earlier, log = MagicMock(**{"get.return_value": None}), list[str]()
+    Reverter(earlier, "holdfast", log.append).revert(intent, "its run has died", 0.0, node_status_current=True)
+    assert "will be tried again: the pod copy-for-a-newer-holdfast is missing" in log[0]
     earlier.delete.assert_not_called()

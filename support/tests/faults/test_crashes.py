@@ -42,14 +42,14 @@ class Node(FakeCluster):
         if "look" in command:
             return ExecResult(json.dumps(dict(zip(("user", "group"), self.owner, strict=True))), "", 0)
         killing = "kill" in command or "kill -KILL" in command[-1]
-        told = self.kill if killing else self.shell
+        result = self.kill if killing else self.shell
         if killing:
             self.mutations.append(f"kill {pod} from {container[:14]}")
             if self.end:
                 self.pod["status"]["containerStatuses"][0]["state"] = {"terminated": {"containerID": "one", **self.end}}
-        if isinstance(told, Exception):
-            raise told
-        return ExecResult("RLIMIT_CPU\n", "", told)
+        if isinstance(result, Exception):
+            raise result
+        return ExecResult("RLIMIT_CPU\n", "", result)
 
     def inject(self, fault):
         runner = FaultRunner(self.as_cluster(), Guards(self.as_cluster(), "run"), "run", image="theirs:1")

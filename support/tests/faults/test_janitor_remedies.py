@@ -103,8 +103,8 @@ def test_an_unreachable_observer_is_not_counted_as_notified(
     monkeypatch: pytest.MonkeyPatch, unreaching: HttpApi
 ) -> None:
     monkeypatch.setattr(polling, "OBSERVER_PORT", CLOSED_PORT)
-    told = look(dead_run("127.0.0.1", unreaching))
-    assert f"observer-1 could not be stopped: http://{with_port('127.0.0.1', CLOSED_PORT)}/stop" in told
+    log = look(dead_run("127.0.0.1", unreaching))
+    assert f"observer-1 could not be stopped: http://{with_port('127.0.0.1', CLOSED_PORT)}/stop" in log
 
 
 def test_no_pod_is_called_directly_while_the_api_server_reaches_it() -> None:

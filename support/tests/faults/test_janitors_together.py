@@ -79,7 +79,7 @@ def test_the_log_names_the_test_data_that_a_dead_run_has_left() -> None:
 
 
 @pytest.mark.parametrize(
-    ("reference", "kept", "told"),
+    ("reference", "kept", "expected"),
     [
         ("secretKeyRef", base64.b64encode(b"key").decode(), "stopped its probes in"),
         ("configMapKeyRef", "key", "stopped its probes in"),
@@ -92,7 +92,7 @@ def test_the_janitor_shows_an_observer_its_token(
     unreaching: HttpApi,  # noqa: F811
     reference: str,
     kept: str,
-    told: str,
+    expected: str,
 ) -> None:
     api = dead_run("127.0.0.1", unreaching)
     listed, read = api.list, api.get
@@ -108,5 +108,5 @@ def test_the_janitor_shows_an_observer_its_token(
     with real_agent(tmp_path, token="key") as port:
         monkeypatch.setattr(polling, "OBSERVER_PORT", port)
         log = look(api)
-    assert told in log
+    assert expected in log
     assert kept not in log

@@ -52,8 +52,8 @@ def test_a_partition_that_a_waypoint_would_bypass_is_skipped(
         cluster.put(
             "services", named(name) | {"spec": {"clusterIP": f"10.96.0.{number}", "selector": {"app": name}}}, "shop"
         )
-    told = f"Service {skipped_for} passes an Istio waypoint.*{USE_WAYPOINT}=none"
-    with pytest.raises(Skipped, match=told) if skipped_for else nullcontext():
+    expected = f"Service {skipped_for} passes an Istio waypoint.*{USE_WAYPOINT}=none"
+    with pytest.raises(Skipped, match=expected) if skipped_for else nullcontext():
         plan = PodsCutOff(JOB_SETTINGS, "shop", ["web-0"], 9, "cut off", rules).plan_of(cluster.as_cluster(), pod)
         assert plan["rules"][-2:] == rules
 

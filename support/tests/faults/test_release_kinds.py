@@ -159,7 +159,7 @@ def test_other_controllers_remove_a_defective_pod_themselves(kind: str) -> None:
 
 
 @pytest.mark.parametrize(
-    ("kind", "replicas", "rolling", "told"),
+    ("kind", "replicas", "rolling", "expected"),
     [
         ("statefulsets", 2, {}, ""),
         ("statefulsets", 1, {}, "its only pod is replaced in place"),
@@ -169,12 +169,12 @@ def test_other_controllers_remove_a_defective_pod_themselves(kind: str) -> None:
         ("daemonsets", 1, {"maxUnavailable": 0, "maxSurge": 1}, ""),
     ],
 )
-def test_a_strategy_that_stops_all_pods_is_named(kind: str, replicas: int, rolling: Json, told: str) -> None:
+def test_a_strategy_that_stops_all_pods_is_named(kind: str, replicas: int, rolling: Json, expected: str) -> None:
     body = body_of(kind, desiredNumberScheduled=replicas) if kind == "daemonsets" else body_of(kind)
     body["spec"] |= {"updateStrategy": {"rollingUpdate": rolling}} | (
         {} if kind == "daemonsets" else {"replicas": replicas}
     )
-    assert rollout_downtime_cause(body) == told
+    assert rollout_downtime_cause(body) == expected
 
 
 def why_not(cluster: FakeCluster, **entry: Any) -> str:
@@ -193,8 +193,10 @@ def why_not(cluster: FakeCluster, **entry: Any) -> str:
 def test_only_workloads_that_replace_all_their_pods_are_released(kind: str, strategy: Json, released: bool) -> None:
     cluster = having(kind, "till")
     cluster.objects[kind, "shop", "till"]["spec"]["updateStrategy"] = strategy
-    told = why_not(cluster, **{kind[:-1]: "till"})
-    assert told == "" if released else told.endswith("till does not replace all its pods by itself (updateStrategy)")
+    reason = why_not(cluster, **{kind[:-1]: "till"})
+    assert (
+        reason == "" if released else reason.endswith("till does not replace all its pods by itself (updateStrategy)")
+    )
 
 
 def test_a_daemonset_needs_an_optional_permission() -> None:

@@ -178,8 +178,8 @@ def test_halt_reverts_the_last_fault_of_a_run_first() -> None:
     made = [
         Intent(intent_name("a", number, "shop-2"), "a", f"number {number}", "till", "", 60, []) for number in (2, 10, 9)
     ]
-    told = halt(deployed().as_cluster(), NoMachines(), made)  # type: ignore[arg-type]
-    assert [line.split()[1] for line in told] == ["10", "9", "2"]
+    lines = halt(deployed().as_cluster(), NoMachines(), made)  # type: ignore[arg-type]
+    assert [line.split()[1] for line in lines] == ["10", "9", "2"]
 
 
 def test_halt_leaves_another_object_of_that_name_alone() -> None:
@@ -224,7 +224,7 @@ def test_all_members_are_deleted_although_the_rest_turns_unready_with_the_first(
 
     monkeypatch.setattr(cluster, "delete", primary_goes)
     proof = runner(cluster).inject(PodsDeleted("shop", ["db-0", "db-1"]), within=0.1).proof
-    assert [told.split()[1] for told in proof.split("; ")] == ["db-0", "db-1"]
+    assert [clause.split()[1] for clause in proof.split("; ")] == ["db-0", "db-1"]
     assert not {("pods", "shop", "db-0"), ("pods", "shop", "db-1")} & set(cluster.objects)
 
 

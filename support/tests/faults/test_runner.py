@@ -182,9 +182,9 @@ def test_halt_ends_every_open_fault_and_says_so() -> None:
     faults = runner(cluster)
     faults.inject(ProcessesFrozen([PLACE], [SERVER], 45))
     faults.inject(NodeFault(nodes, "three", 45, "cut-off"), alongside=True)  # type: ignore[arg-type]
-    told = halt(cluster.as_cluster(), OnPlatform(nodes))  # type: ignore[arg-type]
-    assert len(told) == 2
-    assert "reverted in the pod db-0" in told[1]
+    lines = halt(cluster.as_cluster(), OnPlatform(nodes))  # type: ignore[arg-type]
+    assert len(lines) == 2
+    assert "reverted in the pod db-0" in lines[1]
     assert nodes.calls[-1] == "power_on three"
     assert read_all(cluster.as_cluster()) == []
 

@@ -27,9 +27,9 @@ def states(running, pids):
 
 
 def found(running, which, port=0):
-    told = running.exec(scripts.find([which], port))
-    assert told.returncode == 0, told.stderr
-    return [int(word) for word in told.stdout.split()]
+    result = running.exec(scripts.find([which], port))
+    assert result.returncode == 0, result.stderr
+    return [int(word) for word in result.stdout.split()]
 
 
 @pytest.fixture
@@ -67,8 +67,8 @@ def test_a_whole_container_is_all_but_its_launcher(cache):
 @pytest.mark.parametrize("make", [scripts.kill, lambda which: scripts.freeze(which, 5.0)])
 @pytest.mark.parametrize("which", [SERVER, SUPERVISOR])
 def test_without_the_process_nothing_is_touched(cache, make, which):
-    told = cache.exec(make([REDIS_SERVER, which]))
-    assert (told.returncode, told.stderr.strip()) == (scripts.NO_PROCESS, f"no such process: {which}")
+    result = cache.exec(make([REDIS_SERVER, which]))
+    assert (result.returncode, result.stderr.strip()) == (scripts.NO_PROCESS, f"no such process: {which}")
     assert states(cache, found(cache, REDIS_SERVER)) == {"S"}
 
 
@@ -120,5 +120,5 @@ def test_only_a_child_of_the_main_process_is_killed(workers):
 
 def test_pid_1_of_a_shared_namespace_belongs_to_no_container(workers):
     foreign = [word.replace("ours() { ", 'ours() { [ "$1" -ne 1 ] && ') for word in scripts.find([Processes.MAIN])]
-    told = workers.exec([word.replace("$(below 0)", "1 $(below 1)") for word in foreign])
-    assert workers.names(told.stdout.split()) == ["celery"]
+    result = workers.exec([word.replace("$(below 0)", "1 $(below 1)") for word in foreign])
+    assert workers.names(result.stdout.split()) == ["celery"]

@@ -91,13 +91,13 @@ def test_the_exemption_for_a_patch_includes_the_janitor():
         change.rehearse(cluster.dry())
 
 
-@pytest.mark.parametrize(("status", "message", "told"), [(500, DOWN, True), (429, "the budget needs it", False)])
-def test_the_check_reports_a_dry_run_that_admission_did_not_answer(status, message, told):
+@pytest.mark.parametrize(("status", "message", "is_reported"), [(500, DOWN, True), (429, "the budget needs it", False)])
+def test_the_check_reports_a_dry_run_that_admission_did_not_answer(status, message, is_reported):
     api = FakeApi()
     api.failing["eviction"] = ApiError(status, "refused", message)
     dry = DryRuns(api.cluster(), ObserverSection(), "shop")
     dry.eviction("db-0")
-    assert any(message in line for line in dry.unchecked) == told
+    assert any(message in line for line in dry.unchecked) == is_reported
 
 
 def test_a_job_waits_for_a_webhook_that_is_down():
@@ -152,8 +152,11 @@ def test_the_observer_may_join_a_mesh_and_what_sends_no_traffic_does_not():
     }
     for name, body in workloads.items():
         metadata = body["spec"]["template"]["metadata"]
-        told = metadata["labels"].get("sidecar.istio.io/inject"), metadata["annotations"].get("linkerd.io/inject")
-        assert told == ((None, None) if name == "observer" else ("false", "disabled"))
+        injection_settings = (
+            metadata["labels"].get("sidecar.istio.io/inject"),
+            metadata["annotations"].get("linkerd.io/inject"),
+        )
+        assert injection_settings == ((None, None) if name == "observer" else ("false", "disabled"))
 
 
 @pytest.mark.parametrize("labels", [{}, {CONTROL_PLANE: ""}], ids=["managed", "own"])

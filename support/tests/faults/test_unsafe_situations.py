@@ -398,7 +398,7 @@ def test_nothing_is_installed_while_another_run_is_active(monkeypatch: pytest.Mo
         other["metadata"]["resourceVersion"] = "2"
 
     monkeypatch.setattr(RunLease.__init__, "__defaults__", (meanwhile,))
-    told = refused(
+    rejection = refused(
         lambda: open_fault_session(api.cluster(), profile(Case("", "")), Limits(), RUN), api, "Another run (other)"
     )
-    assert told.exit_code == ExitCode.IN_THE_WAY
+    assert rejection.exit_code == ExitCode.IN_THE_WAY

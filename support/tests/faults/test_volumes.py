@@ -215,9 +215,9 @@ def test_the_commands_fill_a_real_volume_and_end_by_themselves(tmp_path: Path) -
     ]
     apart = ["unshare", "--map-root-user", "--mount", "sh", "-c", "\n".join(lines)]
     done = subprocess.run(apart, capture_output=True, text=True, timeout=30, check=False)
-    told = done.stdout.split()
+    output = done.stdout.split()
     # Size, nothing free, both files; nobody can write; the end comes by itself; full again, and given back.
-    assert told == ["8388608", "0", "2", "refused", "0", "8388608", "0", "2", "0"], done.stderr
+    assert output == ["8388608", "0", "2", "refused", "0", "8388608", "0", "2", "0"], done.stderr
 
 
 def _words(command: Sequence[str]) -> str:

@@ -129,12 +129,14 @@ def test_a_plugin_with_an_unchanged_result_does_not_run_for_every_request(tmp_pa
 @pytest.mark.process
 def test_a_slow_plugin_is_announced_and_then_times_out(tmp_path: Path, capfd: pytest.CaptureFixture[str]) -> None:
     user = program(tmp_path, "echo 'Enter the code AB-12' >&2", "exec sleep 30")
-    with pytest.raises(Refusal, match=r'`login get-token` did not sign in to the context "shop" within 1\.5 s') as told:
+    with pytest.raises(
+        Refusal, match=r'`login get-token` did not sign in to the context "shop" within 1\.5 s'
+    ) as raised:
         sign_in(user, announce_after=0.5, within=1.5).credential()
-    assert told.value.exit_code == ExitCode.MISSING_RIGHT
-    said = capfd.readouterr().err
-    assert "Enter the code AB-12" in said
-    assert 'waiting for `login get-token` to sign in to the context "shop"' in said
+    assert raised.value.exit_code == ExitCode.MISSING_RIGHT
+    stderr = capfd.readouterr().err
+    assert "Enter the code AB-12" in stderr
+    assert 'waiting for `login get-token` to sign in to the context "shop"' in stderr
 
 
 @pytest.mark.process
@@ -224,6 +226,6 @@ def test_credentials_in_the_kubeconfig_are_sent(user: dict[str, Any], shown: str
     ],
 )
 def test_unusable_credentials_are_reported(user: dict[str, Any], cause: str) -> None:
-    with pytest.raises(Refusal, match=cause) as told:
+    with pytest.raises(Refusal, match=cause) as raised:
         sign_in(user).credential()
-    assert told.value.exit_code == ExitCode.MISSING_RIGHT
+    assert raised.value.exit_code == ExitCode.MISSING_RIGHT

@@ -47,9 +47,9 @@ def api(certificate: Path) -> Iterator[SmallApi]:
 
 
 def refusal(kubeconfig: Path, within: float = 4.0) -> Refusal:
-    with pytest.raises(Refusal) as told:
+    with pytest.raises(Refusal) as raised:
         Cluster.connect(kubeconfig, None, within)
-    return told.value
+    return raised.value
 
 
 @pytest.mark.parametrize(
@@ -60,8 +60,8 @@ def refusal(kubeconfig: Path, within: float = 4.0) -> Refusal:
 def test_a_context_that_impersonates_is_refused_before_any_call(api: SmallApi, tmp_path: Path, narrowing: Any) -> None:
     (key,) = narrowing
     trust = {"insecure-skip-tls-verify": True}
-    told = refusal(api.write_kubeconfig(tmp_path, GOOD | narrowing, **trust))
-    assert (f"impersonates somebody (`{key}`)" in str(told), told.exit_code) == (True, ExitCode.WRONG_CONTEXT)
+    error = refusal(api.write_kubeconfig(tmp_path, GOOD | narrowing, **trust))
+    assert (f"impersonates somebody (`{key}`)" in str(error), error.exit_code) == (True, ExitCode.WRONG_CONTEXT)
     assert not api.seen
     Cluster.connect(api.write_kubeconfig(tmp_path, GOOD | {key: type(narrowing[key])()}, **trust), None, 60)
     assert api.seen
@@ -171,18 +171,18 @@ def test_localhost_bypasses_the_proxy(api: SmallApi, tmp_path: Path, monkeypatch
 @pytest.mark.parametrize("scheme", ["http", "socks5"])
 def test_an_unreachable_proxy_is_reported(api: SmallApi, tmp_path: Path, scheme: str) -> None:
     address = {"proxy-url": f"{scheme}://127.0.0.1:{free_port()}"}
-    told = refusal(api.write_kubeconfig(tmp_path, GOOD, **address))
-    assert told.sentence.startswith("The cluster at ")
-    assert "cannot be reached through the proxy" in told.sentence
-    assert "refused" in told.sentence
-    assert "proxy-url" in told.remedy
+    error = refusal(api.write_kubeconfig(tmp_path, GOOD, **address))
+    assert error.sentence.startswith("The cluster at ")
+    assert "cannot be reached through the proxy" in error.sentence
+    assert "refused" in error.sentence
+    assert "proxy-url" in error.remedy
 
 
 def test_a_certificate_from_another_ca_is_reported(api: SmallApi, tmp_path: Path) -> None:
     other = make_certificate(tmp_path, "other")
-    told = refusal(api.write_kubeconfig(tmp_path, GOOD, **{"certificate-authority": str(other)}))
-    assert "is not signed by the expected CA" in told.sentence
-    assert told.exit_code == ExitCode.NO_PLATFORM
+    error = refusal(api.write_kubeconfig(tmp_path, GOOD, **{"certificate-authority": str(other)}))
+    assert "is not signed by the expected CA" in error.sentence
+    assert error.exit_code == ExitCode.NO_PLATFORM
 
 
 def test_an_authority_without_key_identifiers_is_trusted(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
@@ -242,23 +242,23 @@ def test_a_rotated_client_certificate_is_read_again(certificate: Path, tmp_path:
 
 
 def test_an_error_never_shows_the_proxys_password(api: SmallApi, tmp_path: Path) -> None:
-    told = refusal(api.write_kubeconfig(tmp_path, GOOD, **{"proxy-url": "http://ann:hunter22@localhost:port"}))
-    assert "cannot be used" in told.sentence
-    assert "hunter22" not in told.sentence
+    error = refusal(api.write_kubeconfig(tmp_path, GOOD, **{"proxy-url": "http://ann:hunter22@localhost:port"}))
+    assert "cannot be used" in error.sentence
+    assert "hunter22" not in error.sentence
 
 
 def test_a_certificate_for_another_name_is_reported(api: SmallApi, certificate: Path, tmp_path: Path) -> None:
-    told = refusal(api.write_kubeconfig(tmp_path, GOOD, **{"certificate-authority": str(certificate)}))
-    assert "was issued for another name" in told.sentence
-    assert "tls-server-name" in told.remedy
+    error = refusal(api.write_kubeconfig(tmp_path, GOOD, **{"certificate-authority": str(certificate)}))
+    assert "was issued for another name" in error.sentence
+    assert "tls-server-name" in error.remedy
 
 
 def test_a_refused_connection_suggests_starting_a_cluster(tmp_path: Path) -> None:
     with small_api() as api:
         api.url = f"http://127.0.0.1:{free_port()}"
-        told = refusal(api.write_kubeconfig(tmp_path, GOOD))
-    assert (told.remedy, told.exit_code) == (START_CLUSTER_REMEDY, ExitCode.NO_PLATFORM)
-    assert told.sentence.startswith("No cluster responds at")
+        error = refusal(api.write_kubeconfig(tmp_path, GOOD))
+    assert (error.remedy, error.exit_code) == (START_CLUSTER_REMEDY, ExitCode.NO_PLATFORM)
+    assert error.sentence.startswith("No cluster responds at")
 
 
 def test_an_unresolvable_host_name_is_reported(api: SmallApi, tmp_path: Path) -> None:
@@ -269,8 +269,8 @@ def test_an_unresolvable_host_name_is_reported(api: SmallApi, tmp_path: Path) ->
 def test_a_timeout_is_reported(api: SmallApi, tmp_path: Path) -> None:
     with socket.create_server(("127.0.0.1", 0)) as silent:
         api.url = f"http://127.0.0.1:{silent.getsockname()[1]}"
-        told = refusal(api.write_kubeconfig(tmp_path, GOOD), within=0.3)
-    assert "did not respond in time" in told.sentence
+        error = refusal(api.write_kubeconfig(tmp_path, GOOD), within=0.3)
+    assert "did not respond in time" in error.sentence
 
 
 @pytest.mark.parametrize(
@@ -283,14 +283,14 @@ def test_a_timeout_is_reported(api: SmallApi, tmp_path: Path) -> None:
 def test_missing_or_rejected_credentials_are_reported(
     api: SmallApi, tmp_path: Path, user: dict[str, Any], cause: str
 ) -> None:
-    told = refusal(api.write_kubeconfig(tmp_path, user, **{"insecure-skip-tls-verify": True}))
-    assert cause in told.sentence
-    assert told.exit_code == ExitCode.MISSING_RIGHT
+    error = refusal(api.write_kubeconfig(tmp_path, user, **{"insecure-skip-tls-verify": True}))
+    assert cause in error.sentence
+    assert error.exit_code == ExitCode.MISSING_RIGHT
 
 
 def test_an_invalid_context_causes_no_stack_trace(api: SmallApi, tmp_path: Path) -> None:
-    told = refusal(api.write_kubeconfig(tmp_path, GOOD, **{"certificate-authority": "/not/there"}))
-    assert 'The context "shop" has settings that cannot be used (File does not exist' in told.sentence
+    error = refusal(api.write_kubeconfig(tmp_path, GOOD, **{"certificate-authority": "/not/there"}))
+    assert 'The context "shop" has settings that cannot be used (File does not exist' in error.sentence
 
 
 @pytest.mark.parametrize(
@@ -310,11 +310,11 @@ def test_an_invalid_kubeconfig_is_reported_in_one_line(tmp_path: Path, content: 
     file = tmp_path
     if content is not None:
         (file := tmp_path / "config").write_bytes(content)
-    told = refusal(file)
-    (line,) = told.sentence.splitlines()
+    error = refusal(file)
+    (line,) = error.sentence.splitlines()
     assert line.startswith(f"{file} is not a valid kubeconfig (")
     assert why in line
-    assert told.exit_code == ExitCode.NO_PLATFORM
+    assert error.exit_code == ExitCode.NO_PLATFORM
 
 
 def test_the_clusters_time_comes_from_its_last_response(tmp_path: Path) -> None:

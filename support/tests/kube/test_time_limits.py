@@ -59,5 +59,5 @@ def test_the_janitor_times_out_a_command_with_endless_output(
     (tmp_path / "token").write_text("good")
     api.command = (time.sleep(0.01) or frame for frame in itertools.repeat((1, b"still here")))  # type: ignore[func-returns-value]
     with soon():
-        told = janitor_api.HttpApi(api.url, tmp_path).command("shop", "db-0", "postgres", ["sh"])
-    assert told == "db-0: the command did not end within 0.3 s"
+        error = janitor_api.HttpApi(api.url, tmp_path).command("shop", "db-0", "postgres", ["sh"])
+    assert error == "db-0: the command did not end within 0.3 s"

@@ -73,17 +73,17 @@ def is_full(pod: Pod) -> bool:
 
 def test_a_freeze_stops_every_thread_and_loses_neither_input_nor_signals(node: Node) -> None:
     pod, neighbour = server(node), node.pod()
-    said, heard = pod.runtime.stdin, pod.runtime.stdout
+    stdin, stdout = pod.runtime.stdin, pod.runtime.stdout
     fault, node.really_execs = frozen(pod), True
     assert "all 6 threads" in node.begin(fault)
     assert pod.states() == ["t"] * 6
     assert "t" not in neighbour.states()
-    os.write(said.fileno(), b"hello\n")
+    os.write(stdin.fileno(), b"hello\n")
     os.kill(pod.pid, signal.SIGUSR1)
     os.kill(pod.pid, signal.SIGCONT)  # which would end a SIGSTOP
-    assert not is_readable(heard)
+    assert not is_readable(stdout)
     node.end(fault)
-    assert {heard.readline(), heard.readline()} == {b"hello\n", b"signal\n"}
+    assert {stdout.readline(), stdout.readline()} == {b"hello\n", b"signal\n"}
 
 
 def test_a_frozen_container_can_be_killed_and_its_runtime_learns_of_it(node: Node) -> None:

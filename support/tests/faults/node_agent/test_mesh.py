@@ -141,9 +141,13 @@ def test_a_partition_is_not_proved_if_only_service_traffic_bypasses_it(node: Nod
         fault.verify_injected(node.as_cluster(), 0.1)
 
 
-@pytest.mark.parametrize(("mesh", "told"), [("linkerd", "Linkerd .* port 4143"), ("ambient", "Istio .* port 15008")])
-def test_blocking_one_port_is_skipped_if_a_tunnel_would_bypass_it(node: Node, pod_in: In, mesh: str, told: str) -> None:
-    with pytest.raises(Skipped, match=f"{told}.*: cut the pod off from a whole workload"):
+@pytest.mark.parametrize(
+    ("mesh", "expected"), [("linkerd", "Linkerd .* port 4143"), ("ambient", "Istio .* port 15008")]
+)
+def test_blocking_one_port_is_skipped_if_a_tunnel_would_bypass_it(
+    node: Node, pod_in: In, mesh: str, expected: str
+) -> None:
+    with pytest.raises(Skipped, match=f"{expected}.*: cut the pod off from a whole workload"):
         node.arm(cut(pod_in(mesh), [{"way": "out", "share": 1, "other_ports": [PORT]}], witnesses=[]))
 
 
