@@ -44,7 +44,7 @@ class NestedRun:
             "passed": (int(summary[1]), self.statuses.get("passed", 0)),
             "red": (failed, in_report),
             "green": (self.code == ExitCode.OK, self.verdict.green),
-            "told": (all(line in self.environment_page for line in self.verdict.lines()), True),
+            "environment page": (all(line in self.environment_page for line in self.verdict.lines()), True),
         }
         return [f"{aspect}: {left} and {right}" for aspect, (left, right) in pairs.items() if left != right]
 

@@ -53,7 +53,7 @@ def test_a_run_that_checks_nothing_is_not_green(tmp_path: Path) -> None:
         ({"code": 0}, "green: True and False"),
         ({"statuses": {"passed": 6, "failed": 1, "broken": 1}}, "passed: 3 and 6"),
         ({"statuses": {"passed": 3, "failed": 0, "broken": 1}}, "red: 2 and 1"),
-        ({"told": "Promises = all kept"}, "told: False and True"),
+        ({"environment_page": "Promises = all kept"}, "environment page: False and True"),
     ],
 )
 def test_every_disagreement_between_outputs_is_detected(

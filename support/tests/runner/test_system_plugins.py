@@ -192,7 +192,7 @@ for name in ("bakery", "bud-stack"):
     print(ParseMatcher.TYPE_REGISTRY["Subjects"]("the sidecars"))
 """
     ended = python("-c", program, path=bakery)
-    assert ended.stdout.startswith("the bakery's\n<function look_up"), ended.stderr
+    assert ended.stdout.startswith("the bakery's\n<function inspect_sidecars"), ended.stderr
 
 
 def test_a_package_brings_a_system_with_its_steps_and_features(bakery: Path) -> None:
