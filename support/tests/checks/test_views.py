@@ -156,12 +156,12 @@ ADDRESS = ServiceState(
     [
         ({"exists": False}, "does not exist"),
         ({"ports": frozenset()}, "lacks the ports 6379"),
-        ({"leads_to": frozenset()}, "has no ready endpoints"),
-        ({"arrivals": []}, "redis maps 6379 to a targetPort that no pod has"),
-        ({"leads_to": frozenset({"a", "b"})}, "not ready pods of its workload: b"),
-        ({"should_lead_to": frozenset({"a", "c"})}, "does not route to the ready pods at c"),
+        ({"endpoint_ips": frozenset()}, "has no ready endpoints"),
+        ({"endpoints": []}, "redis maps 6379 to a targetPort that no pod has"),
+        ({"endpoint_ips": frozenset({"a", "b"})}, "not ready pods of its workload: b"),
+        ({"expected_ips": frozenset({"a", "c"})}, "does not route to the ready pods at c"),
         (
-            {"leads_to": frozenset({"a", "b"}), "strangers": {"b": "a-migration"}, "owner": "StatefulSet redis"},
+            {"endpoint_ips": frozenset({"a", "b"}), "foreign_pods": {"b": "a-migration"}, "owner": "StatefulSet redis"},
             "the Service redis also leads to pod a-migration, which does not belong to the StatefulSet redis",
         ),
     ],

@@ -27,7 +27,7 @@ OWN = fake(receipts=True, gold_price=True, export=True, drafts=True, jobs=True, 
 class Stored:
     """A fake database with one ring. Each query returns its next state from `looks`, and the last state repeats."""
 
-    unread = ()
+    ignored_tables = ()
 
     def __init__(self, looks: Sequence[Mapping[str, Any]]) -> None:
         self._looks = [*looks]

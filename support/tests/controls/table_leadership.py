@@ -145,6 +145,6 @@ CONTROLS: dict[str, Control] = {
         [watcher(number, master="redis-1.x") for number in range(3)],
         [watcher(number) for number in range(3)],
         replaced_master(),
-        **{"redis/failover._that_switched": ["redis-sentinel-0"]},
+        **{"redis/failover._sentinels_that_logged_switch": ["redis-sentinel-0"]},
     ),
 }

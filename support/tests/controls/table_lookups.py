@@ -36,11 +36,11 @@ from support.tests.fakes.shop_profile import SHOP
 
 _ENTRY = fake(min_pods=3, failover=True, copies=True, sentinel=True, way_in="")
 _WITH_PODS = fake(has_pods=True)
-_SERVERS: dict[str, Any] = {"entry": _ENTRY, "is_watched": True, "_watching": 3}
+_SERVERS: dict[str, Any] = {"entry": _ENTRY, "roles_affect_health": True, "_expected_sentinels": 3}
 
 
 def _database(view: ClusterView) -> InspectedPrimary:
-    store: Any = fake(view=lambda _: view, _losses=lambda _leader, _replicas, known: known, **_SERVERS)
+    store: Any = fake(view=lambda _: view, _find_data_loss_risks=lambda _leader, _replicas, known: known, **_SERVERS)
     asked = {name: partial(getattr(PostgresStore, name), store) for name in ("leadership", "unsettled", "risks")}
     return _assessed(has_primary_label=PostgresStore.has_primary_label, **asked)
 
@@ -55,7 +55,9 @@ def _assessed(risks: Any, **has: Any) -> InspectedPrimary:
 
 
 def _cache(view: CacheView) -> InspectedPrimary:
-    store: Any = fake(view=lambda: view, healthy_matcher=lambda: agrees_on_one_master(2, 3), _ways={}, **_SERVERS)
+    store: Any = fake(
+        view=lambda: view, healthy_matcher=lambda: agrees_on_one_master(2, 3), _write_services={}, **_SERVERS
+    )
     store.disputes = partial(RedisStore.disputes, store)
     asked = {name: partial(getattr(RedisStore, name), store) for name in ("leadership", "unsettled")}
     return InspectedPrimary(fake(entry=_WITH_PODS, has_primary_label=RedisStore.has_primary_label, **asked))
@@ -69,7 +71,7 @@ def _kept(*places: bool) -> InspectedPrimary:
 def _rented(state: str) -> InspectedPrimary:
     """A cache outside the cluster with one replica, and no append-only file."""
     facts = {"connected_slaves": "1", "slave0": f"ip=a,state={state}", "aof_enabled": "0"}
-    return _assessed(partial(ExternalRedis.risks, fake(address="cache", _of_primary=lambda *_: facts)))
+    return _assessed(partial(ExternalRedis.risks, fake(address="cache", _read_primary_info=lambda *_: facts)))
 
 
 def _addressed(*primaries: bool) -> InspectedPrimary:

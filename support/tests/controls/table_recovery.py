@@ -185,6 +185,6 @@ CONTROLS: dict[str, Control] = {
     "restarts after a cold start": started(
         "installation.parts.pods", [POD], [RESTARTED], **{"cold_start.read_system_health": WHOLE}
     ),
-    "kept basket": thing(kept(), kept(replace(BASKET, status=404)), **{"installation.way.send": PAGE}),
-    "kept sign-in": Control("installation.way.send", lambda: PAGE, lambda: SIGN_IN_PAGE, (kept(),)),
+    "kept basket": thing(kept(), kept(replace(BASKET, status=404)), **{"installation.ingress_client.send": PAGE}),
+    "kept sign-in": Control("installation.ingress_client.send", lambda: PAGE, lambda: SIGN_IN_PAGE, (kept(),)),
 }

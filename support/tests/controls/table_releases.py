@@ -107,14 +107,14 @@ CONTROLS: dict[str, Control] = {
         lambda: back(1),
         lambda: back(2),
         (hanging(),),
-        {"hung_pod.ready_endpoint_ips": {POD.ip, OTHER.ip}, "installation.exchanges.__getitem__": lambda *_: ""},
+        {"hung_pod.ready_endpoint_ips": {POD.ip, OTHER.ip}, "installation.health_checks.__getitem__": lambda *_: ""},
     ),
     "return of an instance of a website": Control(
         "installation.parts.pods",
         lambda: back(1),
         lambda: back(2),
         (hanging(),),
-        {"hung_pod.ready_endpoint_ips": {POD.ip, OTHER.ip}, "installation.exchanges.__getitem__": lambda *_: ""},
+        {"hung_pod.ready_endpoint_ips": {POD.ip, OTHER.ip}, "installation.health_checks.__getitem__": lambda *_: ""},
     ),
     "looks at the other instances": thing(looks(0.0), looks(1.0), hanging()),
     "maintenance of each part": thing(

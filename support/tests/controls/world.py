@@ -30,11 +30,11 @@ from holdfast.verdicts.verdict import MIN_SUCCESSES
 from holdfast_examples.bud_stack.tests.fake_platform import FakePlatform
 from holdfast_examples.jewelry_shop.binding.installation import JewelryShop
 from holdfast_examples.jewelry_shop.binding.settings import JewelryShopSettings
-from support.tests.controls.control import THING, Later
+from support.tests.controls.control import THING, Later, OldNamesMock
 from support.tests.controls.table import CONTROLS
 from support.tests.fakes.shop_profile import SHOP
 
-_FOLDERS = "autoscaler calls checks configuration failover journeys quota scenario stores web workloads"
+_FOLDERS = "checks failover journeys scenario stores"
 # Modules by their last name, and by that of their folder where two have the same, such as "redis/failover".
 # If several share a name, the first that has the wanted attribute is used. The library comes before the examples.
 _MODULES = [
@@ -43,7 +43,14 @@ _MODULES = [
     for file in sorted((project_dir() / "support").glob(f"{folder}/**/*.py"))
     for name in (file.stem, f"{file.parent.name}/{file.stem}")
 ]
-_JUDGING = ("await_rejoin", "await_return", "demand_complete", "demand_no_second_leader", "second_leaders", "why_lost")
+_REAL_STORE_METHODS = (
+    "await_rejoin",
+    "await_return",
+    "require_all_rejoined",
+    "require_no_second_primary",
+    "split_brain_evidence",
+    "why_lost",
+)
 _SHORT_S = 0.05  # for every wait: a fake does not change by itself
 
 
@@ -55,8 +62,10 @@ class ControlThings:
 
     def get(self, kind: type, _: str = "") -> Any:
         """Return the recorded object of this type, or a mock if the control provides none."""
-        real = {"comeback": RecoveryTracker(MagicMock(suite=MagicMock(limits=Limits())))} if kind is Injector else {}
-        return self.known.setdefault(kind, MagicMock(name=kind.__name__, **real))
+        real = (
+            {"comeback": RecoveryTracker(OldNamesMock(suite=OldNamesMock(limits=Limits())))} if kind is Injector else {}
+        )
+        return self.known.setdefault(kind, OldNamesMock(name=kind.__name__, **real))
 
     def latest(self, kind: type) -> Any:
         """Return a recorded instance of this type or of a subclass, or else a mock."""
@@ -76,7 +85,7 @@ class ControlWorld:
 
     def __init__(self) -> None:
         self.things, self.ending = ControlThings(), False
-        self.installation = cast(Any, MagicMock(name="installation"))
+        self.installation = cast(Any, OldNamesMock(name="installation"))
         self.installation.__class__ = JewelryShop
         self.installation.profile, self.installation.own = SHOP, JewelryShopSettings(**SHOP.own)
         self.installation.query_every_pod = partial(JewelryShop.query_every_pod, self.installation)
@@ -86,9 +95,9 @@ class ControlWorld:
         self._make_store(self.installation.database, PostgresStore, SHOP.postgres["database"])
         self._make_store(self.installation.cache, RedisStore, SHOP.redis["cache"])
         self.installation.cache.healthy_matcher.return_value = agrees_on_one_master(replica_count=2, sentinel_count=3)
-        self.suite: Any = MagicMock(name="suite", limits=Limits(at_rest=_SHORT_S), profile=self.installation.profile)
-        self.traffic: Any = MagicMock(name="traffic")
-        self.incident = cast(Any, MagicMock(name="incident", traffic=MagicMock(needed_writes=MIN_SUCCESSES)))
+        self.suite: Any = OldNamesMock(name="suite", limits=Limits(at_rest=_SHORT_S), profile=self.installation.profile)
+        self.traffic: Any = OldNamesMock(name="traffic")
+        self.incident = cast(Any, OldNamesMock(name="incident", traffic=OldNamesMock(needed_writes=MIN_SUCCESSES)))
         self.incident.traffic.specification = TrafficSpec()
         self.incident.__class__, self.incident.system = PostgresFailover, self.installation
         self.incident.store, self.incident.world = self.installation.database, self
@@ -102,14 +111,14 @@ class ControlWorld:
         dummy.__class__, dummy.entry, dummy.system = kind, entry, self.installation
         dummy.data_member_count = entry.min_pods
         dummy.checkers, dummy.read_places = EXACTLY_ONCE, lambda _: ()
-        for name in _JUDGING:
+        for name in _REAL_STORE_METHODS:
             setattr(dummy, name, partial(getattr(kind, name), dummy))
 
     def the(self, kind: type, name: str = "") -> Any:
         """The store of this name, or of this kind; any other part is a dummy."""
         stores = {"database": self.installation.database, "cache": self.installation.cache}
         return (
-            stores.get(name, MagicMock())
+            stores.get(name, OldNamesMock())
             if name
             else next(store for store in stores.values() if isinstance(store, kind))
         )

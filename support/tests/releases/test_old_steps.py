@@ -24,8 +24,6 @@ from support.tests.releases.frozen import (
 )
 
 CONTROLS = {"15a9604": 202, "16cc32e4": 384, "92e8eda2": 400}
-# Their stores are fakes with today's method names only; the real ones have a test of their own here.
-FAKE_STORES = {"15a9604": ("The other servers of a cache", "The other members of a database")}
 
 
 def sources(old: Path) -> dict[str, ast.Module]:
@@ -121,6 +119,5 @@ def test_old_steps_pass_against_a_healthy_fake_and_fail_against_a_broken_one(
         f"{result['name']}: {result['status']}: {result.get('statusDetails', {}).get('message')}"
         for result in results
         if result["status"] != wanted[result["parameters"][0]["value"]]
-        and not result["name"].startswith(FAKE_STORES.get(old.name, ()))
     ]
     assert not wrong, "\n".join(wrong)
