@@ -108,7 +108,7 @@ def order_several(world: World, count: int, workload_kinds: Sequence[OrderFactor
 def place_and_wait(world: World, orders: Sequence[Order], concurrency: int = 0, *, meant: bool = True) -> None:
     """Place the orders and wait until each workload has its expected status, or raise Broken.
 
-    `concurrency` limits the simultaneous requests, as in `place_orders`.
+    A non-zero `concurrency` limits the number of simultaneous requests.
     With `meant`, later steps refer to these workloads, and call the first one's server "this server".
     """
     place_orders(world, orders, concurrency, meant=meant)
