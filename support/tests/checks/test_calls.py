@@ -61,12 +61,15 @@ def running(tmp_path_factory: pytest.TempPathFactory) -> Iterator[ProxyCluster]:
 def scene(running: ProxyCluster, monkeypatch: pytest.MonkeyPatch) -> Iterator[Any]:
     scene = Scene(running)
 
-    def let_happen(_: Any, fault: Any, aftermath: Callable[[float], Sequence[str]]) -> None:
+    def inject_fault(_: Any, fault: Any, aftermath: Callable[[float], Sequence[str]]) -> None:
         scene.aftermath = aftermath
         scene.runner.inject(fault, alongside=bool(scene.runner.open))
 
-    monkeypatch.setattr(incident, "inject_workload_fault", let_happen)
-    monkeypatch.setattr(proxy_faults, "injector", lambda _: scene.runner)
+    def injector(_: Any) -> SimpleNamespace:
+        return SimpleNamespace(active_injections=scene.runner.open, end=scene.runner.end)
+
+    monkeypatch.setattr(incident, "inject_workload_fault", inject_fault)
+    monkeypatch.setattr(proxy_faults, "injector", injector)
     yield scene
     scene.runner.end_all()
 
