@@ -7,7 +7,8 @@ from __future__ import annotations
 
 import os
 import sys
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
+from functools import cached_property, wraps
 from importlib import import_module
 from importlib.machinery import ModuleSpec, PathFinder
 from importlib.util import find_spec
@@ -15,8 +16,10 @@ from types import CodeType, ModuleType
 from typing import Any
 
 _SUPPORT = "support"  # the package of release 15a9604
+_OWN_PACKAGES = ("holdfast", "holdfast_lab", "holdfast_examples")
 MODULES: dict[str, str] = {}  # old module -> new module
 NAMES: dict[str, dict[str, str]] = {}  # module -> old name, or Class.member -> "module:name"
+KEYWORDS: dict[str, dict[str, dict[str, str]]] = {}  # module -> function, or Class.method -> old keyword -> new
 
 
 def module_today(name: str) -> str:
@@ -53,6 +56,9 @@ def install(package: str) -> None:
     """Make the old names importable in every top-level package whose name starts with `package`."""
     sys.meta_path.insert(0, _Finder(package))  # first, or a moved package's files would be loaded twice
     sys.meta_path.append(_ExampleStepsFinder())  # last: a team's own file of the same name wins
+    for name in NAMES.keys() & sys.modules.keys():
+        if name.startswith(package) and "." not in name:  # such as holdfast_lab, while it is importing holdfast
+            sys.modules[name].__class__ = _ModuleWithOldNames
 
 
 def _is_support(module: str) -> bool:
@@ -61,7 +67,7 @@ def _is_support(module: str) -> bool:
 
 
 def _read_table() -> None:
-    """Fill `MODULES` and `NAMES` from old_names.txt."""
+    """Fill `MODULES`, `NAMES` and `KEYWORDS` from old_names.txt."""
     with open(os.path.join(os.path.dirname(__file__), "old_names.txt"), encoding="utf-8") as table:
         renames = [line.split() for line in table if line.strip() and not line.startswith("#")]
     MODULES.update((old, new) for old, new in renames if ":" not in old)
@@ -73,7 +79,11 @@ def _read_table() -> None:
     by_module: dict[str, dict[str, str]] = {}
     for old, new in renames:
         module, _, name = old.partition(":")
-        if name:
+        if name.endswith(")"):
+            function, _, keyword = name.removesuffix(")").partition("(")
+            KEYWORDS.setdefault(module_today(module), {}).setdefault(function, {})[keyword] = new
+            by_module.setdefault(module, {})
+        elif name:
             in_same_module = new.startswith(":") and module != _SUPPORT
             by_module.setdefault(module, {})[name] = module + new if in_same_module else new
     for module, names in by_module.items():
@@ -84,41 +94,102 @@ class _OldMember:
     """The old name of a method or attribute. Reading, setting and deleting it act on the new name."""
 
     def __init__(self, old: str, new: str) -> None:
-        self._old = old
-        self._new = new
+        self.old = old
+        self.new = new
 
     def __get__(self, instance: Any, owner: type) -> Any:
         target = owner if instance is None else instance
         lookup = target
         for base in owner.__mro__:
-            if isinstance(vars(base).get(self._old), _OldMember):
+            if isinstance(vars(base).get(self.old), _OldMember):
                 break
-            if self._old in vars(base):
+            if self.old in vars(base):
                 # An override is calling `super().old()`. Skip its class, where the new name is that override again.
                 lookup = super(base, target)
-        return getattr(lookup, self._new)
+        return getattr(lookup, self.new)
 
     def __set__(self, instance: object, value: object) -> None:
-        setattr(instance, self._new, value)
+        object.__setattr__(instance, self.new, value)  # a frozen dataclass may be setting its own field
 
     def __delete__(self, instance: object) -> None:
-        delattr(instance, self._new)
+        delattr(instance, self.new)
+
+
+def with_old_keywords(function: Callable[..., Any], new_names: dict[str, str]) -> Callable[..., Any]:
+    """Return a wrapper of the function that also accepts its old keywords (the keys of `new_names`)."""
+
+    @wraps(function)
+    def call(*args: object, **keywords: object) -> Any:
+        for old, new in new_names.items():
+            if old in keywords:  # it wins, because `dataclasses.replace` also passes the current value as `new`
+                keywords[new] = keywords.pop(old)
+        return function(*args, **keywords)
+
+    vars(call)["old_keywords"] = new_names
+    return call
+
+
+def _accept_old_fields(cls: type[Any]) -> None:
+    """Let the constructor of a dataclass accept the old names of its fields, including the inherited ones."""
+    constructor = cls.__init__
+    code = getattr(getattr(constructor, "__wrapped__", constructor), "__code__", None)
+    if code is None or hasattr(constructor, "old_keywords") or not hasattr(cls, "__dataclass_fields__"):
+        return
+    parameters = code.co_varnames[: code.co_argcount + code.co_kwonlyargcount]
+    new_names = {}
+    for base in cls.__mro__:
+        for member in vars(base).values():
+            if isinstance(member, _OldMember) and member.new in parameters and member.old not in parameters:
+                new_names[member.old] = member.new
+    if new_names:
+        cls.__init__ = with_old_keywords(constructor, new_names)
+
+
+def _new_accepting_old_fields(cls: type[Any], /, *_: object, **keywords: object) -> object:
+    """Serve as `__new__` of a plugin's dataclass, whose constructor does not exist yet in `__init_subclass__`."""
+    if keywords:
+        _accept_old_fields(cls)
+    return object.__new__(cls)
+
+
+def _adopt_override(subclass: type[Any], old: str, new: str) -> None:
+    """If the subclass overrides a member under its old name, make that the override of the new name too."""
+    # The nearest definition counts, which may be that of a mixin.
+    members = next(vars(base) for base in subclass.__mro__ if old in vars(base) or new in vars(base))
+    if new in members or isinstance(members[old], _OldMember):
+        return
+    override = members[old]
+    if isinstance(override, cached_property):
+        # Only a property takes precedence over the value that `super().old` caches under the new name.
+        override = property(override.__get__, lambda instance, value: setattr(instance, old, value))
+    setattr(subclass, new, override)
+    if not hasattr(override, "__get__"):  # a default value, which an instance may replace
+        setattr(subclass, old, _OldMember(old, new))
+
+
+def _adopt_fields(subclass: type[Any], new_names: dict[str, str]) -> None:
+    """Let a plugin's subclass, in case it becomes a dataclass, declare and accept fields under their old names."""
+    declared = vars(subclass).get("__annotations__", {})
+    if declared.keys() & new_names.keys():
+        subclass.__annotations__ = {new_names.get(name, name): hint for name, hint in declared.items()}
+    elif not any(new in getattr(subclass, "__dataclass_fields__", ()) for new in new_names.values()):
+        return
+    if subclass.__new__ is object.__new__:
+        type.__setattr__(subclass, "__new__", staticmethod(_new_accepting_old_fields))
 
 
 def add_old_members(cls: type[Any], new_names: dict[str, str]) -> None:
     """Let callers use, and subclasses override, the class's members by their old names (the keys of `new_names`)."""
     for old, new in new_names.items():
         setattr(cls, old, _OldMember(old, new))
+    _accept_old_fields(cls)
     original_hook = vars(cls).get("__init_subclass__")
 
     def init_subclass(subclass: type[Any], /, **keywords: object) -> None:
         for old, new in new_names.items():
-            # The nearest definition counts, which may be that of a mixin.
-            members = next(vars(base) for base in subclass.__mro__ if old in vars(base) or new in vars(base))
-            if new not in members and not isinstance(members[old], _OldMember):
-                setattr(subclass, new, members[old])
-                if not hasattr(members[old], "__get__"):  # a default value, which an instance may replace
-                    setattr(subclass, old, _OldMember(old, new))
+            _adopt_override(subclass, old, new)
+        if subclass.__module__.partition(".")[0] not in _OWN_PACKAGES:
+            _adopt_fields(subclass, new_names)
         if original_hook:
             original_hook.__func__(subclass, **keywords)
         else:
@@ -142,6 +213,21 @@ class _ModuleWithOldNames(ModuleType):
         if (home, new) == (module, name):
             raise AttributeError(f"module {module!r} has no attribute {name!r}", name=name, obj=self)
         return getattr(import_module(home), new)
+
+    def __setattr__(self, name: str, value: object) -> None:
+        is_submodule = isinstance(value, ModuleType)  # which `import` binds in its package
+        super().__setattr__(name if is_submodule else _name_in_module(self, name), value)
+
+    def __delattr__(self, name: str) -> None:
+        super().__delattr__(_name_in_module(self, name))
+
+
+def _name_in_module(module: ModuleType, name: str) -> str:
+    """Return the name that the module's own code now uses for `name`, so that patching an old name has an effect."""
+    if name not in NAMES.get(module.__name__, ()):
+        return name
+    home, new = name_today(module.__name__, name)
+    return new if home == module.__name__ else name
 
 
 class _AliasLoader:
@@ -184,6 +270,10 @@ class _AddingLoader:
                 module.__all__.append(old)  # for `import *`
         for class_name, new_names in members_by_class.items():
             add_old_members(getattr(module, class_name), new_names)
+        for function, new_names in KEYWORDS.get(module.__name__, {}).items():
+            class_name, _, name = function.rpartition(".")
+            owner = getattr(module, class_name) if class_name else module
+            setattr(owner, name, with_old_keywords(getattr(owner, name), new_names))
 
 
 class _Finder:
@@ -194,7 +284,7 @@ class _Finder:
 
     def find_spec(self, name: str, path: Sequence[str] | None, target: object = None) -> ModuleSpec | None:
         del target
-        if not (path is not None and name.startswith(self._package)):
+        if not name.startswith(self._package):
             return None
         alias: Any = _AliasLoader()
         if (today := module_today(name)) != name:
@@ -204,7 +294,7 @@ class _Finder:
         if name not in NAMES:
             return None
         if not (spec := PathFinder.find_spec(name, path)):
-            return ModuleSpec(name, alias)
+            return None if path is None else ModuleSpec(name, alias)
         if spec.loader:  # in the observer's pod, most packages are bare folders without one
             spec.loader = _AddingLoader(spec.loader)  # type: ignore[assignment]  # importlib.abc is slow to import
         return spec

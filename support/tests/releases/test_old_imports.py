@@ -11,7 +11,7 @@ from unittest import mock
 import pytest
 
 from holdfast.base.paths import package_dir
-from holdfast.old_names import MODULES, NAMES, module_today
+from holdfast.old_names import KEYWORDS, MODULES, NAMES, module_today
 from support.tests.releases.frozen import installed
 
 
@@ -56,6 +56,30 @@ assert Kind is ResourceKind
 def test_a_patch_under_an_old_name_reaches_the_module_of_today() -> None:
     with mock.patch("holdfast.observer.ledger.row_of_note", "patched"):
         assert resolve_name("holdfast.verdicts.ledger:row_of_note") == "patched"
+
+
+def test_a_patch_of_a_renamed_function_replaces_the_new_name_and_is_undone() -> None:
+    pages = import_module("holdfast.checks.web.pages")
+    original = pages.page_problem
+    with mock.patch("holdfast.checks.web.pages.wrong_with", "patched"):
+        assert pages.wrong_with == pages.page_problem == "patched"
+    assert pages.wrong_with is pages.page_problem is original
+
+
+def test_every_old_keyword_leads_to_a_parameter_and_hides_none() -> None:
+    for module, functions in KEYWORDS.items():
+        for name, new_names in functions.items():
+            function = resolve_name(f"{module}:{name}")
+            parameters = inspect.signature(function).parameters.keys()
+            assert function.old_keywords == new_names
+            assert parameters >= set(new_names.values()), name
+            assert parameters.isdisjoint(new_names), name
+            assert "." not in name or "self" in parameters, f"{name} is not an instance method"
+
+
+@pytest.mark.parametrize("first", ["holdfast", "holdfast_lab"])
+def test_the_lab_has_its_old_names_whichever_package_is_imported_first(wheel: Path, tmp_path: Path, first: str) -> None:
+    assert installed(wheel, tmp_path, "-c", f"import {first}; from holdfast_lab import ADDABLE").stderr == ""
 
 
 def test_a_module_with_old_names_still_has_its_source_and_lacks_other_names() -> None:

@@ -3,13 +3,18 @@
 from __future__ import annotations
 
 from abc import ABC, abstractmethod
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
+from functools import cached_property
 from typing import ClassVar
+from unittest import mock
+
+import pytest
 
 from holdfast import HttpResponse
 from holdfast.old_names import add_old_members
 from holdfast.plugin.checks import Comparison, Inspection, RejectionReason, TimedResponses
 from holdfast.plugin.traffic import HttpProbe, ResponsePattern, WriteProbe
+from holdfast.scenario.suite import OncePerRun
 from holdfast_examples.common.binding.rejections import RequestBatch
 
 
@@ -62,11 +67,15 @@ class Oven(ABC):
     def create(cls):
         return cls()
 
+    @cached_property
+    def trays(self):
+        return ["top"]
+
     @abstractmethod
     def problems(self): ...
 
 
-add_old_members(Oven, {"most": "max_degrees", "of": "create", "wrong": "problems"})
+add_old_members(Oven, {"most": "max_degrees", "of": "create", "wrong": "problems", "held": "trays"})
 
 
 class GasOven(Oven):
@@ -111,3 +120,64 @@ def test_old_overrides_and_mixins_reach_the_current_method_through_super():
 
     assert DirtyAndCold().problems() == DirtyAndCold().wrong() == ["gas", "cold", "dirty"]
     assert OnlyDirty().problems() == ["gas", "dirty"]
+
+
+def test_an_old_cached_property_can_extend_the_current_one():
+    class TallOven(GasOven):
+        @cached_property
+        def held(self):
+            return [*super().held, "bottom"]
+
+    oven = TallOven()
+    assert oven.held == ["top", "bottom"]
+    assert oven.trays is oven.held
+    oven.trays = []
+    assert oven.held == []
+
+
+def test_a_method_of_an_instance_can_be_patched_under_its_old_name():
+    oven = GasOven()
+    with mock.patch.object(oven, "wrong", return_value=["patched"]):
+        assert oven.problems() == ["patched"]
+    assert oven.problems() == ["gas"]
+
+
+def test_a_method_takes_an_old_keyword():
+    once = OncePerRun()
+    assert (once.first(what="note"), once.first("note")) == (True, False)
+
+
+@dataclass(frozen=True, slots=True)
+class Loaf:
+    name: str
+    toppings: tuple[str, ...] = ()
+
+
+add_old_members(Loaf, {"what": "name", "beside": "toppings"})
+
+
+def test_a_dataclass_of_the_table_takes_its_old_fields_as_keywords():
+    assert replace(Loaf(what="rye"), beside=("salt",)) == Loaf("rye", ("salt",))
+
+
+@pytest.mark.parametrize("slots", [False, True])
+def test_a_subclass_inherits_old_keywords_and_sets_a_frozen_field(slots):
+    @dataclass(frozen=True, slots=slots)
+    class Roll(Loaf):
+        grams: int = 50
+
+        def __post_init__(self):
+            object.__setattr__(self, "what", self.what.lower())
+
+    assert Roll(what="Rye", grams=60).name == "rye"
+
+
+@pytest.mark.parametrize("slots", [False, True])
+def test_a_subclass_redeclares_fields_under_their_old_names(slots):
+    @dataclass(frozen=True, slots=slots)
+    class Pretzel(Loaf):
+        what: str
+        beside: tuple[str, ...] = field(default_factory=lambda: ("salt",))
+
+    assert Pretzel("plain").toppings == Pretzel(what="plain").beside == ("salt",)
+    assert replace(Pretzel("plain"), toppings=()) == Pretzel("plain", beside=()) == Pretzel("plain", ())

@@ -44,7 +44,7 @@ def resolve(trial: Callable[..., object], table: Any) -> list[str]:
 
     module = import_module(trial.__module__)
     with pytest.MonkeyPatch.context() as patch, suppress(Understood):
-        patch.setattr(module, "mistakes_of", stop)
+        patch.setattr(module, "read_mistakes", stop)
         for name in {"platform_of", "cloud_of", "market_of", "store_of", "forms", "orders", "stored"} & {*vars(module)}:
             patch.setattr(module, name, MagicMock())
         trial(MagicMock(), table)

@@ -164,7 +164,10 @@ def test_old_steps_work_with_rewritten_imports(old: Path, wheel: Path, tmp_path:
 @pytest.mark.parametrize(
     ("before", "after"),
     [
-        ("from holdfast.web.visitors import Visitors", "from holdfast.checks.web.visitors import Visitors"),
+        (
+            "from holdfast.web.visitors import Visitors",
+            "from holdfast.checks.web.visitors import PageTraffic as Visitors",
+        ),
         ("from holdfast import then, web", "from holdfast import then\nfrom holdfast.checks import web"),
         ("from holdfast.observer import verdicts", "from holdfast.verdicts import verdict as verdicts"),
         ("from holdfast.kube.kinds import Kind", "from holdfast.kube.kinds import ResourceKind as Kind"),

@@ -12,7 +12,7 @@ from typing import Any
 
 
 def resolved(node: ast.expr, imported: dict[str, Any]) -> Any:
-    """What `name` or `name.attribute` stands for; None unless the name was imported."""
+    """Return the object that `name` or `name.attribute` refers to, or None unless the name was imported."""
     if isinstance(node, ast.Attribute):
         owner = resolved(node.value, imported)
         return getattr(owner, node.attr) if isinstance(owner, ModuleType | type) else None
@@ -32,7 +32,9 @@ def broken_uses(tree: ast.Module, packages: tuple[str, ...]) -> Iterator[str]:
                 unpacked = any(isinstance(argument, ast.Starred) for argument in node.args)
                 unpacked |= any(argument.arg is None for argument in node.keywords)
                 bind = inspect.signature(called).bind_partial if unpacked else inspect.signature(called).bind
-                bind(*node.args, **{argument.arg: argument for argument in node.keywords if argument.arg})
+                new_names = getattr(called.__init__ if isinstance(called, type) else called, "old_keywords", {})
+                keywords = [new_names.get(argument.arg, argument.arg) for argument in node.keywords if argument.arg]
+                bind(*node.args, **dict.fromkeys(keywords))
         except ValueError:  # an exception without a constructor of its own has no signature
             continue
         except (ImportError, AttributeError, TypeError) as error:
