@@ -64,5 +64,5 @@ def test_every_cell_names_a_mistake_of_its_own(old: Path, system: str, *, releas
 @pytest.mark.parametrize("system", SYSTEMS)
 def test_a_missing_table_and_an_unknown_cell_are_refused(system: str, table: Any) -> None:
     for trial, _ in tables(CHECKOUT, system):
-        with pytest.raises(Unknown, match="needs a table of mistakes; known are"):
+        with pytest.raises(Unknown, match="needs a table of mistakes, with values from this list"):
             resolve(trial, table)
