@@ -98,7 +98,7 @@ class Platform:
         )
         self._exit_stack.callback(self.cache.kill)
 
-    def in_cache(self, *command: str) -> Any:
+    def run_redis(self, *command: str) -> Any:
         """Run a Redis command, and return its reply. A hash is returned as a dict."""
         client = ["redis-cli", "-h", LOOPBACK_IP, "-p", str(self._redis_port), "-e", "--json", *command]
         environment = {"PATH": os.environ["PATH"], "REDISCLI_AUTH": PASSWORD}
