@@ -330,7 +330,7 @@ def _store_targets(system: Installation) -> list[Destination]:
     if system.profile.external_stores and not stores:
         raise Skipped("no NetworkPolicy guards a store outside the cluster")
     for name in system.profile.external_stores:
-        attach_caveat(f"Who can reach {the(name)} was not tried: no NetworkPolicy guards a store outside the cluster.")
+        attach_caveat(f"Access to {the(name)} was not tested: no NetworkPolicy guards a store outside the cluster.")
     return list(chain.from_iterable(_all_destinations(system, name) for name in stores))
 
 

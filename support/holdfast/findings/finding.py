@@ -20,13 +20,13 @@ class Stops(Enum):
     """What holdfast refuses to do while a finding holds. The value is printed below the finding."""
 
     NOTHING = ""
-    WRITES = "holdfast writes nothing there without `allow.data_loss`"
-    PRIMARY = "no member that takes writes is hit without `allow.data_loss`"
-    PARTITION = "no member that takes writes is cut off from the others without `allow.data_loss`"
-    OUTAGE = "its pods are not all deleted without `allow.data_loss`"
-    REPLACEMENT = "none of its pods is deleted, evicted or replaced without `allow.data_loss`"
-    RESTART = "none of its pods is restarted, deleted, evicted or replaced without `allow.data_loss`"
-    FAULTS = "no fault hits it"
+    WRITES = "holdfast does not write to it unless the profile sets `allow.data_loss`"
+    PRIMARY = "holdfast injects no fault into a writable member unless the profile sets `allow.data_loss`"
+    PARTITION = "holdfast does not isolate a writable member unless the profile sets `allow.data_loss`"
+    OUTAGE = "holdfast does not delete all its pods at once unless the profile sets `allow.data_loss`"
+    REPLACEMENT = "holdfast does not delete, evict or replace its pods unless the profile sets `allow.data_loss`"
+    RESTART = "holdfast does not restart, delete, evict or replace its pods unless the profile sets `allow.data_loss`"
+    FAULTS = "holdfast injects no fault into it"
 
 
 @dataclass(frozen=True, slots=True)

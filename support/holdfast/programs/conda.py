@@ -15,7 +15,7 @@ from holdfast.programs.cache import digest, remove
 from holdfast.programs.commands import CommandFailed, run
 
 CLIENTS = ("micromamba", "mamba", "conda")
-MISSING = "micromamba, mamba or conda is not on the PATH"
+MISSING = "the PATH has no micromamba, mamba or conda"
 CHANNEL = ("--override-channels", "--channel", "conda-forge")
 
 

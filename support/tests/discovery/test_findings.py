@@ -47,7 +47,7 @@ def test_discover_and_profile_check_report_the_same_findings(tmp_path: Path) -> 
     checked = {finding.rule.code for findings in trial.checked.findings.values() for finding in findings}
     assert discovered >= {"redis-no-aof", "redis-writes-without-replica"}
     assert checked == discovered | {"outdated-pods"}
-    assert "So no fault hits it." in "\n".join(trial.checked.lines())
+    assert "So holdfast injects no fault into it." in "\n".join(trial.checked.lines())
 
 
 def test_pods_of_an_older_revision_are_refused_and_not_blamed_on_a_fault(world) -> None:  # noqa: F811

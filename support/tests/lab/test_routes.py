@@ -54,7 +54,7 @@ def test_prebuilt_programs_come_first_with_any_conda_client(folders, on_path, cl
 def test_without_a_conda_client_a_message_announces_compiling(folders):
     names, (line,) = tried(folders)
     assert names == ["compiled"]
-    assert "micromamba, mamba or conda is not on the PATH: Kubernetes is compiled" in line
+    assert "the PATH has no micromamba, mamba or conda: Kubernetes is compiled" in line
 
 
 @pytest.mark.process

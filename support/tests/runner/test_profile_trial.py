@@ -115,7 +115,7 @@ def test_a_store_reports_its_primary_and_why_no_run_would_stop_it(
     store(monkeypatch, list, *risks)
     found = trial(fitting(profile_of(**DATABASE)), observer)
     assert (found.connection_lines[1:], found.exit_code) == (["  orders: orders-0 is the primary"], ExitCode.OK)
-    warned = "  orders: fsync is off (PG-104) [unsafe-setting]\n    So no member that takes writes is hit without"
+    warned = "  orders: fsync is off (PG-104) [unsafe-setting]\n    So holdfast injects no fault into a writable member"
     assert (warned in "\n".join(found.lines())) == bool(risks)
 
 

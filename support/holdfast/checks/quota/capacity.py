@@ -74,7 +74,7 @@ def compute_peak_need(system: Installation) -> ResourceNeed:
             demands.append(_standalone_pod_demand(body, quota))
     missing = {entry.name for entry in system.profile.entries.values()} - {demand.name for demand in demands}
     if missing:
-        raise Unknown(f"the need of {', '.join(sorted(missing))} is not known: there is no such workload")
+        raise Unknown(f"cannot add up the resources of {', '.join(sorted(missing))}: there is no such workload")
     return ResourceNeed(compare_with_quota(demands, quota))
 
 

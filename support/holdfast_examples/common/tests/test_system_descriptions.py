@@ -15,7 +15,7 @@ from ref_testing import COMMON
 
 # The examples that build on the image `services`.
 SYSTEMS = sorted(path.parent.name for path in COMMON.parent.glob("*/app/*/sabotages.py"))
-# The workload that each kustomize component adds, as `wait_forwarding_signals` names it.
+# The workload that each kustomize component adds, as `wait_for` names it.
 COMPONENTS = {"fault-proxy": "Deployment/fault-proxy", "trace-store": "Deployment/trace-store"}
 Object = dict[str, Any]
 

@@ -78,7 +78,7 @@ def find_lost_data(system: Shop, saved: SavedSessionData) -> LostFromCache:
     basket = saved.store.till.send("GET", f"/api/pos/drafts/{saved.basket.name}/")
     missing = {}
     if page.status != 200 or saved.username not in page.text:
-        message = f"the sign-in is not known any more ({page.status}: {page.describe_error()})"
+        message = f"the session is no longer valid ({page.status}: {page.describe_error()})"
         missing[SIGN_IN] = message[:_MAX_MESSAGE_CHARS]
     if basket.status != 200 or basket.json_field("content") != saved.basket.content:
         message = f"the basket is gone ({basket.status}: {basket.describe_error()})"
