@@ -24,8 +24,8 @@ from holdfast_lab.embedded.layout import EmbeddedNode, Folders
 from holdfast_lab.embedded.platform import EmbeddedProvider
 
 Json = dict[str, Any]
-_AUDIT_TIMEOUT_S = 5.0  # seconds until the log has a line: it is written with the answer
-_RBAC_TIMEOUT_S = 10.0  # seconds until a changed role counts; usually at once
+_AUDIT_TIMEOUT_S = 5.0  # an audit event is written when the response is sent
+_RBAC_TIMEOUT_S = 10.0  # for a changed role to take effect, which is usually immediate
 _READING = ("get", "list", "watch")
 
 
@@ -35,7 +35,7 @@ def administrator() -> Cluster:
 
 
 def kubeconfig_of(account: str, folder: Path) -> Path:
-    """A kubeconfig for "<namespace>:<name>", whose token is valid for an hour."""
+    """Return a kubeconfig for the service account "<namespace>:<name>". Its token is valid for an hour."""
     namespace, _, name = account.partition(":")
     token = kubectl.run(EmbeddedProvider(), ["-n", namespace, "create", "token", name]).strip()
     config = yaml.safe_load((state_dir() / "kubeconfig").read_text())
@@ -101,10 +101,10 @@ def _wait_for_permission(
 
 @dataclass(frozen=True)
 class Audit:
-    """The audit log of the API server, as far as it is about one account."""
+    """One account's entries in the API server's audit log."""
 
     account: Cluster
-    user: str  # as the server names it
+    user: str  # the user name as it appears in the audit log
 
     def changes_during(self, action: Callable[[], object]) -> list[str]:
         """Return the verb and URI of each write request that the account sent while `action` ran.

@@ -1,4 +1,4 @@
-"""Runs the project's commands as a user does, and keeps what they printed for the failure's message."""
+"""Fixtures that run holdfast's commands as a user does, and capture their output for failure messages."""
 
 from __future__ import annotations
 
@@ -22,13 +22,13 @@ from holdfast.base.waiting import SYSTEM_CLOCK
 from holdfast_lab import commands, delivery, systems
 from support.tests.acceptance.harm.watch import Watch, may_inject
 
-# Reference systems of the project's own tests, as small as they can be.
+# Minimal example systems that only these tests use.
 SYSTEMS = Path(__file__).with_name("systems")
 HOLDFAST = str(Path(sys.executable).parent / "holdfast")
 BEHAVE = str(Path(sys.executable).parent / "behave")
-# Seconds: the longest command is a whole run (70 minutes) with room to spare.
+# The timeout for any command. The longest, a full run, takes 70 minutes.
 LONGEST_S = 5400.0
-REFUSED_WITHIN_S = 5.0  # the promise
+REFUSED_WITHIN_S = 5.0  # holdfast must reject an invalid command within this time
 
 
 @dataclass(frozen=True)
@@ -120,7 +120,7 @@ def _images_meanwhile() -> Iterator[None]:
         "delivery.archives(systems.named('all'), ProgressReporter())"
     )
     with subprocess.Popen(["nice", "-n", "19", sys.executable, "-c", code], stderr=subprocess.DEVNULL):
-        yield  # what fails there is built again, and reported, by the `up` that needs it
+        yield  # if a build fails, the `holdfast up` that needs the image repeats it and reports the error
 
 
 @pytest.fixture(scope="module")
@@ -137,7 +137,7 @@ def _examples_asleep() -> Iterator[None]:
 
 @pytest.fixture(scope="session")
 def _images_of_single(run: Run) -> None:
-    """Bring the images of PostgreSQL and Valkey to the nodes, where they outlast the set-up."""
+    """Load the PostgreSQL and Valkey images onto the nodes by deploying and removing the system `single`."""
     deployed = run(HOLDFAST, "up", "--with", "single")
     assert deployed.code == ExitCode.OK, deployed.trouble
     run(HOLDFAST, "down", "--with", "single")

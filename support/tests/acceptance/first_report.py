@@ -1,4 +1,4 @@
-"""What the README and the quickstart have a user type: commands, SQL and a line of a profile."""
+"""Extracts the commands, SQL and profile line that the README and the quickstart tell a user to type."""
 
 from __future__ import annotations
 
@@ -12,13 +12,13 @@ _CODE = re.compile(r"^```(\w+)\n(.*?)^```$|((?:^ {4}[^\n]+\n)+)", re.DOTALL | re
 
 
 def first_screen() -> list[str]:
-    """The commands above the README's first heading: the embedded run and the project's tests."""
+    """Return the commands above the README's first section: the embedded run and the project's tests."""
     text = (project_dir() / "README.md").read_text(encoding="utf-8").partition("\n## ")[0]
     return [textwrap.dedent(commands).strip() for _, _, commands in _CODE.findall(text) if commands]
 
 
 def embedded_run() -> str:
-    """The README's command for a user without a cluster."""
+    """Return the README's command for a user without a cluster."""
     (command,) = (block for block in first_screen() if block.startswith("HOLDFAST_PLATFORM=embedded "))
     return command
 

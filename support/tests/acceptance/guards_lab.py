@@ -23,10 +23,10 @@ LAB, OTHER, EMPTY, GOING = (f"holdfast-lab{word}" for word in ("", "-other", "-e
 RUN = "guards"
 OPT_IN = {"holdfast.dev/faults": "allowed"}
 PART = {"app": "lab"}
-_SOON_S = 60.0  # seconds until a small pod runs, or is gone
-_HELD = ["holdfast.dev/held"]  # a finalizer that nobody removes but this test
+_SOON_S = 60.0  # timeout for a small pod to start or be deleted
+_HELD = ["holdfast.dev/held"]  # a finalizer that only this test removes
 
-Situation = Callable[[Cluster, Cluster], AbstractContextManager[object]]  # administrator, account of the suite
+Situation = Callable[[Cluster, Cluster], AbstractContextManager[object]]  # administrator, holdfast's account
 
 
 def build(cluster: Cluster, grant: Callable[[], object]) -> None:
@@ -37,7 +37,7 @@ def build(cluster: Cluster, grant: Callable[[], object]) -> None:
     for name in (LAB, OTHER, EMPTY):
         cluster.apply({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": name, "labels": OPT_IN}})
     grant()
-    for real in cluster.list("deployments", NAMESPACE):  # a janitor would mend what is open here
+    for real in cluster.list("deployments", NAMESPACE):  # a real janitor would revert the tests' faults
         cluster.delete("deployments", real["metadata"]["name"], NAMESPACE)
     cluster.create("statefulsets", stateful_set("db"), LAB)
     cluster.create("pods", pod("foreign"), OTHER)
@@ -100,7 +100,7 @@ def safe(_: Cluster, __: Cluster) -> AbstractContextManager[object]:
 
 
 def labelled(labels: Json) -> Situation:
-    """The lab's namespace carries other labels; None takes one away."""
+    """Temporarily change the labels of the namespace LAB. A value of None removes a label."""
 
     @contextmanager
     def situation(cluster: Cluster, _: Cluster) -> Iterator[None]:
@@ -234,7 +234,7 @@ def without_lease(cluster: Cluster, _: Cluster) -> Iterator[None]:
 
 @contextmanager
 def without_janitor(cluster: Cluster, _: Cluster) -> Iterator[None]:
-    """There is no janitor."""
+    """Remove the janitor for the duration of the block."""
     cluster.delete("deployments", "janitor", NAMESPACE)
     yield
     create_fake_janitor(cluster)

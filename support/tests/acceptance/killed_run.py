@@ -1,4 +1,4 @@
-"""A run that injects one fault and ends it again, to be killed at any moment: python -m ... KIND SECONDS RUN."""
+"""A run that injects and reverts one fault, for tests to kill at any point. Arguments: KIND SECONDS RUN."""
 
 from __future__ import annotations
 
@@ -51,13 +51,13 @@ FAULTS: Mapping[str, Callable[[float], Fault]] = {
 
 
 def main(kind: str, seconds: float, run: str) -> None:
-    """One whole life of a fault, from the guards to the proof that it is over."""
+    """Inject a fault of this kind, wait for half of `seconds`, then revert it and verify that it has ended."""
     cluster = Cluster.connect(state_dir() / "kubeconfig", None)
     profile = load_profile(_SHOP)
     desk = open_fault_session(cluster, profile, Limits(), run, machines=kind.startswith("machine-"))
-    print("open", flush=True)  # noqa: T201 (heard by the one who kills)
+    print("open", flush=True)  # noqa: T201 (the test waits for this line)
     injection = desk.runner.inject(FAULTS[kind](seconds))
-    SYSTEM_CLOCK.sleep(seconds / 2)  # the other half is left for a kill between the fault and its own end
+    SYSTEM_CLOCK.sleep(seconds / 2)  # leaves time to kill the run before the fault expires
     desk.runner.end(injection)
     desk.release()
 

@@ -1,4 +1,4 @@
-"""Small workloads for trials of printed fixes, with the images of the set-up `single`."""
+"""Small workloads on which to test the fixes that holdfast prints. They use the images of the system `single`."""
 
 from support.tests.acceptance.advice.trial import IMAGE
 
@@ -61,7 +61,7 @@ def deploy(trial, kind, name, container, **pod):
 
 
 def move_to_claim(trial, name):
-    """Replace the emptyDir of a StatefulSet by a claim, in the steps that the advice describes."""
+    """Replace a StatefulSet's emptyDir with a PVC, following the steps that holdfast prints."""
     spec = trial.cluster.get("statefulsets", name, trial.namespace)["spec"]
     spec["template"]["spec"]["volumes"].remove(EPHEMERAL_DATA)
     storage = {"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "512Mi"}}}

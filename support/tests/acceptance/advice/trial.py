@@ -1,4 +1,4 @@
-"""An installation on the embedded cluster whose owner pastes what holdfast prints."""
+"""Tests the fixes that holdfast prints by running them on the embedded cluster, as a user would."""
 
 from __future__ import annotations
 

@@ -1,1 +1,1 @@
-"""The truth table of NetworkPolicies, and what tries it."""
+"""A truth table of connections under NetworkPolicies, and the programs that test it."""

@@ -1,8 +1,8 @@
-"""Runs inside the pods of the truth table: answers on all its ports with its own name, and tries others when asked.
+"""The server and client that run in the pods of the NetworkPolicy tests.
 
-python3 fences_pod.py serve                    TCP and UDP, until it is ended
-python3 fences_pod.py try SECONDS TARGET...    one new exchange with each "tcp:HOST:PORT"; prints a JSON object
-python3 fences_pod.py watch SECONDS NAME PREFIX PORT    who is NAME, on any address PREFIX.2 to .254, again and again
+python3 fences_pod.py serve                    respond on TCP and UDP with the pod's name, until stopped
+python3 fences_pod.py try SECONDS TARGET...    connect once to each "tcp:HOST:PORT" and print the results as JSON
+python3 fences_pod.py watch SECONDS NAME PREFIX PORT    poll the addresses PREFIX.2 to PREFIX.254 for the pod NAME
 """
 
 from __future__ import annotations
@@ -17,14 +17,14 @@ from concurrent.futures import ThreadPoolExecutor
 
 TCP_PORTS, UDP_PORTS = (8080, 8081, 8085, 9090), (5353, 5354)
 NAME = os.environ.get("POD", "nobody").encode()
-# An address that this pod calls again and again from its first moment on; whoever is called writes it down.
+# An address that this pod connects to repeatedly from startup. The receiving pod logs each connection.
 CALLS = os.environ.get("CALLS", "")
-HEARD = "/tmp/heard"  # names of callers, in the pod that was called
-_EVERY_S = 0.1  # seconds between two rounds of calls
+HEARD = "/tmp/heard"  # the log of the names of clients that have connected to this pod
+_EVERY_S = 0.1  # the interval between connections to CALLS
 
 
 def serve() -> None:
-    """Answers every connection and every datagram with its name; a caller may say his."""
+    """Respond to every connection and datagram with this pod's name, and log the names that TCP clients send."""
     ready = selectors.DefaultSelector()
     for port in TCP_PORTS:
         listening = socket.create_server(("", port), backlog=64)
@@ -58,9 +58,9 @@ def _answer(sock: socket.socket, kind: str) -> None:
 
 
 def exchange(target: str, within: float) -> bool:
-    """Whether an answer comes in time, each time on a new connection.
+    """Return whether `target`, written as "kind:host:port", responds on a new connection in `within` seconds.
 
-    tcp and udp: a word there and back. dial: a connection alone. lookup: an address for a name.
+    The kinds "tcp" and "udp" send a message and expect a reply, "dial" only connects, and "lookup" resolves the host.
     """
     kind, host, port = target.split(":")
     if kind == "lookup":
@@ -86,7 +86,7 @@ def _resolves(name: str) -> bool:
 
 
 def follow(seconds: float, target: str) -> list[tuple[float, bool]]:
-    """Moments (Unix time) at which attempts began, and whether they were answered."""
+    """Probe `target` for `seconds`. Return each attempt's start (Unix time) and whether it got a response."""
     end, seen = time.time() + seconds, []
     with ThreadPoolExecutor(16) as pool:  # 20 attempts a second, each open for 0.5 s at most, need 10
         while (now := time.time()) < end:
@@ -96,18 +96,18 @@ def follow(seconds: float, target: str) -> list[tuple[float, bool]]:
 
 
 def exchange_all(within: float, targets: list[str]) -> dict[str, bool]:
-    """All of them at once."""
+    """Probe all targets concurrently, and return whether each responded in `within` seconds."""
     with ThreadPoolExecutor(len(targets)) as pool:
         return dict(zip(targets, pool.map(lambda target: exchange(target, within), targets), strict=True))
 
 
 def say(line: str) -> None:
-    """Writes one line."""
+    """Write a line to stdout."""
     sys.stdout.write(line + "\n")
 
 
 def watch(seconds: float, name: str, prefix: str, port: int) -> None:
-    """Prints the moment (Unix time) of every answer of NAME and, at the end, the number of rounds."""
+    """Poll a subnet and print the Unix time of each response from the pod `name`, then the number of polls."""
     end, rounds = time.time() + seconds, 0
     while time.time() < end:
         rounds += 1
@@ -124,7 +124,7 @@ def _round(prefix: str, port: int) -> list[tuple[float, str]]:
         sock.setblocking(False)
         sock.connect_ex((f"{prefix}.{last}", port))
         ready.register(sock, selectors.EVENT_WRITE)
-    end = time.time() + 0.3  # seconds of one round: a neighbour answers within 0.01
+    end = time.time() + 0.3  # the duration of one poll; a pod responds within 0.01 s
     while (left := end - time.time()) > 0:
         for key, mask in ready.select(left):
             answers += _talk(ready, _socket(key), mask)

@@ -1,7 +1,7 @@
-"""The truth table without a cluster: machines and pods are networks of one kernel, the fences are the agent's.
+"""Tests the NetworkPolicy agent's nftables rules without a cluster. Network namespaces stand in for nodes and pods.
 
-Run by the test in namespaces of its own (network, mounts, processes), so that nothing outlives it. Prints a JSON
-object: how many cells were tried, which were wrong, and what happened to connections while fences were replaced.
+The test runs this in new network, mount and PID namespaces, so that nothing outlives it. It prints a JSON object: the
+number of connections tested, those with a wrong result, and what happened to connections while rules were replaced.
 """
 
 from __future__ import annotations
@@ -29,12 +29,12 @@ _ADDRESSES = {
     name: f"198.19.{machine}.{2 + sum(PODS[other] == machine for other in list(PODS)[:number])}"
     for number, (name, machine) in enumerate(PODS.items())
 }
-_FOLLOWED_S = 8  # seconds of attempts while the fences are replaced as fast as the machine can
-_TCP_REPAIR = 19  # linux/tcp.h; a socket that is closed in this mode tells nobody
+_FOLLOWED_S = 8  # how long to keep connecting while the rules are replaced as fast as possible
+_TCP_REPAIR = 19  # linux/tcp.h; closing a socket in this mode sends no FIN or RST
 
 
 def run(*lines: str) -> None:
-    """Runs lines of a shell; the first that fails ends the lab."""
+    """Run shell commands in order. Raise CalledProcessError at the first that fails."""
     for line in lines:
         subprocess.run(line, shell=True, check=True, stdout=subprocess.DEVNULL)
 
@@ -49,7 +49,7 @@ def _in(place: str, *arguments: str) -> list[str]:
 
 def build() -> None:
     """Create two nodes on a bridge, their pods on veth links, and NAT rules that stand in for kube-proxy."""
-    # A machine on which nobody has named a namespace yet does not have the folder.
+    # The directory does not exist until the host has had a named network namespace.
     run("mkdir -p /run/netns", "mount -t tmpfs none /run/netns")
     run("ip link set lo up", "ip link add sw0 type bridge", "ip link set sw0 up")
     for node in _MACHINES:
@@ -101,7 +101,7 @@ def _translate(machine: str) -> None:
 
 
 def load(machine: str, text: str) -> None:
-    """Gives commands to a machine's nft."""
+    """Run the nftables commands in `text` in a node's network namespace."""
     subprocess.run(_in(machine, "nft", "-f", "-"), input=text, text=True, check=True)
 
 
@@ -139,7 +139,7 @@ def _ask(caller: str, *arguments: str) -> Any:
 
 
 def try_cells(cells: list[str]) -> dict[str, bool]:
-    """Whether an answer comes, for each cell."""
+    """Try each connection, written as "client > target:port", and return whether it got a response."""
     callers: dict[str, dict[str, str]] = {}
     for cell in cells:
         caller, _, text = cell.partition(" > ")
@@ -154,7 +154,7 @@ def try_cells(cells: list[str]) -> dict[str, bool]:
 
 
 def follow_while_replacing(first: Situation, second: Situation, denied: str, admitted: str) -> dict[str, int]:
-    """Replaces the fences of one situation by those of another, again and again; both agree about the two cells."""
+    """Alternate two sets of policies, and count the results of a connection that both deny and one that both allow."""
     impose(first)
     with ThreadPoolExecutor() as pool:
         followed = []
@@ -178,7 +178,7 @@ def _socket_of(pod: str) -> socket.socket:
             ctypes.CDLL(None).setns(home.fileno(), 0)
         return socket.socket()
 
-    with ThreadPoolExecutor(1) as pool:  # only this thread moves
+    with ThreadPoolExecutor(1) as pool:  # setns affects only this worker thread
         return pool.submit(make).result()
 
 
@@ -191,8 +191,8 @@ def connect_twice(*situations: Situation) -> list[bool]:
         for situation in situations:
             impose(situation)
             client = _socket_of("b/stranger")
-            client.bind(("", 20000))  # below the ports that the kernel gives out
-            client.settimeout(0.7)  # seconds, as for every cell
+            client.bind(("", 20000))  # below the ephemeral port range
+            client.settimeout(0.7)  # the same timeout as in `try_cells`
             results.append(client.connect_ex(server.getsockname()) == 0)
             for end in (client, server.accept()[0]) if results[-1] else ():
                 end.setsockopt(socket.IPPROTO_TCP, _TCP_REPAIR, 1)
@@ -201,7 +201,7 @@ def connect_twice(*situations: Situation) -> list[bool]:
 
 
 def main() -> None:
-    """Builds the lab and tries everything."""
+    """Build the network, test every situation, and print the results as JSON."""
     build()
     results: dict[str, Any] = {"cells": 0, "wrong": []}
     for machine in _MACHINES:
@@ -210,7 +210,7 @@ def main() -> None:
     results["open at the start"] = [cell for cell, answered in try_cells(opening).items() if answered]
     for situation in SITUATIONS:
         impose(situation)
-        cells = [cell for cell in situation.cells if "name:" not in cell]  # there is no name service here
+        cells = [cell for cell in situation.cells if "name:" not in cell]  # there is no DNS here
         results["cells"] += len(cells)
         for cell, answered in try_cells(cells).items():
             if answered != situation.cells[cell]:

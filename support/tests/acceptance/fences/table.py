@@ -1,4 +1,4 @@
-"""The truth table of network policies: which connections exist under which policies."""
+"""The truth table of NetworkPolicies: which connections succeed under which policies."""
 
 from __future__ import annotations
 
@@ -8,7 +8,7 @@ from typing import Any
 
 Json = dict[str, Any]
 A, B = "holdfast-fences-a", "holdfast-fences-b"
-# Pod -> machine: callers on the server's machine and on others.
+# The node number of each pod. Some clients share the server's node and some do not.
 PODS = {
     "a/server": 2,
     "a/friend": 2,
@@ -17,15 +17,15 @@ PODS = {
     "b/stranger": 2,
 }
 ANSWERED, CLOSED = True, False
-# "who > whom:port" -> whether an answer comes; "udp" in front of the port for datagrams. "server" as a name is the
-# Service (80 -> the port named http, 5353 -> 5353 UDP), "name" a question to the name service, "machine" the kubelet of
-# the caller's own machine.
+# Maps "client > target:port" to whether a response is expected. A port with the prefix "udp" uses UDP. The target
+# "server" is the Service (80 -> the port named http, 5353 -> 5353 UDP), "name" is a DNS query, and "machine" is the
+# kubelet of the client's node.
 Cells = Mapping[str, bool]
 
 
 @dataclass(frozen=True)
 class Situation:
-    """Policies in namespace a, and what then holds."""
+    """A test case: NetworkPolicies in namespace A, and the expected result of each connection."""
 
     name: str
     cells: Cells
@@ -272,7 +272,7 @@ SITUATIONS = (
 
 
 def with_addresses(policies: tuple[Json, ...], resolve: Callable[[str], str]) -> list[Json]:
-    """The policies with the addresses of the pods that they name."""
+    """Return the policies with references to pods replaced by those pods' IP addresses."""
 
     def replaced(value: Any) -> Any:
         if isinstance(value, dict):

@@ -1,1 +1,1 @@
-"""Looks for harm: compares the cluster before and after each acceptance run with faults."""
+"""Detects unintended changes by comparing the cluster before and after each acceptance run with faults."""

@@ -16,7 +16,7 @@ _COUNTERS = ("deployment.kubernetes.io/revision", "deprecated.daemonset.template
 
 
 def owners_of(body):
-    """The fields of each manager. Status is the controllers' business."""
+    """Return the field paths that each field manager owns. Ignore the status, which controllers update."""
     owners = {}
     for entry in body["metadata"].get("managedFields", []):
         if entry.get("subresource") != "status":
@@ -26,7 +26,10 @@ def owners_of(body):
 
 
 def facts_of(body, *, resized=False):
-    """Identity, content and field owners. `resized`: others may set its replica count, but holdfast must not own it."""
+    """Return an object's UID, content and field managers, for comparison.
+
+    With `resized`, ignore the replica count unless holdfast is still its field manager.
+    """
     metadata = body["metadata"]
     notes = {
         key: value
@@ -51,7 +54,7 @@ def facts_of(body, *, resized=False):
 
 
 def states(before, after):
-    """Two snapshots, {"namespace/kind/name": body}, as facts that must be equal."""
+    """Reduce two snapshots, {"namespace/kind/name": body}, to the values that must be equal in both."""
     targets = [
         (name.partition("/")[0], autoscaler["spec"]["scaleTargetRef"])
         for name, autoscaler in before.items()
@@ -86,13 +89,13 @@ def _facts(name, body, resized):
         return {"uid": facts["uid"], "spec": facts["spec"]}
     if kind == "configmaps" and list(owners_of(body)) == ["Patroni (Update)"]:  # its leader lock and history
         return {"uid": facts["uid"]}
-    if kind == "nodes":  # controllers take and drop taints as a node comes and goes
+    if kind == "nodes":  # controllers add and remove taints as a node fails and recovers
         return facts | {"owners": owners_of(body).get(OURS, [])}
     return facts
 
 
 def redelivered(before, after):
-    """Patterns for the examples that the run has delivered from other manifests, as for an optional program."""
+    """Return glob patterns for the namespaces that the run redeployed from different manifests."""
     names = [name for name in before.keys() & after.keys() if "/namespaces/" in name]
     stamps = {
         name: {
@@ -104,14 +107,14 @@ def redelivered(before, after):
 
 
 def excused(targets, nodes):
-    """Patterns for the neighbour's pods on nodes that a fault has taken away, or emptied with `allow.drain`."""
+    """Return glob patterns for the NEIGHBOUR pods on nodes that a fault took down, or drained with `allow.drain`."""
     whole = [target for target in targets if " with " not in target or target.endswith(" and all else")]
     hit = [node for node in nodes for target in whole if f"{target} ".startswith((f"node {node} ", "all nodes "))]
     return [f"{NEIGHBOUR}/pods/on-{node}-*" for node in hit]
 
 
 def differences(before, after, declared=()):
-    """A line for each difference of two states, {"namespace/kind/name": facts}, that no declared pattern covers."""
+    """Return a line for each difference between the two results of `states` that matches no `declared` pattern."""
     lines = [line for name in sorted(before | after) for line in _lines(name, before.get(name), after.get(name))]
     return [line for line in lines if not any(fnmatchcase(line.partition(": ")[0], pattern) for pattern in declared)]
 

@@ -1,4 +1,4 @@
-"""Rows and keys of "the team" in the examples' stores, written and read by the servers' own clients."""
+"""Rows and keys that stand in for a user's data in the examples' stores, accessed with psql and redis-cli."""
 
 import shlex
 from concurrent.futures import ThreadPoolExecutor
@@ -11,7 +11,7 @@ from holdfast.profiles import load_profile
 from holdfast_lab import systems
 
 COUNT = 200
-KEYS = [f"team:{{own}}:{number}" for number in range(COUNT)]  # of one slot, for Redis Cluster
+KEYS = [f"team:{{own}}:{number}" for number in range(COUNT)]  # all in one hash slot, for Redis Cluster
 _PASSED = 3  # the exit code of a member that is not the primary
 
 
@@ -20,8 +20,8 @@ class Store:
     """One PostgreSQL database or Redis of a namespace."""
 
     namespace: str
-    workload: str  # its pods' names begin with it
-    database: str = ""  # none: a Redis
+    workload: str  # the prefix of the pods' names
+    database: str = ""  # empty for Redis
 
     @property
     def name(self):
@@ -60,7 +60,7 @@ class Store:
         return [pod for pod in pods if is_ready(pod) and pod["metadata"]["name"].startswith(f"{self.workload}-")]
 
     def _script(self, command):
-        """A Redis without an append-only file may lose its keys in a fault by its own settings."""
+        """Return a script that runs `command` on a primary only. Skip Redis without AOF, which may lose keys anyway."""
         if self.database:
             psql = f'psql -h "${{PGHOST:-/run/postgresql}}" -U postgres -d {self.database} -qAtc'
             return f'[ "$({psql} "SELECT pg_is_in_recovery()")" = f ] || exit {_PASSED}; {psql} {shlex.quote(command)}'

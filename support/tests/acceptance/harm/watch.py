@@ -1,4 +1,4 @@
-"""Takes the state of the embedded cluster before and after a run, and fails the test if its faults changed it."""
+"""Snapshots the embedded cluster before and after a run, and fails the test if its faults left changes."""
 
 import json
 import re
@@ -19,7 +19,7 @@ from support.tests.acceptance.accounts import administrator
 from support.tests.acceptance.harm import team_data
 from support.tests.acceptance.harm.comparison import NEIGHBOUR, differences, excused, redelivered, states
 
-# Pods, ReplicaSets and Endpoints of a tested namespace are what a fault is meant to change.
+# Pods, ReplicaSets and Endpoints are left out, because faults are meant to change them.
 KINDS = (
     *("deployments", "statefulsets", "daemonsets", "cronjobs", "horizontalpodautoscalers", "poddisruptionbudgets"),
     *("services", "ingresses", "networkpolicies", "configmaps", "secrets", "persistentvolumeclaims"),
@@ -28,7 +28,7 @@ KINDS = (
 _CNPG = "postgresql.cnpg.io/v1"
 _EXPECTED_LEFTOVERS = ("*/roles/holdfast-janitor*", "*/rolebindings/holdfast-janitor*")  # until `holdfast uninstall`
 _OPT_IN = "holdfast.dev/faults=allowed"
-_START_S = 120.0  # until the neighbour's pods run
+_START_S = 120.0  # timeout for the pods of the namespace NEIGHBOUR to start
 _SETTLE_S = 60.0  # after a killed run, until a store has a primary again and a node has lost its taints
 
 
@@ -50,7 +50,7 @@ class Watch:
         """Assert that the block leaves no unintended change. Unless `always`, only if it has injected a fault."""
         try:
             cluster = administrator()
-        except Refusal:  # the tests without a cluster
+        except Refusal:  # some tests have no cluster
             yield
             return
         started_at, on_purpose = time.monotonic(), self.declared
@@ -93,7 +93,7 @@ class Watch:
 
         def running(_):
             named = cluster.list("namespaces", fields=f"metadata.name={NEIGHBOUR}")
-            if any("deletionTimestamp" in namespace["metadata"] for namespace in named):  # that of an earlier pytest
+            if any("deletionTimestamp" in namespace["metadata"] for namespace in named):  # left by an earlier session
                 return []
             if not cluster.list("deployments", NEIGHBOUR):
                 for body in _neighbour_manifests(nodes):

@@ -1,4 +1,4 @@
-"""A real API server with its controllers and no kubelet, on loopback: a policy there hits nobody else."""
+"""A real API server with controllers but no kubelet, on loopback, so that its policies affect no other test."""
 
 import secrets
 import socket
@@ -13,7 +13,7 @@ from holdfast.base.waiting import eventually
 from holdfast.kube import ApiError, Cluster
 from support.tests.patience import HUNG_S
 
-USERS = ("admin", "team")  # the second has no right until it is given one
+USERS = ("admin", "team")  # "team" starts without RBAC permissions
 _CONTROLLERS = "deployment,replicaset,daemonset,job,serviceaccount,endpointslice"
 
 
@@ -28,7 +28,7 @@ def until(condition, message):
 
 @contextmanager
 def running(programs, folder):
-    """Gives the administrator's client. `folder` gets a kubeconfig for each user, under that name."""
+    """Start the control plane and yield an admin client. Write a kubeconfig named after each user to `folder`."""
     api, etcd, peers = _free_ports(3)
     key, certificate = folder / "key", folder / "crt"
     command = ["openssl", "req", "-x509", "-newkey", "rsa:2048", "-nodes", "-days", "1", "-subj", "/CN=strict"]
