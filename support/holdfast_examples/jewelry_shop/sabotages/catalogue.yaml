@@ -613,7 +613,7 @@
   kind: live
   change: "database cluster configuration recovery_min_apply_delay=60s: replicas apply changes a minute late"
   must_fail: [PG-110]
-  named_cause: "is 60 s behind, as it is set"
+  named_cause: "is 60 s behind because of its recovery_min_apply_delay"
   origin: general
   profile: support/holdfast_examples/jewelry_shop/profiles/shop-database.yaml
   steps: [{database_config: {postgresql: {recovery_conf: {recovery_min_apply_delay: 60s}}}}]
@@ -695,7 +695,7 @@
   kind: live
   change: "every server is limited to 2 MB, and evicts the least recently used keys"
   must_fail: [RD-107]
-  named_cause: "keys are evicted"
+  named_cause: "evicted: redis-"  # keys either are evicted or will soon be
   origin: general
   profile: support/holdfast_examples/jewelry_shop/profiles/shop-cache.yaml
   steps:
