@@ -51,6 +51,7 @@ _MAY_NAME_STORES = {
     _FOR_MANAGERS: "is public",
     "holdfast/findings/rules.py": "a general rule has the values that fix it in the charts of stores",
     "holdfast/observer/observer.py": "sends RESP queries to the agent",
+    "holdfast/observer/agent/sql.py": "is the PostgreSQL client of the agent",
     "holdfast/observer/agent/queries.py": "keeps the short names of the queries of earlier releases",
     "holdfast/observer/bundle.py": "`Observer.ask_redis` works for any profile, so its client is always sent",
 }
