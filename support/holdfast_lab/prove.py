@@ -264,7 +264,7 @@ def _prove_group(group: Sequence[Sabotage], saboteur: Saboteur, selection: Seque
         failures.extend(f"{promise}: {text}" for text in (*outcome.messages, *outcome.step_messages))
     if problems and len(group) > 1:
         commands = _retry_commands(group, _unsuccessful_statuses(results))
-        steps.say(f"Any of these changes may have caused the failure. Try them one by one: {commands}")
+        steps.say(f"Any of these harmless changes may have caused the failure. Try them one by one: {commands}")
     elif not selection:  # a run of only some scenarios does not count as a proof for the catalogue
         details = problems
         if promises and not problems:

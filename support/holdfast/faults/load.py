@@ -27,6 +27,7 @@ class LoadSpikeFault:
 
     @property
     def target(self) -> str:
+        """The namespace under load, with the planned number of requests and their duration."""
         return f"{self.namespace} ({self.load.plan.requests} requests in {self.load.plan.seconds} s)"
 
     @property

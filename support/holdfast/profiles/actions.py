@@ -194,6 +194,7 @@ class Keep(Section):
 
     @model_validator(mode="after")
     def _require_one_source(self) -> Keep:
+        """Require one place to take the value from: json, header, cookie or field. A regex may also stand alone."""
         sources = sum(map(bool, (self.json, self.header, self.cookie, self.field)))
         if sources > 1 or not (sources or self.regex):
             raise ValueError("name one of json, header, cookie and field, or a regex")

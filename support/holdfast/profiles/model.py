@@ -133,7 +133,7 @@ class Configuration(Section):
 def _store_field(key: str) -> Any:
     """Return the pydantic field for a kind of store, such as `postgres`. Its plugin is loaded on first use."""
     section = LazySection.of(lambda: KINDS[key].section)
-    return dict[str, section], Field({}, description=f"each {key} store by its name")  # type: ignore[valid-type]
+    return dict[str, section], Field({}, description=f"the {key} stores, keyed by name")  # type: ignore[valid-type]
 
 
 if TYPE_CHECKING:

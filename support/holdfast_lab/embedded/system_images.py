@@ -109,6 +109,7 @@ class _RecipeWithPackages(images.Recipe):
     key_file: Path
 
     def key(self) -> str:
+        """Return the image's cache key, which is computed once and then read from `key_file`."""
         return build_once(self.key_file, self._write_key).read_text()
 
     def _write_key(self, file: Path) -> None:

@@ -177,7 +177,7 @@ def test_an_invalid_endpoint_is_rejected(writes_to: Any, told: str, tmp_path: Pa
         (["front:7000", "frnt"], "there is no Service frnt; did you mean front?"),
         ("front", "has no port 6379; write front:7000."),
         ("front:7001", '"front:7001", but that Service has no port 7001'),
-        ("sentinels", "To find the primary through the Sentinels, write `Sentinels`."),
+        ("sentinels", "Did you mean `Sentinels`? This keyword is case-sensitive."),
         ("vk-0.nope", "there is no Service nope"),
         ("vk-7.vk-all", "there is no pod vk-7"),
     ],

@@ -61,7 +61,7 @@ def _inspect_for_causes(world: World, errors: Collection[str], failed_at: Sequen
     if world.subject in system.profile.web:
         causes = _pod_level_causes(system, failed_at if _was_graceful_shutdown(world) else ())
     services = _services_with_unready_endpoints(system)
-    return [*(f"the Service {name} leads to pods that are not ready ({_UNREADY})" for name in services), *causes]
+    return [*(f"the Service {name} also routes to unready pods (it sets {_UNREADY})" for name in services), *causes]
 
 
 def _was_graceful_shutdown(world: World) -> bool:

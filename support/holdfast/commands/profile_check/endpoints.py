@@ -44,7 +44,7 @@ def _suggest_service(name: str, services: Collection[str]) -> str:
 def _suggest_keyword(endpoint: WriteEndpoint, keywords: Sequence[str]) -> str:
     """Return a hint if the endpoint is a keyword such as `Sentinels` written in lower case, and otherwise ""."""
     matches = [keyword for keyword in keywords if keyword.lower() == endpoint.name]
-    return "".join(f" To find the primary through the {keyword}, write `{keyword}`." for keyword in matches)
+    return "".join(f" Did you mean `{keyword}`? This keyword is case-sensitive." for keyword in matches)
 
 
 def _port_problem(endpoint: WriteEndpoint, spec: Json) -> str:

@@ -352,7 +352,7 @@
   kind: live
   change: "Service django-service, publishNotReadyAddresses true, and pods that need 8 s to start"
   must_fail: [JS-802]
-  named_cause: "django-service leads to pods that are not ready"
+  named_cause: "django-service also routes to unready pods"
   origin: own
   steps:
     - patch: {kind: service, name: django-service, body: {spec: {publishNotReadyAddresses: true}}}

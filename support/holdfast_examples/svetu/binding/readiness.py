@@ -24,7 +24,8 @@ _CONCURRENT_READERS = 10
 def _build_request_check(user_kind: str, action: str, user_count: int = 1) -> Callable[[World], Sequence[str]]:
     """Build a check in which users perform an action, and the listings service must serve them.
 
-    While the rollout is switched off, the service has no listings or customers, so it only has to respond.
+    While the rollout is switched off, the service has no listings or customers, so a request for the list only has
+    to return 200. For invited users, only `client_errors` is checked then.
     """
 
     def check(world: World) -> Sequence[str]:

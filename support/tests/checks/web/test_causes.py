@@ -36,7 +36,7 @@ def test_a_service_that_waits_for_no_readiness_is_the_cause_unless_it_is_headles
     (name, *_) = world.installation.service_reader.services_of("server")
     spec = home.objects["services", SPACE, name]["spec"]
     spec["publishNotReadyAddresses"] = True
-    assert f"{name} leads to pods that are not ready" in causes_of_errors(world, CUT)[0]
+    assert f"{name} also routes to unready pods" in causes_of_errors(world, CUT)[0]
     assert causes_of_errors(world, ["status 500: a defect"]) == [], "whoever has answered was ready"
     home.objects["deployments", SPACE, "front"]["spec"]["replicas"] = 1
     assert causes_of_errors(world, CUT)[1:] == ["there is only one replica of front"]
