@@ -17,7 +17,7 @@ from holdfast.scenario.world import BehaveContext
 @given("the application runs with as few instances as agreed")
 @given("the website runs with as few instances as agreed")
 def application_has_smallest_size(context: BehaveContext) -> None:
-    """Check that the workload is at its minimum replica count with all pods ready, and prepare a load spike."""
+    """Check that the autoscaled workload runs its minimum number of pods, all ready. Prepare a later load spike."""
     load_peak.prepare(context.world)
 
 

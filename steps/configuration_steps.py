@@ -13,15 +13,18 @@ from holdfast.scenario.world import BehaveContext
 
 @when("a program that {demand:Demand} is started")
 def program_is_started(context: BehaveContext, demand: str) -> None:
-    """Try to create a pod with these resource needs in the system's namespace. The pod never runs."""
+    """Try to create a pod with the CPU and memory that `demand` describes, to test the namespace's quota and limits.
+
+    The pod never runs.
+    """
     context.world.things.put(quota.try_to_create_pod(context.world, demand))
 
 
 @then("nothing of it remains")
 def nothing_of_it_remains(context: BehaveContext) -> None:
-    """The rejected pod has left no object behind in the cluster."""
+    """The attempt to create a pod that must be rejected has left no pod in the cluster."""
     attempt = context.world.things.get(quota.AdmissionAttempt)
-    expect(attempt, quota.has_left_nothing(), "A rejected pod left objects behind in the cluster")
+    expect(attempt, quota.has_left_nothing(), "A pod that should have been rejected exists in the cluster")
 
 
 @then("it gets exactly the agreed share")
@@ -29,7 +32,7 @@ def program_gets_agreed_share(context: BehaveContext) -> None:
     """A pod that sets no resource requests or limits gets the defaults that the profile lists."""
     attempt = context.world.things.get(quota.AdmissionAttempt)
     matcher = quota.has_default_resources(context.suite.profile)
-    expect(attempt, matcher, "A pod without resource settings did not get the agreed defaults")
+    expect(attempt, matcher, "A pod without resource settings did not get the default CPU and memory")
 
 
 @then("at least {share:Percent} of every resource is left")
@@ -49,5 +52,7 @@ def no_secret_can_be_read(context: BehaveContext, place: str) -> None:
 
 @then("every instance uses {what:Used}")
 def every_instance_uses(context: BehaveContext, what: str) -> None:
-    """No running pod has outdated settings, or a password from another source than the expected one."""
+    """Every running pod uses the current settings, or gets its password from the expected source. `what`
+    says which.
+    """
     uses.assert_pods_use(context.world, what)

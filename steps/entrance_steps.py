@@ -17,7 +17,10 @@ def customers_open_shop(context: BehaveContext, number: int, name: str) -> None:
 
 @when("customers visit the website through every entrance")
 def customers_visit_website(context: BehaveContext) -> None:
-    """Send ten requests per pod through each ingress node. All must get the same page as the public address."""
+    """Request the website through each ingress node, ten times for each of the website's pods.
+
+    Every response must be the same page that the public address returns.
+    """
     visits = ingress_nodes.request_at_every_address(context.world.installation)
     context.world.things.put(visits)
     outside.require_reachable_from_outside(context.world.installation, visits.pages.values())
@@ -33,8 +36,12 @@ def browsers_check_certificate(context: BehaveContext) -> None:
 def browsers_trust_website(context: BehaveContext, days: int) -> None:
     """The certificate matches the host name, has a trusted issuer, and nothing in its chain expires that soon."""
     presented = context.world.things.get(certificates.Certificates)
-    expect(presented, certificates.are_trusted(), "Browsers do not trust the website")
-    expect(presented, certificates.are_trusted(days), f"Browsers will stop trusting the website within {days} days")
+    expect(presented, certificates.are_trusted(), "Browsers do not trust the website's TLS certificate")
+    expect(
+        presented,
+        certificates.are_trusted(days),
+        f"The website's TLS certificate, or one in its chain, expires within {days} days",
+    )
 
 
 @then("every request reaches the application")

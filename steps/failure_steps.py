@@ -30,7 +30,10 @@ from holdfast.scenario.world import BehaveContext, World
 
 
 def _hits_of_proxy_setup(world: World, **_: object) -> Hits:
-    """Return the faults that routing calls through the proxy may inject on this system."""
+    """Describe the disruptions that this system's setup of the fault proxy may cause, or return [] if there are none.
+
+    This injects nothing. holdfast uses the description to reject any fault that goes beyond it.
+    """
     set_up_proxy = type(world.installation).route_through_proxy
     if set_up_proxy is Installation.route_through_proxy:
         return []  # the default does nothing; only a system's override can hit anything
@@ -38,23 +41,37 @@ def _hits_of_proxy_setup(world: World, **_: object) -> Hits:
 
 
 def _hits_of_used_store(_: World, store: str, name: str) -> Hits:
-    """Declare the fault of a step that crashes a store which the website uses."""
+    """Describe the fault of the step that crashes one of the website's data stores.
+
+    `store` is its type, such as "database", and `name` is its name in the profile.
+
+    This injects nothing. holdfast uses the description to reject any fault that goes beyond it.
+    """
     return [dependencies.declare_crash(name, store)]
 
 
 def _hits_of_silence(_: World, span: Duration, **__: object) -> Hits:
-    """Declare the fault of a step that drops all packets between the website and a store."""
+    """Describe the fault of the step that drops all packets between the website and a data store for `span`.
+
+    This injects nothing. holdfast uses the description to reject any fault that goes beyond it.
+    """
     return [replace(silence.SILENCE, seconds=span)]
 
 
 def _hits_of_late_calls(_: World, service: str, span: Duration, **__: object) -> Hits:
-    """Declare the fault of a step that delays the calls to a service."""
+    """Describe the fault of the steps that delay the calls to `service` for `span`.
+
+    This injects nothing. holdfast uses the description to reject any fault that goes beyond it.
+    """
     return [calls_to(service, span)]
 
 
 @given("one machine that may be switched off carries {load:Load}", hits=hits_of_step_arguments)
 def machine_carries_load(context: BehaveContext, load: Callable[[World], None]) -> None:
-    """Choose the node for a fault. If necessary, move pods there or switch the database over."""
+    """Choose the node that a later step will fail, and make sure that it runs the pods which the step names.
+
+    `load` is the function that does so. It may move pods there or switch the database's primary over.
+    """
     load(context.world)
 
 
@@ -66,7 +83,10 @@ def calls_can_be_disturbed(context: BehaveContext, service: str) -> None:
 
 @when("{victim:Victim} {loss:Loss}", hits=hits_of_step_arguments)
 def victim_is_lost(context: BehaveContext, victim: Victim, loss: str) -> None:
-    """Inject a fault that happens once, such as a crash, or undo one. Traffic continues."""
+    """Inject a one-time fault, such as a crash, or undo one. Background traffic continues.
+
+    `victim` is the target, such as "the leading database". `loss` is the event, such as "is killed without warning".
+    """
     # "the leading database is killed without warning" calls `lose_leader` in failover/failures.py with PodLoss.KILL.
     victim.inject_one_off(context.world, loss)
 
@@ -101,13 +121,16 @@ def victim_is_late(context: BehaveContext, victim: Victim, late: Duration, span:
 
 @when("{victim:Victim} {trouble:Trouble} for {span:Duration}", hits=hits_of_step_arguments)
 def victim_is_in_trouble(context: BehaveContext, victim: Victim, trouble: str, span: Duration) -> None:
-    """Inject a fault that ends by itself after this time. Traffic continues."""
+    """Inject the fault named `trouble`, such as a hang, into the target `victim`. It ends by itself after `span`."""
     inject_timed_fault(context.world, lambda: victim.inject_timed(context.world, trouble, span))
 
 
 @when("{victim:Victim} {trouble:Trouble} for up to {span:Duration}", hits=hits_of_step_arguments)
 def victim_is_in_trouble_until_judged(context: BehaveContext, victim: Victim, trouble: str, span: Duration) -> None:
-    """Inject a fault that ends after this time, or as soon as a later step has checked its effect."""
+    """Inject the fault named `trouble`, such as a hang, into the target `victim`.
+
+    It ends after `span`, or as soon as a later step has checked its effect.
+    """
     inject_timed_fault(context.world, lambda: victim.inject_timed(context.world, trouble, span), up_to=True)
 
 

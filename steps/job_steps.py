@@ -28,5 +28,8 @@ def workers_are_released(context: BehaveContext) -> None:
 
 @then("every job that was accepted is done within {limit:Duration}")
 def jobs_are_done(context: BehaveContext, limit: Duration) -> None:
-    """Each job finishes within the limit after it was accepted. Jobs are also watched this long after the fault."""
+    """Every background job finishes within `limit` after it was accepted.
+
+    The check keeps watching the jobs for `limit` after the fault.
+    """
     verdict.assert_jobs_done(context.world, limit)

@@ -17,7 +17,10 @@ from holdfast.scenario.world import BehaveContext
 @when("{subject:Subject} is looked up")
 @when("{subject:Subjects} are looked up")
 def subject_is_looked_up(context: BehaveContext, subject: LookUp) -> None:
-    """Read the current state of this target without changing it, and keep the result for later steps."""
+    """Read the part of the system that the step names, such as its health check, and keep the result for later steps.
+
+    `subject` is the function that reads it. Nothing is changed.
+    """
     context.world.things.put(subject(context.world))
 
 
@@ -49,7 +52,10 @@ def service_was_left_alone(context: BehaveContext, service: str) -> None:
 
 @then("only the first {number:Count} requests reach the {service:Part}")
 def only_first_requests_arrive(context: BehaveContext, number: int, service: str) -> None:
-    """The service is called once for each of the first requests, and the rest are served without it."""
+    """The first `number` requests each caused one call to the service, and later requests caused none.
+
+    This is what happens when a circuit breaker opens.
+    """
     call_counts.assert_called_for_first_only(context.world, service, number)
 
 
@@ -79,7 +85,9 @@ def there_is_one_leader(context: BehaveContext) -> None:
 
 @then("its address always leads to a server that takes changes")
 def address_leads_to_leader(context: BehaveContext) -> None:
-    """For a store outside the cluster: several new connections with the profile's account all reach a primary."""
+    """Open several new connections to an external database or cache, and check that each reaches a writable
+    primary.
+    """
     external_store.require_primary_at_address(context.world.things.get(health_checks.InspectedPrimary).store)
 
 

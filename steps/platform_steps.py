@@ -19,7 +19,10 @@ def every_part_is_running(context: BehaveContext, limit: Duration) -> None:
     seconds_left = context.world.things.get(readiness.WorkloadsReadiness).left(limit)
     observe = readiness.state_poller(context.world.installation)
     context.world.eventually(
-        observe, workloads.have_all_pods_ready(), seconds_left, "Not every part of the system is running"
+        observe,
+        workloads.have_all_pods_ready(),
+        seconds_left,
+        "A component of the system does not have all of its pods ready",
     )
 
 
@@ -27,7 +30,7 @@ def every_part_is_running(context: BehaveContext, limit: Duration) -> None:
 def no_part_has_crashed(context: BehaveContext) -> None:
     """No container has run out of memory, exited with an error, or is unable to start."""
     pod_states = context.world.things.get(restarts.ContainerSnapshot)
-    expect(pod_states, restarts.have_not_failed(), "A part of the system keeps crashing")
+    expect(pod_states, restarts.have_not_failed(), "A container of the system has crashed or cannot start")
 
 
 @then("during the next {span:Duration} no part restarts")
@@ -36,7 +39,11 @@ def no_part_restarts(context: BehaveContext, span: Duration) -> None:
     system = context.world.installation
     matcher = restarts.kept_running_since(context.world.things.get(restarts.ContainerSnapshot))
     throughout(
-        lambda _: restarts.read_container_snapshot(system), matcher, span, "A part of the system restarts", every=2.0
+        lambda _: restarts.read_container_snapshot(system),
+        matcher,
+        span,
+        "A pod restarted, was replaced or cannot run",
+        every=2.0,
     )
 
 
@@ -54,7 +61,7 @@ def data_lies_on_own_disks(context: BehaveContext) -> None:
     expect(
         claims,
         volumes.persist_all_data(),
-        "A database or cache server does not keep its data on the agreed persistent volume",
+        "A database or cache server does not keep its data on a persistent volume of the expected size",
     )
 
 

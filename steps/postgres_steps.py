@@ -59,20 +59,29 @@ def copies_refuse_changes(context: BehaveContext) -> None:
 
 @given("a program on this machine keeps writing to the leading database")
 def somebody_writes_beside_leader(context: BehaveContext) -> None:
-    """Keep writing directly to the primary from its own node, even if it is cut off from the other members."""
+    """Start a background client that keeps writing directly to the PostgreSQL primary.
+
+    The client runs on the primary's node, so it can still write when that node is partitioned from the others.
+    """
     system = context.world.installation
     writer.start_member_writer(system, context.world.traffic, system.database.leading_pod())
 
 
 @given("data has been saved in the database for one round of its backup")
 def data_has_been_saved(context: BehaveContext) -> None:
-    """Write data until the backup has, or should have, some of it. Do not wait for a backup that runs rarely."""
+    """Prepare a restore test: write test rows until the database's backup should contain some of them.
+
+    If backups run only rarely, do not wait for the next one.
+    """
     drill.Drill.begin(context.world)
 
 
 @when("the backup as it is now is restored beside the live database", hits=drill.hits)
 def backup_is_restored(context: BehaveContext) -> None:
-    """Restore the current backup into an isolated, temporary database. Later additions to it count as lost."""
+    """Restore the current backup into an isolated, temporary database.
+
+    Writes that have not been backed up by this moment count as lost.
+    """
     context.world.things.get(drill.Drill).make_copy()
 
 
@@ -90,7 +99,10 @@ def copy_answers_as_agreed(context: BehaveContext) -> None:
 
 @then("the copy has everything that was confirmed until {limit:Duration} before")
 def copy_has_everything(context: BehaveContext, limit: Duration) -> None:
-    """The restore has all writes older than the limit and no empty tables. The backup schedule must ensure that."""
+    """Check the recovery point objective: the restored database lacks at most the last `limit` of confirmed writes.
+
+    The backup schedule must guarantee that too, and no table may have been restored empty.
+    """
     context.world.things.get(drill.StartedRestore).require_within_rpo(limit)
 
 

@@ -10,12 +10,20 @@ from holdfast.scenario.world import BehaveContext, World
 
 
 def _hits_of_failover(world: World, store: str) -> Hits:
-    """Declare the fault of a step that asks the provider to fail this store over."""
+    """Describe the fault of the step that has the cloud provider fail over a managed database or cache.
+
+    This injects nothing. holdfast uses the description to reject any fault that goes beyond it.
+    """
     return [provider.declare_provider_failover(world.installation, world.installation.store(store).name)]
 
 
 def _hits_of_used_store(world: World, store: str, name: str) -> Hits:
-    """Declare the fault of a step that asks the provider to fail over a store which the website uses."""
+    """Describe the fault of the step that has the cloud provider fail over one of the website's data stores.
+
+    `store` is its type, such as "database", and `name` is its name in the profile.
+
+    This injects nothing. holdfast uses the description to reject any fault that goes beyond it.
+    """
     return [dependencies.declare_failover(world.installation, name, store)]
 
 

@@ -12,7 +12,7 @@ from holdfast.scenario.world import BehaveContext
 
 @given("messages are being sent to the {store:Store} all the time")
 def messages_are_sent(context: BehaveContext, store: str) -> None:
-    """Keep publishing to a test queue with the same settings as yours. Without a consumer, the messages pile up."""
+    """Keep publishing to a test queue that is configured like the application's. This starts no consumer."""
     traffic_guard.start_traffic(context.world, begin_writing(find_any_store(context.world.installation, store)))
 
 

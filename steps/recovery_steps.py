@@ -20,7 +20,10 @@ from holdfast.scenario.world import BehaveContext, World
 
 @then("customers {are_back:Back} again within {limit:Duration}")
 def customers_are_back(context: BehaveContext, are_back: str, limit: Duration) -> None:
-    """The downtime that customers saw is within the limit. It is measured as two bounds, and both must meet it."""
+    """The downtime that customers saw was at most `limit`.
+
+    Probes give a lower and an upper bound for the downtime. The step passes only if both are within the limit.
+    """
     judged = incident_of(context.world).judge(limit)
     headline = f"Customers {are_back} again within {limit}: {judged.verdict.reason}"
     expect(judged, keeps_the_promise(f"customers served within {limit}", figure_told=True), headline)
@@ -48,7 +51,10 @@ def another_member_leads_in_time(context: BehaveContext, store: str, limit: Dura
 
 @then("the {store:Store} accepts new data again within {limit:Duration}")
 def store_accepts_data_again(context: BehaveContext, store: str, limit: Duration) -> None:
-    """Writes are confirmed again in time after the failure, or after the replicas of a cache are back."""
+    """The data store confirms writes again within `limit` after the fault.
+
+    If the fault took away a cache's replicas, the time counts from their return.
+    """
     failover.require_writes_resume(context.world, store, limit)
 
 
@@ -93,7 +99,10 @@ def confirmed_things_are_there(context: BehaveContext) -> None:
 
 @then("the {kept:Keepsake} is still there")
 def keepsake_is_still_there(context: BehaveContext, kept: Callable[[World], Comparison]) -> None:
-    """What was saved earlier is unchanged. For a store's data, its other guarantees, such as order, are checked too."""
+    """Data that an earlier step saved, such as a shopping basket, is unchanged.
+
+    `kept` reads the data again and compares it. For a data store, it also checks guarantees such as order.
+    """
     comparison = kept(context.world)
     expect(comparison, has_no_differences(), comparison.headline)
 
@@ -124,13 +133,18 @@ def no_instance_was_taken_out(context: BehaveContext) -> None:
 
 @then("the {part:Part} is taken out of service within {limit:Duration}")
 def part_is_taken_out(context: BehaveContext, part: str, limit: Duration) -> None:
-    """None of the part's pods can work, so none receives requests any more."""
+    """Within the limit, Kubernetes stops routing requests to all pods of this workload, since none of them
+    can work.
+    """
     hung_pod.assert_all_out_of_service(context.world, part, limit)
 
 
 @then("every part that stores no data runs on another machine")
 def parts_have_moved(context: BehaveContext) -> None:
-    """Stateless pods have moved in the time that the settings allow. Pods that wait for their node are listed."""
+    """After a node failure, its stateless pods run on other nodes within the time that their settings allow.
+
+    Pods that must wait for the failed node are only reported.
+    """
     nodes.assert_rescheduled(context.world)
 
 

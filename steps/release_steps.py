@@ -61,5 +61,5 @@ def one_instance_at_a_time(context: BehaveContext) -> None:
     expect(
         evictions,
         replacement.allows_one_eviction_at_a_time(),
-        "Node maintenance would either be blocked, or stop several instances of a part at once",
+        "A service's disruption budget does not allow exactly one pod to be evicted at a time",
     )

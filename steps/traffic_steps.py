@@ -35,13 +35,16 @@ def no_part_needs_more_memory(context: BehaveContext) -> None:
     expect(
         resource_usage,
         soak_test.has_no_leak(),
-        "A part of the system restarts or uses more and more resources under steady load",
+        "Under steady load, a pod restarted or leaked memory, connections or threads",
     )
 
 
 @given("data is being saved in the {store:Store} all the time")
 def data_is_saved(context: BehaveContext, store: str) -> None:
-    """Keep writing to the store, also during faults. A cache's write is confirmed once a replica has it too."""
+    """Keep writing to the data store in the background, also during faults.
+
+    A write to a cache counts as confirmed only once a replica has it too.
+    """
     traffic_guard.start_traffic(context.world, begin_writing(find_any_store(context.world.installation, store)))
 
 
@@ -106,4 +109,4 @@ def site_was_never_away_for_longer(context: BehaveContext, gap: Duration, site: 
 def customers_are_told(context: BehaveContext, limit: Duration) -> None:
     """Every request that could not be served got a timely error that gives the reason."""
     rejections = served.collect_failed_writes(incident_of(context.world))
-    expect(rejections, served.have_clear_errors(limit), "Customers were not told clearly that they cannot buy")
+    expect(rejections, served.have_clear_errors(limit), "Failed purchases did not get a clear error message in time")

@@ -40,7 +40,7 @@ def customer_has_account(context: Context) -> None:
 
 @given("the customer keeps asking the model questions")
 def customer_keeps_asking(context: Context) -> None:
-    """Send a few inference requests per second in the background while the operator follows the workflow."""
+    """Send a few inference requests per second in the background, while later steps poll a workflow's progress."""
     inference_requests.send_while_polling(platform_of(context.world))
 
 
@@ -49,13 +49,19 @@ def customer_keeps_asking(context: Context) -> None:
 @when("a stranger {does:OfStranger}")
 @when("the operator {does:OfOperator}")
 def person_acts(context: Context, does: PlatformAction) -> None:
-    """Perform the action, and keep its result for later steps. They call an operator's workflow "the work"."""
+    """Call `does`, which performs the user action that the step names, and keeps its result for later steps.
+
+    If the action starts a workflow, such as a model deployment, later steps call that "the work".
+    """
     does(platform_of(context.world))
 
 
 @then("the same request is accepted {proviso:Proviso}", formerly="it is accepted {proviso:Proviso}")
 def it_is_accepted(context: Context, proviso: str) -> None:
-    """A valid form of the rejected request succeeds, so a platform that rejects everything cannot pass."""
+    """Repeat the rejected request with the correction that `proviso` names, and check that it now succeeds.
+
+    This keeps a platform that rejects everything from passing.
+    """
     checks.assert_accepted(context.world, proviso)
 
 
@@ -101,16 +107,27 @@ def only_customer_gets_mail(context: Context) -> None:
     problems = passwords.check_reset_emails(
         platform_of(context.world), context.world.things.get(passwords.ResetRequesters)
     )
-    expect(problems, has_no_problems("one mail, to the customer"), "The mails did not go to the right people")
+    expect(
+        problems,
+        has_no_problems("one password reset email, sent to the customer only"),
+        "The password reset email was not sent exactly once, to the customer only",
+    )
 
 
 @then("access and session end at the agreed times, give or take {slack:Duration}")
 def sessions_end_in_time(context: Context, slack: Duration) -> None:
-    """Each token works `slack` before its expiry and fails `slack` after it. A "remember me" session lasts."""
+    """Each login token still works `slack` before its expiry time, and is rejected `slack` after it.
+
+    A "remember me" session must outlast an ordinary one.
+    """
     problems = sessions.check_lifetimes(
         platform_of(context.world), context.world.things.get(sessions.SessionPair), slack
     )
-    expect(problems, has_no_problems("the times that were agreed and announced"), "A session does not last as promised")
+    expect(
+        problems,
+        has_no_problems("tokens that expire at their configured and announced times"),
+        "A login session expires too early or too late",
+    )
 
 
 @then("the last attempt is refused, with a time to come back")
@@ -119,7 +136,7 @@ def last_attempt_is_refused(context: Context) -> None:
     expect(
         context.world.things.get(rate_limits.RequestBurst),
         rate_limits.is_rate_limited(),
-        "Repeated guesses are not rate-limited as agreed",
+        "Repeated requests from one client were not rate-limited at the configured limit",
     )
 
 
@@ -132,18 +149,24 @@ def no_secret_is_kept(context: Context) -> None:
 
 @then("every good question is answered by the right model")
 def questions_are_answered(context: Context) -> None:
-    """Each valid request got the response of its own model. A running model that had no request gets one now."""
+    """Every valid inference request got its response from the AI model that it addressed.
+
+    So that no running model goes unchecked, first send a request to each one that has had none.
+    """
     questions = inference_requests.collect_valid_inferences(platform_of(context.world))
     expect(
         questions,
         inference_requests.have_right_completions(),
-        "A question was not answered by the model that it was meant for",
+        "An inference request got no correct response from the AI model that it addressed",
     )
 
 
 @then("the usage shows every question exactly once within {limit:Duration}")
 def usage_is_complete(context: Context, limit: Duration) -> None:
-    """Each request has one usage record, matching the model's count. After a fault, time counts from its end."""
+    """Each inference request has exactly one usage record, which matches the usage that the model itself counted.
+
+    After a fault, `limit` counts from the fault's end.
+    """
     usage.assert_recorded(context.world, limit)
 
 
@@ -151,7 +174,11 @@ def usage_is_complete(context: Context, limit: Duration) -> None:
 def totals_are_right(context: Context) -> None:
     """The totals for request count, success rate and length match the individual usage records."""
     problems = usage.check_totals(platform_of(context.world))
-    expect(problems, has_no_problems("totals that add up"), "A total that the customer sees is wrong")
+    expect(
+        problems,
+        has_no_problems("usage totals that equal the sums of the usage records"),
+        "A total in the customer's usage statistics is wrong",
+    )
 
 
 @then(
@@ -186,7 +213,9 @@ def unserved_were_told(context: Context, limit: Duration) -> None:
     require_capabilities(context.world.installation.profile, "refusal_codes")
     refused = shared_faults.unconfirmed_writes(context.world)
     expect(
-        refused, customers.got_clear_database_errors(limit), "Customers were not told clearly why they are not served"
+        refused,
+        customers.got_clear_database_errors(limit),
+        "Requests that failed during the database outage did not get a clear error in time",
     )
 
 
@@ -197,7 +226,9 @@ def unserved_were_told(context: Context, limit: Duration) -> None:
 def health_is_good(context: Context, limit: Duration) -> None:
     """The health check reports every component as healthy, after running a real operation on each."""
     report = context.world.things.get(health.HealthReport)
-    expect(report, health.finds_all_working(limit), "Not every part of the platform works")
+    expect(
+        report, health.finds_all_working(limit), "The health check did not report every component as healthy in time"
+    )
 
 
 @then(
@@ -207,20 +238,27 @@ def health_is_good(context: Context, limit: Duration) -> None:
 def health_names_both(context: Context, one: str, other: str) -> None:
     """The health check reports exactly these two components as failing, whatever their own status pages say."""
     report = context.world.things.get(health.HealthReport)
-    expect(report, health.reports_exactly([one, other]), "The health check does not name what does not work")
+    expect(
+        report,
+        health.reports_exactly([one, other]),
+        "The health check does not list exactly the two failing components",
+    )
 
 
 @given("the operator has added {order:Order}")
 @given("the operator has deployed {order:Order}")
 def operator_has_ordered(context: Context, order: orders.FormFiller) -> None:
-    """Complete the workflow. A model runs on the scenario's cluster, and the customer gets an API key for it."""
+    """Add a cluster or deploy a model, and wait until that is done. `order` fills in the platform's setup wizard.
+
+    A model is deployed to the scenario's cluster, and the customer gets an API key for it.
+    """
     system = platform_of(context.world)
     orders.submit_and_wait(system, order(system))
 
 
 @given("the operator has filled in the form for {order:Order}")
 def operator_has_filled_in(context: Context, order: orders.FormFiller) -> None:
-    """Fill in the form for the workflow without submitting it."""
+    """Fill in the platform's wizard for adding a cluster or model, by calling `order`. Do not submit it."""
     system = platform_of(context.world)
     system.current_workflows = order(system)
 
@@ -254,7 +292,7 @@ def work_has_come_far(context: Context, reached: Callable[[WorkflowState], bool]
 
 @when("the application gets {deliver:Messages}")
 def application_gets_messages(context: Context, deliver: PlatformAction) -> None:
-    """Send these messages about the workflow to the application, by the same route as its real messages."""
+    """Call `deliver` to send the application test messages about the current workflow, the same way as real ones."""
     deliver(platform_of(context.world))
 
 
@@ -272,7 +310,10 @@ def work_is_completed(context: Context, limit: Duration) -> None:
 
 @then("the operator is told within {limit:Duration} that {cause:Cause}")
 def operator_is_told(context: Context, limit: Duration, cause: progress.ExpectedFailure) -> None:
-    """A workflow step shows this cause within the limit after its start. No later step runs; the workflow fails."""
+    """The current workflow, such as a model deployment, fails and shows this cause.
+
+    The failing workflow step must report it within `limit` after starting, and no later step may run.
+    """
     progress.assert_failed(context.world, limit, cause)
 
 
@@ -283,7 +324,7 @@ def operator_is_told(context: Context, limit: Duration, cause: progress.Expected
 def steps_were_in_order(context: Context) -> None:
     """At every poll, the workflow's progress only moved forward and its remaining time never grew."""
     progress.assert_each_workflow(
-        context.world, progress.moves_forward(), "The reported progress went backwards or out of order"
+        context.world, progress.moves_forward(), "A workflow's reported progress went backwards or out of order"
     )
 
 
@@ -292,7 +333,9 @@ def steps_were_in_order(context: Context) -> None:
 def it_was_not_offered_early(context: Context) -> None:
     """Until the workflow's last step, the cluster was not listed and the gateway had no route to the model."""
     progress.assert_each_workflow(
-        context.world, progress.was_not_offered_early(), "A cluster or model was offered before it was ready"
+        context.world,
+        progress.was_not_offered_early(),
+        "A cluster or model was available to users before its setup had finished",
     )
 
 
@@ -305,11 +348,14 @@ def it_was_not_offered_early(context: Context) -> None:
     formerly="it is really there, once and as it was entered",
 )
 def created_resource_exists_once(context: Context) -> None:
-    """The new model or cluster is at once in the platform's lists and databases, and only in the chosen cluster."""
+    """The platform's lists and databases already have the new model or cluster, exactly once and as entered.
+
+    A model must run only in the cluster that was chosen for it.
+    """
     problems = verification.verify_results(platform_of(context.world))
     expect(
         problems,
-        has_no_problems("it exists once, with the settings that were entered"),
+        has_no_problems("the new model or cluster exists once, with the settings that were entered"),
         "The new model or cluster is missing, is duplicated, or differs from what was entered",
     )
 
@@ -331,7 +377,10 @@ def work_was_started_once(context: Context) -> None:
 
 @then("application, database, gateway and cluster agree within {limit:Duration} which models run")
 def components_list_same_models(context: Context, limit: Duration) -> None:
-    """After the last workflow, all four list the same models. holdfast then adds a stray one to test this check."""
+    """After the last workflow, the application, database, gateway and cluster all list the same running models.
+
+    holdfast then adds a stray model, to prove that the comparison detects a mismatch.
+    """
     verification.assert_agreement(context.world, limit)
 
 
@@ -339,7 +388,11 @@ def components_list_same_models(context: Context, limit: Duration) -> None:
 def right_clusters_are_suggested(context: Context, limit: Duration) -> None:
     """The recommendations match the capacity that the clusters report. If none fits, the response says why."""
     suggested = context.world.things.get(suggestions.SuggestionResult)
-    expect(suggested, suggestions.are_right(limit), "The cluster suggestions for the model were wrong or late")
+    expect(
+        suggested,
+        suggestions.are_right(limit),
+        "The platform recommended the wrong clusters for deploying the model, or responded too slowly",
+    )
 
 
 @then("the work goes on within {limit:Duration}, and no finished step is repeated")
@@ -353,10 +406,17 @@ def work_goes_on(context: Context, limit: Duration) -> None:
     formerly="the form is where it was, or has failed with the reason",
 )
 def form_is_not_lost(context: Context) -> None:
-    """The form is unsubmitted, or its workflow has failed with a reason. The workflow is never stuck as "running"."""
+    """After a fault, the model deployment wizard still waits for input, or has failed saying that a service is down.
+
+    It must not show a deployment as running that no service is processing.
+    """
     problems = disruptions.check_form_state(platform_of(context.world))
-    reason = "The user's form did not stay at its step, and does not show the right reason for failing"
-    expect(problems, has_no_problems("the form is unsubmitted, or shows why it failed"), reason)
+    reason = "After the fault, the deployment wizard should be on the same page or show the cause, but does neither"
+    expect(
+        problems,
+        has_no_problems("a deployment wizard that still waits for input, or shows why the deployment failed"),
+        reason,
+    )
 
 
 @then("the operator can go on within {limit:Duration} after the failure has ended")
@@ -379,7 +439,11 @@ def messages_are_set_aside(context: Context, limit: Duration) -> None:
 
 @then("{complaints:Truth} within {limit:Duration}")
 def platform_shows(context: Context, complaints: Callable[[Platform], list[str]], limit: Duration) -> None:
-    """The platform shows this state in time. A failed model loses its route, and other clusters stay available."""
+    """Within the limit, the platform reports the model or cluster status that the step names.
+
+    `complaints` returns the differences from that status. A failed model must also lose its gateway route, and other
+    clusters must stay available.
+    """
     disruptions.assert_state_shown(context.world, complaints, limit)
 
 
@@ -390,7 +454,7 @@ def no_model_can_be_deployed(context: Context) -> None:
     expect(
         mistakes.choose_cluster_anyway(system),
         is_rejected_because(system.reason(UNAVAILABLE.text)),
-        "A cluster that is not available could be chosen",
+        "Deploying a model to an unavailable cluster was not rejected with the expected error",
     )
 
 

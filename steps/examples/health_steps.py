@@ -54,7 +54,7 @@ def lines_have_agreed_fields(context: Context) -> None:
 
     system, expected = context.world.installation, context.world.things.get(log_checks.ExpectedLogs)
     pod_logs = log_checks.read_logs(system, expected.format)
-    expect(pod_logs, log_checks.have_the_required_fields(expected), "A log line does not have the agreed fields")
+    expect(pod_logs, log_checks.have_the_required_fields(expected), "A log line does not have the required fields")
 
 
 @then("no customer is named in the logs")
@@ -66,7 +66,7 @@ def nobody_is_named(context: Context) -> None:
     expect(
         log_checks.read_logs(system, expected.format),
         log_checks.contain_no_customer_names(expected),
-        "The logs name a customer",
+        "The logs contain a customer's name or ID",
     )
 
 

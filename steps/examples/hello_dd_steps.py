@@ -85,7 +85,7 @@ def only_one_part_is_shown(context: Context, part: str) -> None:
     expect(
         pages.pages_with_stored_rows(context.world),
         pages.show_correct_values([part]),
-        f"A page does not show the right {part} with the other value marked as missing",
+        f"A product page should show the correct {part} and mark the failed service's data as unavailable",
     )
 
 
@@ -143,7 +143,7 @@ def it_is_refused_with_what_is_left(context: Context) -> None:
     """The order is rejected, and the error states the stock that the product had at the start of the scenario."""
     placed_orders = context.world.things.get(orders.Orders)
     matcher = is_rejected_because(reasons.insufficient_stock(placed_orders.product.left))
-    expect(placed_orders, matcher, "An order for more than is in stock was not refused as promised")
+    expect(placed_orders, matcher, "An order for more than is in stock was not rejected with the expected error")
 
 
 @then("support finds that number in the logs of the gateway and of both services")
@@ -161,7 +161,11 @@ def customer_sends_order_twice(context: Context, pieces: int, at_once: int) -> N
 @then("the customer gets the same receipt twice")
 def customer_gets_same_receipt(context: Context) -> None:
     """Both responses are the receipt of the same order."""
-    expect(context.world.things.get(orders.Orders), orders.have_one_receipt(), "One order was carried out twice")
+    expect(
+        context.world.things.get(orders.Orders),
+        orders.have_one_receipt(),
+        "An order that was sent twice did not get the same receipt both times",
+    )
 
 
 @then("it is refused because only {pieces:Pieces} are left")
@@ -171,7 +175,7 @@ def it_is_refused_because_few_are_left(context: Context, pieces: int) -> None:
     expect(
         context.world.things.get(orders.Orders),
         matcher,
-        "An order for more than is in stock was not refused as promised",
+        "An order for more than is in stock was not rejected with the expected error",
     )
 
 
@@ -246,7 +250,10 @@ def only_one_service_is_broken(context: Context, service: str) -> None:
     formerly="customers look at goods, mistype, and buy what is there and what is not",
 )
 def customers_send_mixed_requests(context: Context) -> None:
-    """Send each kind of request once per piece in stock, while reading the gateway's counters."""
+    """Send rounds of valid and invalid page requests and orders, until the product is sold out.
+
+    Keep the gateway's counter readings and the expected log entries for later steps.
+    """
     counter_readings, expected_logs = mixed_traffic.send_mixed_requests(context.world)
     context.world.things.put(counter_readings)
     context.world.things.put(expected_logs)

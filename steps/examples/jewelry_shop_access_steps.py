@@ -112,4 +112,4 @@ def people_try_to_go_on(context: Context, company: str) -> None:
 def people_can_go_on(context: Context, company: str) -> None:
     """This shop's users can still browse and sell at every pod, with their existing sessions."""
     calls = suspension.browse_and_sell_everywhere(shop_of(context.world), context.world.things.get(TenantShop, company))
-    expect(calls, suspension.are_all_served(), f'The people of "{company}" cannot work')
+    expect(calls, suspension.are_all_served(), f'Users of the shop "{company}" can no longer browse or sell')

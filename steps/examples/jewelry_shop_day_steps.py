@@ -70,15 +70,19 @@ def new_shop_makes_first_sale(context: Context) -> None:
 
 @then("the shop is ready to sell")
 def shop_is_ready(context: Context) -> None:
-    """Every pod reports that it is ready, and the database is up to date."""
-    expect(opening.check_readiness(shop_of(context.world)), is_identical(), "The shop is not ready to sell")
+    """Every pod reports that it is ready, and all database migrations have been applied."""
+    expect(
+        opening.check_readiness(shop_of(context.world)),
+        is_identical(),
+        "A pod of the shop is not ready, or database migrations are pending",
+    )
 
 
 @then("the shop is open within {limit:Duration}")
 def shop_is_open_within(context: Context, limit: Duration) -> None:
     """The request to create the shop returned 201 within the limit."""
     response = context.world.things.get(opening.ShopCreation).response
-    expect(response, has_status_within(201, limit), f"The shop could not be opened within {limit}")
+    expect(response, has_status_within(201, limit), f"The new shop was not created within {limit}")
 
 
 @then("its owner sees exactly one branch and one till")
@@ -94,7 +98,11 @@ def owner_sees_branch_and_till(context: Context) -> None:
 def salesperson_finds_it(context: Context, limit: Duration) -> None:
     """A colleague sees the same values in the stock list, on the ring's own page and in the search of the till."""
     search_result = goods.search_as_salesperson(context.world.things.get(goods.ItemCreation))
-    expect(search_result, goods.is_found_within(limit), "A colleague does not find the new ring as it was described")
+    expect(
+        search_result,
+        goods.is_found_within(limit),
+        "The salesperson did not find the newly added ring in time, with the values that were entered",
+    )
 
 
 @then("the sale is completed within {limit:Duration} with these sums:")
@@ -143,7 +151,11 @@ def shop_goes_through_day(context: Context, company: str) -> None:
 def books_add_up(context: Context) -> None:
     """The stock and the amounts of every shop match those recomputed from all stored rows."""
     all_books = concurrent_sales.read_all_books(shop_of(context.world))
-    expect(all_books, concurrent_sales.all_add_up(books.adds_up()), "Stock or money of a shop does not add up")
+    expect(
+        all_books,
+        concurrent_sales.all_add_up(books.adds_up()),
+        "A shop's stock levels or money totals do not match its recorded sales",
+    )
 
 
 @when("the salesperson sells {goods:Goods} with {reduction:Reduction} discount at {tax:Percent} tax")

@@ -44,7 +44,7 @@ def salesperson_parks_basket(context: Context) -> None:
 def basket_is_on_leader(context: Context) -> None:
     """The cache's address points to the primary, and the primary has the basket."""
     location = baskets.find_on_primary(context.world.installation, baskets.parked_basket(context.world))
-    expect(location, baskets.is_on_primary("basket"), "A parked basket is not on the primary cache server")
+    expect(location, baskets.is_on_primary("basket"), "A saved shopping basket is not on the primary cache server")
 
 
 @given("a parked basket is kept on every cache server")
@@ -92,7 +92,7 @@ def long_requests_were_finished(context: Context) -> None:
     expect(
         exports.finish_long_requests(context.world),
         exports.all_exports_complete(),
-        "A long request was cut off by the release",
+        "A long-running request was interrupted by the rolling update",
     )
 
 

@@ -94,7 +94,11 @@ def gold_price_is_fresh(context: Context, limit: Duration) -> None:
 def every_period_has_one_price(context: Context, period: Duration) -> None:
     """While the gold price was polled, no scheduled update was skipped or run twice."""
     periods = gold_price.watched_periods(context.world, period)
-    expect(periods, gold_price.are_executed_once(period), "The gold price was not refreshed once in every period")
+    expect(
+        periods,
+        gold_price.are_executed_once(period),
+        "The gold price was not updated exactly once per scheduled interval",
+    )
 
 
 @then("the gold price is refreshed within {limit:Duration}")
@@ -108,7 +112,7 @@ def few_prices_are_left_out(context: Context, missing: int) -> None:
     """Since the last update before the fault, at most this many were skipped, and none ran twice."""
     periods = gold_price.periods_since_scheduler_loss(context.world)
     matcher = gold_price.are_executed_once(missing=missing)
-    expect(periods, matcher, "The gold price was not refreshed once in every period")
+    expect(periods, matcher, "The gold price was not updated exactly once per scheduled interval")
 
 
 @then("the other workers went on without losing a valuation")

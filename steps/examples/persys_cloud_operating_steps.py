@@ -21,7 +21,10 @@ from holdfast_examples.persys_cloud.binding.operating import (
 
 @given("workloads are running on every server")
 def every_server_has_workloads(context: Context) -> None:
-    """Start workloads on every server. The last becomes "this server"; one of its workloads fits no other."""
+    """Start workloads on every server. Later steps call the last server "this server".
+
+    One of that server's workloads cannot be scheduled on any other.
+    """
     servers.fill_every_server(context.world)
 
 
@@ -60,7 +63,10 @@ def workloads_come_and_go(context: Context, number: int) -> None:
 
 @then("only {who:Unable} is not ready, and it names what is missing")
 def only_one_is_unready(context: Context, who: tuple[str, str]) -> None:
-    """This component stays unready, by both its status page and its pod's readiness. Older pods stay ready."""
+    """Only the pod that lacks a dependency is not ready, and its status page names that dependency.
+
+    `who` identifies the component and the dependency. Pods that were started earlier must stay ready.
+    """
     component_health.assert_only_affected_pod_unready(context.world, who)
 
 
@@ -78,7 +84,10 @@ def schedulers_are_listed(context: Context, limit: Duration) -> None:
 
 @then("every gateway uses {source:Source} within {limit:Duration}")
 def gateways_use(context: Context, source: str, limit: Duration) -> None:
-    """Every gateway reports this discovery source and accepts an order. For DNS, the server saw its queries."""
+    """Every gateway reports that it finds the schedulers through `source`, such as DNS, and accepts an order.
+
+    With DNS, the DNS server must also have received the gateway's queries.
+    """
     service_discovery.assert_discovery_source(context.world, source, limit)
 
 
@@ -230,7 +239,10 @@ def last_orders_are_as_quick(context: Context, share: Decimal) -> None:
     formerly="the figures show exactly these requests, workloads and repairs",
 )
 def metrics_match_activity(context: Context) -> None:
-    """The metrics, summed over all pods, have risen by exactly this activity. A missing metric is not zero."""
+    """The counters of requests, workloads and automatic container repairs rose by exactly what the scenario caused.
+
+    They are summed over all pods. A missing metric is not treated as zero.
+    """
     metric_checks.assert_metrics_match_activity(context.world)
 
 

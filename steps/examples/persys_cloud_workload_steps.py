@@ -189,7 +189,7 @@ def repaired_once(context: Context) -> None:
     formerly="it is not repaired a second time after the failure has ended",
 )
 def not_repaired_twice(context: Context) -> None:
-    """A former leader that resumes does not act on its stale state."""
+    """When the former leader among the schedulers resumes, it does not repair the already repaired container again."""
     container_repairs.assert_no_second_repair(context.world)
 
 
@@ -201,7 +201,10 @@ def repairs_are_counted(context: Context) -> None:
 
 @then("for {span:Duration} the other workloads are left alone")
 def others_are_left_alone(context: Context, span: Duration) -> None:
-    """The other workloads keep their containers, respond if running, and get no repair. Foreign ones stay, too."""
+    """During `span`, the platform does not repair or replace the workloads that the fault did not affect.
+
+    Those that run must keep responding. Containers that the platform did not start must remain too.
+    """
     bystanders.assert_undisturbed(context.world, span)
 
 

@@ -34,7 +34,11 @@ def it_is_refused(context: Context, reason: str) -> None:
 
     requests = context.world.things.latest(Forbidden)
     expected_reason = context.world.installation.reason(reason)
-    expect(requests, rejections.is_rejected_because(expected_reason), f"{requests.title()} was not refused as promised")
+    expect(
+        requests,
+        rejections.is_rejected_because(expected_reason),
+        f"{requests.title()} was not rejected with the expected error",
+    )
 
 
 @then("the message is clear and has no technical details")

@@ -39,4 +39,6 @@ def others_are_told(context: Context) -> None:
     """Each rejected customer is told how many pieces are left, and nothing of that sale is stored."""
     concurrent_sales = context.world.things.latest(sales.ConcurrentSales)
     matcher = sales.report_insufficient_stock(context.world)
-    expect(concurrent_sales, matcher, "A customer who ordered after the stock ran out was not refused as promised")
+    expect(
+        concurrent_sales, matcher, "An order placed after the stock ran out was not correctly rejected as out of stock"
+    )

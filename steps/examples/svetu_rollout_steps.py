@@ -57,7 +57,10 @@ def log_names_mistaken_shares(context: Context) -> None:
     formerly="the announced share of them is moved each time",
 )
 def announced_share_is_moved(context: Context) -> None:
-    """The service gets no customers at 0%, all at 100%, and about the set share in between; never shop listings."""
+    """After each rollout change, the listings service served about the configured percentage of customers.
+
+    At 0% and 100% the share must be exact. Listings that belong to a shop must always stay with the monolith.
+    """
     matcher = rollout.route_configured_share()
     expect(
         context.world.things.get(rollout.RolloutResults),

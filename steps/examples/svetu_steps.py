@@ -65,7 +65,7 @@ def checks_pass(context: Context, limit: Duration) -> None:
     expect(
         context.world.things.get(readiness.SmokeCheckResults),
         readiness.pass_within(limit),
-        "The marketplace is not ready",
+        "The marketplace's smoke checks failed or took too long",
     )
 
 
@@ -123,7 +123,7 @@ def customer_asks_until_closed(context: Context) -> None:
 )
 def breaker_has_closed(context: Context, trials: int) -> None:
     """The listings service had responded exactly this many times when the circuit breaker closed."""
-    reason = f"The circuit breaker did not close after {trials} successful trials"
+    reason = f"The circuit breaker did not close after exactly {trials} successful test calls"
     expect(context.world.things.get(breaker.BreakerTrialCalls), breaker.closed_after_trial_calls(trials), reason)
 
 

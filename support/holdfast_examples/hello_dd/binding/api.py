@@ -65,6 +65,7 @@ def simulate_failure(token: str) -> HttpRequest:
 
 
 def _staff_headers(token: str) -> Mapping[str, str]:
+    """Return the HTTP header with the token that authorises staff to simulate failures."""
     return {"X-Failure-Mode-Token": token}
 
 

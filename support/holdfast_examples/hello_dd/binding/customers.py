@@ -106,7 +106,10 @@ def _read_probe(
 
 
 def _start_probe(system: OnlineStore, probe: HttpProbe | WriteProbe, ledger: str = "") -> Customers:
-    """Start a probe in the observer, and return it as the scenario's traffic."""
+    """Have the in-cluster observer pod start sending the probe's requests, and return a handle to that traffic.
+
+    `ledger` is the ID that marks this traffic's orders in the database. It is empty for read-only traffic.
+    """
     run = system.observer.start(ProbePlan([probe], MAX_PROBE_RUN_S))
     spec = TrafficSpec(titles=_TITLES, writes_noun="sales", max_rate=_MAX_RATE_FACTOR * probe.rate)
     return Customers(run, ledger, probe.name, specification=spec, system=system)

@@ -11,7 +11,7 @@ class HelloDD(OnlineStore):
     """`OnlineStore` with its traffic and load hooks. They are in a subclass to avoid an import cycle."""
 
     def customers(self, doing: str) -> Traffic:
-        """Start the traffic of the step "customers are <doing>"."""
+        """Start background traffic for the activity `doing`, such as "buying", and return a handle to it."""
         return customers.start_customer_traffic(self, doing)
 
     load_plan = load.crowd

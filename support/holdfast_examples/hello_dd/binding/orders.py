@@ -135,6 +135,7 @@ def _reports_insufficient_stock(response: HttpResponse, pieces: int) -> bool:
 
 
 def _read_confirmed_orders(world: World, product: Product) -> list[Row]:
+    """Query the database for this product's confirmed orders, and return one row for each."""
     return store_of(world).stored(_CONFIRMED_ORDERS_QUERY, [product.id])
 
 

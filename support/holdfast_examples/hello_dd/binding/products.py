@@ -71,7 +71,7 @@ class ExistingProducts:
         if in_stock := [product for product in unclaimed if product.left >= pieces]:
             return in_stock
         levels = ", ".join(f"{product.id} has {product.left}" for product in unclaimed)
-        reason = levels or "the scenario uses every one already"
+        reason = levels or "this scenario already uses all products that the profile lists"
         raise Skipped(f"needs a product with {pieces} pieces left: {reason}. Restock one, or add one to own.products")
 
     @cached_property

@@ -49,7 +49,10 @@ class Report(RequestBatch):
 
 
 def request_report(world: World, days: int = 0, kind: str = "inventory_summary", attempts: int = 1) -> Report:
-    """Request a report that covers today and the next `days` days. It is expected to take at least `attempts`."""
+    """Request a stock report that covers today and the next `days` days, without waiting for its result.
+
+    `attempts` is the minimum number of times that later checks expect a worker to have started the job.
+    """
     system, requested_at = store_of(world), time.monotonic()
     start = system.cluster.now().date()
     request = api.report(start.isoformat(), (start + timedelta(days)).isoformat(), kind)
@@ -142,6 +145,7 @@ def _has_status(*statuses: str) -> ComplaintMatcher[HttpResponse]:
 
 
 def _is_completed_without_result(report: HttpResponse) -> bool:
+    """Return whether a report's status response says "completed" although it contains no result."""
     return report.json_field("status") == "completed" and not report.json_field("result")
 
 

@@ -60,7 +60,10 @@ def _product_problems(row: Row) -> list[str]:
     if int(row["wrong_totals"]):
         problems.append(f"{row['wrong_totals']} of {row['orders']} orders for {product} have a wrong total")
     if reserved > booked:
-        problems.append(f"{reserved - booked} pieces of {product} were reserved again for the same order")
+        duplicates = reserved - booked
+        problems.append(
+            f"{duplicates} pieces of {product} were reserved again for the same order (a duplicate reservation)"
+        )
     elif reserved < booked:
         problems.append(f"{booked - reserved} pieces of {product} have a reservation but still count as available")
     if booked > ordered:
@@ -68,5 +71,5 @@ def _product_problems(row: Row) -> list[str]:
             f"{booked - ordered} pieces of {product} never went back into stock after their order had failed"
         )
     elif booked < ordered:
-        problems.append(f"{ordered - booked} pieces of {product} are sold and not reserved")
+        problems.append(f"{ordered - booked} pieces of {product} are in confirmed orders but have no stock reservation")
     return problems

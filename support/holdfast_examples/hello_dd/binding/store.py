@@ -65,12 +65,16 @@ class OnlineStore(OnPostgresAndRedis):
         return problems
 
     def stored(self, statement: str, params: Sequence[Any] = ()) -> list[Row]:
-        """Run a query on the primary, and return its rows. Raises SqlError, or Unknown if there is no database."""
+        """Run SQL on the primary database, and return the rows. Raises SqlError, or Unknown if there is no
+        database.
+        """
         require_capabilities(self.profile, "store_tables")
         return self.sql.ask(self.database.leader_address, statement, params)
 
     def look_up(self, order_id: str) -> HttpRequest:
-        """Build the request that reads an order. Raises Skipped if the store has no such endpoint."""
+        """Build the request that reads an order. Raises Skipped if the profile says that the API has no
+        such endpoint.
+        """
         require_capabilities(self.profile, "order_look_up")
         return api.get_order(order_id)
 
@@ -117,6 +121,7 @@ class OnlineStore(OnPostgresAndRedis):
 
     @cached_property
     def _existing_products(self) -> ExistingProducts:
+        """The products that the profile lists for use when holdfast cannot create new ones."""
         return ExistingProducts(self, self.own.products)
 
     def _audit_at_end(self, products: list[Product]) -> list[Product]:
@@ -146,7 +151,7 @@ class OnlineStore(OnPostgresAndRedis):
             lambda _: stock_audit.read(self.stored, self._audited_ids),
             stock_audit.is_consistent(),
             _SETTLE_S,
-            "Stock and orders do not add up",
+            "The reserved stock or the order totals do not match the confirmed orders",
         )
 
 

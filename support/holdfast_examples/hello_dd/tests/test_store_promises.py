@@ -218,10 +218,10 @@ BOOKS: Mapping[str, Any] = {
 @pytest.mark.parametrize(
     ("change", "message"),
     [
-        ({"reserved": 4}, "2 pieces of acc-1 were reserved again for the same order"),
+        ({"reserved": 4}, "2 pieces of acc-1 were reserved again for the same order (a duplicate reservation)"),
         ({"reserved": 4, "booked": 4}, "2 pieces of acc-1 never went back into stock after their order had failed"),
         ({"reserved": 0}, "2 pieces of acc-1 have a reservation but still count as available"),
-        ({"booked": 0, "reserved": 0}, "2 pieces of acc-1 are sold and not reserved"),
+        ({"booked": 0, "reserved": 0}, "2 pieces of acc-1 are in confirmed orders but have no stock reservation"),
         ({"wrong_totals": 1}, "1 of 1 orders for acc-1 have a wrong total"),
         ({"not_reserved": 1}, "confirmed without a matching reservation"),
     ],

@@ -130,7 +130,7 @@ class Dependency:
         async for attempt in attempts:
             with attempt:
                 return await self._attempt(response_model, call, until, attempt.retry_state.attempt_number)
-        raise AssertionError("every attempt returns or raises")
+        raise AssertionError("unreachable: the retry loop ended without a result or an exception")
 
     async def _attempt(self, response_model: type[M], call: _Call, deadline: float, attempt_number: int) -> M:
         """Make one attempt through the circuit breaker, record its outcome, and return the parsed response."""
@@ -196,7 +196,9 @@ class _BreakerListener(CircuitBreakerListener):
         BREAKER.labels(cb.name).set(STATES[new_state.name])
         if old_state.name != new_state.name:  # a late failure reopens a breaker that is already open
             log_fields = {"dependency": cb.name, "from": old_state.name, "to": new_state.name}
-            log.event("breaker", f"{cb.name} is {new_state.name}", logging.WARNING, **log_fields)
+            log.event(
+                "breaker", f"the circuit breaker for {cb.name} is now {new_state.name}", logging.WARNING, **log_fields
+            )
 
 
 def client_with_breaker(settings: StoreSettings, name: str, url: str) -> Dependency:

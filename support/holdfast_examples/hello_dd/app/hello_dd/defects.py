@@ -48,7 +48,7 @@ async def one_by_one(product_ids: list[str], load_page: Callable[[str], Awaitabl
 
 
 def is_fiftieth() -> bool:
-    """Return True on every fiftieth call, to choose the new products that get lost."""
+    """Return True on every fiftieth call. A deliberate defect uses this to lose one in fifty new products."""
     return next(_new_product_counter) % 50 == 0
 
 

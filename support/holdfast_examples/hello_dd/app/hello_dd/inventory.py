@@ -134,7 +134,7 @@ class Inventory:
             if refusal.status < 500:
                 log.event("reservation_refused", refusal.message, logging.WARNING, repeated=False, **log_fields)
             raise
-        log.event("stock_reserved", "pieces are set aside", repeated=reserved.repeated, **log_fields)
+        log.event("stock_reserved", "reserved stock for an order", repeated=reserved.repeated, **log_fields)
         return model_response(reserved)
 
     async def release(self, request: Request) -> Response:
@@ -149,7 +149,13 @@ class Inventory:
                     connection, reservation, "RELEASE", quantity, products[0].reserved_stock - quantity
                 )
         log_fields = reservation.model_dump(by_alias=False)
-        log.event("stock_released", "pieces are given back", quantity=quantity, repeated=already_released, **log_fields)
+        log.event(
+            "stock_released",
+            "released an order's reserved stock",
+            quantity=quantity,
+            repeated=already_released,
+            **log_fields,
+        )
         return model_response(Released(released=quantity))
 
 
@@ -195,6 +201,7 @@ async def _get_product(connection: AsyncConnection[DictRow], requested_id: str) 
 
 
 def _first_or_404(products: list[Product], requested_id: str) -> Product:
+    """Return the first product. Raises a 404 `ServiceError` that names `requested_id` if the list is empty."""
     if not products:
         raise ServiceError(404, "product_not_found", "There is no such product.", productId=requested_id)
     return products[0]

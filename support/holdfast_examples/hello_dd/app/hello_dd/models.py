@@ -159,6 +159,7 @@ class Item(ApiModel):
 
 
 def _reject_duplicate_products(items: list[Item]) -> list[Item]:
+    """Return an order's items unchanged. Raises a validation error if a product appears twice."""
     if len({item.product_id for item in items}) < len(items):
         raise PydanticCustomError("named_twice", "Each product may be named only once.")
     return items
@@ -208,6 +209,7 @@ class ReportOrder(ApiModel):
     @field_validator("end_date")
     @classmethod
     def _reject_end_before_start(cls, end: date, info: ValidationInfo) -> date:
+        """Return a report's end date unchanged. Raises a validation error if it is before the start date."""
         if end < info.data.get("start_date", end):
             raise PydanticCustomError("too_early", "The end is before the start.")
         return end

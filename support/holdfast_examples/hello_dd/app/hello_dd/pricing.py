@@ -63,6 +63,7 @@ class Pricing:
 
 
 async def _find_prices(connection: AsyncConnection[DictRow], product_ids: list[str]) -> list[Price]:
+    """Read these products' prices from the database. Products without a price are left out."""
     cursor = await connection.execute("SELECT * FROM pricing.prices WHERE product_id = ANY(%s)", [product_ids])
     return [Price.model_validate(row) for row in await cursor.fetchall()]
 

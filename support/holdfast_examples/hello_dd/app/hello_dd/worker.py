@@ -36,7 +36,7 @@ SHUTDOWN_GRACE_S = 3.0  # for running reports to finish at shutdown; the next wo
 REQUEUE_LOCK_ID = (
     20_260_102  # the ID of the advisory lock for retrying stalled jobs; it must differ from that in jobs.py
 )
-REPORTS = Counter("report_jobs_total", "Reports by what became of them", ["status"])
+REPORTS = Counter("report_jobs_total", "Finished report jobs by final status", ["status"])
 
 
 class Settings(StoreSettings):
@@ -85,7 +85,7 @@ class Reports:
             return  # another worker has finished it
         with _original_request_context(row, "report"):
             log_fields = {"job_id": job_id, "attempt": row["attempts"]}
-            log.event("report_started", "a report is being made", **log_fields)
+            log.event("report_started", "started generating a stock report", **log_fields)
             if sabotaged("acked-first"):
                 await self._finish_attempt(row, "completed")
             try:
@@ -99,7 +99,7 @@ class Reports:
                 log.event("report_failed", refusal.message, logging.ERROR, **log_fields)
             else:
                 await self._finish_attempt(row, "completed", result=result.model_dump(mode="json"))
-                log.event("report_finished", "a report is complete", **log_fields)
+                log.event("report_finished", "finished generating a stock report", **log_fields)
 
     async def _start_attempt(self, job_id: str) -> DictRow | None:
         """Mark a job as running, count the attempt, and return its row. Return None if the job is already finished."""
@@ -187,7 +187,7 @@ class Orders:
             return
         async with self._database.transaction() as connection:
             await connection.execute("UPDATE orders.orders SET compensated = true WHERE order_id = %s", [order_id])
-        message = "an order that was left behind holds nothing any more"
+        message = "released the reserved stock of a failed or rejected order"
         log.event("order_recovered", message, logging.WARNING, order_id=order_id)
 
 

@@ -33,7 +33,7 @@ TIMEOUT_FACTOR = 3  # an order's reservations and prices may together take this 
 DUPLICATE_WAIT_S = 2.0  # how long an order waits for an earlier one with the same idempotency key
 POLL_INTERVAL_S = 0.1  # the poll interval during that wait
 UNAVAILABLE = "orders_unavailable"
-ORDERS = Counter("business_orders_created_total", "Orders by what became of them", ["status"])
+ORDERS = Counter("business_orders_created_total", "Orders by final status", ["status"])
 # Whether the error is a 4xx -> the order's status, the log event and the log level.
 ABORT_OUTCOMES = {
     True: ("REJECTED", "order_refused", logging.WARNING),
@@ -135,6 +135,7 @@ class Orders:
         await self._inventory.call(Reserved, "POST", "/api/v1/stock/reserve", until=deadline, body=reservation)
 
     async def _fetch_price(self, item: Item, deadline: float) -> Price:
+        """Get an item's unit price from the price service. `deadline` is a `time.monotonic()` value."""
         route = "/api/v1/prices/{product_id}"
         return await self._pricing.call(Price, "GET", route, until=deadline, product_id=item.product_id)
 
