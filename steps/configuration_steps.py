@@ -13,10 +13,7 @@ from holdfast.scenario.world import BehaveContext
 
 @when("a program that {demand:Demand} is started")
 def program_is_started(context: BehaveContext, demand: str) -> None:
-    """Try to create a pod with the CPU and memory that `demand` describes, to test the namespace's quota and limits.
-
-    The pod never runs.
-    """
+    """Test the namespace's quota by trying to create a pod with these CPU and memory needs. The pod never runs."""
     context.world.things.put(quota.try_to_create_pod(context.world, demand))
 
 
@@ -52,7 +49,5 @@ def no_secret_can_be_read(context: BehaveContext, place: str) -> None:
 
 @then("every instance uses {what:Used}")
 def every_instance_uses(context: BehaveContext, what: str) -> None:
-    """Every running pod uses the current settings, or gets its password from the expected source. `what`
-    says which.
-    """
+    """Every running pod has the current settings, or gets its password from the expected source."""
     uses.assert_pods_use(context.world, what)

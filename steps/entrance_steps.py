@@ -17,10 +17,7 @@ def customers_open_shop(context: BehaveContext, number: int, name: str) -> None:
 
 @when("customers visit the website through every entrance")
 def customers_visit_website(context: BehaveContext) -> None:
-    """Request the website through each ingress node, ten times for each of the website's pods.
-
-    Every response must be the same page that the public address returns.
-    """
+    """Request the website through each ingress node, ten times per pod. Expect the page of its public address."""
     visits = ingress_nodes.request_at_every_address(context.world.installation)
     context.world.things.put(visits)
     outside.require_reachable_from_outside(context.world.installation, visits.pages.values())

@@ -68,10 +68,7 @@ def _hits_of_late_calls(_: World, service: str, span: Duration, **__: object) ->
 
 @given("one machine that may be switched off carries {load:Load}", hits=hits_of_step_arguments)
 def machine_carries_load(context: BehaveContext, load: Callable[[World], None]) -> None:
-    """Choose the node that a later step will fail, and make sure that it runs the pods which the step names.
-
-    `load` is the function that does so. It may move pods there or switch the database's primary over.
-    """
+    """Choose the node that a later step will fail. If needed, move the named pods or the database primary there."""
     load(context.world)
 
 
@@ -83,10 +80,7 @@ def calls_can_be_disturbed(context: BehaveContext, service: str) -> None:
 
 @when("{victim:Victim} {loss:Loss}", hits=hits_of_step_arguments)
 def victim_is_lost(context: BehaveContext, victim: Victim, loss: str) -> None:
-    """Inject a one-time fault, such as a crash, or undo one. Background traffic continues.
-
-    `victim` is the target, such as "the leading database". `loss` is the event, such as "is killed without warning".
-    """
+    """Inject a one-time fault or undo one, as in "the leading database" (victim) "is killed without warning"."""
     # "the leading database is killed without warning" calls `lose_leader` in failover/failures.py with PodLoss.KILL.
     victim.inject_one_off(context.world, loss)
 
@@ -127,10 +121,7 @@ def victim_is_in_trouble(context: BehaveContext, victim: Victim, trouble: str, s
 
 @when("{victim:Victim} {trouble:Trouble} for up to {span:Duration}", hits=hits_of_step_arguments)
 def victim_is_in_trouble_until_judged(context: BehaveContext, victim: Victim, trouble: str, span: Duration) -> None:
-    """Inject the fault named `trouble`, such as a hang, into the target `victim`.
-
-    It ends after `span`, or as soon as a later step has checked its effect.
-    """
+    """Inject the named fault into the target. It ends after `span`, or once a later step has checked its effect."""
     inject_timed_fault(context.world, lambda: victim.inject_timed(context.world, trouble, span), up_to=True)
 
 
@@ -142,7 +133,5 @@ def service_answers_late(context: BehaveContext, service: str, late: Duration, s
 
 @when("the {service:Part} answers {late:Duration} late for up to {span:Duration}", hits=_hits_of_late_calls)
 def service_answers_late_until_judged(context: BehaveContext, service: str, late: Duration, span: Duration) -> None:
-    """Add latency to every call to the service. This ends after `span`, or once a later step has checked
-    its effect.
-    """
+    """Delay every call to the service. This ends after `span`, or once a later step has checked its effect."""
     inject_timed_fault(context.world, lambda: proxy_faults.delay(context.world, service, late, span), up_to=True)

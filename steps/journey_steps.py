@@ -10,29 +10,20 @@ from holdfast.scenario.world import BehaveContext
 
 @given("again and again {who:Somebody} {action:SiteAction}")
 def somebody_keeps_doing(context: BehaveContext, who: str, action: str) -> None:
-    """Keep repeating a website action from the profile in the background, as many simulated customers.
-
-    Each starts with the state that the customer `who` has built up in earlier steps.
-    """
+    """Keep repeating a website action from the profile in the background, as many copies of this customer."""
     customers.repeat_actions(context.world, who, action, context.table)
 
 
 @given("{who:Somebody} {action:SiteAction}")
 @when("{who:Somebody} {action:SiteAction}")
 def somebody_does(context: BehaveContext, who: str, action: str) -> None:
-    """As the customer `who`, send the HTTP requests that the profile defines for `action`, and check the responses.
-
-    If the step has a table, do this once per row.
-    """
+    """As this customer, send and check the requests of this action from the profile (per table row, if any)."""
     customers.assert_actions_succeed(context.world, who, action, context.table)
 
 
 @then("{who:Somebody} {action:SiteAction}")
 def somebody_sees(context: BehaveContext, who: str, action: str) -> None:
-    """As the customer `who`, send the HTTP requests that the profile defines for `action`, and check the responses.
-
-    If the step has a table, do this once per row.
-    """
+    """As this customer, send and check the requests of this action from the profile (per table row, if any)."""
     customers.assert_actions_succeed(context.world, who, action, context.table)
 
 

@@ -17,10 +17,7 @@ from holdfast.scenario.world import BehaveContext
 @when("{subject:Subject} is looked up")
 @when("{subject:Subjects} are looked up")
 def subject_is_looked_up(context: BehaveContext, subject: LookUp) -> None:
-    """Read the part of the system that the step names, such as its health check, and keep the result for later steps.
-
-    `subject` is the function that reads it. Nothing is changed.
-    """
+    """Read the named part of the system, such as its health check, and keep the result for later steps."""
     context.world.things.put(subject(context.world))
 
 
@@ -52,10 +49,7 @@ def service_was_left_alone(context: BehaveContext, service: str) -> None:
 
 @then("only the first {number:Count} requests reach the {service:Part}")
 def only_first_requests_arrive(context: BehaveContext, number: int, service: str) -> None:
-    """The first `number` requests each caused one call to the service, and later requests caused none.
-
-    This is what happens when a circuit breaker opens.
-    """
+    """The first requests each cause one call to the service, and later ones none, as when a circuit breaker opens."""
     call_counts.assert_called_for_first_only(context.world, service, number)
 
 
@@ -85,9 +79,7 @@ def there_is_one_leader(context: BehaveContext) -> None:
 
 @then("its address always leads to a server that takes changes")
 def address_leads_to_leader(context: BehaveContext) -> None:
-    """Open several new connections to an external database or cache, and check that each reaches a writable
-    primary.
-    """
+    """Each of several new connections to an external database or cache reaches a writable primary."""
     external_store.require_primary_at_address(context.world.things.get(health_checks.InspectedPrimary).store)
 
 

@@ -59,29 +59,20 @@ def copies_refuse_changes(context: BehaveContext) -> None:
 
 @given("a program on this machine keeps writing to the leading database")
 def somebody_writes_beside_leader(context: BehaveContext) -> None:
-    """Start a background client that keeps writing directly to the PostgreSQL primary.
-
-    The client runs on the primary's node, so it can still write when that node is partitioned from the others.
-    """
+    """Start a client on the primary's node that keeps writing to the primary, even during a network partition."""
     system = context.world.installation
     writer.start_member_writer(system, context.world.traffic, system.database.leading_pod())
 
 
 @given("data has been saved in the database for one round of its backup")
 def data_has_been_saved(context: BehaveContext) -> None:
-    """Prepare a restore test: write test rows until the database's backup should contain some of them.
-
-    If backups run only rarely, do not wait for the next one.
-    """
+    """Write test rows until the database's backup should have some. If backups are rare, do not wait for one."""
     drill.Drill.begin(context.world)
 
 
 @when("the backup as it is now is restored beside the live database", hits=drill.hits)
 def backup_is_restored(context: BehaveContext) -> None:
-    """Restore the current backup into an isolated, temporary database.
-
-    Writes that have not been backed up by this moment count as lost.
-    """
+    """Restore the backup into an isolated, temporary database. Writes that are not yet backed up count as lost."""
     context.world.things.get(drill.Drill).make_copy()
 
 
@@ -99,10 +90,7 @@ def copy_answers_as_agreed(context: BehaveContext) -> None:
 
 @then("the copy has everything that was confirmed until {limit:Duration} before")
 def copy_has_everything(context: BehaveContext, limit: Duration) -> None:
-    """Check the recovery point objective: the restored database lacks at most the last `limit` of confirmed writes.
-
-    The backup schedule must guarantee that too, and no table may have been restored empty.
-    """
+    """The restore lost no table's contents and no write older than `limit`, and the backup schedule ensures that."""
     context.world.things.get(drill.StartedRestore).require_within_rpo(limit)
 
 

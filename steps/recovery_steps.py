@@ -20,10 +20,7 @@ from holdfast.scenario.world import BehaveContext, World
 
 @then("customers {are_back:Back} again within {limit:Duration}")
 def customers_are_back(context: BehaveContext, are_back: str, limit: Duration) -> None:
-    """The downtime that customers saw was at most `limit`.
-
-    Probes give a lower and an upper bound for the downtime. The step passes only if both are within the limit.
-    """
+    """The downtime that customers saw is within the limit, even at the upper bound of the measurement."""
     judged = incident_of(context.world).judge(limit)
     headline = f"Customers {are_back} again within {limit}: {judged.verdict.reason}"
     expect(judged, keeps_the_promise(f"customers served within {limit}", figure_told=True), headline)
@@ -51,10 +48,7 @@ def another_member_leads_in_time(context: BehaveContext, store: str, limit: Dura
 
 @then("the {store:Store} accepts new data again within {limit:Duration}")
 def store_accepts_data_again(context: BehaveContext, store: str, limit: Duration) -> None:
-    """The data store confirms writes again within `limit` after the fault.
-
-    If the fault took away a cache's replicas, the time counts from their return.
-    """
+    """Writes succeed again within `limit` after the fault. For a cache that lost its replicas: after they return."""
     failover.require_writes_resume(context.world, store, limit)
 
 
@@ -99,10 +93,7 @@ def confirmed_things_are_there(context: BehaveContext) -> None:
 
 @then("the {kept:Keepsake} is still there")
 def keepsake_is_still_there(context: BehaveContext, kept: Callable[[World], Comparison]) -> None:
-    """Data that an earlier step saved, such as a shopping basket, is unchanged.
-
-    `kept` reads the data again and compares it. For a data store, it also checks guarantees such as order.
-    """
+    """Data that an earlier step saved is unchanged. A data store's other guarantees, such as order, also hold."""
     comparison = kept(context.world)
     expect(comparison, has_no_differences(), comparison.headline)
 
@@ -133,18 +124,13 @@ def no_instance_was_taken_out(context: BehaveContext) -> None:
 
 @then("the {part:Part} is taken out of service within {limit:Duration}")
 def part_is_taken_out(context: BehaveContext, part: str, limit: Duration) -> None:
-    """Within the limit, Kubernetes stops routing requests to all pods of this workload, since none of them
-    can work.
-    """
+    """Kubernetes stops routing requests to this workload's pods in time, since none of them can work."""
     hung_pod.assert_all_out_of_service(context.world, part, limit)
 
 
 @then("every part that stores no data runs on another machine")
 def parts_have_moved(context: BehaveContext) -> None:
-    """After a node failure, its stateless pods run on other nodes within the time that their settings allow.
-
-    Pods that must wait for the failed node are only reported.
-    """
+    """The failed node's stateless pods were rescheduled in time. Pods that must wait for it are only reported."""
     nodes.assert_rescheduled(context.world)
 
 

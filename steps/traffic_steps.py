@@ -41,10 +41,7 @@ def no_part_needs_more_memory(context: BehaveContext) -> None:
 
 @given("data is being saved in the {store:Store} all the time")
 def data_is_saved(context: BehaveContext, store: str) -> None:
-    """Keep writing to the data store in the background, also during faults.
-
-    A write to a cache counts as confirmed only once a replica has it too.
-    """
+    """Keep writing to the data store in the background. A cache write counts as confirmed once a replica has it."""
     traffic_guard.start_traffic(context.world, begin_writing(find_any_store(context.world.installation, store)))
 
 

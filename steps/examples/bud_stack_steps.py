@@ -49,19 +49,13 @@ def customer_keeps_asking(context: Context) -> None:
 @when("a stranger {does:OfStranger}")
 @when("the operator {does:OfOperator}")
 def person_acts(context: Context, does: PlatformAction) -> None:
-    """Call `does`, which performs the user action that the step names, and keeps its result for later steps.
-
-    If the action starts a workflow, such as a model deployment, later steps call that "the work".
-    """
+    """Perform the named user action and keep its result. If it starts a workflow, later steps call it "the work"."""
     does(platform_of(context.world))
 
 
 @then("the same request is accepted {proviso:Proviso}", formerly="it is accepted {proviso:Proviso}")
 def it_is_accepted(context: Context, proviso: str) -> None:
-    """Repeat the rejected request with the correction that `proviso` names, and check that it now succeeds.
-
-    This keeps a platform that rejects everything from passing.
-    """
+    """The rejected request succeeds once it is corrected, so a platform that rejects everything cannot pass."""
     checks.assert_accepted(context.world, proviso)
 
 
@@ -116,10 +110,7 @@ def only_customer_gets_mail(context: Context) -> None:
 
 @then("access and session end at the agreed times, give or take {slack:Duration}")
 def sessions_end_in_time(context: Context, slack: Duration) -> None:
-    """Each login token still works `slack` before its expiry time, and is rejected `slack` after it.
-
-    A "remember me" session must outlast an ordinary one.
-    """
+    """Login tokens work until `slack` before expiry and fail `slack` after it. "Remember me" sessions stay valid."""
     problems = sessions.check_lifetimes(
         platform_of(context.world), context.world.things.get(sessions.SessionPair), slack
     )
@@ -149,10 +140,7 @@ def no_secret_is_kept(context: Context) -> None:
 
 @then("every good question is answered by the right model")
 def questions_are_answered(context: Context) -> None:
-    """Every valid inference request got its response from the AI model that it addressed.
-
-    So that no running model goes unchecked, first send a request to each one that has had none.
-    """
+    """Each valid inference request was served by the AI model it addressed. Unused models get a test request first."""
     questions = inference_requests.collect_valid_inferences(platform_of(context.world))
     expect(
         questions,
@@ -163,10 +151,7 @@ def questions_are_answered(context: Context) -> None:
 
 @then("the usage shows every question exactly once within {limit:Duration}")
 def usage_is_complete(context: Context, limit: Duration) -> None:
-    """Each inference request has exactly one usage record, which matches the usage that the model itself counted.
-
-    After a fault, `limit` counts from the fault's end.
-    """
+    """Each inference request has exactly one correct usage record. After a fault, `limit` counts from its end."""
     usage.assert_recorded(context.world, limit)
 
 
@@ -248,17 +233,14 @@ def health_names_both(context: Context, one: str, other: str) -> None:
 @given("the operator has added {order:Order}")
 @given("the operator has deployed {order:Order}")
 def operator_has_ordered(context: Context, order: orders.FormFiller) -> None:
-    """Add a cluster or deploy a model, and wait until that is done. `order` fills in the platform's setup wizard.
-
-    A model is deployed to the scenario's cluster, and the customer gets an API key for it.
-    """
+    """Add a cluster or deploy a model, and wait until that is done. The customer gets an API key for a model."""
     system = platform_of(context.world)
     orders.submit_and_wait(system, order(system))
 
 
 @given("the operator has filled in the form for {order:Order}")
 def operator_has_filled_in(context: Context, order: orders.FormFiller) -> None:
-    """Fill in the platform's wizard for adding a cluster or model, by calling `order`. Do not submit it."""
+    """Fill in the platform's wizard for adding this cluster or model, without submitting it."""
     system = platform_of(context.world)
     system.current_workflows = order(system)
 
@@ -292,7 +274,7 @@ def work_has_come_far(context: Context, reached: Callable[[WorkflowState], bool]
 
 @when("the application gets {deliver:Messages}")
 def application_gets_messages(context: Context, deliver: PlatformAction) -> None:
-    """Call `deliver` to send the application test messages about the current workflow, the same way as real ones."""
+    """Send the application these test messages about the current workflow, by the same route as real ones."""
     deliver(platform_of(context.world))
 
 
@@ -310,10 +292,7 @@ def work_is_completed(context: Context, limit: Duration) -> None:
 
 @then("the operator is told within {limit:Duration} that {cause:Cause}")
 def operator_is_told(context: Context, limit: Duration, cause: progress.ExpectedFailure) -> None:
-    """The current workflow, such as a model deployment, fails and shows this cause.
-
-    The failing workflow step must report it within `limit` after starting, and no later step may run.
-    """
+    """The workflow fails and stops. Its failing step shows this cause within `limit` after that step started."""
     progress.assert_failed(context.world, limit, cause)
 
 
@@ -348,10 +327,7 @@ def it_was_not_offered_early(context: Context) -> None:
     formerly="it is really there, once and as it was entered",
 )
 def created_resource_exists_once(context: Context) -> None:
-    """The platform's lists and databases already have the new model or cluster, exactly once and as entered.
-
-    A model must run only in the cluster that was chosen for it.
-    """
+    """The platform's lists and databases have the new model or cluster once. A model runs only where requested."""
     problems = verification.verify_results(platform_of(context.world))
     expect(
         problems,
@@ -377,10 +353,7 @@ def work_was_started_once(context: Context) -> None:
 
 @then("application, database, gateway and cluster agree within {limit:Duration} which models run")
 def components_list_same_models(context: Context, limit: Duration) -> None:
-    """After the last workflow, the application, database, gateway and cluster all list the same running models.
-
-    holdfast then adds a stray model, to prove that the comparison detects a mismatch.
-    """
+    """All four components list the same running models. A stray model is then added, to prove the check can fail."""
     verification.assert_agreement(context.world, limit)
 
 
@@ -406,10 +379,7 @@ def work_goes_on(context: Context, limit: Duration) -> None:
     formerly="the form is where it was, or has failed with the reason",
 )
 def form_is_not_lost(context: Context) -> None:
-    """After a fault, the model deployment wizard still waits for input, or has failed saying that a service is down.
-
-    It must not show a deployment as running that no service is processing.
-    """
+    """After a fault, the deployment wizard still waits for input, or has failed saying that a service is down."""
     problems = disruptions.check_form_state(platform_of(context.world))
     reason = "After the fault, the deployment wizard should be on the same page or show the cause, but does neither"
     expect(
@@ -439,11 +409,7 @@ def messages_are_set_aside(context: Context, limit: Duration) -> None:
 
 @then("{complaints:Truth} within {limit:Duration}")
 def platform_shows(context: Context, complaints: Callable[[Platform], list[str]], limit: Duration) -> None:
-    """Within the limit, the platform reports the model or cluster status that the step names.
-
-    `complaints` returns the differences from that status. A failed model must also lose its gateway route, and other
-    clusters must stay available.
-    """
+    """The platform reports the named model or cluster status in time. `complaints` lists any differences from it."""
     disruptions.assert_state_shown(context.world, complaints, limit)
 
 

@@ -250,10 +250,7 @@ def only_one_service_is_broken(context: Context, service: str) -> None:
     formerly="customers look at goods, mistype, and buy what is there and what is not",
 )
 def customers_send_mixed_requests(context: Context) -> None:
-    """Send rounds of valid and invalid page requests and orders, until the product is sold out.
-
-    Keep the gateway's counter readings and the expected log entries for later steps.
-    """
+    """Send valid and invalid page requests and orders until the product sells out, reading the gateway's metrics."""
     counter_readings, expected_logs = mixed_traffic.send_mixed_requests(context.world)
     context.world.things.put(counter_readings)
     context.world.things.put(expected_logs)

@@ -21,10 +21,7 @@ from holdfast_examples.persys_cloud.binding.operating import (
 
 @given("workloads are running on every server")
 def every_server_has_workloads(context: Context) -> None:
-    """Start workloads on every server. Later steps call the last server "this server".
-
-    One of that server's workloads cannot be scheduled on any other.
-    """
+    """Start workloads on every server. The last server, called "this server", gets one that can run nowhere else."""
     servers.fill_every_server(context.world)
 
 
@@ -63,10 +60,7 @@ def workloads_come_and_go(context: Context, number: int) -> None:
 
 @then("only {who:Unable} is not ready, and it names what is missing")
 def only_one_is_unready(context: Context, who: tuple[str, str]) -> None:
-    """Only the pod that lacks a dependency is not ready, and its status page names that dependency.
-
-    `who` identifies the component and the dependency. Pods that were started earlier must stay ready.
-    """
+    """Only the pod that lacks a dependency is unready, and it says which. `who` is (component, dependency)."""
     component_health.assert_only_affected_pod_unready(context.world, who)
 
 
@@ -84,10 +78,7 @@ def schedulers_are_listed(context: Context, limit: Duration) -> None:
 
 @then("every gateway uses {source:Source} within {limit:Duration}")
 def gateways_use(context: Context, source: str, limit: Duration) -> None:
-    """Every gateway reports that it finds the schedulers through `source`, such as DNS, and accepts an order.
-
-    With DNS, the DNS server must also have received the gateway's queries.
-    """
+    """Every gateway finds the schedulers through this discovery source, such as DNS, and accepts an order."""
     service_discovery.assert_discovery_source(context.world, source, limit)
 
 
@@ -239,10 +230,7 @@ def last_orders_are_as_quick(context: Context, share: Decimal) -> None:
     formerly="the figures show exactly these requests, workloads and repairs",
 )
 def metrics_match_activity(context: Context) -> None:
-    """The counters of requests, workloads and automatic container repairs rose by exactly what the scenario caused.
-
-    They are summed over all pods. A missing metric is not treated as zero.
-    """
+    """The counters of requests, workloads and container repairs exist, and rose by exactly the scenario's activity."""
     metric_checks.assert_metrics_match_activity(context.world)
 
 

@@ -201,10 +201,7 @@ def repairs_are_counted(context: Context) -> None:
 
 @then("for {span:Duration} the other workloads are left alone")
 def others_are_left_alone(context: Context, span: Duration) -> None:
-    """During `span`, the platform does not repair or replace the workloads that the fault did not affect.
-
-    Those that run must keep responding. Containers that the platform did not start must remain too.
-    """
+    """The platform does not repair, replace or disrupt unaffected workloads, or containers that it did not start."""
     bystanders.assert_undisturbed(context.world, span)
 
 

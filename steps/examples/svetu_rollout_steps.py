@@ -57,10 +57,7 @@ def log_names_mistaken_shares(context: Context) -> None:
     formerly="the announced share of them is moved each time",
 )
 def announced_share_is_moved(context: Context) -> None:
-    """After each rollout change, the listings service served about the configured percentage of customers.
-
-    At 0% and 100% the share must be exact. Listings that belong to a shop must always stay with the monolith.
-    """
+    """The listings service serves about the set share of customers (exactly at 0% and 100%), and no shop listings."""
     matcher = rollout.route_configured_share()
     expect(
         context.world.things.get(rollout.RolloutResults),
