@@ -14,7 +14,10 @@ from holdfast.scenario.world import World
 
 
 def inject_timed_fault(world: World, begin: Callable[[], object], *, up_to: bool = False) -> None:
-    """Call `begin` to inject a fault whose duration the step states, and record whether it may end early."""
+    """Call `begin` to inject the fault of a step that says "for N seconds".
+
+    `up_to` means that the step says "for up to N seconds", so the fault may end early.
+    """
     injector = find_injector(world)
     already_open = list(injector.active_injections) if injector else []
     begin()

@@ -28,7 +28,7 @@ class ScenarioFaults:
         injector(self._world)
 
     def inject_once(self, fault: Fault, pods: Sequence[Pod], *, alongside: bool = False) -> None:
-        """Inject and end a fault that has no duration. Unlike `inject`, this starts no measurement of downtime.
+        """Inject an instantaneous fault, such as a crash. Unlike `inject`, this starts no measurement of downtime.
 
         `pods` may restart because of it. With `alongside`, the platform need not have recovered from an earlier fault.
         """

@@ -84,7 +84,10 @@ class Incident:
 
     @classmethod
     def of(cls, world: World) -> Self:
-        """Return the scenario's incident. Raise Unknown if there is none, or if it is not of this class."""
+        """Return the record of the fault that the scenario injected while traffic was running.
+
+        Raise Unknown if there is none, or if it is not an instance of this class.
+        """
         if not isinstance(world.incident, cls):
             raise Unknown(
                 f"this step does not apply to the fault that was injected: {world.incident.injection.fault.target}"
@@ -101,10 +104,10 @@ class Incident:
     def strike(
         self, fault: Fault, bar: RecoveryBudget = NOT_DERIVED, hit: Sequence[Pod] = (), *, alongside: bool = False
     ) -> Self:
-        """Inject the fault under traffic, and return this incident.
+        """Inject the fault while the test traffic runs, and return `self`.
 
-        `bar` is the recovery time that the settings allow. `hit` names the affected pods, and defaults to the primary.
-        With `alongside`, the system need not have recovered from an earlier fault.
+        `bar` is the recovery time that the platform's settings predict. `hit` lists the affected pods, by default the
+        primary. With `alongside`, the platform need not have recovered from an earlier fault.
         """
         system = self.system
         fault_injector = injector(self.world)
@@ -130,10 +133,10 @@ class Incident:
         figures: Sequence[ReportRow] = (),
         after: str = "",
     ) -> ExplainedVerdict:
-        """Decide whether the downtime was at most `limit` seconds at every endpoint. The worst endpoint decides.
+        """Wait for recovery, and return whether the downtime was at most `limit` seconds at every endpoint.
 
-        With `since`, the limit counts from that later moment, such as the end of the fault. The caller then supplies
-        the `causes` and `figures`, and `after` names the moment in the report.
+        The limit counts from `since` if that is given, for example from the end of the fault. In that case `after`
+        names that moment in the report, `causes` explain a failure, and `figures` are extra rows for the report.
         """
         self._await_evidence(limit, since)
         judgement = self._judge_endpoints(limit, since, after)
@@ -200,7 +203,10 @@ class Incident:
         return MeasuredEndpoint(title, measurement, verdict, attempts, self.fault_started_at, since, measure_again)
 
     def measure(self, probe: str, since: Moment | None = None) -> Measurement:
-        """Measure one probe's downtime. This stops the traffic, unless it is meant to continue after a verdict."""
+        """Measure the downtime that the named probe (a stream of test requests) saw, optionally only after `since`.
+
+        This stops the traffic, unless later steps still need it.
+        """
         journal = self.traffic.journal_for_verdict()
         return measure(
             journal,
@@ -212,7 +218,7 @@ class Incident:
         )
 
     def confirmed_after(self) -> list[Attempt]:
-        """Return the successful writes that started after the fault took effect and identify the responding member."""
+        """Return the successful test writes that began after the injection. Omit those whose server is unknown."""
         writes = self.traffic.attempts(*self.traffic.writers)
         return [write for write in writes if write.ok and write.answered_by and write.start >= self.injected_at]
 
@@ -248,7 +254,7 @@ class Incident:
 
     @property
     def _due_end(self) -> float:
-        """When the fault's duration is over, or when holdfast cut it short."""
+        """The time at which the fault is scheduled to end, or at which holdfast ended it early."""
         return min(self.ended_early_at, self.injected_at + self.injection.fault.seconds)
 
     def seconds_left(self, limit: float) -> float:
@@ -258,19 +264,28 @@ class Incident:
     # Waiting, while the traffic runs.
 
     def settle(self, limit: float = 0.0, since: Moment | None = None) -> None:
-        """Wait for enough successes after the fault, or after `since`. Give up well after the limit has passed."""
+        """Wait until requests succeed steadily again after the fault, or after the moment `since` if it is given.
+
+        `limit` is the allowed downtime in seconds. The wait gives up some time after that, without an error.
+        """
         start = since.latest if since else self.injected_at
         self.traffic.settle(start, limit + self.world.suite.limits.settle, self.is_impact_over)
 
     def stop_all(self, since: Moment | None = None) -> None:
-        """Stop every probe, once enough writes were confirmed after the last failure and after `since`."""
+        """Wait until requests succeed steadily again, and then stop all test traffic.
+
+        Only successes after `since` count. If it is None, those after the injection do.
+        """
         timeout = self.world.suite.limits.settle
         self.settle(timeout, since)
         self.traffic.fill_ledger(self.injected_at, timeout)
         self.traffic.stop_all()
 
     def await_end(self) -> None:
-        """Wait for the fault's duration, or only for its effect if it may end early, and then end it."""
+        """Wait until the fault's duration is over, and then revert it. This does not wait for recovery.
+
+        A fault that is allowed to end early is reverted as soon as it has had its full effect.
+        """
         fault_injector = injector(self.world)
         if self.injection not in fault_injector.active_injections:
             return
@@ -301,7 +316,10 @@ class Incident:
             return False
 
     def await_effect(self, within: float) -> bool:
-        """Wait until a lasting fault has shown its full effect. Return False if that takes its whole duration."""
+        """Wait up to `within` seconds for the fault's full effect, such as a failover. Return whether it was seen.
+
+        Subclasses override this so that a fault can end early. The default returns False at once.
+        """
         del within
         return False
 
@@ -310,7 +328,10 @@ class Incident:
         return seen.judge(limit, self.traffic.specification.min_successes)
 
     def extra_endpoints(self, ways: Sequence[MeasuredEndpoint], limit: float) -> Sequence[MeasuredEndpoint]:
-        """Return further endpoints that must meet the downtime limit, besides those already measured in `ways`."""
+        """Return more downtime measurements to compare with `limit`. By default there are none.
+
+        Subclasses override this. `ways` has the measurements that were already taken, one for each endpoint.
+        """
         del ways, limit
         return ()
 
@@ -320,7 +341,7 @@ class Incident:
         return self.causes
 
     def figures(self, limit: float) -> Sequence[ReportRow]:
-        """Return further rows for the report's table about the incident."""
+        """Return extra (label, value) rows for the report's table about the fault. By default there are none."""
         del limit
         return ()
 
@@ -329,7 +350,7 @@ class Incident:
         return self.causes
 
     def without_tolerated_losses(self, verdict: LedgerVerdict) -> LedgerVerdict:
-        """Return the result of the data loss check without the lost writes that the promise allows."""
+        """Remove acceptable losses from the result of the check for lost writes. By default, return it unchanged."""
         return verdict
 
 
@@ -338,7 +359,9 @@ class WorkloadIncident(Incident):
     """A fault in a workload, or in the calls to it, that involves no primary."""
 
     def explain(self, seen: Measurement, limit: float) -> Sequence[str]:
-        """Return what was wrong before the fault, followed by what is wrong with the workloads now."""
+        """Return likely causes of too much downtime: problems known before the fault, then the workloads'
+        current ones.
+        """
         del seen, limit
         causes = [*self.causes, *record_causes(self.world, self.known_downtime_causes)]
         for workload in self.system.workloads:
@@ -347,7 +370,7 @@ class WorkloadIncident(Incident):
 
 
 def incident_of(world: World) -> Incident:
-    """Return the scenario's incident. Raise Unknown if no fault was injected under traffic."""
+    """Return the record of the fault that was injected while traffic was running. Raise Unknown if there is none."""
     return cast(Incident, world.incident)
 
 
@@ -359,10 +382,10 @@ def inject_workload_fault(
     alongside: bool = False,
     aftermath: Callable[[float], Sequence[str]] = lambda _: (),
 ) -> Injection:
-    """Inject a fault that involves no primary. `hit` may be empty, as for a fault in the calls between two services.
+    """Inject a fault that is not aimed at a store's primary. If traffic is running, start measuring the downtime.
 
-    Under traffic, it becomes the scenario's incident. But if an earlier fault still lasts, the downtime keeps counting
-    from that one. With `alongside`, the system need not be healthy first.
+    If an earlier fault is still active, the downtime keeps counting from that one. `hit` lists the affected pods, and
+    may be empty. With `alongside`, the platform need not be healthy first.
     """
     traffic = world.find_traffic()
     fault_injector = injector(world)
@@ -392,7 +415,7 @@ def judge_after_end(incident: Incident, limit: float) -> ExplainedVerdict:
 
 def await_expiry(world: World, expires_at: float) -> None:
     """Wait until shortly after a fault expires. `expires_at` is on the runner's clock."""
-    wait_until(world, expires_at + _GRACE_S, "The fault does not end")
+    wait_until(world, expires_at + _GRACE_S, "The wait for the fault's scheduled end did not finish")
 
 
 def wait_until(world: World, moment: float, reason: str) -> None:

@@ -31,7 +31,9 @@ class Component(Protocol):
         """Return what is wrong with the component now, or an empty list if it is healthy."""
 
     def unsettled(self, deadline: Deadline) -> list[str]:
-        """Return the transient problems that must clear before a fault. Bad settings are checked elsewhere."""
+        """Return the temporary problems that must clear before a fault is injected. Empty if the component
+        is stable.
+        """
 
 
 class FaultSession(Protocol):
@@ -116,7 +118,9 @@ class Suite:
     leftover_notices: Sequence[str] = ()  # notices of the test data that earlier runs have left
 
     def check_lease(self) -> None:
-        """Raise Refusal once the Lease is lost or a stop condition has tripped: later observations prove nothing."""
+        """Raise Refusal if the run must stop: it has lost its Lease, or a stop condition in the profile was
+        violated.
+        """
         self.stop.raise_if_stopped()
         if self.faults.cached_value:
             self.faults.cached_value.check_lease()
@@ -135,4 +139,7 @@ class ScenarioScope(Protocol):
     clean_ups: CleanUps
 
     def register(self, name: str, action: Callable[[], None], *, keepable: bool | None = None) -> None:
-        """Register a clean-up for the end of the scenario. A `keepable` one only removes test data."""
+        """Register `action` to run at the end of the scenario.
+
+        Set `keepable` if it only removes test data. It is then skipped when the user asks to keep that data.
+        """

@@ -43,32 +43,35 @@ class Things:
         self._known: dict[tuple[type, str], Any] = {}
 
     def put(self, thing: object, name: str = "") -> None:
-        """Store an object as the latest of its class, and under its name if it has one."""
+        """Store an object for later steps of the scenario. They look it up by its class, and optionally by `name`."""
         for key in {(type(thing), ""), (type(thing), name)}:
             self._known.pop(key, None)  # so that the latest comes last
             self._known[key] = thing
 
     def latest(self, kind: type[T]) -> T:
-        """Return the latest object of this class or of a subclass. Raise Unknown if there is none."""
+        """Return the object of this class or a subclass that a step stored last. Raise Unknown if there is none."""
         for thing in reversed(self._known.values()):
             if isinstance(thing, kind):
                 return thing
         raise Unknown(f"this step needs {_describe_class(kind)} from an earlier step, but no step has provided it")
 
     def named(self, kind: type[T]) -> list[T]:
-        """Return the objects of this class that have a name, sorted by name."""
+        """Return the objects of this class that earlier steps stored under a name, sorted by that name."""
         names = sorted(name for stored_kind, name in self._known if stored_kind is kind and name)
         return [cast(T, self._known[(kind, name)]) for name in names]
 
     def get(self, kind: type[T], name: str = "") -> T:
-        """Return the object of this class and name, or without a name the latest. Raise Unknown if there is none."""
+        """Return the object of this class that an earlier step stored under `name`. Raise Unknown if there is none.
+
+        If `name` is omitted, return the one stored last.
+        """
         if (kind, name) not in self._known:
             wanted = f'"{name}"' if name else _describe_class(kind)
             raise Unknown(f"this step needs {wanted} from an earlier step, but no step has provided it")
         return cast(T, self._known[(kind, name)])
 
     def find(self, kind: type[T]) -> T | None:
-        """Return the latest object of this class, or None."""
+        """Return the object of exactly this class that a step stored last, or None if there is none."""
         return cast(T | None, self._known.get((kind, "")))
 
 
@@ -79,13 +82,17 @@ class IncidentView(Protocol):
     injection: Injection
 
     @property
-    def fault_started_at(self) -> float: ...
+    def fault_started_at(self) -> float:
+        """The time just before the fault was injected, on the observer's clock."""
 
-    def seconds_left(self, limit: float) -> float: ...
+    def seconds_left(self, limit: float) -> float:
+        """Return how much of `limit` seconds remains, counted from the fault's start. Return 0 if it has passed."""
 
-    def await_end(self) -> None: ...
+    def await_end(self) -> None:
+        """Wait until the injected fault is due to end, and revert it. This does not wait for recovery."""
 
-    def stop_all(self) -> None: ...
+    def stop_all(self) -> None:
+        """Wait until requests succeed steadily again after the fault, and then stop all test traffic."""
 
 
 @dataclass(slots=True)
@@ -114,7 +121,10 @@ class World:
         return self.installation.components
 
     def the(self, kind: type[Kind], name: str = "") -> Kind:
-        """Return the component of this class and name, or the only one. Raise Unknown with the names that exist."""
+        """Look up a component of the platform, such as a workload or store, by its class and name.
+
+        The name may be omitted if only one component has that class. Raise Unknown if none or several match.
+        """
         return self.installation.the(kind, name)
 
     @property
@@ -126,6 +136,7 @@ class World:
 
     @traffic.setter
     def traffic(self, traffic: Traffic) -> None:
+        """Set the scenario's running test traffic, for later steps to measure."""
         self._traffic = traffic
 
     @property
@@ -140,6 +151,7 @@ class World:
 
     @incident.setter
     def incident(self, incident: IncidentView) -> None:
+        """Set the record of the fault that was injected while traffic was running, for later steps to check."""
         self._incident = incident
 
     @property
@@ -151,10 +163,13 @@ class World:
 
     @blamed_findings.setter
     def blamed_findings(self, findings: list[Finding]) -> None:
+        """Replace the findings that are reported as likely causes if the current step fails."""
         self.things.put(BlamedFindings(findings))
 
     def find_incident(self, kind: type[T]) -> T | None:
-        """Return the scenario's incident if it is of this class, or None."""
+        """Return the record of the fault that was injected under traffic, if it is an instance of `kind`.
+        Else None.
+        """
         return self._incident if isinstance(self._incident, kind) else None
 
     def find_traffic(self) -> Traffic | None:

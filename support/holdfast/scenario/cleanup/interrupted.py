@@ -36,7 +36,10 @@ class InterruptedWait:
     _stores_healthy_since: float = inf
 
     def check(self, health: SystemHealth, deadline: Deadline) -> SystemHealth:
-        """Return `health` unchanged. After Ctrl-C, raise Refusal if only the website is still unhealthy after 5 s."""
+        """Cut the wait for recovery short after Ctrl-C. Normally, just return `health` unchanged.
+
+        After Ctrl-C, raise Refusal if the stores have been healthy for 5 s but the website is still unhealthy.
+        """
         now = SYSTEM_CLOCK.now()
         if not (interrupts.is_stopping() and health.problems and self.system.is_website):
             return health

@@ -34,7 +34,10 @@ class ScenarioLeftovers:
 
     @property
     def _store_labels(self) -> list[str]:
-        """The two names that records can have for the store under test: its name in the profile, and its noun."""
+        """The labels that identify the store under test in records of leftover test data. Empty without such a store.
+
+        One has the store's name in the profile, and the other a generic word such as "database".
+        """
         name = self.world.subject
         store = self.world.suite.profile.stores.get(name) if name else None
         if not store:
@@ -42,7 +45,10 @@ class ScenarioLeftovers:
         return [f'the store "{name}"', f'the store "{store.noun}"']
 
     def track(self, leftover: Leftover, *, counted: bool = True) -> LeftoverCounter:
-        """Record one more item of test data. Call it before the write, and before registering the item's removal."""
+        """Record in the cluster that a test data item is about to be written, so that it is known if the run dies.
+
+        Call this before the write, and before registering the item's removal. Return the counter of remaining items.
+        """
         suite = self.world.suite
         store_labels = self._store_labels
         if leftover.place in store_labels:
@@ -66,7 +72,7 @@ class ScenarioLeftovers:
             attach_left_record(self.world.suite.profile.cluster.namespace, tracker.record)
 
     def recorded_runs(self) -> set[str]:
-        """Return the runs of which this cluster has a record for the profile's namespace. It may raise ApiError."""
+        """Return the names of the holdfast runs that are on record for the profile's namespace. May raise ApiError."""
         suite = self.world.suite
         return {*self.ended_runs, *leftovers.recorded_runs(suite.cluster.unrecorded(), suite.profile.cluster.namespace)}
 
@@ -90,9 +96,10 @@ class ScenarioLeftovers:
         self.world.register(name, clean_up, keepable=True)
 
     def forget_removed(self, what: str, older_s: float, runs: Collection[str] = (), *, prefix: str = "") -> None:
-        """Stop tracking leftover test data that has just been removed: older than `older_s` seconds, or of these runs.
+        """Drop the records of leftover test data of the kind `what`, after that data has been removed.
 
-        Only data whose names start with `prefix` is affected. If a store is under test, other stores' records stay.
+        This covers data that is older than `older_s` seconds or was written by one of `runs`, if its name starts with
+        `prefix`. If a store is under test, other stores' records stay.
         """
         suite = self.world.suite
         store_labels = self._store_labels

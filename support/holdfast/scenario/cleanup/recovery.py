@@ -32,7 +32,10 @@ class SystemHealth:
 def read_system_health(
     system: Installation, deadline: Deadline, before: Mapping[str, int] | None = None
 ) -> SystemHealth:
-    """Check every component. An autoscaled workload that has more replicas than `before` is a problem too."""
+    """Check every component's health and return the problems.
+
+    `before` has the replica counts of autoscaled workloads before the fault. A higher count now is a problem too.
+    """
     problems: list[str] = []
     for component in system.components:
         problems.extend(component.problems(deadline))

@@ -44,7 +44,7 @@ class RecoveryTracker:
     _last_check_at: float = -inf
 
     def record_fault_start(self) -> None:
-        """Record that a fault begins. Nothing that was observed earlier counts any more."""
+        """Reset the recovery state because a new fault begins. Earlier health checks and timeouts are forgotten."""
         self.missed_limit_s = 0.0
         self._faults_ended_at = inf
         self._healthy_for_s = None
@@ -57,7 +57,10 @@ class RecoveryTracker:
         self._healthy_for_s = None
 
     def _is_undisturbed(self) -> bool:
-        """Return whether all faults have ended, with no later cluster change and no new clean-up that may make one."""
+        """Return whether all faults have ended and holdfast has not changed the cluster since.
+
+        A clean-up that was registered after the fault began counts as a change, because it may make one.
+        """
         return (
             self._faults_ended_at < inf
             and self._count_changes() == self._changes_when_faults_ended
@@ -94,9 +97,9 @@ class RecoveryTracker:
         return min(limit, max(_MIN_WAIT_S, limit - elapsed))
 
     def shorten_timeout(self, seconds: float) -> float:
-        """Return an internal timeout, shortened if the system has already missed a recovery limit.
+        """Return the timeout to use for a wait, which is normally `seconds`.
 
-        The wait then ends when the longest recovery limit does.
+        If an earlier wait for recovery has timed out, cap it at what remains of the longest recovery limit.
         """
         if not self.missed_limit_s:
             return seconds
@@ -104,7 +107,10 @@ class RecoveryTracker:
         return min(seconds, self.remaining_wait(longest_limit))
 
     def wait_if_overdue(self, wait: Callable[[float], object], limit: float) -> None:
-        """If the system has already missed a recovery limit, call `wait` with the seconds that remain of `limit`."""
+        """Give a system that has already failed to recover in time the rest of `limit` seconds. Otherwise do nothing.
+
+        `limit` counts from the end of the fault. `wait` is called with the remaining seconds, and may raise Broken.
+        """
         remaining = self.remaining_wait(limit)
         if remaining == limit:
             return
@@ -155,7 +161,10 @@ class RecoveryTracker:
         return True
 
     def _take_healthy_time(self) -> float | None:
-        """Return how long the system has been healthy, or None if that is out of date, and reset that time."""
+        """Return the seconds for which health checks have passed in a row, and reset that counter.
+
+        Return None if the last check failed or is too old, or if holdfast has changed the cluster since the fault.
+        """
         healthy_for_s = self._healthy_for_s
         self._healthy_for_s = None
         is_recent = SYSTEM_CLOCK.now() - self._last_check_at <= _STALE_AFTER_S

@@ -76,7 +76,10 @@ def _finalizers(store: StoreWorkload, pods: Sequence[Pod]) -> list[str]:
 
 
 def _untested_installation(store: StoreWorkload) -> str:
-    """Describe the store's setup if it is not verified to recover from a full outage, or return an empty string."""
+    """Name the store's operator or setup if holdfast does not know it to recover after all members stop.
+
+    Return an empty string if there is no such doubt.
+    """
     if owner := _owner_kind(store):
         return f"the operator of its {owner}"
     if isinstance(store, GuardsOutage):  # the store has already decided for itself
@@ -85,7 +88,10 @@ def _untested_installation(store: StoreWorkload) -> str:
 
 
 def _owner_kind(store: StoreWorkload) -> str:
-    """Return the kind of the custom resource that owns the store, unless its operator is the profile's manager."""
+    """Return the kind of the custom resource that owns the store's workload.
+
+    Return an empty string if there is none, or if the profile names that operator as the store's failover manager.
+    """
     if store.entry.operated:
         return ""
     if store.entry.owner:

@@ -34,7 +34,10 @@ def require_disruptive_tag(world: World) -> None:
 
 
 def require_healthy_system(world: World, runner: FaultRunner) -> None:
-    """Wait until the system has settled. Raise Refusal if it does not, or Broken if its settings never let it."""
+    """Wait until the platform is healthy enough for a first fault. Raise Refusal on a timeout.
+
+    Raise Broken instead if a component is configured so that it can never become stable.
+    """
     system = world.installation
     reject_if_all_cordoned(system)
     await_starting_pods(world)
@@ -133,9 +136,10 @@ def require_all_replicas(world: World) -> None:
 
 
 def require_settled_components(world: World) -> None:
-    """Raise Refusal if a component has not settled, since a problem before the fault says nothing about the promise.
+    """Wait until every component is stable before the first fault. Raise Refusal on a timeout.
 
-    Raise Broken instead if the component's own settings keep it from ever settling.
+    A problem before the fault says nothing about the promise. But if the component is configured so that it can never
+    become stable, raise Broken.
     """
     timeout = world.suite.limits.at_rest
     settled: ComplaintMatcher[list[str]] = without_complaints("a stable state before the first fault", list)

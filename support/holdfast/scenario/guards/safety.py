@@ -52,9 +52,10 @@ def _passed_checks(world: World) -> PassedSafetyChecks:
 
 
 def blocking_findings(world: World, store: Workload, stop: Stops) -> list[Finding]:
-    """Return the store's findings that block the kind of action `stop`, unless the profile has opted in.
+    """Return the store's risky settings that forbid an action. `stop` is the kind of action, such as a partition.
 
-    Wait briefly for findings that may be transient.
+    Wait briefly for transient findings to clear. With `allow.data_loss` in the profile, the result is empty unless
+    `stop` is `Stops.FAULTS`.
     """
     if stop is not Stops.FAULTS and world.installation.profile.allow.data_loss:
         return []
@@ -68,9 +69,10 @@ def blocking_findings(world: World, store: Workload, stop: Stops) -> list[Findin
 
 
 def blocked_fault_error(world: World, store: Workload, findings: Sequence[Finding], consequence: str) -> Exception:
-    """Build the error for a fault that unsafe settings block. `consequence` is such as "no fault was injected".
+    """Return the exception to raise when a store's risky settings forbid a fault.
 
-    It is a Refusal, unless the findings predict that this very fault breaks the scenario's promise. Then it is Broken.
+    It is Broken (a failed test) if the findings predict that a partition or outage breaks the promise, and Refusal
+    otherwise. `consequence` is a clause for the message, such as "no fault was injected".
     """
     stop = findings[0].rule.stops
     is_leaderless = isinstance(store.entry, StoreSection) and not store.entry.has_leader
@@ -164,7 +166,7 @@ def _protect_stores(
 
 
 def _companions_with_data(reader: WorkloadReader, name: str, entry: StoreSection) -> Iterator[Pod]:
-    """Yield the ready pods beside a store's members that hold data too, such as Kafka's controllers."""
+    """Yield the store's ready supporting pods that hold data of their own, such as Kafka's controllers."""
     for companion_name, companion in entry.companions(name).items():
         if getattr(companion, "keeps_data", False):
             yield from reader.ready_pods(companion_name)
@@ -227,7 +229,7 @@ def _exempts_some_traffic(rule: Mapping[str, object]) -> bool:
 
 
 def _store(world: World, name: str) -> Workload:
-    """Return the scenario's own object for a store, or a new one if the scenario is about something else."""
+    """Return the `Workload` for the named store. Create one if the store is not among the scenario's components."""
     entry = world.suite.profile.stores[name]
     for workload in world.installation.workloads:
         if workload.entry == entry:

@@ -98,7 +98,7 @@ class StopConditions:
             return list(pool.map(lambda name: failures.get(name) or self._read_condition(name), self._conditions))
 
     def _prepare_requests(self) -> list[ConditionReading]:
-        """Build each condition's request, and return a reading for each one that could not be built."""
+        """Build and cache the HTTP request for each stop condition. Return an error result for each that failed."""
         failures = []
         agents: Sequence[AgentClient] = ()
         for name, condition in self._conditions.items():
@@ -130,10 +130,10 @@ class StopConditions:
             return _unreadable(name, f"{condition.url}: {error}")
 
     def _send(self, request: Mapping[str, Any]) -> HttpAnswer:
-        """Return the first HTTP response that any observer gets, since the fault may have cut off the preferred one.
+        """Send a stop condition's HTTP request from the observers, and return the first response.
 
-        The observer enforces the page's timeout. A failed call to the observer itself says nothing about the page, so
-        it is retried while there is time.
+        Several observers may be used, because the fault may have cut one off. The observer enforces the request's
+        timeout. If an observer itself is unreachable, that says nothing about the URL, so retry while there is time.
         """
         results: queue.SimpleQueue[tuple[AgentClient, HttpAnswer | Exception]] = queue.SimpleQueue()
         responded = threading.Event()

@@ -58,7 +58,10 @@ class CutFrom(FaultChoice):
 
 
 def cut_off_phrases(parts: Collection[str]) -> list[str]:
-    """Return every "is cut off from the ..." that a feature can say, given the names of workloads and stores."""
+    """Return the valid step phrases for a network partition, such as "is cut off from the network".
+
+    `parts` are the names of the profile's workloads and stores. Each adds one phrase.
+    """
     return [f"{CUT_OFF}{peer}" for peer in dict.fromkeys((*CutFrom, *parts))]
 
 
@@ -211,7 +214,10 @@ def system_pods_on(world: World, nodes: Collection[str]) -> list[Pod]:
 
 
 def report_spared_pods(system: Installation, nodes: Collection[str], hit: Sequence[Pod]) -> None:
-    """Report the namespace's ready pods on these nodes that were not hit. One may be a proxy that everything needs."""
+    """Note in the report which ready pods on these nodes the fault left alone, that is, those not in `hit`.
+
+    One of them may be a proxy whose loss in a real node failure would cause an outage.
+    """
     ready_names = set()
     for pod in system.cluster.list("pods", system.namespace):
         if pod["spec"].get("nodeName") in nodes and is_ready(pod):
@@ -280,9 +286,10 @@ def _drop_all_but_clients(store: Workload, pods: Sequence[Pod]) -> list[Json]:
 
 
 def _workload_addresses(workload: Workload, excluded: Sequence[Pod]) -> list[str]:
-    """Return the addresses of a workload's pods, of the Services for them or their pooler, and of their endpoints.
+    """Return the IP addresses to block to make a workload unreachable: its pods, Services and their endpoints.
 
-    Both Services and endpoints count, because some CNIs translate a Service's address inside the pod.
+    The Services of its connection pooler count too. Both Service and endpoint addresses are needed, because some CNIs
+    translate a Service's address inside the pod.
     """
     system = workload.system
     bodies = _pod_bodies(system, _with_companions(workload))
@@ -307,7 +314,7 @@ def _workload_addresses(workload: Workload, excluded: Sequence[Pod]) -> list[str
 
 
 def _services_in_profile(workload: Workload) -> set[str]:
-    """Return the Services that the profile names for a workload. Only stores have `way_in` and `ways`."""
+    """Return the names of all Services that the profile lists for a workload, including a store's client endpoints."""
     entry = workload.entry
     names = {*entry.services, getattr(entry, "way_in", "")}
     names.update(endpoint.name for endpoint in getattr(entry, "ways", ()))
@@ -315,10 +322,10 @@ def _services_in_profile(workload: Workload) -> set[str]:
 
 
 def _external_endpoints(system: InstallationView, store: External) -> list[_Endpoint]:
-    """Return the current endpoints of a store outside the cluster. Raise Unknown if its name does not resolve.
+    """Resolve a store outside the cluster to (IP address, port) pairs. Raise Unknown if its name does not resolve.
 
-    Each has its port, because other services may share the address. A Service without a selector counts together with
-    its backends, whichever of them the profile names.
+    If a Service without a selector points to the store, include both its cluster IP and its backends. The port matters
+    because other services may share an address.
     """
     resolved: set[_Endpoint] = set()
     for _ in range(_DNS_LOOKUPS):
@@ -352,7 +359,7 @@ def _verification_addresses(workload: Workload, excluded: Sequence[Pod]) -> list
 
 
 def _with_companions(workload: Workload) -> list[str]:
-    """Return the workload's name and, for a store, those of its companions, such as Sentinels."""
+    """Return the workload's name. For a store, add the names of its supporting workloads, such as Redis Sentinel."""
     store = workload.system.profile.stores.get(workload.name)
     companions = store.companions(workload.name) if store else ()
     return [workload.name, *companions]
@@ -367,6 +374,7 @@ def _pod_bodies(system: InstallationView, entries: Iterable[str]) -> list[Json]:
 
 
 def _pod_addresses(bodies: Iterable[Json]) -> set[str]:
+    """Return all IP addresses of these Pod API objects."""
     addresses: set[str] = set()
     for body in bodies:
         addresses.update(addresses_of(body))
@@ -374,16 +382,19 @@ def _pod_addresses(bodies: Iterable[Json]) -> set[str]:
 
 
 def _cluster_ips(service: Json) -> list[str]:
+    """Return a Service's cluster IPs. A headless Service has none."""
     addresses = service["spec"].get("clusterIPs") or [service["spec"].get("clusterIP")]
     return [address for address in addresses if address and address != "None"]
 
 
 def _service_of(endpoint_slice: Json) -> str:
+    """Return the name of the Service that owns an EndpointSlice, or an empty string."""
     labels = endpoint_slice["metadata"].get("labels") or {}
     return str(labels.get("kubernetes.io/service-name", ""))
 
 
 def _slice_addresses(endpoint_slice: Json) -> list[str]:
+    """Return the addresses of all endpoints in an EndpointSlice, ready or not."""
     addresses: list[str] = []
     for endpoint in endpoint_slice.get("endpoints") or []:
         addresses.extend(endpoint["addresses"])

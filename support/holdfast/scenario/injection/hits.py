@@ -91,7 +91,10 @@ class Hit:
             raise Unknown(str(error)) from error
 
     def resolve(self, world: World) -> Hit:
-        """Return a copy with the workloads and the mechanism that apply on this platform."""
+        """Return a copy of this description of a planned fault, with the names of the target workloads filled in.
+
+        If the cluster's provider cannot make nodes fail, a fault on one node becomes a packet drop.
+        """
         actual_means = self.means
         hits_one_node = self.means in means.BY_PLATFORM and self.whom is not Whom.ALL_NODES
         if hits_one_node and not world.suite.platform.node_faults:
@@ -104,7 +107,10 @@ HitDeclaration = Sequence[Hit] | Callable[..., Hits]  # a function gets the worl
 
 
 def declares_hits(description: HitDeclaration) -> Callable[[Function], Function]:
-    """Return a decorator that declares which faults a function may inject."""
+    """Return a decorator that annotates a step function with the faults it may inject and their targets.
+
+    `description` lists them, or is a function that computes them from the step's arguments.
+    """
 
     def describe(function: Function) -> Function:
         vars(function)["hits"] = description
@@ -114,12 +120,16 @@ def declares_hits(description: HitDeclaration) -> Callable[[Function], Function]
 
 
 def has_declared_hits(function: object) -> bool:
-    """Return whether a step or an action declares which faults it may inject."""
+    """Return whether a function is annotated with the faults it may inject, as `@declares_hits` does."""
     return getattr(function, "hits", None) is not None
 
 
 def hits_of(function: object, world: World, /, **arguments: Any) -> Hits:
-    """Return the faults that a step or an action declares for these arguments."""
+    """Return the faults that a step function may inject when called with these arguments, without calling it.
+
+    They come from its `@declares_hits` annotation. Each has a mechanism, a target and a duration. Return None if the
+    function has no annotation.
+    """
     description: HitDeclaration | None = getattr(function, "hits", None)
     if callable(description):
         return description(world, **arguments)
@@ -127,7 +137,7 @@ def hits_of(function: object, world: World, /, **arguments: Any) -> Hits:
 
 
 def calls_to(service: str, seconds: float = 0.0, by: Means = means.PROXY) -> Hit:
-    """Declare a fault in the calls to a service."""
+    """Describe, for `holdfast profile check`, a fault that disrupts requests to a service. `by` is its mechanism."""
     return Hit(by, Whom.OTHER, seconds=seconds, target=f"calls to the {service}")
 
 
@@ -135,12 +145,15 @@ def calls_to(service: str, seconds: float = 0.0, by: Means = means.PROXY) -> Hit
 
 
 def store(noun: str) -> WorkloadSelector:
-    """Select the store that steps call by this noun, such as "database"."""
+    """Return a function that looks up a fault's target: the name of the store that steps call `noun` ("database")."""
     return lambda system: [system.store(noun).name]
 
 
 def store_with_companions(noun: str) -> WorkloadSelector:
-    """Select a store and the workloads that belong to it, such as its Sentinels."""
+    """Return a function that lists a fault's targets: a store and its supporting workloads, such as Sentinels.
+
+    `noun` is what steps call the store, such as "cache".
+    """
 
     def select(system: Installation) -> Sequence[str]:
         selected = system.store(noun)
@@ -150,17 +163,17 @@ def store_with_companions(noun: str) -> WorkloadSelector:
 
 
 def website(system: Installation) -> Sequence[str]:
-    """Select the workloads that serve the website, from the Ingress inwards."""
+    """Return the names of the workloads that serve the website, in the order in which a request passes them."""
     return system.website_workloads
 
 
 def application(system: Installation) -> Sequence[str]:
-    """Select the website's innermost workload, behind any proxies."""
+    """Return a list with one name: that of the website's backend workload, behind any proxies."""
     return [system.application]
 
 
 def all_workloads(system: Installation) -> Sequence[str]:
-    """Select all workloads and stores of the profile."""
+    """Return the names of all workloads and stores in the profile."""
     return list(system.profile.entries)
 
 
@@ -178,7 +191,10 @@ class DeclaredHits:
     hits: Hits = None
 
     def require_covers(self, fault: Fault, system: Installation) -> None:
-        """Raise Refusal if the fault goes beyond what its step has declared. This changes nothing in the cluster."""
+        """Raise Refusal if the fault would do more than `holdfast profile check` lists for the running step.
+
+        This compares its kind, duration and targets. A step that does not list its faults is not checked.
+        """
         if self.hits is None:
             return
         reasons: list[str] = []
@@ -197,19 +213,20 @@ class DeclaredHits:
 
 
 def set_declared_hits(world: World, announced: DeclaredHits) -> None:
-    """Limit the scenario's faults to those that the running step declares, until the next call."""
+    """Store the list of faults that the running step may inject. Any other fault is rejected until the next call."""
     world.things.put(announced)
 
 
 def get_declared_hits(world: World) -> DeclaredHits:
-    """Return the faults that the running step has declared."""
+    """Return the faults that the running step may inject. If no list was stored, the result allows any fault."""
     return world.things.find(DeclaredHits) or DeclaredHits()
 
 
 def _why_not_covered(hit: Hit, fault: Fault, system: Installation) -> str:
-    """Return how a fault exceeds its declaration `hit`, or an empty string if it does not.
+    """Compare an actual fault with `hit`, the kind, duration and targets that its step announced.
 
-    The pods' roles are not checked, because they may change at any moment.
+    Return how the fault exceeds them, or an empty string if it does not. The pods' roles are not checked, because they
+    may change at any moment.
     """
     blast_radius = blast_radius_of(fault)
     if fault.kind in means.KNOWN_KINDS and fault.kind not in hit.means.kinds:
@@ -230,7 +247,7 @@ def _why_not_covered(hit: Hit, fault: Fault, system: Installation) -> str:
 
 
 def _why_pods_not_covered(hit: Hit, blast_radius: BlastRadius, system: Installation) -> str:
-    """Return a reason if the fault hits more or other pods than its step declares, or else an empty string."""
+    """Return a reason if a fault affects more or other pods than its step announced in `hit`. Empty otherwise."""
     max_pods = _MAX_PODS.get(hit.whom, 1)
     if len(blast_radius.pods) > max_pods:
         return f"the fault hits {len(blast_radius.pods)} pods, not {max_pods}"
@@ -247,9 +264,9 @@ def _why_pods_not_covered(hit: Hit, blast_radius: BlastRadius, system: Installat
 
 
 def _why_nodes_not_covered(hit: Hit, blast_radius: BlastRadius, system: Installation) -> str:
-    """Return a reason if the fault goes beyond the one node or zone that its step declares, or else an empty string.
+    """Return a reason if a fault reaches beyond the one node or zone that its step announced in `hit`.
 
-    A separate safety check ensures that its pods belong to the profile.
+    Return an empty string if it does not. A separate safety check ensures that its pods belong to the profile.
     """
     nodes = _nodes_reached(blast_radius, system)
     if hit.whom is Whom.ZONE_OF_WEBSITE:
@@ -281,7 +298,10 @@ def _nodes_reached(blast_radius: BlastRadius, system: Installation) -> set[str]:
 
 
 def _why_workloads_not_covered(hit: Hit, fault: Fault, system: Installation) -> str:
-    """Return a reason if a rollout or a similar fault changes an undeclared workload, or else an empty string."""
+    """Return a reason if a rollout or scaling changes a workload that its step did not announce in `hit`.
+
+    Return an empty string if it changes only the announced workloads.
+    """
     if fault.kind not in hit.means.kinds and hit.means is not means.SWITCHOVER:
         return "the fault does not specify which pods it hits"
     if isinstance(fault, RolloutFault):

@@ -53,10 +53,10 @@ _STABLE_AFTER_NODE_FAULT_S = 25.0
 
 
 def injector(world: World) -> Injector:
-    """Return the scenario's injector. The first call checks that the system is healthy, and records its state.
+    """Return the object that injects and reverts the scenario's faults, creating it on first use.
 
-    Raise Refusal if the scenario is not tagged as disruptive, or if no fault is safe now. Raise Broken if the system's
-    settings mean that none ever will be.
+    The first call checks that the platform is healthy, and records its state. It raises Refusal if the scenario lacks
+    the tag @disruptive or no fault is safe now, and Broken if the platform's settings keep it from ever being stable.
     """
     with suppress(Unknown):  # raised if there is none yet
         return world.things.get(Injector)
@@ -114,10 +114,12 @@ class Injector:
     def inject(
         self, fault: Fault, runs: Sequence[Marker], hit: Sequence[Pod], *, alongside: bool = False, calm: float = 0.0
     ) -> Injection:
-        """Check that a fault is declared and safe, then inject it.
+        """Check that a fault is safe and that the running step may cause it. Then inject it and return its handle.
 
-        `runs` are the probe runs that record when it began. `hit` are the pods that may restart because of it.
-        `alongside` allows it during another fault. `calm` overrides how long the system must stay healthy afterwards.
+        - `runs`: the running test traffic, which records the time of the injection.
+        - `hit`: the pods that may restart because of the fault.
+        - `alongside`: allow it while another fault is active.
+        - `calm`: the seconds for which the platform must stay healthy afterwards, in place of the default.
         """
         get_declared_hits(self.world).require_covers(fault, self.system)
         safety.require_safe_fault(self.world, fault, hit, not_injected_clause(self.world))
@@ -153,12 +155,18 @@ class Injector:
     def inject_once(
         self, fault: Fault, hit: Sequence[Pod], runs: Sequence[Marker] = (), *, alongside: bool = False
     ) -> None:
-        """Inject a fault that has no duration, and end it."""
+        """Inject an instantaneous fault, such as a crash, and mark it as ended.
+
+        `hit` lists the pods that may restart. `runs` is the test traffic that records the time of the injection.
+        `alongside` allows it while another fault is active.
+        """
         injection = self.inject(fault, runs, hit, alongside=alongside)
         self.end(injection)
 
     def end(self, injection: Injection, runs: Sequence[Marker] = ()) -> None:
-        """End a fault, or confirm that it has ended by itself. The probe `runs` record that moment."""
+        """Revert a fault, or confirm that it has expired. `runs` is the test traffic that records the time
+        of its end.
+        """
         self.runner.end(injection, runs, within=self.world.suite.limits.fault_effect)
         self.active_injections.remove(injection)
         for record in self.injected:
@@ -168,12 +176,14 @@ class Injector:
             self._start_recovery_if_all_ended()
 
     def end_all(self) -> None:
-        """End every open fault, the latest first."""
+        """Revert every active fault, the latest first."""
         for injection in reversed(list(self.active_injections)):
             self.end(injection)
 
     def _was_stopped_midway(self, error: Refusal | Skipped) -> bool:
-        """Return whether a rejected fault may have taken effect. Most are rejected before anything is touched."""
+        """Return whether `error` interrupted an injection that had already begun, so the fault may have
+        taken effect.
+        """
         if isinstance(error, Stopped):
             return self.world.suite.stop.injection_started
         return isinstance(error, DeniedMidway)
@@ -199,7 +209,10 @@ class Injector:
             self.comeback.record_faults_ended()
 
     def poll_health(self) -> None:
-        """Poll for recovery once, during another wait. A store's members are not queried while pods are missing."""
+        """Check the platform's health once, if a check is due, to track its recovery while a step waits.
+
+        A store's members are not queried while pods are missing.
+        """
 
         def read_health(deadline: Deadline) -> SystemHealth:
             pod_problems: list[str] = []
@@ -297,10 +310,10 @@ def _stable_seconds_after(fault: Fault, default: float) -> float:
 
 
 def warm_up(world: World) -> None:
-    """Wait until the system has settled, and then until requests succeed steadily.
+    """Prepare for a fault: wait until the platform is healthy, and then until test requests succeed steadily.
 
-    The order matters. Checking every component takes seconds of CPU, and a request that fails between the warm-up and
-    the fault spoils the verdict.
+    The order matters. The health checks take seconds of CPU, and a request that fails between the warm-up and the fault
+    would invalidate the measurement.
     """
     fault_injector = injector(world)
     guard_of(world).warm_up()
@@ -336,7 +349,7 @@ def recovery_tracker_of(world: World) -> RecoveryTracker:
 
 
 def is_fault_ongoing(world: World) -> bool:
-    """Return whether a fault with a duration is still open."""
+    """Return whether a fault with a duration has been injected and not yet ended."""
     fault_injector = find_injector(world)
     return fault_injector is not None and any(injection.fault.seconds for injection in fault_injector.active_injections)
 
@@ -359,8 +372,8 @@ def node_faults(world: World) -> NodeFaults:
 def affected_by_loss_of(system: Installation, node: str) -> list[Pod]:
     """Return the pods that may restart when a node is lost: those on it, and background workers on any node.
 
-    Workers restart after 40 s without their queue in the cache. They are slow to reach its new primary while DNS still
-    returns addresses on the lost node.
+    Workers count only if the profile has a cache, which holds their queue. They restart after 40 s without it. That can
+    happen while DNS still returns addresses on the lost node.
     """
     workers: set[str] = set()
     if system.profile.section(CACHE):

@@ -20,9 +20,10 @@ _NODE_NOT_READY_S = 50.0  # by default, Kubernetes then takes an unreachable nod
 
 
 def node_loss_fault(world: World, node: str, seconds: float, way: NodeFailure | str) -> Fault:
-    """Build the loss of a node: by the cluster's provider if it can, or else by the node agent.
+    """Return a fault that takes a node down for `seconds`, without injecting it.
 
-    Raise Skipped if neither may do it.
+    `way` says how the node fails, as a `NodeFailure` or its string value. If the cluster's provider cannot make nodes
+    fail, the node agent simulates that by cutting off the node's pods. Raise Skipped if that is not allowed.
     """
     failure = NodeFailure.parse(way)
     if provider := world.suite.platform.node_faults:
@@ -37,10 +38,10 @@ def node_loss_fault(world: World, node: str, seconds: float, way: NodeFailure | 
 def simulated_node_loss_fault(
     world: World, nodes: Collection[str], seconds: float, where: str, *, keep_local_traffic: bool = False
 ) -> Fault:
-    """Build the fault that cuts off the system's pods on these nodes. `where` names the nodes in the report.
+    """Return a fault that simulates the loss of these nodes by cutting the platform's pods on them off the network.
 
-    With `keep_local_traffic`, the pods still reach each other and a writer on their node, as they would on a
-    partitioned node.
+    `where` names the nodes in the report. With `keep_local_traffic`, the pods still reach each other and a test writer
+    on their node, as they would on a partitioned node.
     """
     system = world.installation
     pods = disturbances.system_pods_on(world, nodes)
@@ -62,7 +63,10 @@ def simulated_node_loss_fault(
 
 
 def _require_readiness_probes(system: Installation, bodies: Mapping[str, Json]) -> None:
-    """Raise Skipped if a website's pod would stay in its Service for longer than after a real loss of its node."""
+    """Raise Skipped if a website pod's readiness probe is missing or too slow for a simulated node loss.
+
+    Once cut off, such a pod would stay in its Service for longer than after a real node failure.
+    """
     website_pods: set[str] = set()
     for site in system.profile.web.values():
         for workload in site.workloads:

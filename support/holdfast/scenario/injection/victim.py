@@ -123,40 +123,50 @@ class VictimAction:
         return result
 
     def hitting(self, *hits: Hit) -> VictimAction:
-        """Return a copy that declares the faults it may inject. Pass none for an action that only repairs.
+        """Return a copy of this callable, annotated with the faults it may inject. Any other fault is rejected.
 
-        A hit without `seconds` takes its duration from the step.
+        Pass none if it only repairs something. A `Hit` without `seconds` takes its duration from the step.
         """
         return replace(self, hits=hits)
 
 
 def run(function: Callable[..., Any], *arguments: Any) -> VictimAction:
-    """Wrap a function as a step's fault action, which calls `function(world, *arguments)` and stores no result."""
+    """Return a callable that injects a step's fault by calling `function(world, *arguments)`. The result is
+    dropped.
+    """
     return VictimAction(function, arguments)
 
 
 def incident_action(make: Callable[..., Any], *arguments: Any) -> VictimAction:
-    """Wrap a function as a step's fault action, and store its result as `world.incident` for the Then steps."""
+    """Return a callable that injects a step's fault by calling `make(world, *arguments)`.
+
+    It stores the result as `world.incident`, from which the Then steps measure downtime and data loss.
+    """
     return VictimAction(make, arguments, record=_store_as_incident)
 
 
 def stored_action(make: Callable[..., Any], *arguments: Any) -> VictimAction:
-    """Wrap a function as a step's fault action, and store its result in `world.things` for later steps."""
+    """Return a callable that injects a step's fault by calling `make(world, *arguments)`.
+
+    It stores the result in `world.things`, where later steps look it up by its class.
+    """
     return VictimAction(make, arguments, record=_store_in_things)
 
 
 def _store_as_incident(world: World, incident: Any) -> None:
+    """Keep the record of an injected fault as `world.incident`, for the Then steps to check."""
     world.incident = incident
 
 
 def _store_in_things(world: World, result: Any) -> None:
+    """Keep a step's result in the scenario's state, where later steps look it up by its class."""
     world.things.put(result)
 
 
 def hits_of_step_arguments(world: World, /, **arguments: Any) -> Hits:
-    """Return the faults that a step may inject with these arguments, or None if they are not declared.
+    """Work out from a step's parsed arguments which faults it may inject. Return None if they do not say.
 
-    Raise Unknown if the victim does not support the step's fault.
+    Raise Unknown if the target that the step names does not support the fault.
     """
     victim = arguments.get("victim")
     if not isinstance(victim, Victim):
@@ -180,7 +190,10 @@ def hits_of_step_arguments(world: World, /, **arguments: Any) -> Hits:
 
 
 def fault_words_in(arguments: Mapping[str, Any]) -> tuple[str, str]:
-    """Return the texts of the one-off fault and of the timed fault in a step's arguments. At least one is empty."""
+    """Return the phrase that names the fault in a step's parsed arguments, as (instantaneous fault, timed fault).
+
+    Examples are `("crashes", "")` and `("", "freezes")`. Both are empty if the step names no fault.
+    """
     affects_packets = "share" in arguments or "late" in arguments
     implied_trouble = PACKET_FAULT_TEXT if affects_packets else ""
     return arguments.get("loss", ""), arguments.get("trouble", implied_trouble)

@@ -34,7 +34,10 @@ class ConfirmedRecord(Protocol):
     """Something that a system has confirmed to a client, such as an order."""
 
     def beside_stored(self, world: World) -> Comparison:
-        """Compare what was confirmed with what is stored now. Raises Broken if nothing was confirmed."""
+        """Compare a record that the platform acknowledged to a client with what it has stored now.
+
+        Raise Broken if the platform never acknowledged the record.
+        """
 
 
 def has_no_differences() -> ComplaintMatcher[Comparison]:

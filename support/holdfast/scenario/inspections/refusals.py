@@ -20,7 +20,7 @@ class RejectionReason:
     alternatives: Sequence[RejectionReason] = ()  # other responses with the same meaning
 
     def matches(self, answer: HttpResponse) -> bool:
-        """Return whether a response is a rejection for this reason."""
+        """Return whether an HTTP response has the status and JSON fields expected for this kind of rejection."""
         expected_status = self.status_by_path.get(answer.path, self.status)
         if answer.status == expected_status and all(
             answer.json_field(name) == value for name, value in self.json_fields.items()
@@ -38,11 +38,11 @@ class Forbidden:
     """Base class for an attempt that the platform must reject. The step "it is refused because ..." judges it."""
 
     def title(self) -> str:
-        """Return what was attempted, as the subject of a sentence."""
+        """Name the forbidden operation that the test attempted, for use at the start of a failure message."""
         raise NotImplementedError
 
     def complaints(self, reason: RejectionReason) -> Sequence[str]:
-        """Describe each outcome that is not a rejection for this reason."""
+        """Return a message for each forbidden request that was not rejected with the error that `reason` describes."""
         raise NotImplementedError
 
 

@@ -32,6 +32,7 @@ class HttpResponses(TimedResponses):
 
     @property
     def ids(self) -> frozenset[str]:
+        """The request ID of each response, to search for in logs."""
         return frozenset(answer.request_id for answer in self.answers)
 
 

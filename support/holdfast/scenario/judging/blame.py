@@ -11,9 +11,9 @@ from holdfast.scenario.world import World
 
 
 def record_causes(world: World, causes: Sequence[str]) -> list[str]:
-    """Record the findings among the causes, so that their fixes are offered if the step fails. Return the causes.
+    """Remember which of a failure's possible causes are `Finding` objects, and return all the causes unchanged.
 
-    Each finding must name its workload: see `attribute_to`.
+    If the step fails, the report suggests their fixes. Each finding must name its workload: see `attribute_to`.
     """
     for cause in causes:
         if isinstance(cause, Finding):
@@ -22,7 +22,7 @@ def record_causes(world: World, causes: Sequence[str]) -> list[str]:
 
 
 def attribute_to(workload: str, causes: Iterable[str]) -> list[str]:
-    """Return the causes of a failure, with each finding that has no workload yet attributed to this one."""
+    """Return the causes of a failure, with `workload` set as the subject of each `Finding` that has none."""
     result: list[str] = []
     for cause in causes:
         if isinstance(cause, Finding) and not cause.about:
@@ -51,5 +51,8 @@ def suggested_fixes(findings: Iterable[Finding]) -> tuple[Suggestion, ...]:
 
 
 def append_fixes(text: str, findings: Iterable[Finding]) -> str:
-    """Append the fixes to a plain message, as released steps do. New code sets `Explanation.advice`."""
+    """Return `text` followed by the suggested fixes for the findings.
+
+    This exists for steps written for earlier releases. New code sets `Explanation.advice`.
+    """
     return "\n".join([text, *Advice(suggested_fixes(findings)).lines()])

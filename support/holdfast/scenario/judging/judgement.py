@@ -61,9 +61,9 @@ class ExplainedVerdict:
 
 
 def keeps_the_promise(promise: str, *, figure_told: bool = False) -> ComplaintMatcher[ExplainedVerdict]:
-    """Return a matcher that accepts the verdict "kept", rejects "broken", and raises Unknown for any other.
+    """Return a matcher that passes if a verdict is "kept" and fails if it is "broken". Otherwise it raises Unknown.
 
-    Set `figure_told` if the failure's headline has the verdict's reason, so that the observations need not repeat it.
+    Set `figure_told` if the failure's first line already has the measured value, so that the details omit it.
     """
 
     def complaints(judged: ExplainedVerdict) -> list[str]:
@@ -107,7 +107,10 @@ class DowntimeJudgement:
 
     @property
     def budget_s(self) -> float:
-        """The worst endpoint's recovery budget in seconds. Infinite behind a proxy, which adds an unknown delay."""
+        """The recovery time in seconds that the platform's settings predict for the endpoint with the worst verdict.
+
+        It is infinite if that endpoint is behind a proxy, which adds an unknown delay.
+        """
         if self.worst.measurement.probe in self.traffic.specification.proxied_probes:
             return inf
         return self.recovery_budget.seconds
@@ -125,7 +128,10 @@ class DowntimeJudgement:
         return [*_downtime_figures(self), *_evidence_figures(self), *self.extra_rows]
 
     def conclude(self) -> ReportedOutages:
-        """Judge again with all that is known at the end of the scenario, and publish the result in its step."""
+        """Recompute the downtime verdict at the end of the scenario, counting lost writes as failures.
+
+        Attach the result to the step that checked the downtime, and return the outage periods that were reported.
+        """
         final = self.with_lost_as_failures()
         if self.traffic.step_results.invalid and final.worst.valid:
             invalid = Verdict("invalid", "a later check showed that the test traffic was not a valid measurement")
@@ -158,7 +164,7 @@ def verdict_of(endpoints: Sequence[MeasuredEndpoint]) -> Verdict:
 
 
 def worst_first(endpoints: Sequence[MeasuredEndpoint]) -> list[MeasuredEndpoint]:
-    """Sort the endpoints by their verdict, then by whether they recovered, then by the bound that decided it."""
+    """Sort the endpoints with the worst verdict first. Among equals: unrecovered first, then the longest downtime."""
 
     def rank(endpoint: MeasuredEndpoint) -> tuple[int, bool, float]:
         bounds = endpoint.measurement.bounds
@@ -187,7 +193,10 @@ class MeasuredEndpoint:
         return self.verdict.kind not in ("invalid", "unknown")
 
     def with_lost_as_failures(self, traffic: Traffic, limit: float) -> MeasuredEndpoint:
-        """Measure and judge again with lost writes as failures. Writes before the fault are not part of its outage."""
+        """Return this endpoint's downtime and verdict, recomputed with acknowledged but lost writes as failures.
+
+        Writes that finished before the fault stay successes, because they are not part of the outage.
+        """
         attempts = []
         newly_lost = 0
         for attempt in self.attempts:
@@ -212,7 +221,7 @@ class MeasuredEndpoint:
 
     @property
     def relapse_note(self) -> str:
-        """A caveat for a passed step about the failures after the recovery. Empty if there were none."""
+        """A warning for the report that requests failed again after the service had recovered. Empty if none did."""
         relapses = self.measurement.evidence.relapses
         if not relapses.count:
             return ""
@@ -226,7 +235,10 @@ class MeasuredEndpoint:
 
     @property
     def downtime_periods(self) -> tuple[tuple[float, float], tuple[float, float]]:
-        """The (start, end) periods of certain and of possible downtime. Without a recovery, the second never ends."""
+        """Two (start, end) periods: when the endpoint was certainly down, and when it may have been down.
+
+        The second ends at infinity if the endpoint did not recover.
+        """
         bounds = self.measurement.bounds
         if self.since:
             upper_start = self.since.earliest
@@ -255,7 +267,7 @@ class MeasuredEndpoint:
 
 
 def _publish(judgement: DowntimeJudgement) -> ReportedOutages:
-    """Attach the outages, the chart and the figures. Return the periods that `outages.py` must not list again."""
+    """Attach the outages, the chart and the table to the report. Return the outage periods, to avoid duplicates."""
     endpoints = []
     if judgement.worst.valid:
         endpoints = [endpoint for endpoint in worst_first(judgement.endpoints) if endpoint.valid]

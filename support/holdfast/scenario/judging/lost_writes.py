@@ -28,9 +28,10 @@ def record_lost(traffic: Traffic, lost: Sequence[Attempt]) -> None:
 
 
 def record_store_losses(incident: Incident, verdicts: Sequence[LedgerVerdict]) -> list[str]:
-    """Record the writes that a store has lost, and return messages about the member that lacks the most.
+    """Mark the test writes that are missing on the primary as lost, and return messages about the data loss.
 
-    The first entry is the primary. Only the writes that it lacks are lost to the clients, so only these are recorded.
+    `verdicts` has one result for each store member, the primary's first. The messages describe the member that lacks
+    the most writes. There are none if nothing is missing.
     """
     if not any(verdict.lost for verdict in verdicts):
         return []

@@ -23,9 +23,9 @@ _Period = tuple[float, float]  # start and end
 
 
 def publish(traffic: Traffic, *, fault_injected: bool) -> None:
-    """Add the scenario's outages to the report.
+    """Add the outages that the test traffic saw to the report, at the end of the scenario.
 
-    Without a fault, the outages that no step has checked are added only if there was real downtime.
+    If no fault was injected and there was no downtime, add only the measurements that a step has checked.
     """
     reported = [conclude() for conclude in traffic.step_results.conclusions]
     traffic.step_results.conclusions.clear()
@@ -35,9 +35,10 @@ def publish(traffic: Traffic, *, fault_injected: bool) -> None:
 
 
 def unreported_outages(traffic: Traffic, already_reported: Sequence[ReportedOutages] = ()) -> list[PublishedOutage]:
-    """Return the outages that no step has reported yet: each endpoint's longest, then the other long ones.
+    """Return the outages that the test traffic saw and that no step has reported yet.
 
-    There are none if the traffic was not observed to its end, is invalid, or nothing was done to the system.
+    Each endpoint's longest comes before its other long ones. The result is empty if the measurement is incomplete or
+    invalid, or if no fault or other event was recorded.
     """
     journal = traffic.running_probes.final_journal
     results = traffic.step_results
@@ -86,10 +87,9 @@ def count_failures_since(attempts: Iterable[Attempt], since: float) -> int:
 
 
 def _group_by_endpoint(traffic: Traffic, ungrouped: Collection[str]) -> list[list[str]]:
-    """Group the judged probes by the endpoint that they use. Each probe in `ungrouped` gets a group of its own.
+    """Group the names of the probes (streams of test requests) by the endpoint that they send to.
 
-    A peer of the leading probe has its own endpoint, unless it requests a further path of the same website.
-    Such a probe is a group of customers that is named after the leading probe.
+    Probes that request different paths of one website share a group. Each probe in `ungrouped` gets its own.
     """
     shared: list[str] = []
     separate: list[list[str]] = []

@@ -14,7 +14,10 @@ _NONEXISTENT_SERVICE = "nobody.has.made.this.Service"
 
 
 def query_status(observer: Observer, address: str, within: float, service: str = "") -> str:
-    """Return the health status that host:port reports for a service or itself, or else the gRPC code or the error."""
+    """Call the gRPC health check at `address`, and return the status, such as "SERVING".
+
+    An empty `service` asks about the whole server. If the call fails, return its gRPC code or error message.
+    """
     name = service.encode()
     message = b"\n" + bytes([len(name)]) + name if name else b""  # field 1 of the request, a string
     request = HttpRequest("POST", _CHECK, base64.b64encode(message).decode())

@@ -73,7 +73,7 @@ class Installation:
 
     @cached_property
     def parts(self) -> WorkloadReader:
-        """The reader of the profile's workloads and their pods."""
+        """The object that reads the profile's workloads and their pods from the Kubernetes API."""
         return WorkloadReader(self.cluster, self.profile)
 
     @cached_property
@@ -97,7 +97,10 @@ class Installation:
         return [component for component in self.components if isinstance(component, Workload)]
 
     def the(self, kind: type[Kind], name: str = "") -> Kind:
-        """Return the component of this class and name, or without a name the only one. Otherwise raise Unknown."""
+        """Look up a component of the platform, such as a workload or store, by its class and name.
+
+        The name may be omitted if only one component has that class. Raise Unknown if none or several match.
+        """
         candidates = {component.name: component for component in self.components if isinstance(component, kind)}
         if name in candidates:
             return candidates[name]
@@ -147,7 +150,9 @@ class Installation:
 
     @property
     def website_workloads(self) -> Sequence[str]:
-        """The names of the workloads that serve the website, from the Ingress inwards. Raises Unknown without any."""
+        """The names of the workloads that serve the website, outermost proxy first. Raises Unknown if there
+        are none.
+        """
         if not self.profile.web or not self.profile.site.workloads:
             raise Unknown("the profile names no workload that serves a website (key `workloads` of the section `web`)")
         return self.profile.site.workloads
@@ -179,7 +184,10 @@ class Installation:
 
     @cached_property
     def ingress_by_node(self) -> Mapping[str, str]:
-        """The profile's ingress address, or else the address of each node with a ready ingress controller, by node."""
+        """A map from node name to IP address, for each node with a ready ingress controller.
+
+        If the profile sets the website's address, that address is the only entry.
+        """
         site = self.profile.site
         if site.address:
             return {site.address: bracket_ipv6(site.address)}
@@ -223,13 +231,14 @@ class Installation:
         return self.database.writer_sql
 
     def _close(self) -> None:
+        """Close the HTTP clients that were opened to the Ingress."""
         for client in self._opened:
             client.close()
 
     # Settings
 
     def pace(self, usual: float) -> float:
-        """Return the request rate for this run, given the default rate."""
+        """Scale the default request rate `usual` by this run's settings, and cap it at the profile's maximum."""
         return self.cap_rate(self._suite.settings.scale_rate(usual))
 
     def cap_rate(self, rate: float) -> float:
@@ -265,17 +274,21 @@ class Installation:
 
     @property
     def reader_account(self) -> model.Account | None:
-        """A database account that can also read the system's own data. None means the profile's account."""
+        """A database account that can read the application's tables too. By default None: use the profile's
+        account.
+        """
         return None
 
     @property
     def missing_secret_effects(self) -> Mapping[str, str]:
-        """What customers notice if a credential is missing, by "<secret>/<key>"."""
+        """A map from "<secret>/<key>" to what customers would notice if that credential were missing. Empty
+        by default.
+        """
         return {}
 
     @property
     def secret_lengths(self) -> Mapping[str, int]:
-        """The minimum length of each credential that could otherwise be guessed, by "<secret>/<key>"."""
+        """A map from "<secret>/<key>" to the minimum safe length of that credential. Empty by default."""
         return {}
 
     @property
@@ -285,7 +298,7 @@ class Installation:
 
     @property
     def is_website(self) -> bool:
-        """Whether the scenario is about a website, so that releases and maintenance hit the workloads that serve it."""
+        """Whether the scenario tests a website. Rollouts and node maintenance then target the website's workloads."""
         return self.subject in self.profile.web
 
     def owns(self, name: str) -> bool:
@@ -304,21 +317,30 @@ class Installation:
         return ClientTimeouts(deadline=0.0, pool_wait=0.0)
 
     def versions(self) -> Versions | None:
-        """Return the deployed version and what each pod reports, or None if the system has no page for that."""
+        """Return the deployed application version and the version that each pod reports.
+
+        The default returns None. A platform that has a version endpoint overrides this.
+        """
         return None
 
     def reason(self, text: str) -> RejectionReason:
-        """Return how this system rejects a request for this reason. Raise Unknown if it never does."""
+        """Return the error response to expect for the step "it is refused because <text>".
+
+        Raise Unknown if this platform defines none for that text.
+        """
         if text not in self.reasons:
             raise Unknown(f'{self.profile.title} defines no error response for "it is refused because {text}"')
         return self.reasons[text]
 
     def customers(self, doing: str) -> Traffic:
-        """Start fixed-rate traffic for a customer activity, such as "buying". Raise Unknown if none is defined."""
+        """Start test traffic that simulates a customer activity, such as "buying", at a fixed rate.
+
+        A platform's subclass overrides this. The default raises Unknown.
+        """
         raise Unknown(f"no traffic is defined in which customers of {self.profile.title} are {doing}")
 
     def load_plan(self, number: int) -> LoadPlan:
-        """Return the load plan that ramps up to `number` clients. Raise Unknown if the system defines none."""
+        """Return the plan for a load test that ramps up to `number` clients. Unless overridden, raise Unknown."""
         raise Unknown(f"no load is defined for {number} customers of {self.profile.title}")
 
     def client_errors(self) -> list[str]:
@@ -326,10 +348,16 @@ class Installation:
         return []
 
     def route_through_proxy(self, world: Any, service: str) -> None:
-        """Route calls to a service through the fault proxy until the scenario ends. Most systems always do."""
+        """Route calls to a service through the fault-injecting proxy until the scenario ends.
+
+        The default does nothing, because most platforms that use the proxy route through it permanently.
+        """
 
     def try_write(self) -> str:
-        """Try a write as a client would. Return the error, or an empty string if it is confirmed."""
+        """Try one write through the application. Return the error, or an empty string on success.
+
+        A platform's subclass overrides this. The default writes nothing and returns an empty string.
+        """
         return ""
 
     def find_corruption(self) -> Sequence[str]:
@@ -337,11 +365,18 @@ class Installation:
         return ()
 
     def latest_work(self) -> str:
-        """Return a marker that increases with each scheduled job, or an empty string if the system has none."""
+        """Return a value that identifies the latest scheduled background job, to detect later that a newer one ran.
+
+        The default is an empty string, for platforms without such jobs.
+        """
         return ""
 
     def why_idle(self, name: str, pod: Pod, since: str) -> str:
-        """Return why a new pod does no work yet, or an empty string. `since` is `latest_work` at its creation."""
+        """Return why a new pod of the named workload is not working yet, or an empty string if it is.
+
+        The default runs the pod's health check. Overrides can use `since`, which identifies the last background job
+        before the pod was created.
+        """
         del since
         health_check = self.health_checks[name]
         return health_check(pod.ip, RESPONSE_TIMEOUT_S)
@@ -373,12 +408,12 @@ class EndToEndHealth:
         self._system = system
 
     def problems(self, deadline: Deadline) -> list[str]:
-        """Describe what is wrong with the responses, as far as the system can check that."""
+        """Return the errors that clients get although every pod is ready. Empty if the platform has no such check."""
         del deadline  # each request has its own timeout
         return self._system.client_errors()
 
     def unsettled(self, deadline: Deadline) -> list[str]:
-        """Return nothing, because the traffic itself reports requests that fail before a fault."""
+        """Return an empty list: this check never delays a fault. The test traffic detects failing requests itself."""
         del deadline
         return []
 
@@ -473,4 +508,5 @@ def _control_plane_first(node: Json) -> tuple[bool, str]:
 
 
 def _internal_ip(node: Json) -> str:
+    """Return a node's InternalIP address."""
     return next(str(entry["address"]) for entry in node["status"]["addresses"] if entry["type"] == "InternalIP")

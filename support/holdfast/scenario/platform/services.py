@@ -68,7 +68,9 @@ class ServiceState:
         return problems
 
     def describe_foreign_pods(self) -> list[str]:
-        """Describe the foreign pods, such as a Job's, that get some of the traffic because they match the selector."""
+        """Return a message for each pod that matches the Service's selector but belongs to another workload
+        or a Job.
+        """
         return [
             f"the Service {self.name} also leads to pod {pod}, which does not belong to the {self.owner}"
             for pod in self.foreign_pods.values()
@@ -175,6 +177,7 @@ class ServiceReader:
         return [body for body in slices if body["addressType"] == family]
 
     def _address_family_of_pods(self) -> str:
+        """Return "IPv4" or "IPv6", going by the platform's first pod that has an address. The default is "IPv4"."""
         for workload in self._profile.entries:
             for pod in self._parts.pods(workload):
                 if pod.ip:
@@ -195,13 +198,14 @@ def is_proxy(service: Json, backends: Mapping[str, str], members: Sequence[Pod])
 
 
 def _has_labels(pod: Pod, labels: Mapping[str, str]) -> bool:
+    """Return whether the pod has all these labels with these values."""
     return labels.items() <= pod.labels.items()
 
 
 def _selected_ips(service: Json, backends: Mapping[str, str], ready_pods: Sequence[Pod]) -> frozenset[str]:
-    """Return the addresses of the ready pods that a Service selects, or of all if it selects none.
+    """Return the IP addresses of those `ready_pods` that the Service selects. If it selects none, return them all.
 
-    A controller may give a Service only the pods of one role or version.
+    A subset is normal, because a controller may give a Service only the pods of one role or version.
     """
     if selector := service["spec"].get("selector"):
         selected = [pod for pod in ready_pods if _has_labels(pod, selector)]

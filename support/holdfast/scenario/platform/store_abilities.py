@@ -42,9 +42,9 @@ class ReadsPlaces(Ability, Protocol):
 
     @abstractmethod
     def read_places(self, traffic: Traffic, /) -> Sequence[ReadPlace]:
-        """List the queues, topics or addresses that hold the test writes, without reading them yet.
+        """Return a reader for each queue, topic or address that holds the test writes. Nothing is read yet.
 
-        If there are none, each member is read.
+        An empty result tells holdfast to read the writes back from each store member instead.
         """
 
 
@@ -57,7 +57,10 @@ class WritesToMember(Ability, Protocol):
 
     @abstractmethod
     def write_beside(self, traffic: Traffic, pod: Pod, /) -> str:
-        """Start a writer that stays connected to this pod, using `start_member_writer`. Return its probe's name."""
+        """Add a client to the running traffic that writes directly to this pod and stays connected to it.
+
+        Return the name under which its requests are recorded. Implement this with `start_member_writer`.
+        """
 
 
 @runtime_checkable
@@ -66,7 +69,10 @@ class ConsumesMessages(Ability, Protocol):
 
     @abstractmethod
     def read_beside(self, traffic: Traffic, /) -> str:
-        """Start one consumer of the traffic's messages with `start_consumer`, and return the name of its probe."""
+        """Start a consumer for the messages that the test traffic publishes.
+
+        Return the name under which its reads are recorded. Implement this with `start_consumer`.
+        """
 
 
 @runtime_checkable
@@ -99,9 +105,10 @@ class SwitchesOver(Ability, Protocol):
 
     @abstractmethod
     def switchover(self, leader: Pod, candidate: str, /, *, awaited: bool) -> Fault:
-        """Return the fault that makes `candidate` the primary, or any replica if that name is empty.
+        """Return a fault that requests a planned switchover from `leader` to the pod named `candidate`.
 
-        With `awaited`, the fault is proved only once the new primary leads.
+        An empty `candidate` means any replica. With `awaited`, the injection waits until the new primary has taken
+        over.
         """
 
 
@@ -129,7 +136,9 @@ class AwaitsWorstMoment(Ability, Protocol):
 
     @abstractmethod
     def await_worst_moment(self) -> None:
-        """Wait for the moment that makes the takeover slowest, so that the verdict does not depend on luck."""
+        """Wait until losing the primary would cause the slowest failover, so that the result does not
+        depend on luck.
+        """
 
 
 # Findings, in addition to the required `risks`. A risk is a Finding or a plain string.
@@ -174,7 +183,10 @@ class VerifiesGuesses(Ability, Protocol):
 
     @abstractmethod
     def verify_guess(self, guess: Finding, /) -> Sequence[Finding]:
-        """Check a finding that was guessed from the manifests against the servers. Return the findings that hold."""
+        """Query the running servers to verify a risky setting that was inferred from the manifests.
+
+        Return the confirmed findings, or none if the guess was wrong.
+        """
 
 
 # Explaining a broken promise. A cause is a Finding or a plain string.
@@ -219,7 +231,7 @@ class GuardsSwitchover(Ability, Protocol):
 
     @abstractmethod
     def demand_switchable(self) -> None:
-        """Raise Skipped if the servers show that holdfast cannot request a switchover."""
+        """Raise Skipped if the store's current setup does not let holdfast request a planned change of primary."""
 
 
 @runtime_checkable
@@ -228,7 +240,7 @@ class GuardsEviction(Ability, Protocol):
 
     @abstractmethod
     def demand_evictable(self, pods: Sequence[Pod], /) -> None:
-        """Raise Refusal if these pods would not terminate."""
+        """Raise Refusal if evicting these pods would leave them stuck in Terminating."""
 
 
 @runtime_checkable
@@ -240,7 +252,10 @@ class GuardsOutage(Ability, Protocol):
 
     @abstractmethod
     def demand_restartable(self) -> None:
-        """Raise Skipped if the store would stay down after losing all members or its quorum, whatever the opt-ins."""
+        """Raise Skipped if the store could not recover after losing all its members or its quorum.
+
+        No `allow` setting in the profile overrides this check.
+        """
 
 
 @runtime_checkable

@@ -55,13 +55,16 @@ class Ability(Protocol, metaclass=_AbilityMeta):
 
 
 def add_released_defaults(store_class: type, defaults: type) -> None:
-    """Copy the methods of `defaults` to a base class of stores."""
+    """Copy the methods of `defaults` to `store_class`, so that plugins written for earlier releases can call them."""
     for name, function in inspect.getmembers(defaults, inspect.isfunction):
         _add_default(store_class, name, function)
 
 
 def former_method(store_class: type, name: str) -> Callable[[Function], Function]:
-    """Mark a function that was released as a method. The method remains, and an override replaces the function."""
+    """Return a decorator for a function that was the method `name` of `store_class` in an earlier release.
+
+    The decorator adds that method back for old plugins. If a store overrides it, the function calls the override.
+    """
 
     def decorate(function: Function) -> Function:
         _add_default(store_class, name, function)
@@ -89,51 +92,71 @@ class BaseStoreDefaults:
     name: str
 
     def stored(self, pod: Pod, traffic: Traffic) -> NoReturn:
+        """Raise NotImplementedError. A store overrides this to read the test writes back from one of its pods."""
         raise NotImplementedError(f"{type(self).__name__} cannot read {traffic.ledger} from {pod.name}")
 
     def read_places(self, traffic: Traffic) -> tuple[()]:
+        """Return no queues or topics to read the test writes from, so they are read from each store member instead."""
         del traffic
         return ()
 
     def write_beside(self, traffic: Traffic, pod: Pod, /) -> NoReturn:
+        """Raise Skipped. A store overrides this to start a test writer that stays connected to one pod."""
         del traffic, pod
         raise Skipped(f"holdfast has no writer that keeps its connection to {the(self.name)}")
 
     def read_beside(self, traffic: Traffic, /) -> NoReturn:
+        """Raise Skipped. A message broker overrides this to start a consumer of the test messages."""
         del traffic
         raise Skipped(f"holdfast has no consumer for {the(self.name)}")
 
     def remove_own_data(self) -> str:
+        """Remove nothing and return an empty string. A store overrides this to delete test data left by
+        killed runs.
+        """
         return ""
 
     def split_risks(self) -> Sequence[str]:
+        """Return the settings that would lose acknowledged writes in a network partition. By default, none."""
         return ()
 
     def other_risks(self) -> Sequence[str]:
+        """Return the risky settings that are only reported and block no fault. By default, none."""
         return ()
 
     def failover_blocked(self) -> str:
+        """Describe the setting that prevents a failover. The default is an empty string, which means that
+        none does.
+        """
         return ""
 
     def why_down(self) -> Sequence[str]:
+        """Return the settings that block all writes while one store member is down. By default, none."""
         return ()
 
     def why_lost(self, verdicts: Sequence[LedgerVerdict]) -> Sequence[str]:
+        """Return the likely causes of data loss, given which writes each store member lacks. By default, none."""
         del verdicts
         return ()
 
     def failover_report(self, limit: float) -> tuple[Sequence[str], Sequence[str]]:
+        """Return two empty sequences. A store overrides this to explain a failover that exceeds `limit` seconds.
+
+        The first then describes the failover's settings and history, and the second the settings that make it slow.
+        """
         del limit
         return (), ()
 
     def demand_switchable(self) -> None:
-        pass
+        """Do nothing. A store overrides this to raise Skipped if holdfast cannot request a planned change
+        of primary.
+        """
 
     def demand_evictable(self, pods: Sequence[Pod], /) -> None:
-        pass
+        """Do nothing. A store overrides this to raise Refusal if these pods would not terminate when evicted."""
 
     def demand_restartable(self) -> None:
-        pass
+        """Do nothing. A store overrides this to raise Skipped if it could not recover after all its members stop."""
 
 
 class LedStoreDefaults:
@@ -142,14 +165,21 @@ class LedStoreDefaults:
     name: str
 
     def switchover(self, leader: Pod, candidate: str, *, awaited: bool) -> NoReturn:
+        """Raise Unknown. A store overrides this to return a fault that requests a planned change of primary."""
         del leader, candidate, awaited
         raise Unknown(f"holdfast cannot ask {the(self.name)} for a switchover")
 
     def synchronous(self) -> list[str]:
+        """Return the pod names of the synchronous replicas. The default is empty: any replica may become
+        the primary.
+        """
         return []
 
     def takeover(self) -> RecoveryBudget:
+        """Return `NOT_DERIVED`, meaning no estimate. A store overrides this to predict its failover time
+        from settings.
+        """
         return NOT_DERIVED
 
     def await_worst_moment(self) -> None:
-        pass
+        """Return at once. A store overrides this to wait until losing the primary would cause the slowest failover."""

@@ -46,7 +46,7 @@ class _KindClasses(Protocol):
 
 
 def workload_class_for(profile: Profile, name: str) -> type[Workload]:
-    """Return the class that implements an entry of the profile."""
+    """Return the `Workload` class or subclass to use for the named workload or store of the profile."""
     key = profile.kind_of(name)
     if not key:
         return Workload

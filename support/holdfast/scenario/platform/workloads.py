@@ -56,12 +56,12 @@ class PodLoss(FaultChoice):
 
     @property
     def means(self) -> Means:
-        """The mechanism to declare in the `Hit` of a step that causes this loss."""
+        """The fault mechanism that takes a pod down in this way: crashing its processes, killing it or deleting it."""
         return {PodLoss.CRASH: means.CRASH, PodLoss.KILL: means.KILL, PodLoss.SHUTDOWN: means.DELETE}[self]
 
     @classmethod
     def for_means(cls, declared: Means) -> PodLoss:
-        """Return the loss that uses this mechanism. Raise Unknown if none does."""
+        """Convert a fault mechanism (crash, kill or delete) to its `PodLoss` member. Raise Unknown for any other."""
         for loss in cls:
             if loss.means == declared:
                 return loss
@@ -69,7 +69,7 @@ class PodLoss(FaultChoice):
 
     @classmethod
     def _missing_(cls, value: object) -> PodLoss | None:
-        """Accept the second string that earlier releases had for a crash."""
+        """Accept "crashed" as an alias of `CRASH`, for compatibility with earlier releases."""
         return cls.CRASH if value == "crashed" else None
 
 
@@ -86,7 +86,10 @@ class Workload:
     # Faults. These methods only build a fault; the scenario's `Injector` injects it.
 
     def lost(self, pod: Pod, loss: PodLoss | str = PodLoss.SHUTDOWN) -> Fault:
-        """Build the fault that takes this pod down. Raise Unknown for a string that is not a `PodLoss`."""
+        """Return a fault that takes this pod down, without injecting it.
+
+        `loss` chooses a process crash, a forced kill or a graceful shutdown. Raise Unknown for any other value.
+        """
         pod_loss = PodLoss.parse(loss)
         match pod_loss:
             case PodLoss.CRASH:
@@ -142,7 +145,10 @@ class Workload:
 
     @classmethod
     def processes_of(cls, entry: WorkloadSection) -> Sequence[Processes]:
-        """Return the processes that do the work of such an entry, and that a fault kills or freezes."""
+        """Return which processes a fault should kill or freeze in the workload that the profile's `entry` describes.
+
+        By default, these are the application's processes.
+        """
         del entry
         return (Processes.APPLICATION,)
 
@@ -164,7 +170,7 @@ class Workload:
         return self.system.parts.ready_pods(self.name)
 
     def evictable(self) -> list[Pod]:
-        """Return the pods that maintenance would evict, in that order."""
+        """Return the pods to evict when simulating node maintenance, in eviction order. By default, all ready pods."""
         return self.ready_pods()
 
     def has_primary_among(self, pods: Sequence[Pod]) -> bool:
@@ -186,7 +192,10 @@ class Workload:
         return [*state.complaints(), *terminating]
 
     def unsettled(self, deadline: Deadline) -> list[str]:
-        """Describe what must settle before a fault. Empty by default: stateless pods may come and go at any time."""
+        """Return the reasons why the workload is not yet stable enough for a fault to be injected.
+
+        The default is an empty list, because stateless pods may come and go at any time. Stores override this.
+        """
         del deadline
         return []
 
@@ -195,17 +204,17 @@ class Workload:
         return False
 
     def findings(self, deadline: Deadline, only: Stops | None = None) -> list[Finding]:
-        """Return the settings that endanger a promise, or `only` those that block one kind of action.
+        """Return the workload's risky settings. The default is an empty list, and stores override it.
 
-        A plain workload has none. Stores override this.
+        `only` limits the result to settings that forbid one kind of action, such as a network partition.
         """
         del deadline, only
         return []
 
     def health_check_error(self, ip: str, within: float, port: int = 0) -> str:
-        """Run the health checks against an address. Return the error, or an empty string if none fails.
+        """Run the workload's gRPC and HTTP health checks against `ip`. Return the error, or an empty string.
 
-        `port` is the Service's target port, if that is not known to be the pod's own.
+        `within` is the timeout in seconds. Pass `port` to check a Service's target port instead of the profile's port.
         """
         if self.entry.grpc and port != self.entry.port:
             address = with_port(ip, port or self.entry.grpc)
@@ -233,10 +242,12 @@ class InstallationView(Protocol):
     run: str
 
     @property
-    def parts(self) -> WorkloadReader: ...
+    def parts(self) -> WorkloadReader:
+        """The object that reads the profile's workloads and their pods from the Kubernetes API."""
 
     @property
-    def observer(self) -> Observer: ...
+    def observer(self) -> Observer:
+        """The client for the observer, which sends requests from inside the cluster."""
 
     def secret(self, place: str) -> str:
         """Return the credential at "<secret>/<key>"."""
@@ -277,7 +288,7 @@ class Pod:
 
 
 def read_pod(body: Json) -> Pod:
-    """Convert a pod's API object."""
+    """Convert a pod's JSON from the Kubernetes API into a `Pod`."""
     metadata = body["metadata"]
     status = body.get("status", {})
     labels = metadata.get("labels", {})
@@ -355,7 +366,9 @@ class WorkloadState:
 
     @property
     def title(self) -> str:
-        """The workload's name for messages, preceded by the profile's name unless it contains that."""
+        """The workload's Kubernetes name for messages. Its key in the profile is prepended if the name
+        lacks that key.
+        """
         return self.name if self.entry_name in self.name else f"{self.entry_name} {self.name}"
 
     def complaints(self) -> list[str]:
@@ -367,6 +380,7 @@ class WorkloadState:
         return list(rules.check_live_pods(self))
 
     def _is_outdated(self, pod: Pod) -> bool:
+        """Return whether the pod is not of the workload's current revision. False if that revision is unknown."""
         return bool(self.revision) and pod.revision != self.revision
 
     def __str__(self) -> str:
@@ -382,24 +396,27 @@ class WorkloadReader:
         self.namespace = profile.cluster.namespace
 
     def pod_objects(self, word: str) -> list[Json]:
-        """Return the API objects of a workload's pods, including those that are terminating."""
+        """Return a workload's Pod API objects, including terminating ones. `word` is its name in the profile."""
         entry = self._profile.entry(word)
         return list_owned_pods(self._cluster, self.namespace, entry) if entry.has_pods else []
 
     def pods(self, word: str) -> list[Pod]:
-        """Return a workload's pods, including those that are terminating."""
+        """Return a workload's pods, including terminating ones. `word` is its name in the profile."""
         return [self._read_pod(body) for body in self.pod_objects(word)]
 
     def ready_pods(self, word: str) -> list[Pod]:
-        """Return a workload's pods that are ready and not terminating."""
+        """Return a workload's pods that are ready and not terminating. `word` is its name in the profile."""
         return [pod for pod in self.pods(word) if pod.ready and not pod.leaving]
 
     def objects(self, word: str) -> list[Json]:
-        """Return the API objects that hold a workload's pod template and replicas. Raise NotFound if one is missing."""
+        """Return the Deployments, StatefulSets or similar objects of the workload that the profile calls `word`.
+
+        Raise NotFound if one is missing.
+        """
         return objects_of(self._cluster, self.namespace, self._profile.entry(word))
 
     def state(self, word: str) -> WorkloadState:
-        """Read the state of one workload."""
+        """Read the replica counts, revision and pods of the workload that the profile calls `word`."""
         entry = self._profile.entry(word)
         name = " + ".join(entry.names)
         try:
@@ -430,7 +447,10 @@ class WorkloadReader:
         return [self.state(name) for name in self._profile.entries]
 
     def _read_pod(self, body: Json) -> Pod:
-        """Convert a pod. A crash loop that no fault explains counts as trouble even while the containers run."""
+        """Convert a pod's JSON into a `Pod`, and flag a recent crash loop even if the containers are running now.
+
+        Crashes during one of holdfast's own faults are ignored.
+        """
         pod = read_pod(body)
         loops = [loop for loop in crash_looping(body.get("status", {})) if self._cluster.now() < loop.stable_at]
         if not loops:
@@ -455,7 +475,7 @@ class WorkloadReader:
 
 
 def _wanted_replicas(entry: WorkloadSection, desired: int) -> tuple[int, bool]:
-    """Return how many replicas the workload must have, and whether more than that are wrong."""
+    """Return (required replicas, exact). If `exact` is false, the number is only a minimum."""
     if entry.autoscaler:
         return min(max(desired, entry.autoscaler.min), entry.autoscaler.max), True
     if isinstance(entry.replicas, int):
@@ -464,6 +484,7 @@ def _wanted_replicas(entry: WorkloadSection, desired: int) -> tuple[int, bool]:
 
 
 def _revision_number(replica_set: Json) -> int:
+    """Return a ReplicaSet's Deployment revision from its annotation, or 0 if it has none."""
     return int(replica_set["metadata"].get("annotations", {}).get("deployment.kubernetes.io/revision", 0))
 
 

@@ -65,7 +65,7 @@ class Traffic(ReleasedTraffic):
 
     @cached_property
     def running_probes(self) -> Probes:
-        """The observer's runs that send this traffic."""
+        """The object that reads and stops the request loops that send this traffic from the observer."""
         return Probes(self.run)
 
     @cached_property
@@ -81,18 +81,24 @@ class Traffic(ReleasedTraffic):
     # The course of a scenario, in order.
 
     def warm_up(self, within: float) -> None:
-        """Wait for the successes that a verdict needs before the fault. Raise Unknown if there are too few."""
+        """Wait up to `within` seconds for enough successful requests in a row to serve as a baseline before a fault.
+
+        Raise Unknown if there are too few.
+        """
         self.fault_watch.warm_up(within)
 
     def settle(self, since: float, within: float, spent: Callable[[], bool] = lambda: False) -> None:
-        """Wait for the successes that a verdict needs after the moment `since`. A timeout raises nothing.
+        """Wait about `within` seconds for requests to succeed steadily after the time `since`. A timeout is no error.
 
-        `spent` returns whether the fault can do no more harm, which lets the wait end sooner.
+        `spent` is a callback that returns True once the fault can do no more harm, which lets the wait end sooner.
         """
         self.fault_watch.settle(since, within, spent)
 
     def judge_so_far(self) -> None:
-        """Limit the next verdict to the finished attempts, so that it does not stop traffic that should continue."""
+        """End the measured period at the requests finished so far, so that a verdict need not stop the traffic.
+
+        This only affects traffic that is meant to keep running for later steps.
+        """
         self.fault_watch.settle_now()
 
     def journal_for_verdict(self) -> Journal:
@@ -102,9 +108,9 @@ class Traffic(ReleasedTraffic):
         return self.stop()
 
     def stop(self) -> Journal:
-        """Stop the probes, wait for the attempts in flight, and return the journal. It is safe to call this again.
+        """Stop sending requests, wait for those in flight, and return the log of all requests. Safe to call again.
 
-        Probes on an unreachable node keep running; `stop_all` waits for them.
+        An observer on an unreachable node keeps sending; `stop_all` waits for it.
         """
         return self.running_probes.stop()
 
@@ -115,7 +121,7 @@ class Traffic(ReleasedTraffic):
         return journal
 
     def abandon(self) -> None:
-        """Stop reading from an observer that is lost. What was read so far is all that will be known."""
+        """Give up on an unreachable observer, and treat the requests fetched from it so far as the final record."""
         self.running_probes.abandon()
 
     # The rate.
@@ -125,14 +131,18 @@ class Traffic(ReleasedTraffic):
         self.running_probes.allow_rate(min(most, self.specification.max_rate), dense=False)
 
     def raise_rate_for_fault(self) -> None:
-        """Return to the highest rate reached so far, if attempts are cheap enough. Call it just before a fault."""
+        """Set the request rate for a fault that is about to begin.
+
+        If the traffic has `dense_during_fault` set, use the highest rate reached so far, to time the outage precisely.
+        Otherwise use the base rate.
+        """
         if self.specification.dense_during_fault:
             self.running_probes.allow_rate(self.specification.max_rate, dense=True)
         else:
             self.running_probes.allow_rate(0.0, dense=False)
 
     def lower_rate(self) -> None:
-        """Return to the steady rate."""
+        """Lower the request rate to its base value, after it was raised to collect samples faster."""
         self.running_probes.allow_rate(0.0, dense=False)
 
     def rate_limit(self) -> list[str]:
@@ -148,7 +158,9 @@ class Traffic(ReleasedTraffic):
 
     @property
     def judged_probes(self) -> Sequence[str]:
-        """The names of all probes whose requests count for verdicts: one for each endpoint and customer group."""
+        """The names of the probes (streams of test requests) that count for verdicts: one per endpoint and
+        user group.
+        """
         return tuple(dict.fromkeys((*self.endpoint_probes, *self.specification.groups)))
 
     @property
@@ -158,7 +170,9 @@ class Traffic(ReleasedTraffic):
 
     @property
     def writes_directly(self) -> bool:
-        """Whether any probe is one of holdfast's own writers, whose rows are in a separate table."""
+        """Whether this traffic also writes straight to the store, into holdfast's own table, bypassing the
+        application.
+        """
         return any(DIRECT in run.journal.rates or MINORITY in run.journal.rates for run in self.running_probes.own_runs)
 
     @property
@@ -168,18 +182,20 @@ class Traffic(ReleasedTraffic):
 
     @property
     def runs(self) -> list[ProbeRun]:
-        """Every probe run whose requests must succeed before a fault, starting with the main one."""
+        """The observer's request loops that must be free of failures before a fault is injected, the main
+        one first.
+        """
         return [*self.running_probes.own_runs, *self.running_probes.companion_runs]
 
     # What the probes have recorded. Times are on the main run's clock.
 
     def attempts(self, *probes: str) -> list[Attempt]:
-        """Fetch all attempts of these probes, sorted by their planned time."""
+        """Fetch the recorded requests of the named probes from the observer, sorted by their scheduled start."""
         attempts = self.with_pod_names(self.running_probes.read_attempts(probes))
         return sorted(attempts, key=lambda attempt: attempt.planned)
 
     def failures(self) -> list[Attempt]:
-        """Return the attempts that have failed since the warm-up, as far as the journals were read."""
+        """Return the requests that have failed since the warm-up. This fetches no new results from the observer."""
         attempts = self.running_probes.guarded_attempts(other_runs=self.runs[1:])
         return [attempt for attempt in attempts if not self.as_client_sees(attempt).ok]
 
@@ -190,22 +206,28 @@ class Traffic(ReleasedTraffic):
         return self.running_probes.with_pod_names(attempts, self.members)
 
     def with_final_outcome(self, attempt: Attempt) -> Attempt:
-        """Return the attempt as outages and error rates count it: a lost write is a failure."""
+        """Return the recorded request, marked as failed if it was an acknowledged write that was later found lost."""
         return self.step_results.fail_if_lost(attempt)
 
     def without_unrecorded_rows(self, rows: Iterable[StoredRow]) -> list[StoredRow]:
-        """Return the stored rows, without any that a lost observer may have written after its last report."""
+        """Filter the rows read back from the store, if the observer became unreachable during the test.
+
+        Rows that it wrote after its last report are dropped, because there is no recorded request to compare them with.
+        """
         return self.running_probes.without_unrecorded(rows)
 
     # Hooks for a system's own traffic.
 
     def stored(self, host: str) -> Iterable[StoredRow]:
-        """Read the system's writes from the database member at this address. Raise SqlError if that fails."""
+        """Read back the rows that this traffic wrote through the application, from the database server at `host`.
+
+        The default returns none. An override raises SqlError if the query fails.
+        """
         del host
         return ()
 
     def listed(self) -> Iterable[StoredRow] | None:
-        """Read the writes as the system itself lists them. Return None if it has no such list."""
+        """Read the test writes back through the application's API. The default returns None, meaning unsupported."""
         return None
 
     def writes_to_compare(self) -> list[Attempt]:
@@ -222,14 +244,23 @@ class Traffic(ReleasedTraffic):
         return ()
 
     def as_client_sees(self, attempt: Attempt) -> Attempt:
-        """Return the attempt with the outcome that a user would see, whichever backend responded."""
+        """Return a recorded request with the outcome that an end user would see. By default it is unchanged.
+
+        Override this if a request can fail only because of which backend responded, which a user would not notice.
+        """
         return attempt
 
     def fill_ledger(self, since: float, within: float) -> None:
-        """Wait for enough verifiable writes after `since`. Override this if only some writes can be read back."""
+        """Wait up to `within` seconds for enough writes after the time `since` to check for data loss.
+
+        The default returns at once. Override it if only some of the traffic's writes can be read back.
+        """
 
     def largest_sample(self, made: int) -> int:
-        """Return the most requests to send if the `made` so far are too few to judge an error rate; 0 for no more."""
+        """Return the maximum number of requests to send when more are needed to measure an error rate.
+
+        `made` is the number sent so far. The default is 0, which means that no more are sent.
+        """
         del made
         return 0
 
@@ -255,14 +286,16 @@ class Writers(Traffic):
 
     @property
     def all_titles(self) -> Mapping[str, str]:
-        """The title of each probe in charts. It mentions a leader only if the store has one."""
+        """A map from probe name to its label in charts. For a store without a primary, direct writes are
+        just "writes".
+        """
         titles = dict(super().all_titles)
         if self.members and not getattr(self.members.entry, "has_leader", True):
             titles[DIRECT] = "writes"
         return titles
 
     def warm_up(self, within: float) -> None:
-        """Warm up, and raise Unknown if writes keep failing before the first fault, which could then not be judged."""
+        """Wait for enough successful writes in a row. Raise Unknown if they keep failing before the first fault."""
         super().warm_up(within)
         needed = self.specification.min_successes
         if not self.run.journal.marks and self.fault_watch.poll_warm_up() < needed:

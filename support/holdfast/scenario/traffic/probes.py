@@ -44,16 +44,19 @@ class Probes:
 
     @property
     def stopped(self) -> bool:
-        """Whether the main run was stopped or abandoned."""
+        """Whether the main request loop has been stopped, or given up because its observer is unreachable."""
         return self.final_journal is not None
 
     @property
     def own_runs(self) -> list[ProbeRun]:
-        """The probe runs that this traffic has started itself, without those that belong to other traffic."""
+        """The request loops that this traffic has started on observers: the main one, then any additional ones."""
         return [self.main_run, *self.extra_runs]
 
     def allow_rate(self, per_second: float, *, dense: bool) -> None:
-        """Let the main probe run speed up to this request rate. With 0, it returns to its base rate."""
+        """Let the observer raise the request rate up to `per_second`. With 0, it returns to its base rate.
+
+        `dense` asks for the highest rate reached so far, to time an outage precisely. Observer errors are ignored.
+        """
         ceiling = RateCeiling(per_second, dense)
         if self.stopped or ceiling == self.ceiling:
             return
@@ -62,7 +65,10 @@ class Probes:
             self.ceiling = ceiling
 
     def read_attempts(self, probe_names: Sequence[str]) -> list[Attempt]:
-        """Fetch the attempts of these probes. An unreachable extra run contributes those that were read earlier."""
+        """Fetch the recorded requests of the named probes from all observers that send this traffic.
+
+        If an additional observer is unreachable, use what was fetched from it earlier.
+        """
         journal = self.final_journal or self.main_run.read()
         attempts: list[Attempt] = []
         for name in probe_names:
@@ -75,9 +81,10 @@ class Probes:
         return attempts
 
     def guarded_attempts(self, other_runs: Sequence[ProbeRun]) -> list[Attempt]:
-        """Return the finished attempts since the warm-up, of the main run and these others, without fetching more.
+        """Return the finished requests since the warm-up that must have succeeded for a fault to be injected.
 
-        Probes that their plan lists as `unguarded` are left out, because they may fail before a fault.
+        They come from the main request loop and `other_runs`, and nothing new is fetched. Probes marked `unguarded` are
+        left out, because they are allowed to fail.
         """
         journal = self.main_run.journal
         attempts = journal.attempts()
@@ -112,7 +119,7 @@ class Probes:
         ]
 
     def stop(self) -> Journal:
-        """Stop every run that can be reached, and return the main run's complete journal."""
+        """Stop the traffic on every reachable observer, and return the complete request log of the main one."""
         if self.final_journal is None:
             self.final_journal = self.main_run.stop(_STOP_TIMEOUT_S)
         self._stop_extra_runs()
@@ -141,12 +148,12 @@ class Probes:
         return sum(not run.journal.ended for run in self.extra_runs)
 
     def abandon(self) -> None:
-        """Take the journal as final as far as it was read, because the observer is lost."""
+        """Give up on an unreachable observer, and treat the requests fetched from it so far as the final record."""
         self.final_journal = self.main_run.journal
         self.abandoned = True
 
     def without_unrecorded(self, rows: Iterable[StoredRow]) -> list[StoredRow]:
-        """Drop the rows that a lost observer may have written after its journal was last read."""
+        """Return the stored rows, without those that an observer wrote after holdfast lost contact with it."""
         if not self.abandoned:
             return list(rows)
         last_seq: dict[str, int] = {}

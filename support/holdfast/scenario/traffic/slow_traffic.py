@@ -23,7 +23,10 @@ class StreakProgress:
         self._last_length = 0
 
     def is_growing(self) -> bool:
-        """Return whether low-rate traffic has added to its consecutive successes since the last call."""
+        """Return whether slow traffic is still making progress: more successes in a row than at the last call.
+
+        It is always False for traffic at a normal rate, and once the wait has been extended too far.
+        """
         if not self._journal.is_slow or self._journal.ended:
             return False
         length = min(latest_streak(self._journal.attempts(probe)).confirmed for probe in self._probes)
@@ -33,9 +36,9 @@ class StreakProgress:
 
 
 def requests_needed_in_window(journal: Journal, usual: int) -> int:
-    """Return how many requests must fall into the time in which a fault is in effect.
+    """Return the minimum number of requests during a fault for a valid measurement. Normally that is `usual`.
 
-    A longer run does not lengthen that time, so slow traffic needs only as many requests as its rate allows.
+    Slow traffic needs fewer, because only so many requests fit into the fault's duration.
     """
     if not journal.is_slow:
         return usual

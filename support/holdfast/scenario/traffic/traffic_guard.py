@@ -39,7 +39,7 @@ _LOWER_THE_RATE = "Lower most_per_second in the profile, or give the target more
 
 
 def start_traffic(world: World, traffic: Traffic) -> None:
-    """Make this the scenario's traffic, and register its stop: it would otherwise run until its own deadline.
+    """Set already running traffic as `world.traffic`, monitor it, and register a clean-up that stops it.
 
     Raise Refusal if this run's traffic has overloaded the same target before.
     """
@@ -78,7 +78,10 @@ class TrafficGuard:
     has_injected: bool = False  # whether the scenario has had a fault, perhaps before its traffic began
 
     def watch(self, traffic: Traffic) -> None:
-        """Guard traffic that has just begun. Raise Refusal if an earlier scenario has overloaded its target."""
+        """Start monitoring new traffic for failures before a fault.
+
+        If an earlier scenario has overloaded the same target, stop the traffic and raise Refusal.
+        """
         self.traffic = traffic
         target = traffic.specification.target
         marker_file = self._overload_marker_path(target)
@@ -93,7 +96,10 @@ class TrafficGuard:
             run.brake(armed=not self.has_injected)
 
     def add_companion(self, writer: Traffic, target: str) -> None:
-        """Also monitor these direct writes to a store. Raise Refusal or Unknown unless they soon succeed."""
+        """Monitor a second stream of traffic, `writer`, which writes directly to the store `target`.
+
+        Wait for its first successful writes, and raise Refusal or Unknown if they do not come.
+        """
         run = writer.run
         traffic = self.world.find_traffic()
         if traffic:
@@ -127,10 +133,10 @@ class TrafficGuard:
         self._require_healthy()
 
     def admit_fault(self, markers: Sequence[Marker]) -> Sequence[Marker]:
-        """Raise Refusal if requests already fail before a fault. Otherwise return the hooks to call at its injection.
+        """Check that the test traffic is healthy before a fault. Raise Refusal if requests already fail.
 
-        These are `markers` plus a last check of the traffic, because the other safety checks and the preparation of
-        some faults take seconds.
+        Return the hooks to call at the moment of injection: the given `markers`, plus one that checks the traffic
+        again. That is needed because preparing a fault can take seconds.
         """
         traffic = self._guarded_traffic
         if traffic is None:
@@ -158,7 +164,10 @@ class TrafficGuard:
         self._stop_guarding()
 
     def check_at(self, mark: str) -> None:
-        """Raise Refusal if a request failed before the journal event `mark`. This is the last check before a fault."""
+        """Check the traffic one last time before a fault, and from then on allow requests to fail.
+
+        `mark` names the fault's start in the request log. Raise Refusal if a request failed before it.
+        """
         for run in self._guarded_runs:
             if mark in run.marks:
                 run.read_past(mark)
@@ -169,14 +178,16 @@ class TrafficGuard:
         self._stop_guarding()
 
     def read_emergency_stop(self) -> EmergencyStop | None:
-        """Return why the observer has ended the traffic, or None while it runs."""
+        """Return the details if the observer has aborted the traffic because too many requests failed, or
+        else None.
+        """
         with contextlib.suppress(ObserverError):  # the next step that needs the journal reports it
             self._read_journals()
         run = self._run_with_emergency_stop()
         return run.journal.emergency_stop if run else None
 
     def require_running(self) -> None:
-        """Raise Refusal if the observer has ended the traffic."""
+        """Raise Refusal if the observer has aborted the traffic because too many requests failed before a fault."""
         if self.read_emergency_stop():
             self._require_no_emergency_stop()
 
@@ -202,6 +213,7 @@ class TrafficGuard:
         return None
 
     def _read_journals(self) -> None:
+        """Fetch the latest request results from the observers. Do nothing once a fault has begun."""
         for run in self._guarded_runs:
             run.read()
 
@@ -240,7 +252,9 @@ class TrafficGuard:
                 raise self._reject_failing_target(traffic, probe, error, [error])
 
     def _require_no_emergency_stop(self) -> None:
-        """If the observer has ended one run, stop the others and raise Refusal."""
+        """If the observer has aborted any traffic because too many requests failed, stop the rest and raise
+        Refusal.
+        """
         traffic = self._guarded_traffic
         stopped_run = self._run_with_emergency_stop()
         if traffic is None or stopped_run is None:
@@ -264,7 +278,10 @@ class TrafficGuard:
     def _reject_overloaded_target(
         self, traffic: Traffic, journal: Journal, stop: EmergencyStop, summary: str
     ) -> TrafficFails:
-        """Invalidate the measurement, mark the target as overloaded for later scenarios, and return the error."""
+        """Return the exception to raise when holdfast's own traffic has overloaded its target.
+
+        Also mark the measurement as invalid, and record the overload so that later scenarios leave the target alone.
+        """
         attempts_by_second = Counter(int(attempt.start) for attempt in journal.attempts() if attempt.start < stop.at)
         peak_rate = max(*attempts_by_second.values(), sum(journal.rates.values()))
         duration_s = stop.at - journal.begin
@@ -292,7 +309,11 @@ class TrafficGuard:
     def _reject_failing_target(
         self, traffic: Traffic, probe: str, error: str, observations: Sequence[str]
     ) -> TrafficFails:
-        """Invalidate the measurement, stop the traffic, and return the error for a target that fails by itself."""
+        """Return the exception to raise when requests already fail before the fault is injected.
+
+        Also stop the traffic and mark its measurement as invalid. `error` is what the requests of `probe` got, and
+        `observations` are detail lines for the message.
+        """
         traffic.step_results.invalid = True
         with contextlib.suppress(ObserverError, Unknown):  # the clean-up waits for the attempts in flight
             traffic.run.stop(0.0)
@@ -330,6 +351,10 @@ class _LastCheck:
     guard: TrafficGuard
 
     def mark(self, name: str) -> float:
+        """Raise Refusal if test requests already fail. This hook runs just before a fault is injected.
+
+        `name` labels that moment in the request log. The result is always 0, as this hook records no timestamp.
+        """
         self.guard.check_at(name)
         return 0.0
 
@@ -341,6 +366,10 @@ class _DisableEmergencyStop:
     guard: TrafficGuard
 
     def mark(self, name: str) -> float:
+        """Tell the observer not to abort the traffic when requests fail. This hook runs just before a fault.
+
+        `name` is ignored. The result is always 0, as this hook records no timestamp.
+        """
         del name
         self.guard.allow_failures()
         return 0.0

@@ -37,21 +37,30 @@ class WatchedTraffic(Protocol):
     specification: TrafficSpec
 
     @property
-    def running_probes(self) -> Probes: ...
+    def running_probes(self) -> Probes:
+        """The object that reads and stops the request loops that send this traffic from the observer."""
 
     @property
-    def runs(self) -> list[ProbeRun]: ...
+    def runs(self) -> list[ProbeRun]:
+        """The observer's request loops that must be free of failures before a fault is injected, the main
+        one first.
+        """
 
     @property
-    def endpoint_probes(self) -> Sequence[str]: ...
+    def endpoint_probes(self) -> Sequence[str]:
+        """The names of the probes (streams of test requests) that measure downtime, one for each endpoint."""
 
-    def failures(self) -> list[Attempt]: ...
+    def failures(self) -> list[Attempt]:
+        """Return the requests that have failed since the warm-up."""
 
-    def rate_limit(self) -> list[str]: ...
+    def rate_limit(self) -> list[str]:
+        """Return messages on how a rate limit or an overload has slowed the traffic. Empty if neither has."""
 
-    def raise_rate_for_sample(self) -> None: ...
+    def raise_rate_for_sample(self) -> None:
+        """Raise the request rate, to collect the number of requests that a verdict needs sooner."""
 
-    def lower_rate(self) -> None: ...
+    def lower_rate(self) -> None:
+        """Lower the request rate to its base value."""
 
 
 @dataclass(slots=True)
@@ -129,9 +138,10 @@ class TrafficWatch:
     # After the fault.
 
     def settle(self, since: float, within: float, is_fault_spent: Callable[[], bool]) -> None:
-        """Wait for enough consecutive successes after the last failure, or until the limit is far exceeded.
+        """Wait until requests succeed steadily after the time `since`, and end the downtime measurement there.
 
-        Attempts that begin afterwards are in the ledger, but no verdict waits for them.
+        Give up without an error after about `within` seconds, or once the downtime is far over its limit.
+        `is_fault_spent` returns True once the fault can do no more harm. Later writes are still checked for data loss.
         """
         if self.traffic.running_probes.stopped:
             return
@@ -148,9 +158,10 @@ class TrafficWatch:
         self.traffic.lower_rate()
 
     def poll_recovery(self, since: float, is_fault_spent: Callable[[], bool]) -> int:
-        """Return how many successes count towards recovery, and set `settled_until` if they are enough.
+        """Check once for recovery, and return the number of consecutive successful requests after the time `since`.
 
-        If failures have recurred, none count until there are more in a row than usual and the time limit has passed.
+        If there are enough, end the measured period. If failures have come back in between, successes count only after
+        a longer series than usual, and after the downtime limit has passed.
         """
         attempts_by_endpoint = self._read_endpoints()
         streaks = []
@@ -175,10 +186,10 @@ class TrafficWatch:
         return successes
 
     def _count_successes(self, streaks: Sequence[Streak], is_fault_spent: Callable[[], bool]) -> int:
-        """Return the fewest consecutive successes of any endpoint, or 0 until all have been stable for long enough.
+        """Return the lowest count of consecutive successes among the endpoints, or 0 if any has only just recovered.
 
-        The extra attempts of a raised rate count only once the fault can do no more harm. Until then, the watch lasts
-        as long as the steady attempts take, because the fault's effect may come late, or twice.
+        Requests sent above the base rate count only once `is_fault_spent` says that the fault can do no more harm.
+        Otherwise a higher rate would shorten the observation, and could miss a late or second outage.
         """
         if not _have_lasted(streaks):
             return 0
@@ -189,7 +200,7 @@ class TrafficWatch:
         return steady
 
     def _observed_until(self, streaks: Sequence[Streak]) -> float:
-        """Return the time up to which these series of successes were observed, which ends the measured period."""
+        """Return the time at which the downtime measurement ends, given each endpoint's latest series of successes."""
         traffic = self.traffic
         end = max(streak.first_pending_start for streak in streaks)
         if traffic.specification.continues_after_verdict:  # the watch has not waited for attempts that begin later
@@ -198,7 +209,10 @@ class TrafficWatch:
         return end
 
     def _adjust_rate(self, streaks: Sequence[Streak], *, needs_longer_streak: bool) -> None:
-        """Raise the rate only while the sample is too small, and spare a system that has only just recovered."""
+        """Raise the request rate if the endpoints are stable but more successes are needed for a verdict.
+
+        Otherwise lower it, to spare a platform that has only just recovered. A rate raised to time the fault is kept.
+        """
         traffic = self.traffic
         too_few = any(streak.confirmed < traffic.specification.min_successes for streak in streaks)
         if _have_lasted(streaks) and (needs_longer_streak or too_few):
@@ -240,16 +254,16 @@ class TrafficWatch:
 
     @property
     def leaves_traffic_running(self) -> bool:
-        """Whether the verdict is taken from the running traffic. Otherwise the traffic must stop first."""
+        """Whether the traffic keeps running while its verdict is computed. If False, it must be stopped first."""
         needed_later = self.traffic.specification.continues_after_verdict or self.given_up is not None
         return needed_later and self.settled_until < inf
 
     # Polling.
 
     def await_successes(self, count: Callable[[], int], within: float) -> None:
-        """Poll until `count` returns as many successes as a verdict needs.
+        """Poll `count` until it reports enough successful requests in a row, for about `within` seconds.
 
-        Slow traffic gets more time while its streak grows. A timeout raises nothing: the verdict explains it better.
+        Slow traffic gets more time while it makes progress. A timeout is no error here: the verdict reports it later.
         """
         needed = self.traffic.specification.min_successes
         progress = slow_traffic.StreakProgress(self.traffic.run.journal, self.traffic.endpoint_probes)
@@ -299,9 +313,9 @@ class RecoveryPromise:
         return now <= counted_from + self.limit
 
     def is_far_exceeded(self, attempts: Sequence[Attempt], journal: Journal, *, soon: bool = True) -> bool:
-        """Return whether the outage has exceeded the limit by so much that there is no need to observe it longer.
+        """Return whether the downtime is so far over its limit that there is no point in measuring longer.
 
-        Unless `soon` is set, the watch lasts at least as long as the clean-up would wait for the recovery anyway.
+        Unless `soon` is set, it must also exceed `FULL_RECOVERY_S`, which the clean-up would wait for anyway.
         """
         threshold = self.limit + _BEYOND_LIMIT_S
         if not soon:
@@ -319,7 +333,10 @@ class RecoveryPromise:
 def check_relapses(
     attempts: Sequence[Attempt], streak: Streak, since: float, promised: RecoveryPromise | None
 ) -> tuple[bool, bool]:
-    """Check for recurring failures. Return whether more successes in a row are needed, and whether more time is."""
+    """Check whether requests failed again after a recovery, which calls for a longer observation.
+
+    Return two flags: (more consecutive successes are needed, more time must pass).
+    """
     finished = [attempt for attempt in attempts if attempt.start < streak.first_pending_start]
     if promised is None:
         relapsed = find_relapses(finished, since)

@@ -29,7 +29,7 @@ def fails_liveness_probe(container: Json, silent_s: float) -> bool:
 
 
 def may_restart(fault: Fault, pod: Json, container: str) -> bool:
-    """Return whether a fault ends a container, or silences it for long enough that its liveness probe may."""
+    """Return whether a fault may restart the container, by killing it or by making its liveness probe fail."""
     if fault.kind not in SILENCING:
         return fault.kind not in GENTLE
     for spec in pod["spec"]["containers"]:

@@ -116,6 +116,7 @@ class Application:
 
     @property
     def has_persistent_volume(self) -> bool:
+        """Whether any container mounts a persistent volume."""
         return any(self.mounts(container, Storage.PERSISTENT) for container in self.spec["containers"])
 
 
@@ -135,7 +136,7 @@ class PodData:
 
 
 def storage_of(pod_spec: Json, container: Json, path: str) -> Storage:
-    """Return what holds a path of a container."""
+    """Return the kind of storage behind a path in a container, such as an emptyDir or a persistent volume."""
     mount = mount_containing({"spec": pod_spec}, container["name"], path)
     if mount is None:
         read_only = (container.get("securityContext") or {}).get("readOnlyRootFilesystem")
@@ -266,7 +267,9 @@ class PodDataAssessor:
         return findings
 
     def _journey_findings(self, name: str, application: Application) -> list[Finding]:
-        """Report a website that confirms writes although nothing outside its pods seems to keep them."""
+        """Return a finding if the workload serves a website that accepts writes but seems to have no
+        durable storage.
+        """
         if self.profile is None:
             return []
         for site_name, site in self.profile.web.items():

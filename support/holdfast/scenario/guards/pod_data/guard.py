@@ -78,7 +78,10 @@ def erased_from_application(
 
 
 def restart_erases_store(fault: Fault, store: Workload, pod: Json) -> bool:
-    """Return whether a fault restarts a store's container while its data is on no volume, not even an emptyDir."""
+    """Return whether a fault may erase a store's data by restarting its container.
+
+    That happens if the data is in the container's own file system. An emptyDir would survive the restart.
+    """
     name = store.entry.container
     if not (may_restart(fault, pod, name) and mounts_only_ephemeral(pod, name)):
         return False
@@ -93,7 +96,7 @@ def restart_erases_store(fault: Fault, store: Workload, pod: Json) -> bool:
 
 
 def _resizes_or_releases(world: World, fault: Fault, name: str) -> bool:
-    """Return whether a fault that names no pod makes a controller replace or remove pods of this workload."""
+    """Return whether the fault replaces or removes the named workload's pods by a rollout, scaling or autoscaling."""
     entry = world.suite.profile.workloads[name]
     if isinstance(fault, RolloutFault):
         return fault.deployment in entry.names

@@ -45,9 +45,9 @@ class ContainerSettings:
     working_directory: str
 
     def database_files(self) -> list[str]:
-        """Return the database files that are named and not opened read-only.
+        """Return the paths of the database files, such as SQLite's, that the container's configuration mentions.
 
-        A path stays relative if only the image knows the working directory.
+        Files opened read-only are left out. A path stays relative if the pod spec sets no working directory.
         """
         paths = []
         for word in _WORD.findall(self.text):
@@ -105,7 +105,7 @@ def _variables(container: Json, read_data: ReadData) -> dict[str, str]:
 
 
 def _database_path(word: str) -> str:
-    """Return the database file that a word names, or an empty string."""
+    """Extract a database file's path from one token of a command line or configuration. Empty if it has none."""
     if url := _FILE_URL.search(word):
         path = url["path"]
         if re.fullmatch(r"///([^/]+|\..*)", path):  # SQLAlchemy's form of a relative path
