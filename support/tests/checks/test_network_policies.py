@@ -215,6 +215,6 @@ def test_an_external_store_is_reported_as_untested(tmp_path: Path, monkeypatch: 
     mixed = loaded(tmp_path, {"redis": {"cache": {"statefulset": "redis"}}})
     system = fake(profile=mixed, namespace="shop", parts=fake(ready_pods=lambda _: [POD]))
     assert {destination.part for destination in network_policies._store_targets(system)} == {"cache"}
-    assert ["orders" in caveat and "was not tried" in caveat for caveat in told] == [True]
+    assert ["orders" in caveat and "was not tested" in caveat for caveat in told] == [True]
     with pytest.raises(Skipped, match="outside the cluster"):
         network_policies._store_targets(fake(profile=loaded(tmp_path)))

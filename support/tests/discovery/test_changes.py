@@ -179,7 +179,7 @@ def test_pods_that_stay_under_on_delete_are_not_waited_for():
     api = redis(args=["redis-server", "--appendonly", "no"])
     api.get("statefulsets", "sessions", NS)["spec"]["updateStrategy"] = {"type": "OnDelete"}
     (change,) = changes(api, "redis-no-aof")
-    assert "delete them one by one" in change.text
+    assert "delete them afterwards one by one" in change.text
     assert "rollout" not in change.copy
 
 

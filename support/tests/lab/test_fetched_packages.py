@@ -32,7 +32,7 @@ def _maven_that(script: str, folder: Path, monkeypatch: pytest.MonkeyPatch) -> N
 @pytest.mark.parametrize(("setup", "client"), [("rabbitmq", "micromamba"), ("kafka", "apt-get install maven")])
 def test_a_missing_package_client_suggests_installing_it(setup, client, tmp_path, monkeypatch):
     monkeypatch.setenv("PATH", str(tmp_path))
-    with pytest.raises(Refusal, match=f"{setup} cannot be fetched .* not on the PATH") as refused:
+    with pytest.raises(Refusal, match=f"{setup} cannot be fetched .* the PATH") as refused:
         system_images.archives(SETUPS / setup, ProgressReporter())
     assert client in refused.value.remedy
     assert "holdfast down" not in refused.value.remedy, "which would not help"

@@ -46,7 +46,7 @@ def test_latencies_before_and_after_a_fault_are_separate(monkeypatch) -> None:
     attach_response_times(run.journal, "sales", "sales at the entrance")
     before, since = attached
     assert (before.who, before.served, before.failed) == ("sales at the entrance", FAULT * RATE, 0)
-    assert (since.failed, since.within(99)) == (12 * RATE, 50)
+    assert (since.failed, since.percentile_ms(99)) == (12 * RATE, 50)
 
 
 def measured(folder: Path, connect: Callable[[], Cluster], profiles: Mapping[str, Profile]) -> RunUsage:

@@ -60,4 +60,4 @@ def test_only_a_member_that_had_confirmed_nothing_before_has_taken_over():
         replace(attempt, answered_by="db-2") if attempt.start > 50 else attempt for attempt in attempts("sales", 20)
     ]
     world.incident.traffic = customers(later)
-    assert world.incident.succeeded() == pytest.approx(50.15)
+    assert world.incident.takeover_time() == pytest.approx(50.15)

@@ -79,7 +79,7 @@ def test_verdict_table_and_chart_have_the_same_figure(report, sales):
     (row,), (chart,) = told.rows, told.charts
     (drawn,) = chart.bounds
     assert f"down for {format_outage_duration(row)}" in verdict.reason
-    assert (chart.title, drawn.words) == (f"Sales: {verdict.reason}", format_outage_duration(row))
+    assert (chart.title, drawn.label) == (f"Sales: {verdict.reason}", format_outage_duration(row))
     assert (drawn.lower.length, drawn.upper.length) == pytest.approx((row.least, row.most or inf))
 
 
@@ -223,7 +223,7 @@ def test_the_budget_of_a_store_does_not_cover_a_proxy(report, proxied, covered):
     incident = crash(attempts(SALES, 3), proxy=attempts("proxy", 40))
     incident.traffic.proxied = proxied
     figures = dict(incident.judge(60).figures)
-    assert ("remark" in figures, report(incident).charts[0].bar is not None) == (covered, covered)
+    assert ("remark" in figures, report(incident).charts[0].allowed_by_settings is not None) == (covered, covered)
     assert ("for the store alone" in figures["recovery budget"]) == bool(proxied)
 
 

@@ -56,14 +56,14 @@ def watch(fails, since=BACK, kind=Traffic):
 def test_a_clean_recovery_is_not_observed_until_the_limit(since):
     way, seconds = watch(lambda _: False, since)
     assert way.verdict.kept
-    assert not way.relapses
+    assert not way.relapse_note
     assert seconds <= 21
 
 
 def test_a_lone_failure_keeps_the_watch_open_until_the_limit_is_over():
     way, seconds = watch(lambda at: at == 33)
     assert way.verdict.kept
-    assert way.relapses == (
+    assert way.relapse_note == (
         "pages: 1 more requests failed after the service had recovered, the last 8 s after the fault (status 500). "
         "The recovery time is measured up to that last failure."
     )
