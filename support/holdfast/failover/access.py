@@ -24,7 +24,10 @@ PortState = Literal["dropped", "refused", "cut", "open"]
 
 
 def access_denied(name: str, seen: str, remedy: str, *, certain: bool = True) -> AccessDenied:
-    """Build the error for a store `name` that holdfast cannot connect or log in to. `seen` describes the symptom."""
+    """Build the error for a store `name` that holdfast cannot connect or log in to.
+
+    `seen` describes the symptom. Pass `certain=False` if an outage could also explain it.
+    """
     headline = f'holdfast cannot access "{name}", so it cannot be tested.'
     return AccessDenied(Explanation(headline, observations=[seen], remedies=[remedy]), certain=certain, store=name)
 
@@ -119,7 +122,11 @@ class Access:
                 raise access_denied(self.workload.name, observation, obstacle.remedy, certain=False)
 
     def _port_states(self, pods: Sequence[Pod], errors: Mapping[str, str]) -> list[PortState]:
-        """Try a TCP connection to each pod. The kernel completes the handshake even for a process that hangs."""
+        """Test the store's TCP port on each pod, and return "open", "refused", "dropped" or "cut" for each.
+
+        "cut" means that the port accepts connections, but the pod's entry in `errors` shows that it then closes them. A
+        hung server counts as "open", because the kernel completes the handshake.
+        """
         requests = [{"kind": "tcp", "host": pod.ip, "port": self.port} for pod in pods]
         responses = self.workload.system.observer.ask_several(requests, len(pods), _CONNECT_S)
         states: list[PortState] = []
@@ -133,7 +140,11 @@ class Access:
         return states
 
     def _find_obstacle(self, pod: Pod, state: PortState, *, all_failed: bool, running: bool) -> _Obstacle | None:
-        """Return what blocks holdfast's connections to the pod, or None if the server itself is unhealthy."""
+        """Return what blocks holdfast's connections to the pod, or None if the server itself seems to be unhealthy.
+
+        `state` is the result of a TCP test. `all_failed` means that no pod responded on this port, and `running` that
+        the pods did respond on another one.
+        """
         if state == "cut":
             return _Obstacle("closes the connection", f"{self.plain} {_MESH_REMEDY}".strip())
         if state == "dropped" and (all_failed or self._node_responds(pod.node)):
@@ -152,7 +163,7 @@ class Access:
         return None
 
     def _node_responds(self, node: str) -> bool:
-        """Return whether the node is reachable, judging by the observer on it. Without one, assume that it is.
+        """Return whether the observer pod on this node responds. Return True if the node has no observer pod.
 
         Pod status is no guide, because the pods of a lost node stay Ready for about a minute.
         """
@@ -165,7 +176,10 @@ class Access:
         return True
 
     def _may_listen_on_other_port(self, pod: Pod) -> bool:
-        """Return whether the server's container passes a readiness probe, or declares only other ports."""
+        """Return whether a Ready pod may be refusing connections only because the profile has the wrong port.
+
+        That is plausible if its container has a readiness probe, or does not list this port among its ports.
+        """
         containers: list[Json] = []
         for body in self.workload.system.parts.pod_objects(self.workload.name):
             if body["metadata"]["name"] == pod.name:

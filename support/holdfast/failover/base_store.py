@@ -76,9 +76,10 @@ class BaseStore(StoreWorkload, ABC):
 
     @abstractmethod
     def risks(self, deadline: Deadline) -> list[str]:
-        """Return the settings under which losing a member could lose a confirmed write. They block such faults.
+        """Return the settings that could lose a confirmed write when a member fails.
 
-        Each is a Finding or a plain string. A `Final` one is reported at once; the smoke test waits for others to end.
+        While there are any, holdfast refuses to inject such a failure. Each is a Finding or a plain string. Wrap a
+        string in `Final` if the risk is permanent; otherwise the smoke test waits for it to clear.
         """
 
     @abstractmethod
@@ -89,22 +90,24 @@ class BaseStore(StoreWorkload, ABC):
 
     @property
     def data_member_count(self) -> int:
-        """The number of members that must have each write."""
+        """The number of members that are expected to store a copy of every write."""
         return self.entry.min_pods
 
     def holders(self) -> list[Pod]:
-        """Return the existing pods that must have each write."""
+        """Return the pods that are expected to store a copy of every write: by default, all that are not
+        terminating.
+        """
         return [pod for pod in self.pods() if not pod.leaving]
 
     def member_to_lose(self) -> Pod:
-        """Return the member that a fault hits if the step names no role. Raise Unknown if none is ready."""
+        """Choose the pod for a fault that may target any member: the first ready pod by name, or raise Unknown."""
         pods = self.ready_pods()
         if not pods:
             raise Unknown(f"no member of {the(self.name)} is ready")
         return min(pods, key=lambda pod: pod.name)
 
     def leading_pod(self) -> Pod:
-        """Raise Skipped, because a scenario about a leader does not apply."""
+        """Skip the scenario, because it needs a primary and this kind of store has none."""
         raise no_primary_skip(self.name)
 
     def has_primary_among(self, pods: Sequence[Pod]) -> bool:
@@ -113,7 +116,10 @@ class BaseStore(StoreWorkload, ABC):
 
     @property
     def roles_affect_health(self) -> bool:
-        """Whether health checks cover replication: always with failover, otherwise only if a store is under test."""
+        """Whether health checks should look at the store's primary and replication, and not only at its pods.
+
+        They do if the store has automatic failover, or if the scenario tests a store rather than a website.
+        """
         return bool(self.entry.failover or (self.system.subject and not self.system.profile.web))
 
     def problems(self, deadline: Deadline) -> list[str]:
@@ -121,13 +127,16 @@ class BaseStore(StoreWorkload, ABC):
         return [*super().problems(deadline), *self.unsettled(deadline)]
 
     def try_out(self) -> list[str]:
-        """Log in and report problems for `holdfast profile check`, without writing. May raise AccessDenied."""
+        """Log in to the store without writing, and return its health problems. Raise AccessDenied if that is blocked.
+
+        The command `holdfast profile check` calls this.
+        """
         return self.unsettled(Deadline(MEMBER_QUERY_TIMEOUT_S))
 
     # Before and after a fault.
 
     def incident(self, world: World) -> Incident:
-        """Create the incident for a fault that is about to be injected."""
+        """Create the object that tracks an upcoming fault in this store and measures its effect on the traffic."""
         return MemberIncident(world, world.traffic, None, missing="missing after the failure")
 
     def await_rejoin(self, world: World, within: float) -> None:
@@ -163,9 +172,10 @@ class BaseStore(StoreWorkload, ABC):
     # Findings.
 
     def findings(self, deadline: Deadline, only: Stops | None = None) -> list[Finding]:
-        """Return the findings of the servers and the manifests. Raise Unknown if the servers cannot be queried.
+        """Return the store's risky settings, from its servers and manifests. Raise Unknown if a query fails.
 
-        With `only`, look for nothing but the findings that prevent that kind of action.
+        Some findings make holdfast refuse an action, such as writing or killing the primary. Pass that action as `only`
+        to look for just those findings.
         """
         live = self._live_findings(deadline, only)
         by_text: dict[str, Finding] = {}
@@ -174,7 +184,10 @@ class BaseStore(StoreWorkload, ABC):
         return self.with_fixes(list(by_text.values()))
 
     def _live_findings(self, deadline: Deadline, only: Stops | None) -> list[Finding]:
-        """Query the running servers for risky settings. With `only`, skip those that do not block that action."""
+        """Query the running servers for risky settings.
+
+        If `only` names an action, such as killing the primary, look just for settings that make it unsafe.
+        """
         queries: Mapping[Rule, Callable[[], Iterable[str]]] = {
             rules.PAUSED: lambda: _failover_blockers(self),
             rules.UNSAFE_SETTING: lambda: self.risks(deadline),
@@ -191,9 +204,10 @@ class BaseStore(StoreWorkload, ABC):
         return findings
 
     def _manifest_findings(self, live: Sequence[Finding], only: Stops | None) -> list[Finding]:
-        """Return the risky settings in the store's manifests, except those that the live servers already cover.
+        """Return the risky settings in the store's manifests, except those already checked on the running servers.
 
-        Settings that discovery could only guess are verified first.
+        `live` has the servers' findings. If `only` names an action, keep just the settings that make it unsafe.
+        Settings that could only be guessed from the manifests are verified first.
         """
         already_reported = {(finding.rule, finding.about) for finding in live if finding.is_lasting}
         findings: list[Finding] = []
@@ -230,9 +244,10 @@ class BaseStore(StoreWorkload, ABC):
 
     @property
     def promises_at_risk(self) -> Mapping[Stops, str]:
-        """The ids of the promises that a finding endangers by default, by the kind of action that the finding blocks.
+        """The promises to list as at risk for a finding that names none itself.
 
-        Each value is a comma-separated string, because released plugins read and extend it.
+        The key is the action that the finding makes unsafe. The value is one string, such as "QU-101, QU-103", because
+        existing plugins read and extend it.
         """
         entry = self.entry
         if entry.noun == QUEUE and entry.all_promises:
@@ -259,7 +274,9 @@ class BaseStore(StoreWorkload, ABC):
         return self.ephemeral_data_risks()
 
     def _known_data_folders(self, pod: Pod) -> list[str]:
-        """Return a member's data folders, or none if it hides them. PostgreSQL overrides this with a second source."""
+        """Return a member's data directories, or [] if the server does not reveal them. Subclasses may
+        override this.
+        """
         try:
             return self.data_folders(pod)
         except (SqlError, Unknown):
@@ -284,7 +301,7 @@ class BaseStore(StoreWorkload, ABC):
         return [f"{self.entry.noun} data is not on a persistent volume: {', '.join(sorted(ephemeral))}"]
 
     def space_shortages(self) -> Sequence[str]:
-        """Report where holdfast's writers would fill a disk or evict data."""
+        """Return a message for each volume that has too little free space for holdfast's test data."""
         pods = [] if self.system.profile.lacks.exec else self.ready_pods()
         folders = self._known_data_folders(pods[0]) if pods else []
         if not folders and self.entry.volume:
@@ -323,7 +340,7 @@ def find_any_store(system: Installation, noun: str) -> BaseStore:
 
 
 def no_primary_skip(name: str) -> Skipped:
-    """Return the exception that skips a scenario about a leader."""
+    """Return the exception that skips a scenario which needs a primary, because the store `name` is leaderless."""
     return Skipped(f"the {name} has no primary: every member accepts writes")
 
 
@@ -337,9 +354,9 @@ def begin_writing(store: BaseStore) -> Traffic:
 
 @former_method(BaseStore, "start_beside")
 def start_member_writer(store: BaseStore, traffic: Traffic, pod: Pod, probe: ProbeSpec) -> str:
-    """Start a writer on the member's node, where a network partition spares it, and return its name.
+    """Start the writer that `probe` describes on the same node as `pod`, and return the writer's name.
 
-    Its confirmed writes are read back with those of the other writers.
+    From there it can still reach the pod during a network partition. Its writes are checked for data loss too.
     """
     traffic.running_probes.required_writers.append(probe.name)
     traffic.specification = replace(
@@ -354,7 +371,10 @@ def start_member_writer(store: BaseStore, traffic: Traffic, pod: Pod, probe: Pro
 
 @former_method(BaseStore, "start_reader")
 def start_consumer(store: BaseStore, traffic: Traffic, probe: ProbeSpec) -> str:
-    """Start a consumer and return its name. It has its own run, so that its rate does not rise with the writers'."""
+    """Start the queue consumer that `probe` describes in the observer pod, and return the consumer's name.
+
+    It runs separately from the writers, so raising the write rate does not affect it.
+    """
     traffic.specification = replace(traffic.specification, consumers=[*traffic.specification.consumers, probe.name])
     run = store.system.observer.start(ProbePlan([probe], MAX_PROBE_RUN_S, slow_start=False))
     traffic.running_probes.extra_runs.append(run)
@@ -362,7 +382,10 @@ def start_consumer(store: BaseStore, traffic: Traffic, probe: ProbeSpec) -> str:
 
 
 def places_to_read(store: BaseStore, traffic: Traffic) -> Sequence[ReadPlace]:
-    """Return the queues, topics or addresses to read the test data back from. Empty means: read each member."""
+    """Return where to read the test data back from, such as the store's queues or topics.
+
+    An empty result means that the data should be read from each of the store's pods instead.
+    """
     if isinstance(store, ReadsPlaces):
         return store.read_places(traffic)
     return ()
@@ -386,7 +409,7 @@ def unmeasured_endpoints(store: BaseStore) -> list[Finding]:
 
 @former_method(BaseStore, "data_folder")
 def main_data_folder(store: BaseStore, pod: Pod) -> str:
-    """Return where a member keeps its data, or an empty string if it hides that from holdfast's account."""
+    """Return a member's main data directory, or "" if the server does not reveal it."""
     folders = store._known_data_folders(pod)
     return folders[0] if folders else ""
 

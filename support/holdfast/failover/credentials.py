@@ -40,7 +40,7 @@ def read_unmasked_secret(workload: Workload, place: str) -> str:
 
 
 def tls_of(workload: Workload, tls: ClientTls | None) -> Mapping[str, str] | None:
-    """Read the certificates and the key into the TLS settings of a probe or a query. Return None without TLS."""
+    """Load the client certificate, key and CA that `tls` names from their Secrets. Return None if `tls` is None."""
     if tls is None:
         return None
     trust = {}

@@ -60,10 +60,11 @@ def prepare_failover(world: World, noun: str) -> Failover:
 
 
 def prepare_store_incident(world: World, noun: str) -> Incident:
-    """Check that the store may be hit, wait for enough confirmed writes, and record the state before the fault.
+    """Prepare for a fault in a store: run the safety checks, warm up the traffic, and record the store's state.
 
-    Raise Refusal if confirmed data could be lost. Raise Broken if the failover is paused, because nothing would restart
-    a crashed member, or if the primary is disputed, because the fault might hit the wrong member.
+    Raise Refusal if confirmed data could be lost. Raise Broken if automatic failover is paused, because nothing would
+    restart a crashed member. Also raise it if the members disagree about the primary, because the fault might then
+    target the wrong one.
     """
     store = find_any_store(world.installation, noun)
     reject_if_all_cordoned(world.installation)
@@ -115,7 +116,7 @@ class Failover(Incident):
         return int(self.before.term)
 
     def budget(self, event: FailoverEvent) -> RecoveryBudget:
-        """Return the recovery time that the live settings allow after this event."""
+        """Return how long recovery from `event` can take, as calculated from the store's configured timeouts."""
         if event in ("switchover", "lost replica"):
             return NOT_DERIVED
         return takeover_budget(self.store)
@@ -127,7 +128,10 @@ class Failover(Incident):
         require_write_downtime_within(self, self.noun, limit)
 
     def require_promotion(self, limit: float | None, reason: str) -> None:
-        """Raise Broken unless another member becomes the primary in time and confirms a write."""
+        """Raise Broken with the message `reason` unless another member becomes the primary and confirms a write.
+
+        That must happen within `limit` seconds of the fault or, if `limit` is None, soon after writes resume.
+        """
 
         def complaints(leadership: Leadership) -> list[str]:
             successor = leadership.leader
@@ -144,7 +148,11 @@ class Failover(Incident):
         self.world.eventually(self.store.leadership, matcher, self.promotion_time(limit), reason)
 
     def promotion_time(self, limit: float | None) -> float:
-        """Return the seconds left to wait for a new primary. Without a limit, first wait for writes to resume."""
+        """Return the timeout, in seconds, to use when polling for a new primary.
+
+        It is `limit` minus the time since the fault. If `limit` is None, this first waits for writes to resume, and
+        then returns the default timeout for health checks.
+        """
         if limit is not None:
             return self.seconds_left(limit)
         self.settle(0.0 if self.recovery_budget is NOT_DERIVED else self.recovery_budget.seconds)
@@ -159,7 +167,10 @@ class Failover(Incident):
         return [*self.downtime_causes(limit), *self.store.unsettled(Deadline(MEMBER_QUERY_TIMEOUT_S))]
 
     def downtime_causes(self, limit: float) -> list[str]:
-        """Return the settings that make the downtime exceed `limit`. Timeouts are named only if nothing else is."""
+        """Return the likely causes of a downtime longer than `limit` seconds.
+
+        These are the causes recorded so far. If there are none, blame the store's timeouts if they exceed `limit`.
+        """
         causes = [*self.causes, *record_causes(self.world, self.known_downtime_causes)]
         if causes:
             return causes
@@ -189,15 +200,16 @@ class Failover(Incident):
 
     @property
     def ways(self) -> Sequence[str]:
-        """The probes of holdfast's writers, one for each endpoint. Empty unless there are several endpoints."""
+        """The names of the test writers, one per endpoint of the store (Service, pooler). Empty if it has only one."""
         if isinstance(self.traffic, EndpointWriters) and self.traffic.specification.peer_probes:
             return self.traffic.endpoint_probes
         return ()
 
     def explain_slow_endpoint(self, seen: Measurement, limit: float) -> list[str]:
-        """Return a message that blames this slow endpoint if another recovered in time, or else an empty list.
+        """Return a message that blames the endpoint measured in `seen`, such as a pooler, for a slow recovery.
 
-        The other endpoint's recovery proves that the store had a primary.
+        It is to blame if it took over `limit` seconds while another endpoint of the same store recovered in time.
+        Otherwise return [].
         """
         if seen.probe not in self.ways or (seen.bounds.recovered and seen.bounds.upper <= limit):
             return []
@@ -211,7 +223,7 @@ class Failover(Incident):
         return [f"the store itself recovered in time ({'; '.join(in_time)}), so the delay is in this connection path"]
 
     def stale_endpoints(self) -> list[str]:
-        """Return the probes whose endpoint still leads to the former primary, while others lead to its successor."""
+        """Return the names of the test writers that still reach the old primary while others reach the new one."""
         member_by_probe: dict[str, str] = {}
         for probe in self.ways:
             finished = [write for write in self.traffic.attempts(probe) if write.outcome != "open"]
@@ -225,16 +237,16 @@ class Failover(Incident):
     # Which member confirmed which write.
 
     def confirmed_after(self) -> list[Attempt]:
-        """Return the writes confirmed after the fault, leaving out other partitions than the one that was hit."""
+        """Return the writes confirmed after the fault. In a partitioned store, only the targeted partition counts."""
         return [write for write in Incident.confirmed_after(self) if _is_write_to_partition(self.partition, write)]
 
     def writes_after_takeover(self) -> list[Attempt]:
-        """Return the writes that were confirmed in a later term, earliest first."""
+        """Return the writes confirmed by a newly elected primary (one with a higher term), earliest first."""
         writes = [write for write in self.confirmed_after() if term_of(write) > self.term]
         return sorted(writes, key=lambda write: write.end)
 
     def takeover_time(self) -> float:
-        """Return the time of the first confirmation by a member that gave none before the fault, or infinity."""
+        """Return the time at which a new primary first confirmed a write, or infinity if none has."""
         attempts = self.traffic.run.attempts()
         confirmed = [
             write
@@ -282,9 +294,10 @@ class Failover(Incident):
     # Waiting for the fault to play out.
 
     def settle(self, limit: float = 0.0, since: Moment | None = None) -> None:
-        """Wait for recovery, and until no endpoint leads to the former primary.
+        """Wait until writes succeed steadily again and no endpoint routes to the old primary.
 
-        Such an endpoint has not recovered: it fails again when that member steps down.
+        Such an endpoint would fail again when the old primary steps down. `limit` is the promised recovery time in
+        seconds, counted from `since` (default: the fault).
         """
         Incident.settle(self, limit, since)
         if self.ways and not self.traffic.running_probes.stopped and self.stale_endpoints():
@@ -301,9 +314,10 @@ class Failover(Incident):
             Incident.settle(self, limit, since)
 
     def is_impact_over(self) -> bool:
-        """Return whether the fault can do no more harm.
+        """Return whether the store has got over the fault.
 
-        While it lasts, that is once another member has taken over. Otherwise it is once all members have rejoined.
+        During the fault, this is true a few seconds after a new primary has taken over. After the fault has ended, it
+        is true when all members have rejoined.
         """
         try:
             if self.is_ongoing:
@@ -334,7 +348,10 @@ class Failover(Incident):
             eventually(poll, took_over, deadline.left(), "No other member took over")
 
     def end_and_await_rejoin(self) -> None:
-        """End a fault that lasts "for up to N seconds", and wait for the members to rejoin. Ignore a timeout."""
+        """End the fault now if its step allows that ("for up to N seconds"), and wait for all members to rejoin.
+
+        No error is raised if they do not rejoin in time.
+        """
         if self.ends_early and self.is_ongoing:
             self.await_end()
             with contextlib.suppress(Broken):  # another step judges their return
@@ -352,12 +369,15 @@ def _is_write_to_partition(partition: str, write: Attempt) -> bool:
 
 
 def term_of(attempt: Attempt) -> int:
-    """Return the term or timeline of a confirmation, which a writer reports in hexadecimal."""
+    """Return the election term (or PostgreSQL timeline) in which a write was confirmed, or 0 if it is unknown."""
     return int(attempt.timeline or "0", 16)
 
 
 def require_promotion(world: World, limit: float | None = None, noun: str = CACHE) -> None:
-    """Raise Broken unless another member is the primary `limit` seconds after the fault, or else once writes resume."""
+    """Raise Broken unless another member becomes the primary within `limit` seconds of the fault.
+
+    If `limit` is None, wait for writes to resume and check then.
+    """
     store_of(world.installation, noun)  # skips a store without a leader
     incident = Failover.of(world)
     if incident.noun != noun:
@@ -397,7 +417,7 @@ class SecondFailure:
 
 
 def second_failure_of(world: World) -> SecondFailure:
-    """Return the second failure that an earlier step has injected."""
+    """Return the record of the scenario's second fault, in which the newly promoted primary was lost as well."""
     return world.things.get(SecondFailure)
 
 
@@ -416,7 +436,10 @@ def judge_second_failure(incident: Failover, second: SecondFailure, limit: float
 
 
 def judge_after_primary_recovery(incident: Incident, limit: float) -> ExplainedVerdict:
-    """Judge whether the customers were served `limit` seconds after direct writes showed the primary to be back."""
+    """Judge whether the application recovered within `limit` seconds after its frozen database primary did.
+
+    The primary counts as recovered when holdfast's direct writes to it succeed again.
+    """
     if not incident.traffic.writes_directly:
         raise Unknown(
             'this traffic cannot detect when the database is back: use "after the failure has ended" in the step'
@@ -429,7 +452,7 @@ def judge_after_primary_recovery(incident: Incident, limit: float) -> ExplainedV
     first_success = next(write for write in direct_writes if write.ok and write.end == outage.recovered_at)
     freeze_seconds = incident.injection.fault.seconds
     recovery_seconds = outage.recovered_at - incident.fault_started_at
-    figures = [("primary recovered", f"{recovery_seconds:.1f} s after the freeze of {freeze_seconds:g} s")]
+    figures = [("primary recovered", f"{recovery_seconds:.1f} s after the start of the {freeze_seconds:g} s freeze")]
     since = Moment(first_success.start, first_success.end)
     return incident.judge(limit, since, figures=figures, after="the database was back")
 

@@ -57,7 +57,7 @@ class ReplicaRole(FaultChoice):
 
 
 def victims(noun: str) -> list[Victim]:
-    """Return the targets that features can name in a store with this noun, such as "database" or "cache"."""
+    """Return the fault targets that Gherkin steps can name for a kind of store, such as "the leading database"."""
     targets = [
         _primary_victim(noun),
         _primary_disk_victim(noun),
@@ -73,7 +73,7 @@ def victims(noun: str) -> list[Victim]:
 
 
 def _primary_victim(noun: str) -> Victim:
-    """Define the faults that features can apply to the primary, which they call "the leading database" or similar."""
+    """Return the Gherkin fault target "the leading <noun>" (the primary), with the faults that it supports."""
 
     def lose(loss: PodLoss) -> VictimAction:
         return incident_action(lose_leader, noun, loss).hitting(_declare_store_fault(noun, loss.means, Whom.PRIMARY))
@@ -97,13 +97,15 @@ def _primary_victim(noun: str) -> Victim:
 
 
 def _primary_disk_victim(noun: str) -> Victim:
-    """Define the fault that fills the primary's volume, for "the disk of the leading database" or similar."""
+    """Return the Gherkin fault target "the disk of the leading <noun>". Its only fault fills the primary's volume."""
     filled = incident_action(fill_volume, noun).hitting(_declare_store_fault(noun, means.FILL, Whom.PRIMARY))
     return Victim(f"the disk of the leading {member_of(noun)}", troubles={"is full": filled})
 
 
 def _primary_node_victim(noun: str) -> Victim:
-    """Define the faults of the primary's node, for "the machine of the leading database" or similar."""
+    """Return the Gherkin fault target for the primary's node, which steps can power off or cut off from the
+    network.
+    """
     powered_off = incident_action(power_off_primary_node, noun).hitting(
         _declare_store_fault(noun, means.POWER, Whom.NODE_OF_PRIMARY, NODE_BACK_S)
     )
@@ -118,7 +120,7 @@ def _primary_node_victim(noun: str) -> Victim:
 
 
 def _all_replicas_victim(noun: str) -> Victim:
-    """Define the fault that freezes all replicas, which features call "every copy of the database" or similar."""
+    """Return the Gherkin fault target "every copy of the <noun>". Its only fault freezes all replicas."""
     frozen = incident_action(freeze, noun, Whom.REPLICAS).hitting(
         _declare_store_fault(noun, means.FREEZE, Whom.REPLICAS)
     )
@@ -126,7 +128,7 @@ def _all_replicas_victim(noun: str) -> Victim:
 
 
 def _all_members_victim(noun: str) -> Victim:
-    """Define the faults that hit all members at once, which features call "every database" or similar."""
+    """Return the Gherkin fault target "every <noun>", whose faults affect all members of the store at once."""
     losses = {}
     if noun != CACHE:
         losses["is restarted"] = run(restart_all_members, noun).hitting(
@@ -140,7 +142,7 @@ def _all_members_victim(noun: str) -> Victim:
 
 
 def _any_member_victim(noun: str) -> Victim:
-    """Define the faults that hit one member in any role, which features call "one database" or similar."""
+    """Return the Gherkin fault target "one <noun>", whose faults affect a single member, primary or not."""
 
     def lose(loss: PodLoss) -> VictimAction:
         return incident_action(lose_member, noun, loss).hitting(_declare_store_fault(noun, loss.means, Whom.ONE))
@@ -156,14 +158,14 @@ def _any_member_victim(noun: str) -> Victim:
 
 
 def _single_member_victim(noun: str) -> Victim:
-    """Define the crash of a single-member store, which features call "the database" or similar."""
+    """Return the fault target for the Gherkin step "the <noun> crashes", which crashes a store's only pod."""
     return Victim(
         f"the {noun}", losses={"crashes": run(crash, noun).hitting(_declare_store_fault(noun, means.CRASH, Whom.ONE))}
     )
 
 
 def _new_primary_victim(noun: str) -> Victim:
-    """Define the faults that hit the primary elected after a first fault: "the new leading database" or similar."""
+    """Return the Gherkin fault target "the new leading <noun>": the primary that took over after a first fault."""
 
     def lose(loss: PodLoss) -> VictimAction:
         return stored_action(lose_successor, loss).hitting(_declare_store_fault(noun, loss.means, Whom.SUCCESSOR))
@@ -175,7 +177,10 @@ def _new_primary_victim(noun: str) -> Victim:
 
 
 def _single_replica_victims(noun: str) -> list[Victim]:
-    """Define the freezes of one replica: "the first copy of the database" and "the second copy of the database"."""
+    """Return the Gherkin fault targets for freezing one replica.
+
+    "The first copy of the <noun>" is the synchronous replica, and "the second copy" is another replica.
+    """
 
     def frozen(role: ReplicaRole) -> VictimAction:
         return incident_action(freeze_follower, noun, role).hitting(
@@ -194,7 +199,11 @@ def _freeze_step_text(noun: str) -> str:
 
 
 def _declare_store_fault(noun: str, fault_means: Means, whom: Whom, seconds: float = 0.0) -> Hit:
-    """Declare the mechanism and the targets of a fault in the store that `noun`, such as "database", refers to."""
+    """Return a description of a planned fault in a store, which the safety checks read before anything is injected.
+
+    `noun` selects the store ("database"), `fault_means` is the type of fault (kill, freeze), `whom` says which members
+    it affects, and `seconds` is its duration.
+    """
 
     def select_store(system: Installation) -> Sequence[str]:
         store = system.store(noun)
@@ -337,7 +346,10 @@ def freeze_members(world: World, noun: str, whom: Whom, seconds: float) -> Incid
 
 
 def freeze_follower(world: World, noun: str, role: ReplicaRole, seconds: float) -> Failover:
-    """Freeze one replica. If the primary waits for no particular replica, the first by name counts as synchronous."""
+    """Freeze one replica for `seconds`: the synchronous one or another one, depending on `role`.
+
+    If the store has no synchronous replica, the first replica by name stands in for it.
+    """
     role = ReplicaRole.parse(role)
     incident = prepare_failover(world, noun)
     synchronous = synchronous_replicas(incident.store)
@@ -411,7 +423,10 @@ def _inject_node_fault(incident: Failover, fault: Fault) -> Failover:
 
 
 def request_switchover(world: World, noun: str) -> Failover:
-    """Switch over under traffic: to the only synchronous replica if that is ready, or else as the store chooses."""
+    """Ask the store for a planned change of primary while traffic runs.
+
+    If there is exactly one synchronous replica and it is ready, it is promoted. Otherwise the store chooses.
+    """
     incident = prepare_failover(world, noun)
     incident.planned = True
     synchronous = synchronous_replicas(incident.store)
@@ -424,7 +439,10 @@ def request_switchover(world: World, noun: str) -> Failover:
 
 
 def move_primary_off_control_plane(world: World) -> None:
-    """Switch the database over if its primary is on a control plane node, which no node fault may hit."""
+    """Move the database primary to a worker node by a switchover, if it runs on a control plane node.
+
+    This prepares for a node fault, which holdfast never injects into the control plane.
+    """
     system = world.installation
     if world.suite.platform.node_faults is None:
         return  # only the node's pods will be cut off, which spares the control plane

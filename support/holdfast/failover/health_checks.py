@@ -73,7 +73,10 @@ def require_one_primary(world: World, store: LedStore, on_poll: Callable[[Leader
 
 
 def require_one_primary_under_traffic(world: World, store: LedStore) -> None:
-    """Raise Broken unless all members agree on one primary, or Unknown if they do only once the test load stops."""
+    """Raise Broken unless all members agree on one primary.
+
+    If they agree only after the test traffic is stopped, holdfast overloaded the store, so raise Unknown instead.
+    """
     polls: list[Leadership] = []
     try:
         require_one_primary(world, store, polls.append)
@@ -131,7 +134,10 @@ def has_no_data_loss_risks() -> ComplaintMatcher[Sequence[str]]:
 
 
 def require_safe_settings(world: World, store: BaseStore, whom: str = "the primary") -> None:
-    """Raise Broken if confirmed data could be lost with the primary. Attach all findings to the report."""
+    """Raise Broken if the store's settings could lose confirmed writes when its primary fails.
+
+    `whom` names the failing member in the error message. All findings are attached to the report.
+    """
 
     def poll(deadline: Deadline) -> Sequence[str]:
         return store.findings(deadline, Stops.PRIMARY)
@@ -169,9 +175,9 @@ def _attach_findings(store: BaseStore) -> list[Finding]:
 def reject_data_loss_risk(
     world: World, store: BaseStore, extra_risks: Callable[[], Sequence[str]] | None = None
 ) -> None:
-    """Raise Refusal if confirmed data could be lost with the primary, unless the profile allows that.
+    """Refuse to inject a fault (raise Refusal) if losing the primary could lose confirmed writes.
 
-    `extra_risks` returns the risks of one particular fault, which are checked first.
+    The profile's `allow.data_loss` overrides this. `extra_risks` returns further risks of this particular fault.
     """
     risks: Sequence[Finding] = ()
     if extra_risks is not None and not world.installation.profile.allow.data_loss:

@@ -95,7 +95,10 @@ def _start_connected_writer(world: World, noun: str, pod: Pod) -> None:
 
 
 def require_confirmations_stop(world: World, noun: str, limit: float) -> None:
-    """Raise Broken if the connected member confirms a write more than `limit` seconds after it was cut off."""
+    """Raise Broken if a member that is cut off from its peers still confirms writes after `limit` seconds.
+
+    The writes come from a test client on the member's own node, which can still reach it.
+    """
     incident = incident_of(world)
     writer = member_writer_of(world)
     _require_member_was_hit(incident, writer, noun)
@@ -135,7 +138,10 @@ def _require_member_was_hit(incident: Incident, writer: MemberWriter, noun: str)
 def _collect_writes_during_partition(
     world: World, incident: Incident, writer: MemberWriter, limit: float
 ) -> list[Attempt]:
-    """Wait until enough writes were attempted after the limit, and return all writes made during the partition."""
+    """Return the writes that `writer` sent to the isolated member during the network partition.
+
+    First wait until the partition has lasted over `limit` seconds, and enough writes were attempted after that.
+    """
     traffic = incident.traffic
     watch_seconds = limit + _WATCH_AFTER_LIMIT_S
     cut_ends = min(incident.ended_early_at, incident.fault_started_at + incident.injection.fault.seconds)

@@ -88,7 +88,10 @@ class LedStore(BaseStore):
         return [*leadership.disputes, *leadership.gaps]
 
     def try_out(self) -> list[str]:
-        """Log in and report a disputed primary for `holdfast profile check`. May raise AccessDenied."""
+        """Log in to the members, and return any disagreement about who is primary. Raise AccessDenied if blocked.
+
+        The command `holdfast profile check` calls this.
+        """
         return list(self.leadership(Deadline(MEMBER_QUERY_TIMEOUT_S)).disputes)
 
     def outage_risks(self) -> Sequence[str]:
@@ -129,17 +132,20 @@ def store_of(system: Installation, noun: str) -> LedStore:
 
 
 def takeover_budget(store: LedStore) -> RecoveryBudget:
-    """Return the time that the live settings allow for replacing an unresponsive primary, if the store knows it."""
+    """Return how long replacing a hung primary can take, given the store's timeouts, or `NOT_DERIVED` if unknown."""
     return store.takeover() if isinstance(store, EstimatesTakeover) else NOT_DERIVED
 
 
 def synchronous_replicas(store: LedStore) -> list[str]:
-    """Return the names of the only replicas that may take over, or an empty list if any may."""
+    """Return the names of the synchronous replicas, which alone may be promoted. [] means that any replica may be."""
     return store.synchronous() if isinstance(store, ReportsSynchronousReplicas) else []
 
 
 def switchover_fault(store: LedStore, leader: Pod, candidate: str, *, awaited: bool) -> Fault:
-    """Return the fault that asks the primary to hand over. Raise Unknown if the store has no such ability."""
+    """Return a fault that asks the primary `leader` to hand over to the member named `candidate`.
+
+    With `awaited`, injecting it waits for the handover. Raise Unknown if the store does not support switchovers.
+    """
     if not isinstance(store, SwitchesOver):
         raise Unknown(f"holdfast cannot ask {the(store.name)} for a switchover")
     return store.switchover(leader, candidate, awaited=awaited)

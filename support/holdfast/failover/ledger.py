@@ -116,7 +116,10 @@ def read_at_leader(incident: Incident) -> ReadBack:
 
 
 def compare_with_listed_rows(incident: Incident, place: str, rows: Callable[[], Iterable[StoredRow]]) -> ReadBack:
-    """Compare the writes that went through the application with the result of `rows`, called `place` in messages."""
+    """Compare the test writes sent through the application with the records that it now lists.
+
+    `rows` fetches those records, and `place` names their source in messages.
+    """
     return _read_and_compare(incident, [ReadPlace(place, rows)], probes=(incident.traffic.leading, INSTANCES))
 
 
@@ -189,7 +192,10 @@ def _read_all_members(incident: Incident, store: BaseStore, noun: str) -> ReadBa
 
 
 def _read_named_places(incident: Incident, store: BaseStore, places: Sequence[ReadPlace]) -> ReadBack:
-    """Read these queues, topics or addresses once the store is healthy. Raise Unknown if one cannot be read."""
+    """Wait until the store is healthy, then read the test writes back from `places`, such as its queues or topics.
+
+    Raise Unknown if one of them cannot be read.
+    """
     drained_queues = [place.name for place in places if place.drains]
     if incident.traffic.specification.consumers and len(drained_queues) > 1:
         headline = f"holdfast cannot determine which of {', '.join(drained_queues)} a consumed message came from"
@@ -201,13 +207,16 @@ def _read_named_places(incident: Incident, store: BaseStore, places: Sequence[Re
 
 
 def _prefetch(traffic: Traffic, place: ReadPlace) -> ReadPlace:
-    """Read a queue, topic or address now, and return a copy whose `read` returns the cached rows."""
+    """Read the test writes from one source, such as a queue, now. Return a copy of `place` that serves them cached."""
     rows = _drain_once(traffic, place) if place.drains else _read_with_retries(place)
     return replace(place, read=lambda: rows)
 
 
 def _read_with_retries(place: ReadPlace) -> list[StoredRow]:
-    """Read the test writes from a queue, topic or address. Raise Unknown if that keeps failing."""
+    """Read the test writes back from one source, such as a topic or an external database, retrying on errors.
+
+    Raise Unknown if it still fails after two minutes.
+    """
     anything: ComplaintMatcher[list[StoredRow]] = without_complaints("its writes", lambda _: [])
     headline = f"{place.name} cannot be read"
     try:
@@ -217,7 +226,10 @@ def _read_with_retries(place: ReadPlace) -> list[StoredRow]:
 
 
 def _drain_once(traffic: Traffic, place: ReadPlace) -> list[StoredRow]:
-    """Drain a queue at most once in a scenario. A second try would miss what the first removed, and call it lost."""
+    """Consume and return all messages in a queue. Later calls in the scenario return the same cached messages.
+
+    Draining it again would find them gone and report them as lost.
+    """
     if traffic.running_probes.abandoned and traffic.specification.consumers:
         raise Unknown(
             f"the observer was lost, so there is no record of the messages that it consumed from {place.name}"
@@ -233,7 +245,10 @@ def _drain_once(traffic: Traffic, place: ReadPlace) -> list[StoredRow]:
 
 
 def _read_and_compare(incident: Incident, places: Sequence[ReadPlace], probes: Sequence[str] = ()) -> ReadBack:
-    """Read the stored writes, compare them with what `probes` (by default, all) sent, and report the counts."""
+    """Read the test writes back from each replica or queue in `places`, and compare them with what was sent.
+
+    `probes` names the writers whose writes to check (default: all). The counts are attached to the report.
+    """
     traffic = incident.traffic
     incident.stop_all()
     attempts = traffic.attempts(*(probes or traffic.writers))

@@ -62,7 +62,10 @@ class PrimaryService:
                 raise access_denied(self.store.name, observation, _FOREIGN_SERVER_REMEDY)
 
     def reject_foreign_server(self) -> None:
-        """Handle a response from a server that is no member: raise AccessDenied, unless a member responded earlier."""
+        """Raise AccessDenied because the Service led to a server that does not belong to the store.
+
+        Do nothing if an earlier query through the Service succeeded, which shows that the profile is right.
+        """
         if not self.has_responded:
             observation = f"{self.profile_value or self.service} routes to a server that is not a member of the store"
             raise access_denied(self.store.name, observation, _FOREIGN_SERVER_REMEDY, certain=False)
@@ -99,4 +102,5 @@ def _from_all_subsets(endpoints: Json, key: str) -> list[Json]:
 
 
 def _pod_names(addresses: Iterable[Json]) -> set[str]:
+    """Return the names of the pods behind these addresses of an Endpoints object."""
     return {address["targetRef"]["name"] for address in addresses if "targetRef" in address}

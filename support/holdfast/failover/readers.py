@@ -96,9 +96,10 @@ def require_deliveries_resume(world: World, noun: str, limit: float) -> None:
 
 
 def _require_recovery(world: World, noun: str, limit: float, *, sent_after: float, is_recheck: bool = False) -> None:
-    """Report the consumers' longest pause, and raise Broken if it exceeds `limit` seconds.
+    """Raise Broken if the queue's consumers went without new messages for more than `limit` seconds.
 
-    Only a message that was sent after `sent_after` counts as evidence of recovery.
+    Only a message sent after the time `sent_after` shows that they have recovered. `is_recheck` keeps a passing result
+    from being listed among the report's outages twice.
     """
     incident = incident_of(world)
     traffic = incident.traffic
@@ -124,7 +125,10 @@ def _require_recovery(world: World, noun: str, limit: float, *, sent_after: floa
 
 
 def _await_deliveries(incident: Incident, limit: float, sent_after: float, within: float) -> None:
-    """Wait until the consumers' pause has ended or exceeds the limit. Raise Unknown if the observer was lost."""
+    """Wait up to `within` seconds for the consumers to receive messages sent after the time `sent_after`.
+
+    Stop early once they have gone over `limit` seconds without any. Raise Unknown if the observer pod was lost.
+    """
     traffic = incident.traffic
 
     def undecided(_: Deadline) -> list[str]:
@@ -142,7 +146,10 @@ def _await_deliveries(incident: Incident, limit: float, sent_after: float, withi
 
 
 def _longest_pause(incident: Incident, limit: float, sent_after: float) -> DeliveryPause:
-    """Return the worst pause in deliveries among the partitions. Raise Unknown if nothing was ever delivered."""
+    """Return the worst period without message deliveries in any partition, judged against `limit` seconds.
+
+    Only a message sent after the time `sent_after` shows recovery. Raise Unknown if nothing was ever delivered.
+    """
     traffic = incident.traffic
     writes = traffic.attempts(*traffic.writers)
     reads = traffic.attempts(*traffic.specification.consumers)
@@ -158,7 +165,9 @@ def _longest_pause(incident: Incident, limit: float, sent_after: float) -> Deliv
 
 
 def _describe_errors(traffic: Traffic, since: float) -> Sequence[str]:
-    """Return the consumers' most frequent error since that moment as a cause, if they had any."""
+    """Return a one-item list with the consumers' most frequent error after the time `since`, or [] if they
+    had none.
+    """
     reads = traffic.attempts(*traffic.specification.consumers)
     errors = Counter(read.error for read in reads if read.error and read.end >= since)
     return [f"readers got the error: {error}" for error, _ in errors.most_common(1)]
@@ -204,9 +213,9 @@ def require_all_delivered(world: World, noun: str) -> None:
 
 
 def require_in_order(world: World, noun: str) -> None:
-    """Raise Broken if a message has overtaken one that was accepted before it was sent.
+    """Raise Broken if the queue delivered messages out of order. Messages sent concurrently may come in any order.
 
-    Also raise it if the consumers recovered in time, but stalled when the lost member returned.
+    Also raise it if the consumers recovered in time, but stalled again when the failed member rejoined.
     """
     _recheck_recovery(world, noun)
     store = find_any_store(world.installation, noun)

@@ -37,16 +37,20 @@ class Switchover(NothingToRevert):
 
     @property
     def target(self) -> str:
+        """The old and the new primary, as a phrase for the report."""
         return f"leader {self.leader.name} to {self.candidate.name}"
 
     def rights(self) -> Sequence[Permission]:
+        """Return no Kubernetes permissions, because the request goes to the store's own API."""
         return []
 
     def precheck(self, cluster: Cluster) -> str:
+        """Return a sentence that names the current primary. Raise Unknown if there is none."""
         del cluster
         return f"{self.store.leading_pod().name} is the primary"
 
     def inject(self, cluster: Cluster) -> None:
+        """Send the switchover request to the store."""
         del cluster
         self.ask()
 

@@ -32,10 +32,11 @@ class EndpointWriters(Writers):
         left: Sequence[Spec] = (),
         seconds: float = MAX_PROBE_RUN_S,
     ) -> Self:
-        """Start a writer for each of the endpoints `ways`.
+        """Start one test writer for each of the store's endpoints in `ways`, for at most `seconds`.
 
-        `probe` builds a writer from its endpoint, name and rate. The first one is named `leading`. They share `rate`,
-        the steady writes per second. `left` and `seconds` are passed to the ProbePlan.
+        `probe` builds a writer from its endpoint, name and rate. The first writer is named `leading`, and `ledger`
+        names the test data. `rate` is the total of writes per second. `left` has the queries that remove the test data
+        if holdfast dies.
         """
         for missed in unmeasured_endpoints(store):
             attach_caveat(f'The store "{store.name}": {missed}. To measure it, add it to `writes_to` in the profile.')
@@ -57,12 +58,12 @@ class EndpointWriters(Writers):
 
     @property
     def writers(self) -> Sequence[str]:
-        """Every probe whose confirmed writes are read back, including that of each endpoint."""
+        """The names of all test writers whose writes are checked for data loss, including one for each endpoint."""
         return (*super().writers, *self.specification.peer_probes)
 
     @property
     def all_titles(self) -> Mapping[str, str]:
-        """The title of each probe in charts. An endpoint's title takes precedence over the general one."""
+        """The chart label of each traffic generator, by name. A writer is labelled with its endpoint."""
         return {**super().all_titles, **self.specification.titles}
 
 

@@ -50,7 +50,10 @@ def patch(namespace: str, target: str, body: object, kind: str = "") -> str:
 
 
 def holdfast_test(*arguments: str, profile: str = "") -> str:
-    """Return a `holdfast test` command like that of this run. `profile` selects one of the run's profiles."""
+    """Return a `holdfast test` command line for the same cluster and profiles as this run, ending in `arguments`.
+
+    If the run has several profiles, pass `profile` to name only that one in the command.
+    """
     if variable := _platform_variable():
         command = [variable, "holdfast", "test"]
     else:
@@ -62,22 +65,29 @@ def holdfast_test(*arguments: str, profile: str = "") -> str:
 
 
 def all_of(*commands: str) -> str:
-    """Chain the commands that are not empty, one on each line, so that the first failure stops the rest."""
+    """Join shell commands with `&&`, one on each line. Empty strings are left out."""
     return " &&\n".join(command for command in commands if command)
 
 
 def _platform_variable() -> str:
-    """Return the assignment that selects a cluster made by holdfast, or an empty string for any other cluster."""
+    """Return "HOLDFAST_PLATFORM=<name>" to put before a printed command, or "" if holdfast did not create
+    the cluster.
+    """
     platform = selected_options()["platform"]
     return "" if platform in ("", "existing") else f"HOLDFAST_PLATFORM={platform}"
 
 
 def _kubeconfig_flag() -> list[str]:
+    """Return `["--kubeconfig", path]` for a printed command, or [] if the default kubeconfig is in use."""
     kubeconfig = selected_options()["kubeconfig"]
     return ["--kubeconfig", kubeconfig] if kubeconfig else []
 
 
 def _context_flag() -> list[str]:
+    """Return `["--context", name]` for a printed command, or [] if no cluster has been selected.
+
+    If the context's name is unknown, a placeholder is used instead.
+    """
     options = selected_options()
     if not options["context"] and not options["platform"]:
         return []
@@ -85,7 +95,10 @@ def _context_flag() -> list[str]:
 
 
 def _profile_flag(selected: str) -> list[str]:
-    """Return the `--profile` arguments for the selected profile, or for all of the run's. The default needs none."""
+    """Return `["--profile", names]` for a printed command, or [] if the default profile is in use.
+
+    If `selected` is one of this run's profiles, only that one is named. Otherwise all of them are.
+    """
     profiles = selected_options()["profile"].split(",")
     matching = [profile for profile in profiles if profile and selected.endswith(profile)]
     if matching:

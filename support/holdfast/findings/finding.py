@@ -92,7 +92,7 @@ class Finding(str):
 
     @property
     def code(self) -> str:
-        """The code of the finding's rule."""
+        """The stable identifier of this kind of finding, such as "single-replica"."""
         return self.rule.code
 
     @property
@@ -107,35 +107,41 @@ class Finding(str):
 
     @property
     def changes(self) -> Sequence[Change]:
-        """The steps of the fix for this installation, or else the rule's fix in words."""
+        """The steps that fix this finding. If none were set, the only step is the rule's general advice."""
         return self._changes or [Change(self.rule.fix, recipe=f"{self.code}-in-words")]
 
     @property
     def explains(self) -> PromiseIds:
-        """The promises whose failures show this finding's fix in the report."""
+        """The ids of the promises that this finding can explain. If one is broken, the report suggests this fix."""
         return self.promises if self.rule.explains is None else _as_tuple(self.rule.explains)
 
     @property
     def line(self) -> str:
-        """The text, followed by the promises at risk and the code."""
+        """The finding as one line of output, such as "there is only one replica (WB-102) [single-replica]".
+
+        The promises at risk are in parentheses, and the rule's identifier is in brackets.
+        """
         at_risk = f" ({', '.join(self.promises)})" if self.promises else ""
         return f"{self.text}{at_risk} [{self.code}]"
 
     def of(self, workload: str = "", **facts: str) -> Finding:
-        """Return a copy that names its workload, or that has more facts for its fix."""
+        """Return a copy of the finding with details added for the function that builds its fix.
+
+        `workload` is the name of the affected workload. `facts` are any other values that the fix needs.
+        """
         finding = copy.copy(self)
         finding.about = workload or self.about
         finding.facts = {**self.facts, **facts}
         return finding
 
     def with_text(self, text: str) -> Finding:
-        """Return a copy with another text."""
+        """Return a copy of the finding with its message replaced by `text`."""
         finding = type(self)(text)
         vars(finding).update(vars(self))
         return finding
 
     def changed_by(self, changes: Sequence[Change]) -> Finding:
-        """Return a copy whose fix has these steps."""
+        """Return a copy of the finding that recommends `changes` as the steps to fix it."""
         finding = copy.copy(self)
         finding._changes = changes
         return finding
@@ -146,7 +152,10 @@ class _LastingFinding(Finding, Final):
 
 
 def as_findings(risks: Iterable[str], rule: Rule, promises: PromiseIds = ()) -> list[Finding]:
-    """Convert the plain strings among a plugin's risks to findings of this rule. Findings stay as they are."""
+    """Convert the risks that a plugin reports to `Finding` objects.
+
+    A plain string becomes a finding of `rule` that puts `promises` at risk. A `Finding` is kept unchanged.
+    """
     findings = []
     for risk in risks:
         if isinstance(risk, Finding):
@@ -171,7 +180,7 @@ def stopped_by(findings: Iterable[Finding], *, data_loss: bool = False) -> list[
 
 
 def _as_tuple(promises: PromiseIds) -> tuple[str, ...]:
-    """Return the ids as a tuple. Released plugins pass one string, such as "DB-102, DB-103"."""
+    """Return promise ids as a tuple. Older plugins pass one string, such as "DB-102, DB-103", which is split."""
     if isinstance(promises, str):
         return tuple(promise for promise in promises.split(", ") if promise)
     return tuple(promises)

@@ -54,12 +54,20 @@ class Fixer:
         return change_in_words(self.workload, self.finding.rule, text)
 
     def patch_container(self, text: str, fields: Json, *, recipe: str, helm_values: Json | None = None) -> Change:
-        """Return a fix that sets these fields of the container."""
+        """Return a suggested fix that sets `fields` on the workload's container. Nothing is applied.
+
+        `text` describes the fix, and `recipe` is its id in the list of tested fixes. `helm_values` are the values that
+        make the same change in a chart from `helm create`.
+        """
         container = {"name": self.container["name"], **fields}
         return self.patch_pod(text, {"containers": [container]}, recipe=recipe, helm_values=helm_values)
 
     def patch_pod(self, text: str, fields: Json, *, recipe: str, helm_values: Json | None = None) -> Change:
-        """Return a fix that sets these fields in the pod template's `spec`, and waits for the rollout."""
+        """Return a suggested fix that sets `fields` in the pod template's `spec`. Nothing is applied.
+
+        `text` describes the fix, and `recipe` is its id in the list of tested fixes. `helm_values` are the values that
+        make the same change in a chart from `helm create`.
+        """
         manifest = {"spec": {"template": {"spec": fields}}}
         text += self.rollout_warning
         if rollout_downtime_cause(self.workload.body):
@@ -69,12 +77,20 @@ class Fixer:
         return self.command(text, to_paste, manifest, recipe=recipe, helm_values=helm_values)
 
     def patch_workload(self, text: str, fields: Json, *, recipe: str, helm_values: Json | None = None) -> Change:
-        """Return a fix that sets these fields in the workload's `spec`. They must not start a rollout."""
+        """Return a suggested fix that sets `fields` in the workload's `spec`. Use it only for fields that restart no
+        pod.
+
+        `text` describes the fix, and `recipe` is its id in the list of tested fixes. `helm_values` are the values that
+        make the same change in a chart from `helm create`.
+        """
         manifest = {"spec": fields}
         return self.command(text, self._patch_command(manifest), manifest, recipe=recipe, helm_values=helm_values)
 
     def scale(self, text: str, replicas: int, *, recipe: str) -> Change:
-        """Return a fix that scales the workload, and waits for its pods."""
+        """Return a suggested fix that scales the workload to `replicas`. Nothing is applied.
+
+        `text` describes the fix, and `recipe` is its id in the list of tested fixes.
+        """
         scale = kubectl(self.workload.around.name, "scale", kubectl_target(self.workload), f"--replicas={replicas}")
         command = all_of(scale, wait_for_rollout(self.workload))
         manifest = {"spec": {"replicas": replicas}}
@@ -90,10 +106,12 @@ class Fixer:
         body: Json | None = None,
         helm_values: Json | None = None,
     ) -> Change:
-        """Return a fix that runs this kubectl command, or that edits the source if a tool like Helm manages the object.
+        """Return a suggested fix with the description `text` and a kubectl command to paste.
 
-        `manifest` holds the fields that the command sets. `body` is the object to change, if that is not the workload
-        itself. `recipe` is the fix's name in tried.yaml.
+        If a tool such as Helm manages the object, it would undo the command. The fix then shows YAML instead:
+        `helm_values` for a chart from `helm create`, or `manifest`, the fields that the command sets.
+
+        `body` is the object to change (default: the workload). `recipe` is the fix's id in the list of tested fixes.
         """
         at_source = change_at_source(
             self.workload, self.finding.rule, text, manifest, body, recipe=recipe, helm_values=helm_values
@@ -101,11 +119,15 @@ class Fixer:
         return at_source or Change(text, command, recipe=recipe)
 
     def _patch_command(self, manifest: Json) -> str:
+        """Return the `kubectl patch` command line that merges `manifest` into the workload."""
         return patch(self.workload.around.name, kubectl_target(self.workload), manifest)
 
 
 def in_profile(title: str, line: str) -> Change:
-    """Return the edit of the profile that must follow a change of the number of replicas."""
+    """Return the step of a fix that tells the user to update the replica count in the profile after scaling.
+
+    `title` names the workload, and `line` is the YAML to paste, such as "replicas: 2".
+    """
     text = (
         f"Then put this into the profile's entry for {title}, unless that has `at_least`. "
         "Without this edit, the next run is refused, because the profile expects 1 replica by default."

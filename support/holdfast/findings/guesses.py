@@ -25,5 +25,5 @@ def as_confirmed(guess: Finding) -> Finding:
 
 
 def is_guess(finding: Finding) -> bool:
-    """Return whether the finding was marked by `as_guess`."""
+    """Return whether the finding was only inferred from the manifests, and not confirmed by a running server."""
     return _UNMARKED_TEXT in finding.facts

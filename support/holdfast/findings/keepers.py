@@ -39,7 +39,9 @@ class ManagingSource:
 
     @property
     def settings(self) -> str:
-        """The place where its settings are edited, in words."""
+        """A phrase for where the user must edit the object's settings, such as "the values of the Helm
+        release web".
+        """
         return f"the values of {self.title}" if self.is_chart else self.title
 
 
@@ -69,7 +71,7 @@ class KnownChart:
 
 @cache
 def known_charts() -> Mapping[str, KnownChart]:
-    """Return the entries of charts.yaml by their ids."""
+    """Load the Helm charts and operators that holdfast can recognise from charts.yaml, keyed by id."""
     entries = yaml.safe_load(Path(__file__).with_name("charts.yaml").read_text(encoding="utf-8"))
     return {chart_id: KnownChart(**entry) for chart_id, entry in entries.items()}
 
@@ -84,10 +86,12 @@ def change_at_source(
     recipe: str = "",
     helm_values: Json | None = None,
 ) -> Change | None:
-    """Return the fix as an edit of the object's Helm, GitOps or operator source, or None if it has no such source.
+    """Return a fix that tells the user what to edit in the Helm release, GitOps source or owner of an object.
 
-    The object is the workload, unless `body` is a related one such as its Service. `manifest` is the part of it that
-    must change, and `helm_values` makes that change in a chart from `helm create`. `recipe` is its name in tried.yaml.
+    Return None if nothing manages the object, so that it can be patched directly.
+
+    The object is `body` (default: the workload). `text` describes the fix, and `manifest` holds the fields to set.
+    `helm_values` sets them in a chart from `helm create`. `recipe` is the fix's id in the list of tested fixes.
     """
     manager = find_managing_source(body or workload.body)
     if manager is None and not body and workload.kind not in _BUILT_IN_WORKLOADS:
@@ -113,7 +117,11 @@ def change_at_source(
 
 
 def change_in_words(workload: WorkloadView, rule: Rule, text: str) -> Change:
-    """Return a fix without a command, naming any tool that manages the workload. A known chart adds Helm values."""
+    """Return a fix that gives the advice `text` and has no command.
+
+    If a tool such as Helm manages the workload, the fix also says where to make the change. If `rule` has Helm values
+    for the workload's chart, it includes them.
+    """
     return change_at_source(workload, rule, text) or Change(text)
 
 
@@ -140,7 +148,10 @@ def chart_name(body: Json) -> str:
 
 
 def chart_with_values(workload: WorkloadView, rule: Rule) -> str | None:
-    """Return the id of the workload's chart or operator, if the rule has values for it."""
+    """Return the id of the Helm chart or operator that installed the workload.
+
+    Return None if it is not recognised, or if `rule` has no ready-made values that fix the finding in that chart.
+    """
     for chart_id, chart in known_charts().items():
         if chart_id in rule.chart_values and chart.has_created(workload):
             return chart_id
@@ -170,7 +181,10 @@ def _describe_where_to_edit(manager: ManagingSource) -> str:
 def _change_for_known_chart(
     workload: WorkloadView, rule: Rule, text: str, manager: ManagingSource, chart_id: str
 ) -> Change:
-    """Return a fix with the values that the rule defines for a known chart or operator."""
+    """Return a fix that tells the user which values to add to their Helm release or operator resource.
+
+    The values are `rule.chart_values[chart_id]`, and `text` describes what they do.
+    """
     values = rule.chart_values[chart_id]
     installation = f"{known_charts()[chart_id].name}, {workload.kind}"
     into = f"Add this to {manager.settings}, appending to any existing text or list, and upgrade:"
@@ -186,9 +200,10 @@ def _change_for_known_chart(
 
 
 def _switch_to_recreate(workload: WorkloadView, installation: str) -> tuple[Change, ...]:
-    """Return the patch that must precede values which set the strategy `Recreate`.
+    """Return a step that patches a Deployment's strategy to `Recreate` before a Helm upgrade, or () if not needed.
 
-    Server-side apply keeps the default `rollingUpdate`, which nobody owns and which `Recreate` forbids.
+    Helm cannot make this switch itself: server-side apply keeps the default `rollingUpdate` field, which `Recreate`
+    forbids. `installation` names the chart in the list of tested fixes.
     """
     strategy = workload.body["spec"].get("strategy", {}).get("type")
     if workload.kind != "Deployment" or strategy == "Recreate":

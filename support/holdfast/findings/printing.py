@@ -14,9 +14,10 @@ from holdfast.findings.values import merge_yaml
 def finding_report_lines(
     by_subject: Mapping[str, Sequence[Finding]], *, data_loss: bool = False, running: Container[str] = ()
 ) -> Iterator[str]:
-    """Yield the lines that list every finding with the actions that it blocks, and then the fixes.
+    """Yield the lines of the findings report: each finding, what holdfast refuses to do because of it, then the fixes.
 
-    `data_loss` is whether the profile allows the loss of data. `running` is passed to `fixes`.
+    `by_subject` has the findings of each website or store. `data_loss` is the profile's `allow.data_loss`. `running`
+    has the ids of the promises that can be tested here; only those are suggested for verifying a fix.
     """
     all_findings: list[Finding] = []
     for subject, findings in by_subject.items():
@@ -39,9 +40,10 @@ def finding_report_lines(
 
 
 def fixes(findings: Iterable[Finding], running: Container[str] | None = None) -> list[str]:
-    """Return a paragraph for each change. A finding's last change ends with the command that proves the fix.
+    """Return the instructions for fixing the findings, one paragraph for each step.
 
-    `running` has the promises whose scenarios are not skipped here. If it is given, a proof names no others.
+    The last step of each fix includes a `holdfast test` command to verify it. That command tests only promises whose
+    ids are in `running`; None allows any.
     """
     steps = ordered_changes(findings)
     last_change: dict[int, Change] = {}  # by identity, since findings with the same text are equal
@@ -92,7 +94,10 @@ def ordered_changes(findings: Iterable[Finding]) -> list[tuple[Change, list[Find
 
 
 def _group_by_destination(findings: Iterable[Finding]) -> list[list[tuple[Change, Finding]]]:
-    """Group equal changes, and the pieces of YAML that belong in the same place."""
+    """Group the steps of the findings' fixes, so that each group can be printed as one step.
+
+    Steps share a group if they are identical, or if their YAML goes into the same file or Helm release.
+    """
     groups: dict[str | Change, list[tuple[Change, Finding]]] = {}
     for finding in findings:
         for change in printable(finding.changes):
@@ -116,7 +121,10 @@ def _merge(group: Sequence[Change]) -> Change:
 
 
 def _promise_to_prove(finding: Finding, running: Container[str] | None) -> str | None:
-    """Choose the promise whose scenario shows that the finding is fixed."""
+    """Return the id of a promise that the user can test again to verify that the finding is fixed, or None.
+
+    `running` limits the choice to the promises that can be tested on this installation. None means no limit.
+    """
     # A general rule explains promises of several catalogues, such as WB and PG. Only the subject's own apply.
     catalogues = {promise[:2] for promise in finding.promises}
     explained = [promise for promise in finding.explains if promise[:2] in catalogues]

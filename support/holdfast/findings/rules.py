@@ -67,6 +67,7 @@ SINGLE_PROXY = Rule(
 
 @ANY_WORKLOAD.detects
 def _detect_single_replica(target: DetectionTarget) -> Iterator[Finding]:
+    """Yield a finding if the workload has only one replica, so that nothing can take over when it fails."""
     if target.workload.size == 1 and target.at_risk.spare:
         yield SINGLE_REPLICA.found("there is only one replica, so nothing can take over", target.at_risk.spare)
 
@@ -108,6 +109,7 @@ def _add_second_replica(fixer: Fixer) -> Change:
 
 
 def _autoscaler_of(workload: WorkloadView) -> Json | None:
+    """Return the HorizontalPodAutoscaler that scales the workload, or None."""
     for autoscaler in workload.around.all("horizontalpodautoscalers"):
         target = autoscaler["spec"]["scaleTargetRef"]
         if target.get("kind") == workload.kind and target.get("name") == workload.name:
@@ -116,6 +118,7 @@ def _autoscaler_of(workload: WorkloadView) -> Json | None:
 
 
 def _raise_autoscaler_minimum(fixer: Fixer, autoscaler: Json, text: str) -> Change:
+    """Return a fix that sets the HorizontalPodAutoscaler's `minReplicas` to 2. Its description starts with `text`."""
     name = autoscaler["metadata"]["name"]
     limits = {"minReplicas": 2}
     helm_values = None
@@ -160,6 +163,7 @@ _READINESS_TIMES = {"periodSeconds": 2, "timeoutSeconds": 2, "failureThreshold":
 
 @ANY_WORKLOAD.detects
 def _detect_missing_readiness_probe(target: DetectionTarget) -> Iterator[Finding]:
+    """Yield a finding if the container has no readiness probe."""
     if "readinessProbe" not in target.container:
         text = "no readiness probe: pods get requests before they can respond"
         yield NO_READINESS_PROBE.found(text, target.at_risk.readiness)
@@ -167,6 +171,7 @@ def _detect_missing_readiness_probe(target: DetectionTarget) -> Iterator[Finding
 
 @APPLICATION.detects
 def _detect_weak_readiness_probe(target: DetectionTarget) -> Iterator[Finding]:
+    """Yield a finding if the readiness probe only checks a TCP port, or takes over 10 s to notice a hung pod."""
     probe = target.container.get("readinessProbe")
     if not probe:
         return
@@ -178,7 +183,7 @@ def _detect_weak_readiness_probe(target: DetectionTarget) -> Iterator[Finding]:
 
 
 def seconds_to_fail(probe: Json) -> int:
-    """Return the longest time from a hang until the probe has reached its failure threshold."""
+    """Return how many seconds a readiness or liveness probe needs, at worst, to report a hung container as failed."""
     timeout = probe.get("timeoutSeconds", 1)
     period = max(probe.get("periodSeconds", 10), timeout)
     return int(period * probe.get("failureThreshold", 3) + timeout)
@@ -186,6 +191,7 @@ def seconds_to_fail(probe: Json) -> int:
 
 @APPLICATION.fixes(NO_READINESS_PROBE, TCP_READINESS_PROBE, SLOW_READINESS_PROBE)
 def _set_readiness_probe(fixer: Fixer) -> Change:
+    """Return a fix that speeds up the readiness probe. A missing or TCP-only probe is replaced by an HTTP probe."""
     name = fixer.container["name"]
     text = f"Make the readiness probe of the container {name} request a page every 2 s, and fail after 2 tries."
     probe = fixer.container.get("readinessProbe", {})
@@ -226,6 +232,9 @@ _LIVENESS_TIMES = {"periodSeconds": 5, "timeoutSeconds": 5, "failureThreshold": 
 
 @APPLICATION.detects
 def _detect_weak_liveness_probe(target: DetectionTarget) -> Iterator[Finding]:
+    """Yield a finding if the liveness probe is missing, only checks a TCP port, or takes over 60 s to
+    restart a pod.
+    """
     probe = target.container.get("livenessProbe")
     if not probe:
         yield NO_RESTART.found("no liveness probe: a hung pod is never restarted")
@@ -240,6 +249,7 @@ def _detect_weak_liveness_probe(target: DetectionTarget) -> Iterator[Finding]:
 
 @APPLICATION.fixes(NO_RESTART)
 def _set_liveness_probe(fixer: Fixer) -> Change:
+    """Return a fix that speeds up the liveness probe. If it is missing or TCP-only, advise adding an HTTP probe."""
     name = fixer.container["name"]
     probe = fixer.container.get("livenessProbe", {})
     if not probe or "tcpSocket" in probe:
@@ -278,6 +288,10 @@ _PRE_STOP_PAUSE_S = 5  # until proxies have dropped a pod's endpoint
 
 @APPLICATION.detects
 def _detect_early_exit(target: DetectionTarget) -> Iterator[Finding]:
+    """Yield a finding if a terminating pod may exit while requests are still routed to it.
+
+    That is the case if its container has no preStop hook, or if its grace period is 1 s or less.
+    """
     # A sidecar's hook delays only the sidecar.
     without_sidecars = {**target.workload.template, "containers": [target.container]}
     if setting := early_exit(without_sidecars):
@@ -285,7 +299,10 @@ def _detect_early_exit(target: DetectionTarget) -> Iterator[Finding]:
 
 
 def early_exit(pod: Json) -> str:
-    """Return the setting of a pod spec that lets the pod exit before proxies have dropped it, or an empty string."""
+    """Return why a terminating pod with this spec may exit while requests are still routed to it.
+
+    The reason is "no preStop hook" or a grace period of 1 s or less. Return "" if neither applies.
+    """
     if _grace_period(pod) <= 1:
         return f"terminationGracePeriodSeconds: {_grace_period(pod)}"
     if not any(_has_pre_stop_hook(container) for container in pod["containers"]):
@@ -294,6 +311,7 @@ def early_exit(pod: Json) -> str:
 
 
 def _grace_period(pod: Json) -> int:
+    """Return the pod spec's `terminationGracePeriodSeconds`, or the Kubernetes default of 30."""
     return int(pod.get("terminationGracePeriodSeconds", DEFAULT_GRACE_S))
 
 
@@ -321,7 +339,11 @@ def _pause_before_exit(fixer: Fixer) -> Change:
 
 
 def _add_hook_to_template(workload: WorkloadView, text: str, grace: Json, hook: Json) -> Change:
-    """Return the fix that adds a preStop hook to the template of a `helm create` chart, which has no value for it."""
+    """Return a fix that tells the user to add a preStop hook to templates/deployment.yaml of their Helm chart.
+
+    A chart from `helm create` cannot set the hook through values.yaml. `text` describes the fix. `grace` and `hook` are
+    the manifest fields to insert for the grace period and the hook.
+    """
     file = f"templates/deployment.yaml of the chart {keepers.chart_name(workload.body)}"
     name_line = "- name: {{ .Chart.Name }}"
     lines = [as_yaml(grace), "containers:", f"  {name_line}", indent(as_yaml(hook), " " * 4)]
@@ -348,6 +370,7 @@ ROLLOUT_GAP = Rule(
 
 @APPLICATION.detects
 def _detect_rollout_gap(target: DetectionTarget) -> Iterator[Finding]:
+    """Yield a finding if the update strategy causes downtime by stopping all old pods before it starts new ones."""
     workload = target.workload
     if workload.kind == "Deployment" or workload.size > 1:
         gaps = [rollout_downtime_cause(part.body) for part in workload.separately()]
@@ -357,6 +380,7 @@ def _detect_rollout_gap(target: DetectionTarget) -> Iterator[Finding]:
 
 @APPLICATION.fixes(ROLLOUT_GAP)
 def _use_rolling_update(fixer: Fixer) -> Change:
+    """Return a fix that switches the workload to `RollingUpdate`. Only a Deployment without volumes gets a patch."""
     if fixer.has_volume:
         return fixer.in_words(f"{ROLLOUT_GAP.fix} Old and new pods must be able to share its volume.")
     if fixer.workload.kind != "Deployment":
@@ -393,6 +417,7 @@ _BUDGETS = "poddisruptionbudgets"
 
 @ANY_WORKLOAD.detects
 def _detect_missing_budget(target: DetectionTarget) -> Iterator[Finding]:
+    """Yield a finding if a workload with several replicas has no PodDisruptionBudget."""
     workload = target.workload
     if workload.size > 1 and target.at_risk.budget and _lacks_budget(workload, _pod_labels(workload)):
         yield NO_BUDGET.found("no PodDisruptionBudget: a drain may evict all pods at once", target.at_risk.budget)
@@ -404,6 +429,7 @@ def _lacks_budget(workload: WorkloadView, pod_labels: Sequence[Mapping[str, str]
 
 
 def _pod_labels(workload: WorkloadView) -> list[Mapping[str, str]]:
+    """Return the labels of each of the workload's pods, or those of its pod template if it has no pods."""
     if not workload.pods:
         return [workload.labels]
     return [pod["metadata"].get("labels") or {} for pod in workload.pods]
@@ -411,6 +437,7 @@ def _pod_labels(workload: WorkloadView) -> list[Mapping[str, str]]:
 
 @ANY_WORKLOAD.fixes(NO_BUDGET)
 def _add_budget(fixer: Fixer) -> Change:
+    """Return a fix that adds a PodDisruptionBudget with `maxUnavailable: 1` for the workload."""
     workload = fixer.workload
     selector = workload.body["spec"]["selector"]
     text = f"Add a PodDisruptionBudget that lets one pod of {fixer.title} be evicted at a time."
@@ -446,7 +473,7 @@ BUDGET_ALLOWS_ALL = Rule(
 
 @ANY_WORKLOAD.detects
 def _detect_unfit_budgets(target: DetectionTarget) -> Iterator[Finding]:
-    """Yield a finding for each PodDisruptionBudget that allows no eviction, or that of all pods at once."""
+    """Yield a finding for each PodDisruptionBudget that blocks every eviction, or lets all pods be evicted at once."""
     workload = target.workload
     if workload.size <= 1 or not target.at_risk.budget:
         return
@@ -490,7 +517,7 @@ def _count_other_pods(workload: WorkloadView, selector: Json) -> int:
 
 
 def _as_pod_count(value: int | str, total: int) -> int:
-    """Resolve a number or a percentage. Kubernetes rounds a percentage up."""
+    """Convert a PodDisruptionBudget value, such as 2 or "50%" of `total`, to a pod count. Percentages round up."""
     if isinstance(value, int):
         return value
     return math.ceil(int(value.removesuffix("%")) * total / 100)
@@ -498,6 +525,7 @@ def _as_pod_count(value: int | str, total: int) -> int:
 
 @ANY_WORKLOAD.fixes(BUDGET_BLOCKS_DRAIN, BUDGET_ALLOWS_ALL)
 def _allow_one_eviction(fixer: Fixer) -> Change:
+    """Return a fix that sets `maxUnavailable: 1` on the PodDisruptionBudget that the finding is about."""
     namespace = fixer.workload.around
     name = fixer.finding.facts.get("budget", "")
     budget = namespace.index(_BUDGETS).by_name.get(name)
@@ -531,13 +559,14 @@ ONE_NODE = Rule(
 
 @ANY_WORKLOAD.detects
 def _detect_all_pods_on_one_node(target: DetectionTarget) -> Iterator[Finding]:
+    """Yield a finding if the workload has several replicas and they all run on the same node."""
     workload = target.workload
     if workload.size > 1 and target.at_risk.machines:
         yield from detect_crowded_node(workload, workload.size - 1, target.at_risk.machines)
 
 
 def detect_crowded_node(workload: WorkloadView, spare_pods: int, promises: PromiseIds) -> Iterator[Finding]:
-    """Yield a finding if one node runs more than `spare_pods`, the number that the workload can lose at once."""
+    """Yield a finding if one node runs more of the workload's pods than it can afford to lose (`spare_pods`)."""
     pods_by_node = Counter(pod["spec"].get("nodeName", "") for pod in workload.pods)
     for node, count in pods_by_node.most_common(1):
         if node and count > spare_pods:
@@ -631,6 +660,7 @@ _MIB = 2**20
 
 @ANY_WORKLOAD.detects
 def _detect_missing_volume(target: DetectionTarget) -> Iterator[Finding]:
+    """Yield a finding if a store's container mounts no persistent volume, so that its data is lost with the pod."""
     if target.at_risk.volume and not target.workload.has_lasting_volume(target.container):
         yield NO_VOLUME.found("the data is not on a volume: it is lost when the pod is deleted", target.at_risk.volume)
 
@@ -644,12 +674,12 @@ def detect_full_disks(pod: str, free_bytes_by_mount: Mapping[str, int], needed_b
 
 
 def wants_volume(rule: Rule) -> bool:
-    """Return whether the rule is fixed by adding a persistent volume, which the end of its code shows."""
+    """Return whether the rule is about data that is not on a persistent volume."""
     return rule.code.endswith("not-on-volume")
 
 
 def add_volume(fixer: Fixer) -> Change:
-    """Describe how to move a store onto a persistent volume."""
+    """Return a fix that advises moving the store's data directory to a PersistentVolumeClaim."""
     return fixer.in_words(ON_VOLUME + new_claim_warning(fixer.workload))
 
 
@@ -672,7 +702,10 @@ OUTDATED_PODS = Rule(
 
 
 def check_live_pods(state: LiveWorkload) -> Iterator[Finding]:
-    """Yield findings for missing, surplus, outdated or failing pods. They may be transient, so guards wait."""
+    """Yield findings for missing, surplus, outdated or failing pods.
+
+    They are marked as transient, so that the safety checks before a fault wait for them to clear.
+    """
     if not state.exists:
         yield INCOMPLETE.found(f"{state.title} is missing", passing=True)
         return
@@ -686,6 +719,10 @@ def check_live_pods(state: LiveWorkload) -> Iterator[Finding]:
 
 
 def _detect_wrong_replica_count(state: LiveWorkload) -> Iterator[Finding]:
+    """Yield a finding if fewer pods are ready than the profile or the workload's own spec asks for.
+
+    Too many pods are a finding as well, if the profile gives an exact count.
+    """
     ready = sum(pod.ready for pod in state.active_pods)  # outdated pods count, because they have their own finding
     if ready < state.wanted:
         yield INCOMPLETE.found(f"{state.title} has {ready} of {state.wanted} replicas", passing=True)
@@ -705,6 +742,7 @@ def detect_scaled_down(state: LiveWorkload) -> Iterator[Finding]:
 
 @ANY_WORKLOAD.detects
 def _detect_outdated_pods(target: DetectionTarget) -> Iterator[Finding]:
+    """Yield a finding if some of the workload's pods still run an older revision of its pod template."""
     for part in target.workload.separately():
         newest = part.body.get("status", {}).get("updateRevision")
         if not newest:
@@ -719,6 +757,10 @@ def _detect_outdated_pods(target: DetectionTarget) -> Iterator[Finding]:
 
 @ANY_WORKLOAD.fixes(INCOMPLETE)
 def _scale_to_profile(fixer: Fixer) -> Change:
+    """Return a fix that scales the workload up to the replica count in the profile.
+
+    If scaling would not help, as with a crashing pod or a DaemonSet, the fix is only general advice.
+    """
     replicas = fixer.finding.facts.get("replicas")
     if not replicas or fixer.workload.others or fixer.workload.kind == "DaemonSet":
         return Change(INCOMPLETE.fix)
@@ -727,6 +769,7 @@ def _scale_to_profile(fixer: Fixer) -> Change:
 
 
 def _raise_replicas_in_profile(state: LiveWorkload) -> list[Change]:
+    """Return a fix that raises the profile's replica count to match the workload's spec, or [] if it is not lower."""
     if state.desired <= state.wanted:
         return []
     text = (
@@ -767,7 +810,7 @@ def detect_unserved_ingress(
 
 
 def detect_strangers(workload: WorkloadView, service: Json) -> Iterator[Finding]:
-    """Yield a finding for each pod that the workload's Service selects but that is no workload's, such as a Job's."""
+    """Yield a finding for each stray pod, such as a Job's, that the Service selects besides the real replicas."""
     for pod in workload.foreign_pod_names(service):
         name = service["metadata"]["name"]
         yield SERVICE_SELECTS_FOREIGN_POD.found(

@@ -47,12 +47,12 @@ class RuleScope:
         self._fixes: dict[Rule, Fix] = {}
 
     def detects(self, detection: Detection) -> Detection:
-        """Register the decorated function as a detection."""
+        """Decorator: register a function that inspects a workload and yields findings. `findings()` will call it."""
         self._detections.append(detection)
         return detection
 
     def fixes(self, *rules: Rule) -> Callable[[Fix], Fix]:
-        """Register the decorated function as the fix of these rules."""
+        """Return a decorator that registers a function as the one that builds the fix for findings of these rules."""
 
         def register(fix: Fix) -> Fix:
             for rule in rules:
@@ -62,10 +62,12 @@ class RuleScope:
         return register
 
     def findings(self, target: DetectionTarget) -> Iterator[Finding]:
-        """Run the detections in the order in which they were registered."""
+        """Inspect the target workload with every function registered by `@detects`, in order, and yield
+        their findings.
+        """
         for detection in self._detections:
             yield from detection(target)
 
     def fix_of(self, rule: Rule) -> Fix | None:
-        """Return the fix that is registered for a rule, or None."""
+        """Return the function that builds the fix for findings of this rule, or None if none is registered."""
         return self._fixes.get(rule)

@@ -28,13 +28,18 @@ class FixEvidence:
 
 @cache
 def recorded_evidence() -> Sequence[FixEvidence]:
-    """Return the entries of tried.yaml."""
+    """Load the list of suggested fixes that holdfast's developers have tested, from the bundled file tried.yaml.
+
+    Each entry names some fixes, the kinds of installation that they were applied to, and the test that did so.
+    """
     entries = yaml.safe_load(Path(__file__).with_name("tried.yaml").read_text(encoding="utf-8"))
     return [FixEvidence(**entry) for entry in entries]
 
 
 def was_tried(change: Change) -> bool:
-    """Return whether the change has been tried on the kind of installation that it is meant for."""
+    """Return whether this suggested fix is recorded as tested on its kind of installation, such as a given
+    Helm chart.
+    """
     if change.evidence:
         return True
     for evidence in recorded_evidence():
@@ -45,10 +50,10 @@ def was_tried(change: Change) -> bool:
 
 
 def printable(changes: Sequence[Change]) -> list[Change]:
-    """Return the changes of one finding, with everything that is untested labelled and put into words.
+    """Prepare the steps of a fix for printing. An untested step is labelled as such, and its command is withheld.
 
-    Once a command is withheld, so are the changes that follow it. They may depend on it: for example, a restart
-    is safe only after the data has been saved.
+    After a withheld command, all later steps are treated as untested too, because they may depend on it. For example, a
+    restart is safe only after the data has been saved.
     """
     result = []
     step_is_missing = False
@@ -64,7 +69,7 @@ def printable(changes: Sequence[Change]) -> list[Change]:
 
 
 def _gate_steps(steps: Sequence[Change]) -> tuple[Change, ...]:
-    """Turn untested commands before or after a change into suggestions. Plain warnings stay as they are."""
+    """Return the steps of a fix, with each untested command replaced by advice labelled "Untested suggestion"."""
     return tuple(_as_suggestion(step) if step.copy and not was_tried(step) else step for step in steps)
 
 

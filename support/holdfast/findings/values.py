@@ -12,11 +12,12 @@ class _Dumper(yaml.SafeDumper):
     """Writes a text of several lines as a block."""
 
     def represent_scalar(self, tag: str, value: Any, style: str | None = None) -> yaml.ScalarNode:
+        """Make PyYAML write multi-line strings in block style (`|`)."""
         return super().represent_scalar(tag, value, "|" if "\n" in value else style)
 
 
 def as_yaml(body: object) -> str:
-    """Render values in their given order."""
+    """Return `body` as YAML text, without sorting its keys."""
     return yaml.dump(body, Dumper=_Dumper, sort_keys=False).rstrip()
 
 
@@ -35,7 +36,7 @@ def _paths(body: Mapping[str, Any]) -> Iterator[str]:
 
 
 def merge_yaml(pieces: Iterable[str]) -> str:
-    """Merge pieces of YAML. If they were pasted one below the other, a repeated key would count only once."""
+    """Deep-merge YAML snippets into one document. Simply concatenating them would lose values under repeated keys."""
     merged = None
     for piece in pieces:
         merged = _merge(merged, yaml.safe_load(f"{piece}\n"))
@@ -43,7 +44,11 @@ def merge_yaml(pieces: Iterable[str]) -> str:
 
 
 def _merge(old: Any, new: Any) -> Any:
-    """Merge mappings by key, lists by the `name` of their items, and texts by line. Otherwise `new` wins."""
+    """Deep-merge two YAML values: mappings by key, and lists by the `name` of their items.
+
+    If `old` is a multi-line string, the lines of `new` are appended, without duplicates. Any other value, including a
+    single-line string, is replaced by `new`.
+    """
     if isinstance(old, dict) and isinstance(new, dict):
         merged = dict(old)
         for key, value in new.items():

@@ -20,7 +20,7 @@ class NamespaceView(Protocol):
     def name(self) -> str: ...
 
     def all(self, kind: str) -> Sequence[Json]:
-        """Return the objects of a kind, or nothing if they could not be read."""
+        """Return the namespace's objects of a kind, such as "services". The result is empty if listing them failed."""
 
     def is_read(self, kind: str) -> bool:
         """Return whether the objects of a kind could be read."""
@@ -82,16 +82,19 @@ class WorkloadView(Protocol):
         """Whether each pod gets a volume of its own."""
 
     def separately(self) -> Sequence[WorkloadView]:
-        """Return this workload and those grouped with it, such as a canary, each with only its own pods."""
+        """Split a group of workloads, such as a Deployment and its canary, into one view for each.
+
+        A workload that is not part of a group gives a single view.
+        """
 
     def foreign_pod_names(self, service: Json) -> list[str]:
-        """Return the names of the running pods outside any workload that the Service selects."""
+        """Return the names of stray pods, such as a Job's, that the Service selects besides the real replicas."""
 
     def has_lasting_volume(self, container: Json) -> bool:
         """Return whether the container mounts anything that outlives its pod."""
 
     def text(self, container: Json) -> str:
-        """Return the container's image, files, variables and command as one text."""
+        """Return the container's image, configuration files, environment and command as one string to search in."""
 
 
 class LivePod(Protocol):
@@ -104,11 +107,12 @@ class LivePod(Protocol):
     def ready(self) -> bool: ...
 
     @property
-    def revision(self) -> str: ...
+    def revision(self) -> str:
+        """The revision of the pod template from which the pod was created."""
 
     @property
     def trouble(self) -> str:
-        """Why the pod does not keep running, or an empty string."""
+        """A description of why the pod is failing, such as a crash loop, or "" if it is not."""
 
 
 class LiveWorkload(Protocol):
@@ -122,10 +126,12 @@ class LiveWorkload(Protocol):
         """The name of the workload's entry in the profile."""
 
     @property
-    def title(self) -> str: ...
+    def title(self) -> str:
+        """The name by which messages refer to the workload."""
 
     @property
-    def exists(self) -> bool: ...
+    def exists(self) -> bool:
+        """Whether the workload exists in the cluster."""
 
     @property
     def wanted(self) -> int:
@@ -133,7 +139,7 @@ class LiveWorkload(Protocol):
 
     @property
     def exact(self) -> bool:
-        """Whether more replicas than `wanted` are wrong, too."""
+        """Whether the profile's replica count is an exact number rather than a minimum."""
 
     @property
     def desired(self) -> int:
@@ -170,7 +176,7 @@ def manual_rollout_warning(workload: WorkloadView) -> str:
 
 
 def new_claim_warning(workload: WorkloadView) -> str:
-    """Return the sentences to append to advice that gives a StatefulSet a volume; empty for other workloads."""
+    """Return a warning that a StatefulSet must be recreated to add a volume, or "" for other kinds of workload."""
     if workload.kind != "StatefulSet":
         return ""
     warning = " The `volumeClaimTemplates` of a StatefulSet cannot be changed"

@@ -79,12 +79,12 @@ class Attempt:
 
     @property
     def finished(self) -> bool:
-        """Whether the attempt has an outcome."""
+        """Whether the request has ended, successfully or not."""
         return self.outcome != "open"
 
     @property
     def failed(self) -> bool:
-        """Whether the attempt has finished without serving its client."""
+        """Whether the request has ended without success, which includes a timeout."""
         return self.finished and not self.ok
 
     @property
@@ -168,9 +168,9 @@ class Journal:
         self._latest_time = 0.0
 
     def attempts(self, probe: str = "") -> list[Attempt]:
-        """Return all attempts, or those of one probe, sorted by their planned time.
+        """Return the recorded requests in the order of their scheduled time. `probe` selects one traffic generator.
 
-        Once the run has ended, an attempt without an outcome is indeterminate.
+        After the traffic has ended, a request that never finished is returned with an unknown outcome ("info").
         """
         attempts = []
         for attempt in self._attempts.values():
@@ -199,7 +199,7 @@ class Journal:
         return len(self._attempts)
 
     def count_without(self, probe: str) -> int:
-        """Return the number of attempts of all other probes. It is safe to call from another thread."""
+        """Count the recorded requests, except those of the traffic generator `probe`. This is thread-safe."""
         keys = list(self._attempts)
         return sum(name != probe for name, _ in keys)
 
@@ -238,7 +238,7 @@ class Journal:
         return self.slow_start and min(self.planned_rates.values()) < MIN_THROTTLED_RATE
 
     def feed(self, lines: bytes) -> None:
-        """Add the next complete lines of the journal."""
+        """Parse more JSON lines of the observer's request log, and add their events. The lines must be complete."""
         self.bytes_read += len(lines)
         for line in lines.splitlines():
             fields: dict[str, Any] = json.loads(line)
@@ -288,9 +288,10 @@ class Journal:
         self._attempts[key] = replace(self._attempts[key], **fields)
 
     def _end_ramp(self, rates: dict[str, float], planned_rates: dict[str, float], concurrency: int) -> None:
-        """Adopt the request rates that the ramp-up has reached as the planned rates.
+        """Record that the ramp-up of traffic has ended. Its deliberate pauses will not count as measurement gaps.
 
-        The long pauses during the ramp-up were intended, so they must not count as unobserved time.
+        `rates` are the current requests per second of each traffic generator, and `planned_rates` are their targets
+        from now on. `concurrency` is how many parallel requests the service can handle, or 0 if no limit was found.
         """
         self.rates = rates
         self._rates_after_ramp |= planned_rates
@@ -310,7 +311,12 @@ class Journal:
         raised_at: float | None,
         of: Sequence[str] = (),
     ) -> None:
-        """Record new request rates, and open or close the period in which the probes `of` are slowed down."""
+        """Record that the observer changed its request rates to `rates` at the time `at`.
+
+        `slowed_at` is when it backed off because of errors or slow responses, or None if it is no longer backing off.
+        `raised_at` is the time of the rate increase that preceded them, if any. `of` names the traffic generators
+        concerned.
+        """
         self.rates = rates
         open_phases = [phase for phase in self.slow_phases if phase.end == inf and phase.slowed_probes == of]
         if slowed_at is None and open_phases:
@@ -366,7 +372,7 @@ def measure_lateness(attempts: Sequence[Attempt]) -> Lateness:
 
 
 def percentile(sorted_values: Sequence[float], share: float) -> float:
-    """Return the value that this share of the values lies below, or 0 if there are none."""
+    """Return a percentile of the values, such as p95 for `share=0.95`, or 0 if there are none."""
     if not sorted_values:
         return 0.0
     index = int(len(sorted_values) * share)
@@ -383,7 +389,10 @@ class UnobservedGap:
 
     @property
     def invalidates_measurement(self) -> bool:
-        """Whether the gaps invalidate the measurement: above 5 % of the time, or above 1 % with one long gap."""
+        """Whether the observer's pauses between requests could have hidden an outage.
+
+        That is so if they cover over 5 % of the time, or over 1 % with one pause longer than 0.25 s.
+        """
         if self.share > _MAX_UNOBSERVED_SHARE:
             return True
         longest = self.longest if self.unplanned is None else self.unplanned

@@ -66,7 +66,10 @@ class AtLeastOnce(NothingLost):
     final_acks: bool = False
 
     def check(self, read: ReadBack) -> Sequence[PlaceVerdict]:
-        """Return the verdicts on lost writes and, with `final_acks`, one on redeliveries of acknowledged messages."""
+        """Return a verdict for each replica or queue: broken if it has lost, altered or unexpected messages.
+
+        If `self.final_acks` is set, also check that no message was redelivered after a consumer acknowledged it.
+        """
         results = list(NothingLost.check(self, read))
         if self.final_acks:
             results.append((CONSUMERS, _judge_final_acks(read)))
@@ -109,10 +112,10 @@ def run_checkers(
     needed_before: int = MIN_SUCCESSES,
     needed_after: int = MIN_SUCCESSES,
 ) -> list[PlaceVerdict]:
-    """Run the checkers and return their verdicts, the worst first. The first verdict decides.
+    """Run consistency checks on the data read back from a store. Return (location, verdict) pairs, worst first.
 
-    One wrong write is enough for "broken". "Kept" needs enough confirmed writes before and after the fault, and a
-    checker that looks for lost writes.
+    One bad write makes the result "broken". To pass, at least `needed_before` writes must have been confirmed before
+    the fault and `needed_after` after it, and one of the checkers must look for lost writes.
     """
     checkers = list(checkers)
     results: list[PlaceVerdict] = []
@@ -143,7 +146,11 @@ def run_checkers(
 
 
 def _judge_place(tally: LedgerVerdict, wrong_writes: Sequence[str]) -> Verdict:
-    """Return the verdict on one replica or queue: broken if it has wrong writes, inconclusive without any write."""
+    """Turn the write counts (`tally`) of one replica or queue into a verdict.
+
+    It is "broken" if `wrong_writes`, the ids of lost or duplicated writes, is not empty. Otherwise it is "kept", or
+    inconclusive if no write was confirmed at all.
+    """
     if wrong_writes:
         return Verdict("broken", tally.failure_summary)
     if not tally.confirmed:

@@ -22,7 +22,10 @@ class DeliveryPause:
     upper: float  # infinite unless the consumers were seen to recover
 
     def judge(self, limit: float) -> Verdict:
-        """Return "kept" only if the upper bound meets the limit, and "broken" only if the lower bound exceeds it."""
+        """Judge this pause in message deliveries against `limit` seconds.
+
+        It is "kept" if certainly within the limit, "broken" if certainly over it, and otherwise "inconclusive".
+        """
         reason = f"no new message for {self} (the limit is {limit:g} s)"
         if self.lower > limit:
             return Verdict("broken", reason)
@@ -35,7 +38,7 @@ class DeliveryPause:
 
 
 def first_deliveries(history: History) -> dict[WriteKey, Operation]:
-    """Return the first delivery of each message, the earliest first. A redelivery is not progress."""
+    """Return each message's first delivery to a consumer, by message id and in time order. Ignore redeliveries."""
     deliveries: dict[WriteKey, Operation] = {}
     for delivery in sorted(history.deliveries, key=lambda delivery: delivery.start):
         deliveries.setdefault(delivery.write, delivery)
@@ -75,7 +78,7 @@ def longest_pauses(history: History, sent_after: float, observed_until: float) -
 
 
 def worst_pause(candidates: Iterable[DeliveryPause], limit: float) -> DeliveryPause:
-    """Return the pause in deliveries that has the worst verdict under this limit; among equals, the longest."""
+    """Return the delivery pause with the worst verdict against `limit` seconds. The longest one wins a tie."""
     return min(candidates, key=lambda pause: (pause.judge(limit).rank, -pause.lower))
 
 

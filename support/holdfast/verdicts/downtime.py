@@ -78,7 +78,7 @@ class Downtime:
 
     @property
     def worst(self) -> Outage | None:
-        """The outage with the highest lower bound, or None if no attempt failed."""
+        """The longest outage, judged by how long it certainly lasted, or None if no request failed."""
         return max(self.outages, key=lambda outage: (outage.lower, outage.upper), default=None)
 
     def __str__(self) -> str:
@@ -111,10 +111,14 @@ def downtime(
     patience: float = inf,
     until: float = inf,
 ) -> Downtime:
-    """Return the bounds of the longest outage that one probe saw after the fault at `since`.
+    """Return the lower and upper bound of the longest outage that these requests show.
 
-    Attempts that ended before `since` supply only the last success and `failed_before`. Attempts that started at
-    `until` or later are ignored. A success that took more than `patience` seconds counts as a failure.
+    Args:
+        attempts: The requests of one traffic generator.
+        since: The time of the fault. Earlier failures are counted separately.
+        hold: How many seconds without a failure end an outage.
+        patience: A success that took more seconds than this counts as a failure.
+        until: Requests that started at this time or later are ignored.
     """
     finished = [attempt for attempt in attempts if attempt.finished and attempt.start < until]
     successes = sorted((attempt for attempt in finished if _served_in_time(attempt, patience)), key=end_time)
@@ -142,9 +146,10 @@ def downtime(
 
 
 def recovery_time_since(attempts: Sequence[Attempt], moment: Moment, fault: float) -> Downtime:
-    """Return the bounds of the time from `moment`, such as the end of the fault, until the service was back for good.
+    """Return a lower and an upper bound on how long after `moment` the service had stably recovered.
 
-    That time certainly lasted until the last failure started, and at most until the first lasting success ended.
+    `moment` is an event such as the end of the fault. `fault` is the time at which the fault began. Recovery lies
+    between the start of the last failed request and the end of the first lasting success.
     """
     start = min(moment.earliest, fault)
     relevant = [attempt for attempt in attempts if attempt.start >= start or attempt.end >= moment.earliest]
@@ -177,10 +182,11 @@ def _served_in_time(attempt: Attempt, timeout: float) -> bool:
 def _without_isolated_extras(
     failures: Sequence[Attempt], finished: Sequence[Attempt], timeout: float
 ) -> Sequence[Attempt]:
-    """Drop each failed extra request that lies between two successful scheduled ones, unless only extras failed.
+    """Return `failures` without the isolated failures of extra requests.
 
-    The observer sends extra requests between the scheduled ones to measure more precisely. Sending more of them must
-    not make an outage longer.
+    The observer sends extra requests between the scheduled ones for precision, and they must not lengthen an outage.
+    Such a failure is isolated if the scheduled requests on both sides of it, in `finished`, succeeded within `timeout`
+    seconds. If only extra requests failed, all are kept.
     """
     if all(failure.extra for failure in failures):
         return failures
@@ -218,7 +224,10 @@ def _group_into_outages(failures: Sequence[Attempt], successes: Sequence[Attempt
 def _bound_outage(
     failures: Sequence[Attempt], successes: Sequence[Attempt], hold: float, observed_until: float
 ) -> Outage:
-    """Return the outage that consists of these failures."""
+    """Work out when the outage made up of `failures` began and ended, from the successful requests around it.
+
+    It counts as ended only if the traffic, which ran until `observed_until`, continued `hold` seconds past recovery.
+    """
     first_start = failures[0].start
     last_good = max((success.earliest_effect_at for success in successes if success.end <= first_start), default=-inf)
     first_failed = min(failure.end for failure in failures)
@@ -239,11 +248,12 @@ class Gap:
 
     @property
     def seconds(self) -> float:
+        """The length of this period without a successful request."""
         return self.end - self.start
 
 
 def longest_gap(attempts: Iterable[Attempt], since: float, until: float) -> Gap:
-    """Return the longest period between two confirmations in a window. Its edges count as confirmations."""
+    """Return the longest period without a successful response between the times `since` and `until`."""
     confirmations = sorted(attempt.end for attempt in attempts if attempt.ok and since <= attempt.end <= until)
     gaps = (Gap(start, end) for start, end in pairwise([since, *confirmations, until]))
     return max(gaps, key=lambda gap: gap.seconds)
@@ -302,9 +312,10 @@ class Relapses:
 
 
 def find_relapses(attempts: Sequence[Attempt], fault: float, since: Moment | None = None) -> Relapses:
-    """Summarise the relapses in one probe's attempts: the failures that came after the service had recovered.
+    """Summarise the relapses in these requests: failures that came after the service had already recovered.
 
-    The first failure after the fault is the outage itself and no relapse, unless it started after `since`.
+    `fault` is the time of the fault. The first failure after it is normally the outage itself. If `since` is given,
+    such as the end of the fault, a first failure later than that can be a relapse too.
     """
     finished = sorted((attempt for attempt in attempts if attempt.finished and attempt.end >= fault), key=start_time)
     failures: list[Attempt] = []

@@ -30,9 +30,9 @@ class SuccessGap:
 
 
 def find_success_gaps(attempts: Iterable[Attempt], since: float) -> list[SuccessGap]:
-    """Return the periods between one probe's consecutive successes that end at `since` or later, in order.
+    """Return the gaps between consecutive successful requests, in order, from the time `since` on.
 
-    If requests failed after the last success, the last period has no end.
+    If requests failed after the last success, the last gap ends at infinity.
     """
     finished = sorted((attempt for attempt in attempts if attempt.finished), key=start_time)
     starts = [attempt.start for attempt in finished]
@@ -57,10 +57,10 @@ def find_success_gaps(attempts: Iterable[Attempt], since: float) -> list[Success
 
 
 def _bound_gap(attempts: Sequence[Attempt], usual_latency: float, upper: float, start: float, end: float) -> SuccessGap:
-    """Compute the downtime bounds of a gap between two successes, from the requests that started in it.
+    """Work out how long the service was certainly down between two successes, at the times `start` and `end`.
 
-    The service was certainly down from when the first response was due until the last failure started, or until the
-    hanging requests got their responses.
+    `attempts` are the requests that started in between. The service was down from when the first response was due until
+    the last failure started, or until hanging requests completed. `upper` is passed on as the upper bound.
     """
     hung = [attempt for attempt in attempts if attempt.ok and end - attempt.start - usual_latency >= MIN_NOTICEABLE_S]
     failures = [attempt for attempt in attempts if not attempt.ok]
@@ -101,7 +101,10 @@ class ServiceInterruption:
 
     @property
     def bounds(self) -> SuccessGap:
-        """The time from the first failure to the last. Slow responses count only with the longest wait among them."""
+        """The lower and upper bound of the interruption's duration.
+
+        It is the time from the first failed request to the last, or the longest wait for a response if that is longer.
+        """
         worst = longest_success_gap(self.gaps)
         lower, upper = worst.lower, worst.upper
         failing = self.failure_period
@@ -116,7 +119,9 @@ class ServiceInterruption:
 
     @property
     def is_noticeable(self) -> bool:
-        """Whether the interruption is worth listing beside a longer one."""
+        """Whether the interruption lasted at least 0.5 s or never ended, which makes it worth listing in
+        the report.
+        """
         return self.bounds.lower >= MIN_NOTICEABLE_S or self.end == inf
 
     def overlaps(self, start: float, end: float) -> bool:
@@ -125,7 +130,10 @@ class ServiceInterruption:
 
 
 def find_interruptions(gaps_by_probe: Mapping[str, Sequence[SuccessGap]]) -> list[ServiceInterruption]:
-    """Return the interruptions that the probes of one endpoint saw, in order. Only the last can be without an end."""
+    """Merge the periods of failed or hanging requests at one endpoint into service interruptions, in time order.
+
+    `gaps_by_probe` has the periods that each traffic generator saw. Periods less than 5 s apart are merged.
+    """
     troubled: list[tuple[str, SuccessGap]] = []
     for probe, probe_gaps in gaps_by_probe.items():
         troubled.extend((probe, gap) for gap in probe_gaps if gap.failure_period or gap.lower)

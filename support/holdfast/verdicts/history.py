@@ -71,7 +71,7 @@ class History:
 
     @cached_property
     def consumed(self) -> Sequence[Operation]:
-        """The deliveries and acknowledgements. Each has the times of the attempt that reported it."""
+        """The consumers' message deliveries and acknowledgements, each timed by the request in which it happened."""
         operations: list[Operation] = []
         for attempt, start, end in self._with_widened_times():
             for kind, text, outcome, key, position in attempt.consumed:
@@ -94,7 +94,10 @@ class History:
 
     @cached_property
     def delivered(self) -> LedgerVerdict | None:
-        """The deliveries compared with the writes, or None without deliveries. Here `lost` means only undelivered."""
+        """The result of comparing the messages that consumers received with those sent, or None if they received none.
+
+        Its `lost` field lists the undelivered messages, which may still be in the queue.
+        """
         rows = [StoredRow(*delivery.write, delivery.checksum) for delivery in self.deliveries]
         return compare_writes(self.attempts, rows, CONSUMERS, self.fault) if rows else None
 

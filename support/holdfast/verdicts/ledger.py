@@ -60,12 +60,12 @@ class LedgerVerdict:
 
     @property
     def clean(self) -> bool:
-        """Whether no write is lost, phantom, duplicated or altered."""
+        """Whether no write was lost, duplicated, altered, or stored although it was rejected or never sent."""
         return not (self.lost or self.phantom or self.duplicates or self.altered)
 
     @property
     def defects(self) -> dict[str, Sequence[str]]:
-        """The ids of the wrong writes, by a plain description of their defect."""
+        """The ids of the faulty writes, grouped under labels such as "missing" and "duplicated"."""
         kinds = {
             "missing": self.lost,
             "duplicated": self.duplicates,
@@ -105,9 +105,10 @@ class LedgerVerdict:
 def compare_writes(
     attempts: Iterable[Attempt], rows: Iterable[StoredRow], place: str, fault: float = inf
 ) -> LedgerVerdict:
-    """Compare the attempted writes with the scenario's rows that were read back from one replica or queue.
+    """Count the lost, duplicated, altered and unexpected writes in one replica or queue, named `place`.
 
-    Fields that only one side has are not compared. `fault` divides the confirmed writes into before and after.
+    `attempts` are the writes that clients sent, and `rows` were read back. Fields that only one side has are not
+    compared. `fault` is the time of the fault, used to count the writes confirmed before it.
     """
     writes = _PackedWrites()
     for attempt in attempts:
@@ -202,12 +203,17 @@ class _PackedWrites:
                 yield client, seq, outcome, before_fault
 
     def outcome_of(self, row: StoredRow) -> int | None:
-        """Return the outcome code of the write behind this row, or None if no client attempted it."""
+        """Return whether this row's write was `_CONFIRMED`, `_REJECTED` or `_INDETERMINATE`; None if it was
+        never sent.
+        """
         record = self._records[row.client].get(row.seq)
         return None if record is None else record[0]
 
     def differs_from(self, row: StoredRow) -> bool:
-        """Return whether the row has another checksum than its write, or another value for a fact that both have."""
+        """Return whether a stored row differs from what the client wrote, in its checksum or in a column's value.
+
+        Columns that only one side has are ignored. Return False for a row that no client wrote.
+        """
         record = self._records[row.client].get(row.seq)
         if record is None:
             return False
@@ -247,12 +253,18 @@ def row_of_write(
 
 
 def row_of_table(ledger: str, client: str, seq: int, payload: str, proof: str) -> StoredRow:
-    """Convert a row of holdfast's test table, and verify its content against the stored checksum `proof`."""
+    """Build a `StoredRow` from the columns of holdfast's test table.
+
+    The row will count as altered if its content does not match the stored checksum, `proof`.
+    """
     return StoredRow(client, seq, _verify_checksum(proof, ledger, client, seq, payload))
 
 
 def row_of_note(ledger: str, client: str, seq: int, value: str) -> StoredRow:
-    """Convert an entry of a key-value store. It counts as altered unless its value has the same id as its key."""
+    """Build a `StoredRow` from a key-value entry whose key consists of `ledger`, `client` and `seq`.
+
+    The `value` should repeat those three. If it does not, the row will count as altered.
+    """
     note = read_note(value)
     if note is not None and (note.ledger, note.client, note.seq) == (ledger, client, seq):
         return StoredRow(client, seq, note.checksum)
@@ -260,7 +272,9 @@ def row_of_note(ledger: str, client: str, seq: int, value: str) -> StoredRow:
 
 
 def _verify_checksum(stored_checksum: str, ledger: str, client: str, seq: int, *content: str) -> str:
-    """Return the stored checksum if it matches the content. Otherwise, return a text that equals no checksum."""
+    """Return `stored_checksum` if it matches the row's content, or else a marker that makes the row count
+    as altered.
+    """
     if checksum(ledger, client, seq, *content) == stored_checksum:
         return stored_checksum
     return f"content differs from {stored_checksum}"

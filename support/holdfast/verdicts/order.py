@@ -69,7 +69,10 @@ class InOrder(Checker):
         return [(WHOLE_STORE, Verdict("kept", f"{evidence}, and all of them are in order"))]
 
     def _compare(self, entries: Sequence[_Entry], writes: Mapping[WriteKey, Operation]) -> _Comparison:
-        """Check each partition's stored order against all that is known about the real order of its writes."""
+        """Find the writes that are stored out of order within their partition.
+
+        `entries` is the stored order. It is compared with the times and confirmed offsets of the clients' `writes`.
+        """
         copies = Counter(write_id for _, write_id in entries)
         partitions: dict[str, dict[WriteKey, Operation]] = defaultdict(dict)
         for partition, write_id in entries:
@@ -102,13 +105,19 @@ def _time_interval(write: Operation) -> _Interval:
 
 
 def _sequence_interval(write: Operation) -> _Interval:
-    """Return the write's possible range in the sequence of its own client's writes."""
+    """Return the write's position in its client's send order, as an interval for the ordering check.
+
+    It is [seq, seq] for a confirmed write, and [seq, infinity] for an unconfirmed one, which may be applied later.
+    """
     client, seq = write.write
     return _Interval(client, seq, seq if write.outcome == "ok" else inf)
 
 
 def _offset_interval(write: Operation) -> _Interval:
-    """Return the write's possible range of offsets in its partition, which is unbounded if none was confirmed."""
+    """Return the write's offset in its partition, as an interval for the ordering check.
+
+    It is [offset, offset] if the store confirmed an offset. Otherwise it is unbounded: the write could be anywhere.
+    """
     if write.position is None or write.outcome != "ok":
         return _Interval(write.key, -inf, inf)
     return _Interval(write.key, write.position, write.position)
@@ -123,7 +132,11 @@ class _Comparison:
     proved: set[WriteKey] = field(default_factory=set)  # the writes that are listed after a certainly earlier one
 
     def scan(self, writes: Iterable[Operation], interval_of: Callable[[Operation], _Interval]) -> None:
-        """Record which of the listed writes were overtaken, and which are provably in order."""
+        """Go through `writes` in their stored order, and record which are out of order and which are provably in order.
+
+        `interval_of` gives the range, in time or offsets, in which a write really happened. A write is out of order if
+        it is stored after one whose range is entirely later.
+        """
         newest: dict[str, tuple[float, WriteKey]] = {}  # scale -> the highest start of an interval, and its write
         oldest: dict[str, float] = {}  # scale -> the lowest end of an interval
         for operation in writes:
@@ -139,7 +152,10 @@ class _Comparison:
 
 
 def _entries_by_place(read: ReadBack, writes: Mapping[WriteKey, Operation]) -> dict[str, list[_Entry]]:
-    """Return each member's writes as stored, and the deliveries by position, because consumers overlap in time."""
+    """Return the writes in the order in which each replica or queue has stored them, by its name.
+
+    One more entry lists what the consumers received. It is sorted by offset, because their requests overlap in time.
+    """
     deliveries = read.history.deliveries
     delivered = {delivery.write for delivery in deliveries}
     duplicated: set[WriteKey] = set()
@@ -169,9 +185,9 @@ def _sort_by_position(operations: Iterable[Operation], writes: Mapping[WriteKey,
 
 
 def _delivered_late(entries: Sequence[_Entry], deliveries: Sequence[Operation]) -> Iterator[WriteKey]:
-    """Yield each write that was first delivered after one with a higher position.
+    """Yield the id of each message that reached the consumers later than a message with a higher offset.
 
-    "After" means in a later attempt of a consumer, or later within the same attempt.
+    `entries` lists the messages in offset order. Redeliveries are ignored.
     """
     first_delivery: dict[WriteKey, tuple[int, Operation]] = {}
     for index, delivery in sorted(enumerate(deliveries), key=lambda pair: pair[1].start):
@@ -192,7 +208,11 @@ def _delivered_late(entries: Sequence[_Entry], deliveries: Sequence[Operation]) 
 
 
 def _judge_violations(read: ReadBack, place: str, overtaken_by: Mapping[WriteKey, WriteKey]) -> Verdict:
-    """Return the verdict on out-of-order writes: broken, or inconclusive if an unrecorded requeue may explain them."""
+    """Return the "broken" verdict for a replica or queue (`place`) that has writes out of order.
+
+    `overtaken_by` maps each such write to a later one that is stored before it. The verdict is inconclusive instead if
+    a consumer request with an unknown result may have requeued them.
+    """
     pairs = [
         f"{format_write_id(*earlier)} after {format_write_id(*later)}"
         for earlier, later in sorted(overtaken_by.items())

@@ -60,7 +60,10 @@ class OneWriter(Checker):
         return [(WHOLE_STORE, self.judge(read.history, lambda: nothing_lost))]
 
     def terms(self, history: History) -> dict[str, list[PrimaryTerm]]:
-        """Return which member was primary when, by partition. Without `per_key`, the only key is an empty string."""
+        """Return the periods in which each member was the primary, keyed by partition name.
+
+        If the store has one primary for all its data, the only key is "".
+        """
         if not self.per_key:
             return {"": find_primary_terms(history.observed)}
         partitions = sorted({attempt.key for attempt in history.attempts if attempt.ok and attempt.answered_by})
@@ -74,7 +77,8 @@ class OneWriter(Checker):
     def judge(self, history: History, nothing_lost: Callable[[], bool]) -> Verdict:
         """Check every partition for split brain, and return the worst verdict.
 
-        `nothing_lost` returns whether the primary has every confirmed write. It decides if the timestamps cannot.
+        If the timestamps are too imprecise to tell, `nothing_lost` is called. It must return whether the current
+        primary has every confirmed write, which rules out split brain.
         """
         verdicts = []
         for partition, partition_terms in self.terms(history).items():
@@ -145,7 +149,7 @@ class _Confirmation(NamedTuple):
 
 
 def find_primary_terms(observers: Iterable[ObservedAttempts]) -> list[PrimaryTerm]:
-    """Derive which member was primary when from the confirmed writes. Sort by timeline, or else by time."""
+    """Return the periods in which each member was the primary, oldest first, from who confirmed which write."""
     by_timeline_and_member: dict[tuple[int, str], list[_Confirmation]] = {}
     by_member: dict[str, list[_Confirmation]] = {}
     for observer in observers:

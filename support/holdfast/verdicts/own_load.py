@@ -43,9 +43,10 @@ TimeRange = tuple[float, float]  # start and end
 
 
 def find_self_inflicted_failures(journal: Journal, since: float, until: float = inf) -> set[tuple[str, int]]:
-    """Return the probe and sequence number of each failure in this window that our own load has caused.
+    """Return the requests between `since` and `until` that failed only because of holdfast's own load.
 
-    An outage that merely happened to end during a slow phase does not count.
+    Each is identified by its traffic generator's name and its sequence number. An outage that merely happened to end
+    while the request rate was lowered does not count.
     """
     attempts = []
     for attempt in journal.attempts():
@@ -107,9 +108,9 @@ def _was_slowed(probe: str, phases: Sequence[SlowPhase]) -> bool:
 
 
 def _common_phases(phases: Sequence[SlowPhase]) -> list[SlowPhase]:
-    """Return the periods in which all observers that backed off were at their lowest rate at once.
+    """Intersect the back-off periods of several observers: return the periods in which all had lowered their rate.
 
-    At other times, one of them still loads the target.
+    At other times, one of them still puts load on the service.
     """
     if not phases:
         return []
@@ -149,7 +150,10 @@ def _evaluate_phases(attempts: Sequence[Attempt], phases: Sequence[SlowPhase]) -
 
 
 def _evaluate_phase(attempts: Sequence[Attempt], phase: SlowPhase, late_after_s: float) -> _BackoffExperiment:
-    """Evaluate whether the failures ended during one period at the lowest request rate, as an overload's would."""
+    """Evaluate whether the failures stopped during `phase`, a period in which the observer lowered its request rate.
+
+    If they did, the cause may be overload rather than an outage. A response slower than `late_after_s` counts as late.
+    """
     relapsed = False
     last_failure = phase.start
     streak = punctual_streak = 0
@@ -180,7 +184,9 @@ def _evaluate_phase(attempts: Sequence[Attempt], phase: SlowPhase, late_after_s:
 
 
 def _trouble_share(attempts: Sequence[Attempt], late_after_s: float) -> float:
-    """Return the share of failed or late attempts, counted from the first such attempt."""
+    """Return the fraction of requests that failed or took over `late_after_s`, counting from the first one
+    that did.
+    """
     troubled = [not attempt.ok or attempt.seconds > late_after_s for attempt in attempts]
     if not any(troubled):
         return 0.0
@@ -188,10 +194,11 @@ def _trouble_share(attempts: Sequence[Attempt], late_after_s: float) -> float:
 
 
 def _find_overloads(attempts: Sequence[Attempt], phases: Sequence[SlowPhase]) -> Iterator[TimeRange]:
-    """Yield the periods in which our rate overloaded the target.
+    """Yield the periods in which holdfast's own traffic overloaded the service.
 
-    That takes proof: trouble came back with the full rate, ended with it again, and never began at the lowest rate.
-    Once it is proved, any later failure may be ours too, except during an outage.
+    `phases` are the periods in which holdfast lowered its request rate. Overload is proved if failures came back at the
+    full rate, stopped at the low rate, and never began at the low rate. From then on, all time counts as overload,
+    except for real outages.
     """
     experiments = _evaluate_phases(attempts, phases)
     helpful = [experiment for experiment in experiments if experiment.helped]
@@ -212,9 +219,10 @@ def _find_overloads(attempts: Sequence[Attempt], phases: Sequence[SlowPhase]) ->
 
 
 def _overload_start(attempts: Sequence[Attempt], phase: SlowPhase) -> float:
-    """Return when the overload began that made the observer lower its request rate during `phase`.
+    """Estimate when holdfast's traffic began to overload the service, before it lowered its rate in `phase`.
 
-    If the target was already down shortly before, the overload counts only from its first success.
+    That is when the rate was last raised or, if unknown, 5 s before `phase`. If the service was down at that point, it
+    is when the service came back.
     """
     if phase.rate_raised_at is not None:
         return phase.rate_raised_at
@@ -229,7 +237,10 @@ def _overload_start(attempts: Sequence[Attempt], phase: SlowPhase) -> float:
 
 
 def _find_failure_bursts(attempts: Sequence[Attempt], event_times: Collection[float]) -> Iterator[TimeRange]:
-    """Yield the short periods of partial failure that began when the observer sped up, and ended as it slowed down."""
+    """Yield the brief bursts of failures that coincide with a temporary rise in the observer's request rate.
+
+    `event_times` are the times of events such as faults. A burst that such an event could explain is left out.
+    """
     groups: list[list[Attempt]] = []
     for attempt in attempts:
         if attempt.ok:
@@ -263,7 +274,10 @@ def _failed_at_raised_rate(attempts: Sequence[Attempt], event_times: Collection[
 
 
 def _find_write_collisions(attempts: Sequence[Attempt]) -> list[Attempt]:
-    """Return the HTTP 409 failures that overlapped a successful request of ours, or none if 409s are frequent."""
+    """Return the requests that failed with HTTP 409 because they ran concurrently with another test request.
+
+    Return [] if 10 % or more of all requests got a 409, which is too many to be chance.
+    """
     conflicts = [attempt for attempt in attempts if not attempt.ok and attempt.status == HTTPStatus.CONFLICT]
     if len(conflicts) >= _MAX_COLLISION_SHARE * len(attempts):
         return []

@@ -36,7 +36,9 @@ class RecoveryBudget:
         return mark_inferred(f"{self.title}: {self.formula} = {self.seconds:g} s", "settings and fixed allowances")
 
     def describe_excess(self, limit: float) -> str:
-        """Return a message that blames the settings if they allow more than `limit` seconds. Otherwise return ""."""
+        """Return a message if the configured timeouts add up to more than `limit` seconds of recovery time,
+        or else "".
+        """
         if self.seconds <= limit or self.title == _STARTUP_TITLE:
             return ""
         largest = max(self.terms, key=lambda term: term.seconds)
@@ -55,7 +57,7 @@ KUBELET_S = 15.0  # the most that the kubelet's metrics lag behind; a fixed allo
 def scale_up_budget(
     metrics: float, hpa_sync: float, pod_ready: float, kubelet: float = KUBELET_S, start_delay: float = 0.0
 ) -> RecoveryBudget:
-    """Return the time that the autoscaler may take to scale up under load."""
+    """Return how long a HorizontalPodAutoscaler may take to scale up: the sum of these delays, all in seconds."""
     terms = [
         ("kubelet's metrics", kubelet),
         ("metrics-server", metrics),
@@ -70,7 +72,11 @@ def scale_up_budget(
 def scale_down_budget(
     window: float, steps: int, metrics: float, hpa_sync: float, kubelet: float = KUBELET_S, period: float = 15.0
 ) -> RecoveryBudget:
-    """Return the time that the autoscaler may take to scale down after load, at one step every `period` seconds."""
+    """Return how long a HorizontalPodAutoscaler may take to scale down after the load has ended.
+
+    It is the sum of the stabilization `window`, the delays of metrics-server, the autoscaler and the kubelet, and
+    `steps` scaling steps of `period` seconds each.
+    """
     return budget(
         "scale-down",
         ("stabilization window", window),

@@ -37,7 +37,7 @@ class DurationBounds:
     upper: float = inf
 
     def compare_with_limit(self, limit: float) -> LimitResult:
-        """Compare the bounds with a limit. The result is "not known" if the limit lies between them."""
+        """Return "kept" if the duration is certainly within `limit`, "broken" if certainly over it, or "not known"."""
         if self.lower > limit:
             return "broken"
         if self.upper <= limit:
@@ -75,9 +75,10 @@ class RestoreLoss:
 def measure_restore_loss(
     attempts: Sequence[Attempt], stored: Collection[int], moment: tuple[float, float], archived: ArchivedRange
 ) -> RestoreLoss:
-    """Measure the data loss of a restore, by comparing one writer's attempts with the sequence numbers `stored`.
+    """Measure how many confirmed writes a restored backup lacks, and how old the oldest of them is.
 
-    `moment` is the earliest and the latest possible time of the simulated disaster.
+    `attempts` are the writes that were sent, and `stored` has the sequence numbers found after the restore. `moment` is
+    the earliest and latest possible time of the simulated disaster. `archived` says what was backed up by then.
     """
     earliest_pin, latest_pin = moment
     if archived.enforced:  # whatever the copy has was archived in time

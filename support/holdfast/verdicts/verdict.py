@@ -92,7 +92,10 @@ class Measurement:
     bounds_without_own_load: Downtime | None = None  # the bounds without those failures, if there are any
 
     def judge(self, limit: float, needed: int = MIN_SUCCESSES) -> Verdict:
-        """Judge the downtime against `limit` seconds, without blaming the service for holdfast's own load."""
+        """Judge the downtime against `limit` seconds. Passing takes `needed` successes before and after the fault.
+
+        If holdfast's own load may be why the limit was missed, the verdict is inconclusive rather than broken.
+        """
         verdict = judge(self.bounds, limit, self.evidence, needed)
         may_be_own_load = self.bounds_without_own_load is not None and self.bounds_without_own_load.lower <= limit
         if verdict.kind in ("broken", "inconclusive") and may_be_own_load:
@@ -113,11 +116,16 @@ def measure(
     until: float = inf,
     since: Moment | None = None,
 ) -> Measurement:
-    """Measure one probe's downtime after a fault that was injected between the times `fault` and `over`.
+    """Measure the downtime after a fault, leaving out the warm-up. All times are on the observer's clock.
 
-    If `since` is given, measure the time from that later moment to the recovery instead. The warm-up is left out, and
-    so are attempts that started at `until` or later. Open attempts do not count, so read the journal to its end first.
-    All times are on the observer's clock.
+    Args:
+        journal: The observer's request log. Read it to its end first, because unfinished requests do not count.
+        probe: The name of the traffic generator whose requests are measured.
+        fault: When the injection of the fault began.
+        over: When the injection was complete (default: `fault`).
+        patience: A success that took more seconds than this counts as a failure. Ignored with `since`.
+        until: Requests that started at this time or later are ignored.
+        since: If given, measure the time from this later moment to the recovery instead.
     """
 
     def bounds_of(sample: Sequence[Attempt]) -> Downtime:
@@ -156,7 +164,11 @@ def measure(
 
 
 def judge(bounds: Downtime, limit: float, evidence: MeasurementEvidence, needed: int = MIN_SUCCESSES) -> Verdict:
-    """Compare the bounds with the limit: kept only if the upper one meets it, broken only if the lower exceeds it."""
+    """Judge a downtime: "kept" if it is certainly within `limit` seconds, and "broken" if it is certainly longer.
+
+    Otherwise, or if `evidence` shows a flawed measurement, the verdict is inconclusive. Passing also takes `needed`
+    successful requests both before and after the fault.
+    """
     rejection = _reject_weak_evidence(evidence, needed) or _reject_late_observer(bounds, limit, evidence)
     if rejection:
         return rejection

@@ -111,7 +111,10 @@ class FailoverCommand:
         return self._process.poll()
 
     def end(self) -> None:
-        """Kill a running command and its children. Those of a finished command are left alone. Safe to repeat."""
+        """Kill the command and its child processes if it is still running. Calling this again is harmless.
+
+        If the command has already exited, any children that it left behind keep running.
+        """
         if self.exit_code is None:
             os.killpg(self._watchdog.pid, signal.SIGTERM)
             with contextlib.suppress(subprocess.TimeoutExpired):

@@ -82,7 +82,10 @@ def fail_over(world: World, noun: str) -> ProviderFailover:
 
 
 def declare_provider_failover(system: Installation, name: str) -> Hit:
-    """Describe the failover of the named store, for the guards and for `holdfast profile check`."""
+    """Return a description of the fault "the provider fails over the store `name`", without triggering it.
+
+    The safety checks and `holdfast profile check` use it to see in advance what a step would do.
+    """
     return Hit(means.PROVIDER, Whom.OTHER, name, target=f"the primary at {system.profile.stores[name].name}")
 
 
@@ -156,9 +159,11 @@ class ProviderFailoverFault(NothingToRevert):
 
     @property
     def target(self) -> str:
+        """The host name of the external store that is failed over."""
         return self.host
 
     def rights(self) -> Sequence[Permission]:
+        """Return no Kubernetes permissions, because the failover command runs on the local machine."""
         return []
 
     def precheck(self, cluster: Cluster) -> str:
@@ -186,6 +191,7 @@ class ProviderFailoverFault(NothingToRevert):
         )
 
     def inject(self, cluster: Cluster) -> None:
+        """Run the profile's failover command. Raise FaultFailed if it fails, or if no failover is observed in time."""
         del cluster
         command = FailoverCommand(self.argv, self.folder)
         try:
@@ -204,11 +210,15 @@ class ProviderFailoverFault(NothingToRevert):
             )
 
     def verify_injected(self, cluster: Cluster, within: float) -> str:
+        """Return a sentence that says which server responded at the store's address before and after the failover."""
         del cluster, within
         return f"{self.host} changed from {describe_poll(self.effect.before)} to {self.effect.proof}"
 
     def _poll_for_failover(self, command: FailoverCommand) -> float:
-        """Poll until the command fails, the failover is proved, or time runs out. Return the elapsed seconds."""
+        """Poll the store's address while the failover command runs, and return the elapsed seconds.
+
+        Stop when the command fails, when it has succeeded and a failover was observed, or on a timeout.
+        """
         start = self.clock.now()
         usual = Deadline(self.begins_within + self.back_within, self.clock)
         extended = Deadline(self.begins_within + 2 * self.back_within + _POLLS_AFTER * _POLL_INTERVAL_S, self.clock)
@@ -326,7 +336,9 @@ class ProviderFailover(Incident):
 
     @property
     def failover_moment(self) -> Moment:
-        """The time between the last poll that found the former primary and the first that found the new one."""
+        """The interval in which the failover happened: from last seeing the old primary to first seeing the
+        new one.
+        """
         effect = self.provider_fault.effect
         clock_offset = self.traffic.run.to_suite_time(0.0)
         earliest = max(self.fault_started_at, effect.unchanged - clock_offset)
@@ -363,7 +375,7 @@ class ProviderFailover(Incident):
         ]
 
     def without_tolerated_losses(self, verdict: LedgerVerdict) -> LedgerVerdict:
-        """Count the lost writes. If the current step tolerates them (`tolerates_loss`), remove them from the result."""
+        """Record how many writes were lost, and return `verdict`. If the current step allows losses, omit them."""
         writes = self.traffic.attempts(DIRECT)
         confirmed_before = {
             format_write_id(DIRECT, write.seq) for write in writes if write.ok and write.end < self.fault_started_at

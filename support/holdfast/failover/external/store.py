@@ -72,18 +72,19 @@ class OutsideStore(LedStore, ReadsPlaces, RemovesTestData):
 
     @abstractmethod
     def start_writers(self) -> Traffic:
-        """Start writing test data with a probe named DIRECT, and register the removal of that data.
+        """Start writing test data to the store, and schedule its removal for the end of the scenario.
 
-        Each confirmed write must have `Identity.server` as its `answered_by`.
+        Name the writer with the constant `DIRECT`. It must record the id of the server that confirmed each write
+        (`Identity.server`) in the write's `answered_by`.
         """
 
     @abstractmethod
     def read_back(self, traffic: Traffic) -> Iterable[StoredRow]:
-        """Return the traffic's writes as the server at the address has them now. Raise Unknown or SqlError."""
+        """Read the scenario's test writes back from the store. Raise Unknown or SqlError if that fails."""
 
     @abstractmethod
     def remove_own_data(self) -> str:
-        """Remove the data of killed runs and describe it, or return an empty string if there was none."""
+        """Delete test data left behind by killed holdfast runs. Return what was deleted, or "" if nothing was."""
 
     @property
     def address(self) -> External:
@@ -96,9 +97,10 @@ class OutsideStore(LedStore, ReadsPlaces, RemovesTestData):
         return self.system.observer.ask_dns(self.address.host)
 
     def identity(self, within: float = QUERY_TIMEOUT_S) -> Identity:
-        """Identify the server at the address, or raise NoAnswer.
+        """Connect to the store's address, and return the id and role of the server that responds.
 
-        Until the store has responded once, raise AccessDenied instead, because a firewall may block holdfast.
+        Raise NoAnswer if none does. If the store has never responded, raise AccessDenied instead, because a firewall
+        may be blocking holdfast.
         """
         if not self._has_responded:
             identity = self._first_identity(within)
@@ -154,7 +156,7 @@ class OutsideStore(LedStore, ReadsPlaces, RemovesTestData):
         return EXACTLY_ONCE
 
     def unsettled(self, deadline: Deadline) -> list[str]:
-        """Report an address that is down or read-only, but only once the scenario deals with this store."""
+        """Return a message if the external store is down or read-only. Return [] if the scenario does not use it."""
         if not (self.roles_affect_health or self._has_responded):
             return []
         del deadline  # a server that was given only the last milliseconds would seem to be down
@@ -164,10 +166,14 @@ class OutsideStore(LedStore, ReadsPlaces, RemovesTestData):
             return [f"{self.address} does not respond: {error}"]
 
     def problems(self, deadline: Deadline) -> list[str]:
+        """Return a message if the external store is down or read-only. It has no pods to check."""
         return self.unsettled(deadline)
 
     def try_out(self) -> list[str]:
-        """Check for `holdfast profile check` that the address points to one primary. Return the problems."""
+        """Connect to the external store, and return a problem unless its address always leads to the same primary.
+
+        The command `holdfast profile check` calls this.
+        """
         return self.check_routing()
 
     def check_routing(self) -> list[str]:
@@ -178,7 +184,11 @@ class OutsideStore(LedStore, ReadsPlaces, RemovesTestData):
         return self._routing_problems(self.identities())
 
     def findings(self, deadline: Deadline, only: Stops | None = None) -> list[Finding]:
-        """Return the findings. A misrouted address hides the others, as its settings are not the primary's."""
+        """Return the store's risky settings. If `only` names an action, return just those that make it unsafe.
+
+        Without `only`, first check that the address leads to a single primary. If not, return only that finding,
+        because the settings would be read from the wrong server.
+        """
         routing_problems = [] if only else self.check_routing()
         if not routing_problems:
             return super().findings(deadline, only)
@@ -216,6 +226,7 @@ class OutsideStore(LedStore, ReadsPlaces, RemovesTestData):
         raise Skipped(NO_PODS)
 
     def pods(self) -> list[Pod]:
+        """Return [], because an external store has no pods."""
         return []
 
     def ready_pods(self) -> list[Pod]:
@@ -264,6 +275,7 @@ class OutsideStore(LedStore, ReadsPlaces, RemovesTestData):
 
     @property
     def manifest_findings(self) -> Sequence[Finding]:
+        """No findings, because an external store has no Kubernetes manifests."""
         return ()
 
     def with_fixes(self, findings: Sequence[Finding]) -> list[Finding]:
