@@ -39,7 +39,10 @@ class Agents:
     new_nodes: Collection[str] = ()  # nodes whose agent was started for this run, and has no code bundle yet
 
     def extend_to(self, node: str) -> None:
-        """Start an agent on one more node, to which a pod has moved. Raises `NotInstalled` or `ApiError`."""
+        """Start an observer pod on one more node, and wait until it is Ready. Raises `NotInstalled` or `ApiError`.
+
+        This is needed when a pod under test has moved to a node without an observer.
+        """
         if node not in Placement.from_cluster(self.instance.cluster, ()).eligible_nodes:
             raise NotInstalled("the node is not a Linux node that can run DaemonSets")
         daemon_set = self.instance.read()
@@ -69,7 +72,11 @@ class Agents:
 
 
 def workload_for(profiles: Collection[Profile]) -> OwnWorkload:
-    """Return the observer's workload, tied to the code these profiles need. Raises `Refusal` for a missing package."""
+    """Return the definition of the observer's DaemonSet for these profiles.
+
+    It includes a hash of the code and client libraries that will be uploaded to its pods. Raises `Refusal` if one of
+    those Python packages is not installed locally.
+    """
     return replace(WORKLOAD, variables={bootstrap.DIGEST_VARIABLE: bundle_for(profiles).digest})
 
 
@@ -85,9 +92,10 @@ def require_eligible_node(placement: Placement) -> None:
 def install(
     cluster: Cluster, source: ObserverSection, profiles: Collection[Profile], within: float, *, fail_fast: bool = False
 ) -> Agents:
-    """Install the observer, and wait until an agent is Ready on each needed node that can run one.
+    """Install the observer's DaemonSet on the nodes of the pods under test, and on up to two other nodes.
 
-    With `fail_fast`, fail as soon as no node is starting a pod. Raises `NotInstalled` or `ApiError`.
+    Wait up to `within` seconds for its pods, and return where they run. `source` has the image settings. With
+    `fail_fast`, give up early if no kubelet starts a pod. Raises `NotInstalled` if none gets Ready, or `ApiError`.
     """
     placement, workload = Placement.from_cluster(cluster, profiles), workload_for(profiles)
     name = token.usable_name(cluster, workload.name_for(source))

@@ -46,7 +46,10 @@ class Bundle:
 
     @cached_property
     def files(self) -> Mapping[str, bytes]:
-        """The contents by path. Raises Refusal if a package is missing."""
+        """The code and Python packages to upload to the observer, as file contents by path.
+
+        Raises `Refusal` if a package is not installed locally.
+        """
         home = package_dir()
         code: dict[str, Path] = {}
         for pattern in _OWN_CODE:
@@ -64,6 +67,7 @@ class Bundle:
 
     @cached_property
     def _archive(self) -> bytes:
+        """The bundle's files as a zip archive, ready to upload to an observer pod."""
         return distributions.zip_files(self.files)
 
     def send(self, pod_info: Mapping[str, str], post: Callable[[dict[str, Any]], Mapping[str, Any]]) -> None:

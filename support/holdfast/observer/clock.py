@@ -20,7 +20,10 @@ class ClockReading:
         return remote_time - self.offset
 
     def widened_to_cover(self, later: ClockReading) -> ClockReading:
-        """Return an offset whose uncertainty covers this reading and a later one, and so the drift between them."""
+        """Combine two measurements of a clock offset into one whose error range includes both.
+
+        This accounts for the clocks drifting apart between the measurements.
+        """
         low = min(self.offset - self.uncertainty, later.offset - later.uncertainty)
         high = max(self.offset + self.uncertainty, later.offset + later.uncertainty)
         return ClockReading((low + high) / 2, (high - low) / 2)

@@ -138,10 +138,11 @@ def _list_files(distribution: importlib.metadata.Distribution, root: Path) -> li
 def resolve_dependencies(
     requires: Iterable[str], pythons: Sequence[PodPython]
 ) -> tuple[list[InstalledDistribution], list[Requirement]]:
-    """Resolve requirements transitively against the local environment, leaving out holdfast itself. Raises `Refusal`.
+    """Find the locally installed packages for these pip requirements, including indirect dependencies.
 
-    Return the installed distributions that any of the interpreters needs, and the unmet requirements that all of them
-    have.
+    Return (installed packages, missing requirements). `pythons` are the interpreters that the pod might have. A package
+    is included if any of them needs it, but reported missing only if all do. holdfast itself is left out. Raises
+    `Refusal` for an invalid requirement.
     """
     present: dict[str, InstalledDistribution] = {}
     missing: list[Requirement] = []
@@ -175,6 +176,7 @@ def resolve_dependencies(
 
 
 def _parse_requirement(line: str) -> Requirement:
+    """Parse a pip requirement such as "pymongo>=4". Raises `Refusal` if its syntax is invalid."""
     try:
         return Requirement(line)
     except InvalidRequirement as error:

@@ -45,6 +45,7 @@ class HostNetwork:
             threading.Thread(target=self._beat, name="host network", daemon=True).start()
 
     def close(self) -> None:
+        """Stop the background thread that pings the API server."""
         self._closed.set()
 
     def _beat(self) -> None:
@@ -55,13 +56,21 @@ class HostNetwork:
                 self._beats.append(time.monotonic())
 
     def record_response(self, at: float) -> None:
-        """Record that the website sent any response at this time, or that the observation ended then."""
+        """Record that the website responded at this time, which ends any current outage.
+
+        If the Kubernetes API server was also unreachable for most of that outage, blame this machine's network. This is
+        also called when the run ends, to evaluate an outage that is still going on.
+        """
         self._confirmed_problem = self._confirmed_problem or self._describe_shared_outage(at)
         self._ongoing_problem = ""
         self._last_response = max(self._last_response, at)
 
     def _describe_shared_outage(self, until: float) -> str:
-        """Return a message if the API server was also silent for most of the website's current outage, or ""."""
+        """Return a message if the website and the Kubernetes API server were unreachable together, or else "".
+
+        That points to a problem with this machine's network. The period from the website's last response to `until` is
+        checked, and the API server must have been unreachable for more than half of it.
+        """
         seconds = until - self._last_response
         if (
             seconds > _SILENT_S
@@ -71,7 +80,11 @@ class HostNetwork:
         return ""
 
     def record_failure(self, at: float, error: str) -> None:
-        """Record a request without a response. It is a local problem if all errnos in `error` are local or from DNS."""
+        """Record that a request to the website got no response, and check whether this machine is to blame.
+
+        It is if `error` shows a DNS failure or a local error such as "network is down", or if the Kubernetes API server
+        is unreachable too.
+        """
         errnos = [int(code) for code in re.findall(r"\[Errno (-?\d+)\]", error)]  # those of DNS are negative
         if self._beats and at > self._beats[0] and errnos and all(code < 0 or code in _LOCAL_ERRNOS for code in errnos):
             self._confirmed_problem = self._confirmed_problem or f"it could not send a request ({error})"

@@ -36,6 +36,7 @@ class SharedWorkload:
         return find(self.cluster, self.kind, self.name, NAMESPACE) or None
 
     def pods(self) -> list[Json]:
+        """Return the current pods of this DaemonSet or Deployment, whether or not they are Ready."""
         return self.cluster.list("pods", NAMESPACE, f"{INSTANCE}={self.name}")
 
     def has_ready_pod(self) -> bool:
@@ -54,10 +55,11 @@ class SharedWorkload:
     def add_users(
         self, users: Users, *, shrink: bool, also: Collection[str] = (), without: Collection[str] = ()
     ) -> None:
-        """Register namespaces as users of the shared workload, and start its pods.
+        """Record in annotations that these namespaces need the shared observer or janitor, and start its pods.
 
-        A DaemonSet runs on all its users' nodes and on `also`, but not on `without`. With `shrink`, it is removed from
-        all other nodes. The remaining pods are not restarted.
+        `users` maps each namespace under test to the nodes on which it needs a pod. A DaemonSet is additionally placed
+        on the nodes in `also`, and kept off those in `without`. With `shrink`, it leaves the nodes that are no longer
+        needed. The remaining pods are not restarted.
         """
         annotations = {
             f"{USER_ANNOTATION_PREFIX}{name}": ",".join(sorted({*nodes} - {*without})) for name, nodes in users.items()
@@ -65,7 +67,10 @@ class SharedWorkload:
         self._update_users_and_nodes(annotations, shrink=shrink, also=also, without=without)
 
     def remove_users(self, namespaces: Collection[str], *, shrink: bool) -> None:
-        """Unregister these namespaces as users. With `shrink`, also vacate the nodes that no user needs any more."""
+        """Remove the annotations which record that these namespaces need the shared observer or janitor.
+
+        With `shrink`, also remove a DaemonSet's pods from the nodes that no remaining namespace needs.
+        """
         self._update_users_and_nodes({f"{USER_ANNOTATION_PREFIX}{name}": None for name in namespaces}, shrink=shrink)
 
     def stop(self) -> None:
@@ -90,7 +95,13 @@ class SharedWorkload:
         also: Collection[str] = (),
         without: Collection[str] = (),
     ) -> None:
-        """Patch the user annotations (None removes one), and adjust nodes or replicas to match. Retry on conflicts."""
+        """Update which namespaces need this shared workload, and schedule its pods to match. Retry on conflicts.
+
+        `annotations` has one entry per namespace, with the nodes that it needs, or None to remove the entry.
+
+        A DaemonSet runs on all annotated nodes, plus the nodes in `also`, minus those in `without`. It stays on its
+        other current nodes unless `shrink` is set. A Deployment is scaled to one replica when a namespace is added.
+        """
         for attempt in range(1, _CONFLICT_TRIES + 1):
             workload = self.cluster.get(self.kind, self.name, NAMESPACE)
             before = workload["metadata"].get("annotations") or {}
@@ -131,7 +142,10 @@ def installed_versions(cluster: Cluster, kind: str, role: str) -> list[Json]:
 
 
 def users_of(body: Json) -> dict[str, list[str]]:
-    """Return the namespaces that are annotated as users of a workload or Lease, each with the nodes that it needs."""
+    """Return the namespaces under test that depend on this shared workload or Lease, from its annotations.
+
+    Each namespace is mapped to the nodes on which it needs a pod.
+    """
     annotations = body["metadata"].get("annotations") or {}
     return {
         key.removeprefix(USER_ANNOTATION_PREFIX): [node for node in nodes.split(",") if node]

@@ -30,9 +30,10 @@ JournalEvent = dict[str, Any]
 
 
 def add_host_probes(run: ProbeRun, host: HostAgent, plan: ProbePlan, network: HostNetwork) -> ProbeRun:
-    """Start `plan` on the local agent, and return a run that merges it with the in-cluster `run`.
+    """Add traffic from the machine that runs holdfast to a `run` that is already sending from inside the cluster.
 
-    Use the result instead of `run` from now on. Raises `ObserverError`.
+    `host` is the local observer process, which executes `plan`. Return a run that controls both and merges their
+    results; use it instead of `run`. `network` detects local network problems. Raises `ObserverError`.
     """
     clock = host.clock()
     host.call("POST", "runs", plan.body(run.name), _WITHIN_S)
@@ -59,7 +60,7 @@ class _JournalReader:
     end: JournalEvent | None = None
 
     def read_more(self, run: str, within: float) -> list[JournalEvent]:
-        """Return the next journal lines of the named run, with their times shifted."""
+        """Fetch the named run's new events from this observer, with times converted to the in-cluster clock."""
         chunk = b"" if self.end else self.agent.lines(run, self.bytes_read, within)
         self.bytes_read += len(chunk)
         lines: list[JournalEvent] = [json.loads(text) for text in chunk.splitlines()]
@@ -95,16 +96,18 @@ class _MergedAgents:
         self._marks: list[JournalEvent] = []  # held back until the host's lines before them have been read, too
 
     def clock(self) -> ClockReading:
+        """Measure the offset between the in-cluster observer's clock and the local one."""
         return self._in_cluster.agent.clock()
 
     def sources(self) -> list[tuple[AgentConnection, int]]:
-        """Return each underlying agent, with the number of journal bytes read from it."""
+        """Return the in-cluster and the local observer, each with how many bytes of its event log have been read."""
         return [(reader.agent, reader.bytes_read) for reader in (self._in_cluster, self._on_host)]
 
     def call(self, method: str, path: str, body: dict[str, Any] | None, within: float) -> dict[str, Any]:
-        """Send a command to both agents, and return the in-cluster agent's response.
+        """Send an API request to the local observer and then to the in-cluster one. Return the latter's response.
 
-        That agent is called last, because its marks are the ones that count, and should be closest to the fault.
+        A new maximum request rate is split between them. The in-cluster observer comes last, because the timestamp that
+        it records should be as close as possible to the fault that follows.
         """
         host_body = body
         if path.endswith("/pace") and body:
@@ -117,7 +120,7 @@ class _MergedAgents:
         return self._in_cluster.agent.call(method, path, body, within)
 
     def lines(self, run: str, start: int, within: float) -> bytes:
-        """Return the merged journal lines that have not been returned yet."""
+        """Return the new events of both the in-cluster and the local observer, as JSON lines. `start` is ignored."""
         del start  # each reader tracks its own offset
         self._read_new_lines(run, self._in_cluster, within)
         with self._tolerate_dead_host_agent():
@@ -126,7 +129,10 @@ class _MergedAgents:
         return b"".join(json.dumps(line).encode() + b"\n" for line in lines)
 
     def _read_new_lines(self, run: str, reader: _JournalReader, within: float) -> None:
-        """Queue one agent's new journal lines for the merged journal. If it made an emergency stop, stop the other."""
+        """Read new events from one of the two observers (in-cluster or local), and queue them for the merged log.
+
+        If that observer has stopped its traffic because most requests failed, stop the other one too.
+        """
         for line in reader.read_more(run, within):
             event, from_host = line["event"], reader is self._on_host
             if "rates" in line:
@@ -149,9 +155,10 @@ class _MergedAgents:
                     other.agent.call("POST", f"runs/{run}/stop", {}, within)
 
     def _check_reliability(self, line: JournalEvent, *, from_host: bool) -> None:
-        """Check a journal line for problems of the machine that runs holdfast: its network, a firewall, or sleep.
+        """Check a logged event for signs that measurements from the machine that runs holdfast are unreliable.
 
-        These make its measurements unreliable, so any change is added to the merged journal as a `doubt` event.
+        Its network may have failed, a firewall may block it, or it may have been asleep. When this assessment changes,
+        log a `doubt` event with the reason. `from_host` is True if the event comes from that machine.
         """
         before = self._unreliable_reason
         if from_host:
@@ -213,7 +220,10 @@ class _MergedAgents:
         )
 
     def _release_joint_events(self) -> Iterator[JournalEvent]:
-        """Yield the held-back marks and the end event, once both agents' journals have reached them."""
+        """Yield the events that had to wait until both the in-cluster and the local observer had logged them.
+
+        These are named timestamps, such as the start of a fault, and the end of the run.
+        """
         while self._marks and (self._on_host.end or self._marks[0]["name"] in self._on_host.marks):
             yield self._marks.pop(0)
         if self._in_cluster.end and self._on_host.end and not self._ended:

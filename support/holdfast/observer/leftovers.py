@@ -87,19 +87,23 @@ class LeftoverTracker:
         threading.Thread(target=self._refresh_until_closed, name="leftovers", daemon=True).start()
 
     def close(self) -> None:
-        """Write the final count, or delete the record if no test data remains. Raises `ApiError`."""
+        """Stop the background updates, and save the final count of leftover test data in the ConfigMap.
+
+        If none is left, delete the entry instead. Raises `ApiError`.
+        """
         self._closed.set()
         self.write()
 
     def _refresh_until_closed(self) -> None:
+        """Update the count of test data in the ConfigMap every five seconds until `close`, ignoring API errors."""
         while not self._closed.wait(_RENEW_S):
             with contextlib.suppress(ApiError):
                 self.write()
 
     def write(self) -> None:
-        """Write the record if a count has changed.
+        """Save in the ConfigMap how much test data the scenario has not removed yet, if that count has changed.
 
-        After an `ApiError`, the background thread retries within seconds.
+        At zero, the entry is deleted. After an `ApiError`, the background thread retries within seconds.
         """
         with self._lock:
             counts = [counter.count() for counter in self.shares]
@@ -131,7 +135,7 @@ def notices(cluster: Cluster, namespace: str, own_run: str = "") -> list[str]:
 
 
 def describe(namespace: str, records: Sequence[LeftoverRecord]) -> list[str]:
-    """Return a line for each kind of test data among these records, which come oldest first."""
+    """Return one message for each kind of test data left in the namespace. `records` must be sorted oldest first."""
     kinds: dict[tuple[str, str, str, bool], list[LeftoverRecord]] = {}
     for record in records:
         kinds.setdefault((record.place, record.what, record.remedy, record.ended), []).append(record)
@@ -139,14 +143,17 @@ def describe(namespace: str, records: Sequence[LeftoverRecord]) -> list[str]:
 
 
 def recorded_runs(cluster: Cluster, namespace: str) -> set[str]:
-    """Return the runs that have announced test data for this namespace and not removed it. Raises ApiError."""
+    """Return the IDs of the runs, active or not, that may still have test data in this namespace.
+
+    Raises `ApiError`.
+    """
     return {record.run for record in _read_records(cluster, namespace).values()}
 
 
 def forget(cluster: Cluster, namespace: str, predicate: Callable[[LeftoverRecord], bool], own_run: str = "") -> int:
-    """Delete the matching records, except those of live runs, and return how many. Raises `ApiError`.
+    """Dismiss the notices about leftover test data that match `predicate`, and return how many.
 
-    The test data itself is not touched.
+    The data itself is not deleted. Notices of active runs and of the caller's run (`own_run`) stay. Raises `ApiError`.
     """
     keys = list(_abandoned_records(cluster, namespace, own_run, predicate))
     if keys:
@@ -157,7 +164,10 @@ def forget(cluster: Cluster, namespace: str, predicate: Callable[[LeftoverRecord
 def _abandoned_records(
     cluster: Cluster, namespace: str, own_run: str, predicate: Callable[[LeftoverRecord], bool] = lambda _: True
 ) -> dict[str, LeftoverRecord]:
-    """Return the matching records of other runs that are no longer alive, by ConfigMap key."""
+    """Return the entries about test data that finished or killed runs have left behind, by ConfigMap key.
+
+    Only entries that match `predicate` are included, and none of the caller's run (`own_run`).
+    """
     runs = {record.run for record in _read_records(cluster, namespace).values() if predicate(record)} - {own_run}
     if not (ended_runs := runs - _find_live_runs(cluster, runs)):
         return {}

@@ -97,7 +97,10 @@ class LoadResult:
         return sum(attempt.ok for attempt in self.attempts) / max(1, self.planned, len(self.attempts))
 
     def judge(self) -> Verdict:
-        """Return "invalid" if the load was not generated as planned, or else whether 99% of the requests succeeded."""
+        """Return the load test's verdict: "kept" if at least 99% of the requests succeeded, or else "broken".
+
+        The verdict is "invalid" if the load generator itself did not send the requests as planned.
+        """
         # Check this first: a generator that falls behind also drops requests at the end.
         late = measure_lateness(self.attempts).p99
         if late > _MAX_DELAY_S:
@@ -176,6 +179,7 @@ class LoadRun:
         self._cluster.delete("secrets", self.name, NAMESPACE)
 
     def _pods(self) -> Sequence[Json]:
+        """Return the pods of the load generator's Job."""
         return self._cluster.list("pods", NAMESPACE, labels=f"job-name={self.name}")
 
     def _attempts_by_pod(self) -> list[Sequence[Attempt]]:
@@ -185,6 +189,7 @@ class LoadRun:
         return [attempts for log in logs if (attempts := parse_load_log(log, self.plan).attempts)]
 
     def _labels(self) -> Json:
+        """Return the Kubernetes labels that mark an object as part of this run's load generator."""
         labels = {"holdfast.dev/role": ROLE, "holdfast.dev/run": self._run}
         return {**labels, "app.kubernetes.io/managed-by": "holdfast"}
 

@@ -96,10 +96,11 @@ class Observer:
         self._forwarded = False  # whether the agents are reached by port-forward
 
     def ensure(self, source: ObserverSection, within: float, *, hasty: bool = False) -> Sequence[str]:
-        """Install agents if needed, on the nodes of the profiles' pods and two others, and wait until they are ready.
+        """Install the observer if needed, and wait up to `within` seconds for its pods to become Ready.
 
-        Return the nodes on which no agent became ready. With `hasty`, fail as soon as no node is starting one. Raises
-        `NotInstalled` or `ApiError`.
+        They run on the nodes of the pods under test, and on up to two others. Return the nodes where none became Ready.
+        `source` has the image settings. With `hasty`, give up early if no kubelet starts a pod. Raises `NotInstalled`
+        or `ApiError`.
         """
         self._agents = agents.install(self._cluster, source, self._profiles, within, fail_fast=hasty)
         self._selector = f"{INSTANCE}={self._agents.instance.name}"
@@ -125,14 +126,18 @@ class Observer:
         return not self._find_blocking_import_error(self._choose_transport(ready)) and bool(ready)
 
     def _find_blocking_import_error(self, import_errors: Mapping[str, str]) -> str:
-        """Return the first of an agent's import errors (by module) that affects the profiles' stores, or ""."""
+        """Return the error message if the observer could not import the code for a data store under test, or else "".
+
+        `import_errors` maps module names to messages. Errors for stores that no profile uses are ignored.
+        """
         needed = requirements_of(self._profiles)
         return next((reason for module, reason in import_errors.items() if module.rpartition(".")[0] in needed), "")
 
     def _choose_transport(self, pods: Mapping[str, Json]) -> Mapping[str, str]:
-        """Use the pod proxy if it works, or else port-forwarding. Return the agent's import errors by module.
+        """Choose how to reach the observer's pods: by the API server's pod proxy, or by port-forward if that fails.
 
-        A managed cluster's API server can often reach only the ports of kubelets and webhooks. Raises `BundleRejected`.
+        On managed clusters, a firewall often blocks the proxy. The test request also reports which modules the observer
+        could not import; return those errors by module name. Raises `BundleRejected` if it cannot load its code.
         """
         for node in self._sort_safest_first(pods)[:1]:
             for forwarded in (False, True):
@@ -156,7 +161,10 @@ class Observer:
         return self._sort_safest_first(self._ready_pods_by_node())
 
     def agents(self) -> list[AgentClient]:
-        """Return the ready agents, in the order of `nodes`. Raises `ObserverError` if there are none."""
+        """Return a client for each Ready observer pod, starting with those that a fault is least likely to hit.
+
+        Raises `ObserverError` if there are none.
+        """
         if not (pods := self._ready_pods_by_node()):
             raise ObserverError("no observer pod is ready on any node")
         return [self._client_for_pod(pods[node]) for node in self._sort_safest_first(pods)]
@@ -181,8 +189,9 @@ class Observer:
     def ask_http_often(
         self, base: str, calls: Sequence[HttpRequest], at_once: int, within: float = 5.0
     ) -> list[HttpAnswer]:
-        """Send several HTTP requests from one agent, `at_once` concurrently, with a timeout of `within`
-        seconds each.
+        """Send each of the `calls` once to the base URL from inside the cluster, and return the responses in order.
+
+        Up to `at_once` run concurrently, each with a timeout of `within` seconds.
         """
         queries = [
             {"kind": "http", "url": base + call.path, "method": call.method, "headers": call.headers, "json": call.body}
@@ -315,7 +324,10 @@ class Observer:
         return self._cached_agent[1]
 
     def _agent(self, node: str | None) -> AgentClient:
-        """Return this node's agent, installing it if needed, or the safest agent for None. Raises `ObserverError`."""
+        """Return a client for the observer pod on this node, and start that pod first if needed.
+
+        If `node` is None, use the pod that a fault is least likely to hit. Raises `ObserverError` if it is not Ready.
+        """
         if node and self._agents and node not in self._agents.nodes:
             try:
                 self._agents.extend_to(node)
@@ -343,7 +355,11 @@ class Observer:
         )
 
     def _sort_safest_first(self, nodes: Collection[str]) -> list[str]:
-        """Sort nodes by their exposure to faults, which spare the control plane and target the profiles' nodes."""
+        """Sort nodes so that those least likely to be hit by a fault come first.
+
+        The order is: control plane nodes, workers without pods under test, and workers with such pods. Nodes that the
+        scenario may drain always come last.
+        """
         busy = self._agents.placement.profile_nodes if self._agents else ()
         return sorted(
             nodes, key=lambda node: (node in self.avoided, node not in self._control_plane, node in busy, node)
@@ -463,7 +479,11 @@ def http_answer(result: Mapping[str, Any]) -> HttpAnswer:
 
 
 def require_http_answer(result: Mapping[str, Any]) -> HttpAnswer:
-    """Convert the raw result of an HTTP query. Raise `Unknown` if it was too large: status 0 would blame the server."""
+    """Convert the raw result of an observer's HTTP request to an `HttpAnswer`.
+
+    If the response was too large for the observer to receive, raise `Unknown`, which makes the test inconclusive.
+    Returning it as a failed request would wrongly blame the server.
+    """
     if result.get("failure") == NetworkFailure.UNREADABLE and not result["status"]:
         raise Unknown(result["error"])
     return http_answer(result)

@@ -44,6 +44,7 @@ class HostAgent:
 
     @property
     def has_ended(self) -> bool:
+        """Whether the local observer subprocess has exited."""
         return self._process.poll() is not None
 
     def close(self) -> None:

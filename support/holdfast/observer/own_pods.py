@@ -41,6 +41,9 @@ def outside_mesh(metadata: Json) -> Json:
 
 
 def container_status(pod: Json, name: str) -> Json:
-    """Return the named container's status, or {} if it has none yet. The first one may be an injected sidecar's."""
+    """Return the status of the pod's container with this name, or {} if it has none yet.
+
+    It is looked up by name because an injected sidecar may come first in the list.
+    """
     statuses = pod.get("status", {}).get("containerStatuses") or []
     return next((status for status in statuses if status["name"] == name), {})

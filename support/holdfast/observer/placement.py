@@ -33,7 +33,7 @@ class Placement:
 
     @property
     def profile_nodes(self) -> set[str]:
-        """The nodes with a pod of any of the profiles."""
+        """The names of the nodes that run at least one pod under test."""
         return set[str]().union(*self.nodes_by_namespace.values())
 
     @property
@@ -47,9 +47,10 @@ class Placement:
         return {_name(node) for node in self.nodes if _can_run_agent(node)}
 
     def choose_spare_nodes(self, current: Collection[str], without: Collection[str] = ()) -> set[str]:
-        """Choose up to two Ready nodes that run none of the profiles' pods and are not in `without`.
+        """Choose up to two Ready nodes for the observer that run no pods under test, excluding those in `without`.
 
-        Prefer the control plane, which no fault hits, and the observer's `current` nodes, which have its image.
+        Prefer control plane nodes, which faults never target. Then prefer the `current` nodes, where the observer
+        already runs and its image is present.
         """
 
         def rank(node: Json) -> tuple[bool, bool, bool, bool, str]:
@@ -78,8 +79,10 @@ def _can_run_agent(node: Json) -> bool:
 
 
 def _name(body: Json) -> str:
+    """Return a Kubernetes object's name."""
     return str(body["metadata"]["name"])
 
 
 def _labels(body: Json) -> Mapping[str, str]:
+    """Return a Kubernetes object's labels, or {} if it has none."""
     return body["metadata"].get("labels") or {}

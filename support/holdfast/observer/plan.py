@@ -72,7 +72,7 @@ class ResponsePattern:
     text: str = ""
 
     def spec(self) -> Spec:
-        """Return the JSON for the observer."""
+        """Return this response pattern (status range, JSON path and text) as a dict to send to the observer."""
         return {"least": self.min_status, "most": self.max_status, "place": self.json_path, "text": self.text}
 
 
@@ -104,7 +104,7 @@ class WriteProbe:
     tls: Mapping[str, str] = field(default_factory=dict, repr=False)  # see agent/tls.py
 
     def spec(self) -> Spec:
-        """Return the JSON for the observer."""
+        """Return the write probe's settings as a dict to send to the observer."""
         return {
             "kind": "write",
             "name": self.name,

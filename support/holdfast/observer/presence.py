@@ -68,7 +68,10 @@ class Presence:
             self._cluster.patch("configmaps", CONFIG_MAP, {"data": {self._key: None}}, NAMESPACE)
 
     def renew(self) -> list[HeartbeatEntry]:
-        """Send a heartbeat, and return all other entries. Raises `ApiError`; `NotFound` if the namespace is missing."""
+        """Write this process's heartbeat to the shared ConfigMap, and return those of all other holdfast processes.
+
+        Dead processes are included. Raises `ApiError`, or `NotFound` if holdfast's namespace does not exist.
+        """
         with self._lock:
             entry_json = json.dumps({**self._entry, "at": self._cluster.now().timestamp()})
             by_key = _parse_entries(self._cluster, self._write(entry_json))
@@ -115,6 +118,7 @@ class Presence:
         return self._cluster.patch("configmaps", CONFIG_MAP, change, NAMESPACE)
 
     def _renew_until_stopped(self) -> None:
+        """Send a heartbeat every five seconds until `stop` is called, ignoring API errors."""
         while not self._ended.wait(_RENEW_S):
             with contextlib.suppress(ApiError):
                 self.renew()
@@ -141,7 +145,11 @@ def end() -> None:
 
 @contextlib.contextmanager
 def installing(cluster: Cluster, namespaces: Collection[str]) -> Iterator[Presence]:
-    """Yield the heartbeat of this process's run or, outside a run, a temporary one that lasts for the block."""
+    """Send heartbeats while the block installs the observer or janitor, so that others can see it is in use.
+
+    Yield the `Presence` object that sends them. Call its `use` method to keep other processes from uninstalling the
+    workload. A test run already has such an object, which is reused. Otherwise one is created just for the block.
+    """
     if _of_this_process:
         yield _of_this_process[0]
         return

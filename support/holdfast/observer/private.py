@@ -19,9 +19,10 @@ class FetchedFacts:
         self._texts: dict[tuple[str, int], str] = {}
 
     def fetch(self, within: float) -> None:
-        """Download the new sensitive results from the agent.
+        """Download new sensitive results, such as session cookies, from the observer, and keep them in memory.
 
-        This is a query, so a truncated response is fetched again, and the key appears in no URL or audit log.
+        This uses POST /ask, which recovers from truncated responses and keeps the access key out of URLs and audit
+        logs.
         """
         more = True
         while more:

@@ -68,7 +68,10 @@ class ProbePods:
     def _create(
         self, kind: str, name: str, namespace: str, body: Json, labels: Mapping[str, str] | None = None
     ) -> None:
-        """Create an object that the temporary namespace owns, and register its clean-up."""
+        """Create a Kubernetes object in `namespace`, and schedule its deletion for the end of the scenario.
+
+        Its owner reference points to holdfast's temporary namespace, so that deleting that also garbage-collects it.
+        """
         self.namespace()
         self.clean_up(f"remove {kind}/{name}", lambda: self.cluster.delete(kind, name, namespace, grace=0))
         metadata = {"name": name, "labels": dict(labels or {}), "ownerReferences": [self._owner]}
@@ -132,6 +135,7 @@ class ProbePods:
         return self.source.model_copy(update={"pull_secret": name})
 
     def _read_pod(self, pod: ProbePod) -> Json:
+        """Fetch the probe pod's current object from the Kubernetes API."""
         return self.cluster.get("pods", pod.name, pod.namespace)
 
 

@@ -60,9 +60,10 @@ def await_ready(
     *,
     fail_fast: bool = False,
 ) -> AgentRollout:
-    """Wait until the workload has a Ready pod on each of these nodes that can run one.
+    """Wait up to `within` seconds for the observer's or janitor's pods on these nodes, and return their state.
 
-    Raises `NotInstalled` if no pod becomes Ready. With `fail_fast`, that happens as soon as no node is starting one.
+    Nodes on which a pod cannot start are not waited for. Raises `NotInstalled` only if no pod at all becomes Ready.
+    With `fail_fast`, give up early if no kubelet starts one. `role` names the workload in messages.
     """
 
     def observe(deadline: Deadline) -> AgentRollout:
@@ -103,6 +104,7 @@ def await_ready(
 
 
 def _read_workload(instance: SharedWorkload) -> Json:
+    """Fetch the DaemonSet or Deployment from the Kubernetes API. Raises `NotFound` if it does not exist."""
     return instance.cluster.get(instance.kind, instance.name, NAMESPACE)
 
 

@@ -64,14 +64,19 @@ class ProbeRun:
 
     @property
     def node(self) -> str:
+        """The name of the node whose observer pod sends this run's requests."""
         return self._agent.node
 
     @property
     def agent(self) -> AgentConnection:
+        """The client for the observer that sends this run's requests."""
         return self._agent
 
     def sources(self) -> Sequence[tuple[AgentConnection, int]]:
-        """Return each underlying agent with the journal bytes read so far, so that another reader can follow them."""
+        """Return each observer that sends this run's traffic, with how many bytes of its event log have been read.
+
+        Another reader can continue from these offsets.
+        """
         merged_sources = getattr(self._agent, "sources", None)
         return merged_sources() if merged_sources else [(self._agent, self._journal.bytes_read)]
 
@@ -107,14 +112,17 @@ class ProbeRun:
         self._agent.call("POST", f"runs/{self.name}/keep-rate", {}, self._within)
 
     def brake(self, *, armed: bool) -> None:
-        """Arm or disarm the emergency brake, which stops the traffic when most attempts fail or hang.
+        """Turn on or off the automatic stop of the traffic when most requests fail or hang.
 
-        Setting a mark also disarms it. Raises `ObserverError`.
+        Calling `mark`, as is done before a fault, also turns it off. Raises `ObserverError`.
         """
         self._agent.call("POST", f"runs/{self.name}/brake", {"armed": armed}, self._within)
 
     def read_past(self, mark: str) -> Journal:
-        """Read the journal until it has every attempt that ended before this mark. Raises ObserverError or Unknown."""
+        """Read the observer's event log at least up to the timestamp named `mark`, and return the log.
+
+        It then has every request that ended before that time. Raises `ObserverError`, or `Unknown` on a timeout.
+        """
 
         def read_and_check_mark(_: object) -> bool:
             if mark not in self._journal.read_marks and not self._journal.ended:
@@ -158,10 +166,11 @@ class ProbeRun:
     def wait_confirmed(
         self, count: int, probe: str, within: float, since: float = float("-inf"), unless: Callable[[], bool] = bool
     ) -> int:
-        """Wait for `count` successful attempts, or until `unless` returns True, and return their number.
+        """Wait until `count` requests that started at `since` or later have succeeded, and return the actual number.
 
-        Raises `Unknown` after `within` seconds. For slow traffic, the timeout restarts as long as there are new
-        successes.
+        An empty `probe` counts the requests of all probes. The wait ends early if `unless()` is True, which by default
+        it never is. Raises `Unknown` after `within` seconds. At a low request rate, the timeout restarts as long as
+        there are new successes.
         """
         reason = f"{count} confirmed {probe} attempts are needed for a verdict"
         enough: ComplaintMatcher[int] = without_complaints(
@@ -178,7 +187,11 @@ class ProbeRun:
                         raise
 
     def wait_ramped(self, within: float, unless: Callable[[], bool] = bool) -> None:
-        """Wait until the ramp has ended, or `unless` holds. Raise Unknown after `within` seconds without a success."""
+        """Wait until the initial ramp-up of the request rate is over.
+
+        The wait ends early if `unless()` is True, which by default it never is. Raises `Unknown` if requests stop
+        succeeding: the timeout of `within` seconds restarts after each success.
+        """
         while self.read().is_ramping and not unless():
             self.wait_confirmed(
                 self.confirmed() + 1, "", within, unless=lambda: not self._journal.is_ramping or unless()

@@ -13,7 +13,11 @@ _QUIET_S = 10.0  # a shorter wait needs no explanation, and gives no reliable ra
 
 @contextmanager
 def sample_progress(needed: int) -> Iterator[Callable[[int], int]]:
-    """Yield a function that shows a count of requests with the time remaining, and returns that count."""
+    """Show progress on the console while the block waits for `needed` requests.
+
+    Yield a callback that takes the current count and returns it unchanged. After ten seconds, the callback starts to
+    display the count and the estimated time left.
+    """
     started = monotonic()
     first_count: int | None = None
 

@@ -23,7 +23,11 @@ _BYTES = 32
 
 
 def usable_name(cluster: Cluster, name: str) -> str:
-    """Return the observer's name, with the suffix "-c" if RBAC forces its token into a ConfigMap. Raises `ApiError`."""
+    """Return the name under which this account can install the observer. Raises `ApiError`.
+
+    That is normally `name`. If the account may not read or create the Secret for the observer's token, "-c" is
+    appended, which selects a variant that keeps the token in a ConfigMap.
+    """
     try:
         cluster.get("secrets", f"{name}-token", NAMESPACE)
     except Forbidden:
@@ -49,7 +53,10 @@ def ensure_token(cluster: Cluster, workload: Json) -> None:
 
 
 def headers_for(cluster: Cluster, pod: Json) -> dict[str, str]:
-    """Return the authentication header for an observer pod; {} for an earlier release's. Raises `ApiError`."""
+    """Read an observer pod's token from its Secret or ConfigMap, and return it as an HTTP header.
+
+    Return {} for a pod of an older holdfast release, which has no token. Raises `ApiError`.
+    """
     for reference, location in _token_source(pod).items():
         stored = cluster.get(_KINDS[reference], location["name"], NAMESPACE)["data"][location["key"]]
         return {TOKEN_HEADER: base64.b64decode(stored).decode() if _KINDS[reference] == "secrets" else stored}

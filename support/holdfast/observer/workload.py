@@ -64,9 +64,10 @@ class OwnWorkload:
     in_mesh: bool = False  # whether its pods may get a sidecar
 
     def name_for(self, source: ObserverSection) -> str:
-        """Return the workload's name, which ends in a digest of its code, manifest and image.
+        """Return the workload's name, `holdfast-<role>-<hash>`. The hash covers its code, manifest and image.
 
-        The name must sort before `observer`: of two agents on a node, an earlier release's client uses the last.
+        The prefix matters to older holdfast releases. They pick the alphabetically last observer pod on a node, which
+        must remain their own, named `observer-...`.
         """
         digest = hashlib.sha256(
             json.dumps([self._render_manifest(source, _NAME_PLACEHOLDER), self._code()], sort_keys=True).encode()
@@ -86,11 +87,13 @@ class OwnWorkload:
         prepare: Callable[[Json], None] = lambda _: None,
         needed: Callable[[], bool] = lambda: False,
     ) -> Iterator[PendingInstall]:
-        """Create the workload without pods, if needed. The caller's block then starts its pods and waits for them.
+        """Create the observer's or janitor's workload with no pods, unless it exists. The `with` block starts them.
 
-        On success, these namespaces are unregistered from the workload's other versions. On failure, they are
-        unregistered from this one, unless it has a Ready pod or `needed` returns True. `prepare` may change the
-        manifest before it is created. Raises `ApiError`, and `CannotRun` if admission control denies an object.
+        `namespaces` are the namespaces under test that will use it. `prepare` may edit the manifest before creation.
+
+        If the block succeeds, their previous versions of the workload are removed, unless others still use them. If it
+        fails, this installation is rolled back, unless it has a Ready pod or `needed()` is True. Raises `ApiError`, and
+        `CannotRun` if admission control denies an object.
         """
         instance = SharedWorkload(cluster, self.kind, name)
         with presence.installing(cluster, namespaces) as heartbeat:
@@ -147,10 +150,13 @@ class OwnWorkload:
         return cluster.patch(self.kind, instance.name, retry_patch, NAMESPACE)
 
     def _leave_old_versions(self, current: SharedWorkload, namespaces: Collection[str], *, is_new: bool) -> None:
-        """Unregister these namespaces from the workload's other versions, and remove versions that nobody uses.
+        """After an upgrade, record that these namespaces no longer need other versions of the observer or janitor.
 
-        Workloads that differ only in where the token is stored count as one version, since a team's accounts may need
-        both. If a namespace is a new user (`is_new`), also unregister deleted namespaces, which pipelines leave behind.
+        A version that no namespace needs any more is deleted. Variants of `current` that only store their token
+        elsewhere are kept, since a team's accounts may need both.
+
+        `is_new` means that a namespace uses `current` for the first time. In that case, also drop the entries of
+        namespaces that no longer exist, which CI pipelines leave behind.
         """
         if not namespaces:
             return
@@ -205,7 +211,10 @@ class OwnWorkload:
 
 
 def _apply(cluster: Cluster, body: Json) -> None:
-    """Apply an object that a workload needs. Raises NotOwned and ApiError."""
+    """Create or update a Kubernetes object that the observer or janitor needs, such as a ConfigMap or Role.
+
+    Raises `NotOwned` if it exists but is not holdfast's, except for a ServiceAccount. Raises `ApiError`.
+    """
     try:
         apply_owned(cluster, body)
     except NotOwned:
@@ -240,7 +249,10 @@ def _roll_back_install(
 
 
 def _release(instance: SharedWorkload, namespaces: Collection[str]) -> None:
-    """Unregister these namespaces from a workload that no run is using, and delete it if no users remain."""
+    """Record that these namespaces no longer need the shared workload, and delete it if no other namespace does.
+
+    The caller must have checked that no test run is using it.
+    """
     with contextlib.suppress(NotFound):
         instance.remove_users(namespaces, shrink=True)
     if not (existing := instance.read()) or not users_of(existing):  # read afterwards: the last two may leave at once
@@ -248,10 +260,12 @@ def _release(instance: SharedWorkload, namespaces: Collection[str]) -> None:
 
 
 def _has_ready_pods(workload: Json) -> bool:
+    """Return whether the status of this DaemonSet or Deployment reports at least one Ready pod."""
     status = workload.get("status", {})
     return bool(status.get("numberReady") or status.get("readyReplicas"))
 
 
 def _deep_merge(body: Json, change: Json) -> Json:
+    """Return `body` with `change` merged into it recursively. Values in `change` win; neither input is modified."""
     inner = {key: _deep_merge(body[key], value) for key, value in change.items() if isinstance(body.get(key), dict)}
     return body | change | inner

@@ -24,7 +24,10 @@ class WriterLimits:
     light: bool = False
 
     def apply_to(self, spec: dict[str, Any]) -> dict[str, Any]:
-        """Return a probe's spec with the rate and the timeouts of a light writer, if this is one."""
+        """Return a probe's settings, unchanged unless `light` is set.
+
+        A light probe only checks that a data store is up. It gets at most two writes per second, and fixed timeouts.
+        """
         if not self.light:
             return spec
         timeouts = {"connect_s": _LIGHT_TIMEOUT_S, "statement_s": _LIGHT_TIMEOUT_S, "within": 2 * _LIGHT_TIMEOUT_S}
@@ -35,13 +38,17 @@ _CURRENT: ContextVar[WriterLimits] = ContextVar("writer_limits")
 
 
 def current_limits() -> WriterLimits:
-    """Return the limits for a plan that is created now."""
+    """Return the connection and rate limits of the enclosing `limit_writers` block. Outside one, there are none."""
     return _CURRENT.get(WriterLimits())
 
 
 @contextmanager
 def limit_writers(*, connections: int = 0, light: bool = False) -> Iterator[None]:
-    """Apply these limits, and those of an enclosing block, to the plans that are created in the block."""
+    """Limit the test writes of every probe plan that is created inside the block.
+
+    `connections` caps the concurrent writes. `light` lowers each probe to at most two writes per second, enough to see
+    whether a data store is up. An argument left at its default inherits the value of an enclosing block, if any.
+    """
     outer = current_limits()
     token = _CURRENT.set(WriterLimits(connections or outer.connections, light or outer.light))
     try:

@@ -87,7 +87,10 @@ class Backoff:
         self._start_times.pop((probe, seq), None)
 
     def record_end(self, probe: str, seq: int, now: float, *, served: bool) -> None:
-        """Rate a finished attempt as good, late or failed, and update the baseline latency if it succeeded."""
+        """Classify a finished request as good, late or failed. `served` says whether it succeeded.
+
+        A success also updates the estimate of the probe's normal latency.
+        """
         if (begun := self._start_times.pop((probe, seq), None)) is None:
             return
         if self._unrated.pop((probe, seq), None) is not None:
@@ -109,7 +112,11 @@ class Backoff:
                 self._set_cap(self.cap, now)
 
     def factor_outside_slow_phase(self, uncapped_factor: float) -> float:
-        """Return the share of the planned rate that the run sends when it is not in a temporary slow phase."""
+        """Return the current request rate as a multiple of the planned rate, ignoring a temporary slowdown.
+
+        `uncapped_factor` is that multiple without any backoff. The result is the lower of it and the backoff limit.
+        While traffic is briefly slowed to let the target recover, the limit from before the slowdown is used.
+        """
         return min(uncapped_factor, self.cap if self.slowed_at is None else self._cap_before)
 
     def record_fault(self) -> None:
@@ -121,10 +128,11 @@ class Backoff:
         self.cap, self.slowed_at, self.raised_at = inf, None, None
 
     def tick(self, now: float, factor: float, *, testing: bool) -> bool:
-        """Re-evaluate the rate cap, and return whether it has changed or a slow phase has started or ended.
+        """Adjust the limit on the request rate to the latest responses. Call this periodically.
 
-        `factor` is the current rate divided by the planned rate. `testing` means that a verdict depends on whether
-        holdfast's load causes the failures, so the previous rate is tried again after a slow phase.
+        Return whether the limit has changed, or a temporary slowdown has started or ended. `factor` is the current rate
+        divided by the planned rate. With `testing`, the previous rate is restored after a slowdown, to find out whether
+        holdfast's own load causes the failures. Otherwise traffic continues at about half of it.
         """
         for key in [key for key, begun in self._unrated.items() if now - begun > self._late_threshold(key[0], now)]:
             self._record_rating(self._unrated.pop(key), "late")
@@ -136,7 +144,11 @@ class Backoff:
         return (self.cap, self.slowed_at) != previous
 
     def _tick_normal_phase(self, now: float, factor: float, *, testing: bool) -> None:
-        """Start a slow phase if the target is struggling, or double a lowered cap after a healthy period."""
+        """Slow the traffic down temporarily if too many requests are late or fail.
+
+        Otherwise, if the rate limit was lowered earlier, double it after a healthy period. `factor` is the current rate
+        divided by the planned rate. With `testing`, the rate is restored after a first slowdown instead of halved.
+        """
         if len(self._rated) >= _WINDOW:
             self._windows.append(self._rated)
             self._rated = []
@@ -170,7 +182,11 @@ class Backoff:
         return _share_rated(list(chain.from_iterable(windows)), "failed") >= _FAILED_SHARE
 
     def _tick_slow_phase(self, now: float, phase_start: float) -> None:
-        """End the slow phase once it has helped or clearly has not. Slow down further while the target hangs."""
+        """Decide whether to end the temporary slowdown of traffic that began at `phase_start`.
+
+        It ends when requests succeed promptly again, or when the low rate clearly makes no difference. While the target
+        hangs, the rate drops further, to one request per second.
+        """
         attempts = sorted(self._rated, key=lambda attempt: attempt.begun)
         needed_streak = _GOOD_STREAK if self.raised_at is None else _GOOD_STREAK_AFTER_RELAPSE
         after_backlog = [attempt for attempt in attempts if attempt.begun >= phase_start + _BACKLOG_S]
@@ -197,7 +213,10 @@ class Backoff:
             self.cap = min(self._slow_factor, _MIN_RATE / self._planned_rate) if hangs else self._slow_factor
 
     def _flat_latencies(self) -> dict[str, float]:
-        """Return the highest recent latency of each probe that stays uniformly slow although the rate is low."""
+        """Find the probes whose responses stay equally slow even though the request rate has been lowered.
+
+        Return the highest recent latency of each, in seconds. Such slowness is not caused by holdfast's load.
+        """
         highest: dict[str, float] = {}
         for probe, latencies in self._slow_phase_latencies.items():
             recent = latencies[-_FLAT_SAMPLES:]
@@ -206,7 +225,7 @@ class Backoff:
         return highest
 
     def _end_slow_phase(self, now: float) -> None:
-        """Switch from the temporary low rate to the cap that was chosen when the slow phase started."""
+        """End the temporary slowdown of traffic, and apply the rate limit that was chosen for the time after it."""
         self.slowed_at = self.raised_at = None
         self._set_cap(self._cap_after, now)
 

@@ -118,7 +118,10 @@ class BlockingProbe(LedgerProbe, Generic[C]):
             self._in_flight -= 1
 
     async def extra(self, seq: int) -> Result:
-        """Make an attempt on top of the steady rate, or skip it if that would pile up connections on a slow server."""
+        """Send an optional request in addition to the scheduled ones, and return its result.
+
+        Skip it, with the outcome `unsent`, if several requests are in flight or connections would be opened too fast.
+        """
         if self._in_flight >= _SPARE or (not self._idle and time.monotonic() < self._last_connect + _OPEN_EVERY_S):
             return Result("unsent")
         return await self.attempt(seq)

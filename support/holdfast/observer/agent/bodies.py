@@ -93,9 +93,9 @@ class BodyBuffer:
         return ""
 
     async def _inflate(self, compressed: bytes, name: str) -> None:
-        """Replace the content with the decompressed data.
+        """Decompress gzip or deflate data into this buffer, replacing its content.
 
-        Raises `BadHttp` if it is not valid in the encoding `name`.
+        Invalid data raises `BadHttp`, whose message quotes `name`, the response's Content-Encoding.
         """
         for window in (32 + zlib.MAX_WBITS, -zlib.MAX_WBITS):  # with a gzip or zlib header; and bare, as some send it
             self.content = io.BytesIO()
@@ -108,7 +108,10 @@ class BodyBuffer:
 
 
 def _decompress_chunks(compressed: bytes, window: int) -> Iterator[bytes]:
-    """Yield the decompressed data in chunks, including all members of a gzip stream. Raises `zlib.error`."""
+    """Yield the decompressed data in chunks, including all members of a gzip stream. Raises `zlib.error`.
+
+    `window` is zlib's `wbits` argument, which selects the header format.
+    """
     source = io.BytesIO(compressed)
     while not source.tell() or compressed.startswith(_GZIP_MAGIC, source.tell()):
         stream = zlib.decompressobj(window)

@@ -70,7 +70,11 @@ class Brake:
         return seconds <= self._probes[probe].overdue_s
 
     def tick(self, now: float) -> dict[str, Any] | None:
-        """Return the failing probe and its counts if the traffic must stop, or None. Call it every `TICK_S` seconds."""
+        """Check whether most of a probe's recent requests have failed or hung, so that the traffic must stop.
+
+        If so, return that probe's name, failure counts and most common error. Otherwise return None. Call this every
+        `TICK_S` seconds.
+        """
         for name, stats in self._probes.items():
             overdue = [seq for seq, start in stats.in_flight.items() if now - start > stats.overdue_s]
             for seq in overdue:

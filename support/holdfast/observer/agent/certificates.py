@@ -15,11 +15,14 @@ HandshakeResult = dict[str, Any]
 
 
 async def fetch_certificates(query: Mapping[str, Any], within: float) -> HandshakeResult:
-    """Fetch and verify the TLS certificates at the query's `host` and `port`, for the server name `name`.
+    """Fetch and verify a server's TLS certificates, with a timeout of `within` seconds.
 
-    The handshake is repeated `times` times, because each pod behind the address may have its own certificate. The
-    result's `seen` lists the distinct outcomes. Each has `chain` (PEM, leaf first), plus OpenSSL's reason in `distrust`
-    and `code` if verification failed. A failed handshake has `error`, `failure` and `connected` (whether TCP worked).
+    `query` has the `host` and `port`, the expected server `name`, the trusted CAs (`authorities`), and the number of
+    handshakes (`times`). Several are useful because each pod behind the address may have its own certificate.
+
+    Return the distinct outcomes in a list under the key `seen`. Each has the PEM `chain`, leaf first. An untrusted
+    chain also has OpenSSL's message (`distrust`) and `code`. A failed handshake has `error`, `failure` and `connected`
+    (whether TCP worked).
     """
     # Loading the CA certificates takes long enough to delay probes, so it runs in a thread.
     context = await asyncio.to_thread(_verifying_context, str(query["authorities"]))

@@ -26,6 +26,7 @@ class _Decoy:
         self.requests: list[dict[str, Any]] = []
 
     def count_client_hello(self, *_: object) -> None:
+        """Count one incoming TLS handshake, whether or not it will succeed. This is the server's SNI callback."""
         self.greetings += 1
 
     async def handle_connection(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
@@ -48,9 +49,10 @@ class _Decoy:
 
 
 async def start_decoy(query: Mapping[str, Any], _within: float) -> dict[str, Any]:
-    """Start a decoy server for the query's `seconds`, and return its address and port.
+    """Start a temporary HTTP server that records all requests, and return its `address` and `port`.
 
-    It listens on the local address that has a route to the host `towards`.
+    Tests use it to detect misdirected traffic. It stops after `query["seconds"]`, or two minutes at most. It listens on
+    the local IP address that has a route to the host `query["towards"]`.
     """
     decoy = _Decoy(json.dumps(query.get("json")).encode())
     context = tls.server_tls_context(query["tls"]) if query.get("tls") else None
@@ -72,6 +74,10 @@ async def start_decoy(query: Mapping[str, Any], _within: float) -> dict[str, Any
 
 
 async def received_requests(query: Mapping[str, Any], _within: float) -> dict[str, Any]:
-    """Return what the decoy server at the query's `port` has received. Raises KeyError after it has expired."""
+    """Return what the temporary recording server on `query["port"]` has received.
+
+    The result has the HTTP `requests`, and the number of TLS handshakes (`greetings`). Raises KeyError once the server
+    has stopped.
+    """
     decoy = _decoys[int(query["port"])]
     return {"greetings": decoy.greetings, "requests": decoy.requests}

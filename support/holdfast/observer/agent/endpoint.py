@@ -54,7 +54,11 @@ class AuthenticatedServer(ABC):
             await writer.wait_closed()
 
     async def _read_request(self, reader: asyncio.StreamReader) -> tuple[str, bytes] | ApiResponse:
-        """Return ("METHOD target", body), or a complete response for a readiness check or a rejected request."""
+        """Read and authenticate one HTTP request, and return it as a pair such as `("GET /clock", body)`.
+
+        A readiness check, a wrong token or a malformed request needs no handler. For those, return the response to send
+        instead: (status, content type, body).
+        """
         try:
             request_line, headers = await read_head(reader)
             method, target, _ = request_line.split(" ", 2)

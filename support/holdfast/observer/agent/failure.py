@@ -27,7 +27,10 @@ class NetworkFailure(StrEnum):
 
 
 def classify_network_error(error: BaseException, *, connected: bool) -> NetworkFailure:
-    """Classify the exception that ended a request."""
+    """Return the category of a network exception, such as DNS failure, refused connection or no response.
+
+    `connected` says whether the connection had been established before the error.
+    """
     if isinstance(error, ConnectionResetError | EOFError):
         return NetworkFailure.CUT
     if connected:
@@ -42,7 +45,7 @@ def classify_network_error(error: BaseException, *, connected: bool) -> NetworkF
 
 
 def is_own_timeout(error: BaseException) -> bool:
-    """Return whether the request's own deadline has passed. A timeout that the kernel reports has an errno."""
+    """Return whether the error comes from holdfast's own request timeout, and not from the kernel (ETIMEDOUT)."""
     return isinstance(error, TimeoutError) and not error.args
 
 
@@ -56,7 +59,10 @@ def describe_network_error(error: BaseException) -> str:
 
 
 def _errnos(error: BaseException) -> set[int | None]:
-    """Return the errno for each address that was tried, or `{None}`. asyncio reports several only in its message."""
+    """Return the errno values in a connection error, or `{None}` if it has none.
+
+    If a host has several IP addresses and all fail, asyncio lists their errnos only in the message, so that is parsed.
+    """
     if number := getattr(error, "errno", None):
         return {number}
     return {int(digits) for digits in re.findall(r"\[Errno (\d+)\]", str(error))} or {None}

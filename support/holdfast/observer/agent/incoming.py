@@ -44,6 +44,7 @@ async def read_body(reader: asyncio.StreamReader, headers: Mapping[str, str]) ->
 
 
 async def _read_chunked_body(reader: asyncio.StreamReader) -> bytes:
+    """Read and return a request body in chunked transfer encoding. Raises `BadHttp` if it exceeds 32 MiB."""
     body = bytearray()
     while True:
         size = int((await reader.readuntil(b"\r\n")).split(b";")[0], 16)

@@ -60,4 +60,5 @@ def has_ended(path: Path) -> bool:
 
 
 def _round_if_float(value: Any) -> Any:
+    """Round a float to six decimal places. Return any other value unchanged."""
     return round(value, _TIME_DIGITS) if isinstance(value, float) else value

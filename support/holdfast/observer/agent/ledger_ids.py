@@ -32,7 +32,11 @@ def checksum(ledger: str, client: str, seq: int, *content: str) -> str:
 
 
 def make_ledger_id(ledger: str, client: str, seq: int, *content: str) -> LedgerId:
-    """Return the ledger ID for a client's write number `seq`, with a checksum that covers `content`."""
+    """Return the unique ID that is stored with a test write, so that the write can be found and verified later.
+
+    It consists of the ledger's name, the writing client, the write's number `seq`, and a checksum that covers
+    `content`.
+    """
     return LedgerId(ledger, client, seq, checksum(ledger, client, seq, *content))
 
 

@@ -56,7 +56,10 @@ def unescape_fully(secret: str) -> str:
 
 
 def _map_to_source(text: str, spans: Iterable[TextSpan]) -> list[TextSpan]:
-    """Convert spans in the text after one round of unescaping to the matching spans in the original `text`."""
+    """Translate (start, end) offsets in the unescaped form of `text` back to offsets in `text` itself.
+
+    For example, the "b" of "a%20b" is at (2, 3) after unescaping, and at (4, 5) in the original.
+    """
     decoded, source = [0], [0]  # the end of each escape
     for escape in _ESCAPE.finditer(text):
         decoded.append(decoded[-1] + escape.start() - source[-1] + len(_decode_escape(escape)))
@@ -115,14 +118,16 @@ def _secret_forms(secret: str) -> tuple[str, set[str]]:
 
 
 def _common_prefix_length(first: str, second: str) -> int:
+    """Return how many leading characters the two strings have in common."""
     pairs = enumerate(zip(first, second, strict=False))
     return next((index for index, (left, right) in pairs if left != right), min(len(first), len(second)))
 
 
 def _find_fragments(secret: str, text: str, starts: Iterable[int]) -> Iterator[TextSpan]:
-    """Yield the spans of `text` that match a long enough part of the secret.
+    """Yield the (start, end) offsets at which `text` contains the secret, or a part long enough to need redaction.
 
-    The search looks for short blocks at the secret's offsets `starts`, and extends each hit in both directions.
+    `starts` are offsets in the secret. The six characters at each are searched for in the text, and every match is
+    extended in both directions.
     """
     match_ends = dict[int, int]()  # where a piece ends, by its offset from the secret
     for start in starts:
@@ -137,7 +142,10 @@ def _find_fragments(secret: str, text: str, starts: Iterable[int]) -> Iterator[T
 
 
 def redacted_excerpt(text: str, secrets: Iterable[str]) -> str:
-    """Return the first 300 characters of a response with these secrets redacted, even if they are truncated."""
+    """Return the first 300 characters of a response with these secrets redacted, even if they are truncated.
+
+    For example, a token of which the server echoes only the first half is still hidden.
+    """
     hidden = set(secrets)
 
     def find_secret_spans(text: str) -> Iterator[TextSpan]:

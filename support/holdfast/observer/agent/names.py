@@ -17,7 +17,10 @@ class DnsCache:
         self._lookups: set[asyncio.Task[None]] = set()
 
     def address(self, host: str) -> str:
-        """Return the host's cached IP address without waiting, or the name itself if it has none cached or several."""
+        """Return the host's cached IP address immediately, and refresh an old entry in the background.
+
+        Return `host` unchanged if no recent address is cached, or if the name resolves to several addresses.
+        """
         looked_up_at, address = self._cache.get(host, (-2 * _TTL_S, host))
         if (age := time.monotonic() - looked_up_at) > _TTL_S:
             address = address if age < 2 * _TTL_S else host

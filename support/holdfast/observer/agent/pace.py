@@ -54,32 +54,45 @@ class RateController:
 
     @property
     def steady_factor(self) -> float:
-        """The share of the planned rate at which steady attempts are sent. It is below 1 after backoff or HTTP 429."""
+        """The fraction of the planned request rate that is being sent, not counting optional extra requests.
+
+        It is normally 1, and lower after the target was overloaded or responded with HTTP 429.
+        """
         return min(self.factor_without_backoff, self.cap)
 
     @property
     def factor_without_backoff(self) -> float:
-        """The share of the planned rate that HTTP 429 throttling allows, ignoring the backoff cap."""
+        """The fraction of the planned request rate that the server's rate limit (HTTP 429) allows, at most 1.
+
+        It does not include slowdowns for late or failed responses.
+        """
         return min(1.0, self._throttle_limit)
 
     @property
     def extra_factor(self) -> float:
-        """The rate of attempts on top of the steady ones, as a multiple of the planned rate; 0 if there are none."""
+        """The rate of optional requests sent in addition to the planned ones, as a multiple of the planned rate.
+
+        For example, 0 means none, and 2 means that the total traffic is three times the planned rate.
+        """
         if self.dense and self.concurrency < inf:  # a slow target has nothing to spare during a fault
             return 0.0
         return max(0.0, min(self._factor, self._ceiling, self._throttle_limit, self.cap) - 1)
 
     def set_max_rate(self, max_rate: float, now: float, *, dense: bool) -> None:
-        """Let the total rate rise to `max_rate` per second, starting from the highest rate that has worked so far.
+        """Let the request rate grow up to `max_rate` per second, starting at the highest rate that has worked so far.
 
-        With `dense`, hold that proven rate even if attempts fail, and do not exceed it.
+        `dense` is for use during a fault: the rate grows no further, but failures do not lower it either, so that the
+        outage is timed precisely.
         """
         self._requested = max_rate
         self._max_factor, self.dense = max(1.0, max_rate / self._planned_rate), dense
         self._set_factor(self._proven, now)
 
     def start_after(self, ramp: Ramp, now: float) -> None:
-        """Start from the rate that the ramp has found, and stay within the capacity that it has measured."""
+        """Adopt the request rate that the initial ramp-up has found the target can handle.
+
+        If that is below the planned rate, also limit later increases to stay within the measured capacity.
+        """
         self._proven, self._ceiling = 1.0, inf  # no extra attempt has been made yet
         if ramp.factor < 1:
             self._planned_rate *= ramp.factor
@@ -88,8 +101,10 @@ class RateController:
         self.set_max_rate(self._requested, now, dense=self.dense)
 
     def may_start_extra(self, probe: str, rate: float, in_flight: int, seconds_since_last: float) -> bool:
-        """Return whether the concurrency limit lets this probe, whose planned rate is `rate`, start an
-        extra attempt.
+        """Return whether a probe may send another optional request in addition to its planned `rate`.
+
+        It may if few such requests are `in_flight`. During a fault, it also may once 12 ms have passed since the last,
+        so that hanging requests do not hide the end of the outage.
         """
         expected_in_flight = ceil(_HEADROOM * rate * self.extra_factor * self._best_latency.get((probe, True), 0.0))
         return in_flight < max(_IN_FLIGHT, expected_in_flight) or (self.dense and seconds_since_last >= _HANGING_S)
@@ -115,7 +130,11 @@ class RateController:
         return True
 
     def record_failure(self, series: Series, planned: float, now: float) -> None:
-        """Record a failed attempt. Outside a fault, reduce the extra attempts, since some rate limiters return 503."""
+        """Adjust the rate after a failed request that was scheduled for the time `planned`.
+
+        Outside a fault, halve a rate that is above the plan, because some rate limiters return 503. During a fault, a
+        quick failure only counts as a latency sample. `series` is (probe name, whether it was an extra request).
+        """
         if self.dense:
             if now - planned < _TIMED_OUT_S:
                 self.record_response(series, planned, now)
@@ -124,9 +143,10 @@ class RateController:
             self._set_factor(self._factor, now)
 
     def record_response(self, series: Series, planned: float, now: float) -> None:
-        """Record a response's latency, and raise or lower the rate once there are enough samples.
+        """Record a response's latency. With enough samples, lower the rate if latency has grown, or else raise it.
 
-        Latency counts from the scheduled time `planned`, so an observer that falls behind also lowers the rate.
+        `series` is (probe name, whether it was an extra request). Latency counts from the scheduled time `planned`, so
+        an observer that falls behind also lowers the rate.
         """
         if planned < self._changed_at:
             return

@@ -27,19 +27,23 @@ class PrivateFacts:
 
     @property
     def is_full(self) -> bool:
+        """Whether the sensitive results that holdfast has not fetched yet exceed the buffer's limit of 32 MiB."""
         return self._bytes > _MAX_BUFFER_BYTES
 
     def add(self, probe: str, seq: int, facts: Mapping[str, Any]) -> None:
-        """Queue the sensitive results of one attempt, until holdfast fetches them."""
+        """Buffer the sensitive results (`facts`) of one request, such as session cookies, until holdfast
+        fetches them.
+        """
         if facts and self._key:
             text = json.dumps([probe, seq, facts])
             self._entries.append(text)
             self._bytes += len(text)
 
     def fetch(self, key: str, start: int) -> dict[str, Any]:
-        """Return a batch of entries from index `start`, and whether there are more. Raises ValueError for a wrong key.
+        """Return buffered sensitive results from index `start` on, as `{"facts": [...], "more": bool}`.
 
-        Only entries before `start` are deleted, because this response may get lost.
+        Earlier entries are deleted. The returned ones are kept, in case this response gets lost. Raises ValueError
+        unless `key` is the secret with which the run was started.
         """
         if not hmac.compare_digest(key.encode(), self._key):
             raise ValueError("the key does not match the one with which this probe run was started")

@@ -28,9 +28,11 @@ class _ProcessOutput(asyncio.SubprocessProtocol):
         self.lines = asyncio.StreamReader(limit=_LONGEST_LINE)
 
     def pipe_data_received(self, _fd: int, data: bytes) -> None:
+        """Append output from the subprocess to the stream `lines`."""
         self.lines.feed_data(data)
 
     def pipe_connection_lost(self, fd: int, _error: Exception | None) -> None:
+        """Signal end of file on the stream `lines` when the subprocess closes its standard output."""
         if fd == _STDOUT:
             self.lines.feed_eof()
 
@@ -57,7 +59,7 @@ class ProbeProcess:
         self._reader_task = asyncio.create_task(self._read_results(output.lines))
 
     def intent(self, seq: int) -> Mapping[str, Any]:
-        """Return the fields to write to the journal before attempt number `seq` is sent."""
+        """Return the details to log before request number `seq` is sent, such as the checksum of a write."""
         return self._local_probe.intent(seq)
 
     async def attempt(self, seq: int) -> Result:
@@ -65,7 +67,7 @@ class ProbeProcess:
         return await self._request_attempt(seq, "attempt")
 
     async def extra(self, seq: int) -> Result:
-        """Have the subprocess send a request on top of the steady rate, and return its result."""
+        """Have the subprocess send an optional request in addition to the scheduled ones, and return its result."""
         return await self._request_attempt(seq, "extra")
 
     async def _request_attempt(self, seq: int, kind: str) -> Result:
@@ -78,6 +80,7 @@ class ProbeProcess:
         return await future
 
     def close(self) -> None:
+        """Kill the probe's subprocess, and stop reading its results."""
         if self._reader_task is not None:
             self._reader_task.cancel()
         if self._process is not None:

@@ -30,13 +30,16 @@ class Probe(Protocol):
         """Set up whatever the first attempt needs. Raises OSError or TimeoutError."""
 
     def intent(self, seq: int) -> Mapping[str, Any]:
-        """Return the fields to write to the journal before attempt number `seq` is sent."""
+        """Return the details to log before request number `seq` is sent, such as the checksum of a write."""
 
     async def attempt(self, seq: int) -> Result:
         """Send request number `seq`, and return its result. An exception means a bug in the agent."""
 
     async def extra(self, seq: int) -> Result:
-        """Make an attempt on top of the steady rate, in the cheapest way that still shows whether the target works."""
+        """Send an optional request in addition to the scheduled ones, and return its result.
+
+        There can be many of these, so it may take shortcuts, such as cached DNS.
+        """
 
     def close(self) -> None:
         """Release the resources that are kept between attempts, such as connections."""
@@ -61,7 +64,7 @@ class _Base(ABC):
         return
 
     def intent(self, seq: int) -> Mapping[str, Any]:
-        """Return the fields to write to the journal before attempt number `seq` is sent; by default, none."""
+        """Return the details to log before request number `seq` is sent. Only probes that write have any."""
         del seq  # only probes that write have something to announce
         return {}
 
@@ -70,11 +73,15 @@ class _Base(ABC):
         """Make one attempt, without a retry, and finish within `within` seconds. It must not block the event loop."""
 
     async def extra(self, seq: int) -> Result:
-        """Make an attempt on top of the steady rate. Override this if there is a cheaper way than `attempt`."""
+        """Send an optional request in addition to the scheduled ones. By default, this just calls `attempt`.
+
+        There can be many of these, so override it if there is a cheaper way, such as reusing a connection.
+        """
         return await self.attempt(seq)
 
     def close(self) -> None:
-        return None
+        """Release the probe's resources, such as open connections. By default, there is nothing to release."""
+        return None  # noqa: RET501
 
 
 class HttpProbe(_Base):
@@ -102,11 +109,18 @@ class HttpProbe(_Base):
         return await self._request_and_check(seq, self._sending_s, str)
 
     async def extra(self, seq: int) -> Result:
-        """Send a request on top of the steady rate, with cached DNS and without simulating a slow client."""
+        """Send an optional HTTP request in addition to the scheduled ones, and check the response.
+
+        To keep it cheap, it uses cached DNS and is never deliberately sent slowly.
+        """
         return await self._request_and_check(seq, 0.0, self.names.address)
 
     async def _request_and_check(self, seq: int, sending_s: float, address: Callable[[str], str]) -> Result:
-        """Request the next URL, and check the response. `sending_s` delays the last byte; `address` resolves hosts."""
+        """Send request number `seq` to the next of the probe's URLs, and check status, headers and body.
+
+        To simulate a slow client, the last byte is held back for `sending_s` seconds. `address` maps a host name to the
+        address to connect to.
+        """
         url = self._urls[seq % len(self._urls)]
         request_id = f"{self.name}-{seq:08d}"
         headers = self._headers | {"x-request-id": request_id}
@@ -140,6 +154,7 @@ class HttpProbe(_Base):
         return Result("ok", "", reply.status, instance=instance)
 
     def close(self) -> None:
+        """Close the probe's idle keep-alive connections."""
         while self._pool:
             self._pool.pop()[1].transport.abort()
 
@@ -177,7 +192,10 @@ class WriteProbe(_Base):
         return make_ledger_id(self._ledger, self.name, seq, *self._written_facts(seq).values())
 
     def intent(self, seq: int) -> Mapping[str, Any]:
-        """Return the write's checksum, which the journal records before it is sent; nothing if there is no ledger."""
+        """Return `{"checksum": ...}` for write number `seq`, to be logged before the write is sent.
+
+        Return `{}` if this probe's writes are not tracked in a ledger.
+        """
         return {"checksum": self._ledger_id(seq).checksum} if self._ledger else {}
 
     async def attempt(self, seq: int) -> Result:
@@ -260,15 +278,20 @@ class LedgerProbe(_Base):
         self.ledger = str(spec["ledger"])
 
     def payload(self, seq: int) -> str:
-        """Return the content of write number `seq`, which its checksum covers. It is plain text, for people to read."""
+        """Return the text that test write number `seq` stores, such as "row 000042"."""
         return f"row {seq:06d}"
 
     def note(self, seq: int) -> LedgerId:
-        """Return the unique ledger ID of write number `seq`. Store it as `str(note)`."""
+        """Return the unique ID of test write number `seq`. Store its `str()` with the data, so it can be
+        found later.
+        """
         return make_ledger_id(self.ledger, self.name, seq, self.payload(seq))
 
     def intent(self, seq: int) -> Mapping[str, Any]:
-        """Return the checksum that the journal records before the write. A consumer overrides this to return `{}`."""
+        """Return `{"checksum": ...}` for write number `seq`, to be logged before the write is sent.
+
+        A probe that only consumes messages overrides this to return `{}`.
+        """
         return {"checksum": self.note(seq).checksum}
 
 
@@ -303,7 +326,10 @@ def _value_at(document: Any, path: str) -> Any:
 
 
 def _matches_any(patterns: Sequence[Mapping[str, Any]], status: int, document: Any) -> bool:
-    """Return whether a response's status and JSON body match any of these serialised `ResponsePattern`s."""
+    """Return whether an HTTP status and its parsed JSON body match any of the patterns.
+
+    A pattern has a range of status codes, and may also require a certain text at one path in the JSON.
+    """
     return any(
         pattern["least"] <= status <= pattern["most"]
         and (not pattern["place"] or str(_value_at(document, pattern["place"])) == pattern["text"])

@@ -32,7 +32,11 @@ _UNESCAPED = bytes(range(32, 127)) + b"\n\r\t"  # or nearly so
 
 
 async def run_query(arguments: Mapping[str, Any]) -> QueryResult:
-    """Run the query that `kind` names, and add `seconds` and `error` to its result. KeyError means a missing field."""
+    """Run one network query from the observer. `arguments["kind"]` selects it, such as "http", "dns" or "sql".
+
+    Return its result, with the duration in `seconds` and an `error` that is empty on success. Raises KeyError if a
+    required argument is missing.
+    """
     name = str(arguments.get("kind"))
     handler = _KINDS.get(name) or _find_store_query(_SHORT_NAMES.get(name, name))
     within = float(arguments.get("within", 5.0))  # seconds
@@ -44,7 +48,11 @@ async def run_query(arguments: Mapping[str, Any]) -> QueryResult:
 
 
 def _find_store_query(name: str) -> Query:
-    """Return the function that `<module>:<key>` names in the QUERIES of a store's `queries.py`. Raises ValueError."""
+    """Look up a data store's query function by a name such as "holdfast.stores.redis.queries:redis".
+
+    The part after the colon is a key in that module's dict `QUERIES`. A blocking function is wrapped to run in a
+    thread. Raises ValueError if there is no such query.
+    """
     module, _, key = name.partition(":")
     queries = store_modules.module_attribute(module, "QUERIES") or {}
     if key not in queries:

@@ -42,7 +42,7 @@ class Ramp:
 
     @property
     def factor(self) -> float:
-        """The share of the planned rates to send after the ramp: 1, or less if the target lacks the capacity."""
+        """The fraction of the planned request rate to use after the ramp-up: 1, or less if the target is too slow."""
         if self._load <= PEAK_SHARE or self._load == inf:
             return 1.0
         return STEADY_SHARE / self._load
@@ -53,7 +53,10 @@ class Ramp:
         return self._finished.is_set()
 
     def finish(self) -> None:
-        """End the ramp with what it has measured so far. A fault must be measured by open-loop traffic."""
+        """End the ramp-up now, and keep the capacity measured so far.
+
+        The ramp-up waits for each response, so it must end before a fault: timing an outage needs a fixed schedule.
+        """
         self._finished.set()
 
     async def climb(
@@ -63,9 +66,10 @@ class Ramp:
         now: Callable[[], float],
         allowed_rate: Callable[[], float],
     ) -> float:
-        """Send batches until the rate is known, and return the time at which the next request is due.
+        """Ramp up: send ever larger batches of concurrent requests, to measure what rate the target can handle.
 
-        `wait_until` returns False once the run is stopped. On average, the batches stay below `allowed_rate`.
+        Return the time at which the next request is due. `wait_until` sleeps until a given time, and returns False if
+        the run was stopped. On average, no more than `allowed_rate()` requests are sent per second.
         """
         due = now()
         while not self._finished.is_set():
@@ -84,7 +88,10 @@ class Ramp:
         return due
 
     async def _unless_finished(self, batch: Awaitable[bool]) -> bool:
-        """Wait for a batch, but no longer than the ramp lasts: a fault may make the batch hang."""
+        """Wait for a batch of requests, and return whether all succeeded.
+
+        Return False at once if the ramp-up is ended first, because a fault may make the batch hang.
+        """
         responses = asyncio.ensure_future(batch)
         finished = asyncio.ensure_future(self._finished.wait())
         await asyncio.wait([responses, finished], return_when=asyncio.FIRST_COMPLETED)
@@ -92,13 +99,20 @@ class Ramp:
         return responses.done() and responses.result()
 
     def _record_failure(self) -> None:
-        """Stop growing after repeated failures. If single requests fail, the traffic stays at one at a time."""
+        """Count a failed round of requests, and end the ramp-up on the second failure at this batch size.
+
+        At a batch size of 1, the ramp-up continues instead, so a failing target gets only one request at a time.
+        """
         self._failures += 1
         if self._batch_size > 1 and self._failures > _TOLERATED_FAILURES:
             self.finish()
 
     def _record_round(self, load: float, now: float) -> None:
-        """Record the load that one round of batches has measured. After enough rounds, double the batch or finish."""
+        """Record one measurement of `load`: the fraction of the target's capacity that the planned rate would use.
+
+        After three measurements, double the number of concurrent requests. End the ramp-up instead if the planned rate
+        already fits, or if more concurrency no longer raises the throughput.
+        """
         self._loads.append(load)
         if len(self._loads) < _ROUNDS:
             return

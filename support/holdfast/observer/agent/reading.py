@@ -41,10 +41,12 @@ class EncodedResponse(Protocol):
     """The parts of an HTTP response that are needed to decode its body."""
 
     @property
-    def headers(self) -> Mapping[str, str]: ...
+    def headers(self) -> Mapping[str, str]:
+        """The response headers, with lower-case names."""
 
     @property
-    def body(self) -> bytes: ...
+    def body(self) -> bytes:
+        """The response body as bytes."""
 
     @property
     def coding(self) -> str:
@@ -65,6 +67,7 @@ def charset_of(reply: EncodedResponse) -> str:
 
 
 def _is_utf8(body: bytes) -> bool:
+    """Return whether the bytes are valid UTF-8. They are decoded in chunks, to save memory."""
     chunks = (body[start : start + _CHUNK_SIZE] for start in range(0, len(body), _CHUNK_SIZE))
     try:
         for _ in codecs.iterdecode(chunks, "utf-8"):
@@ -111,9 +114,9 @@ def json_text(reply: EncodedResponse) -> str:
 def unreadable_reason(
     reply: EncodedResponse, *, as_text: bool = False, as_json: bool = False, as_page: bool = False
 ) -> str:
-    """Return why the body cannot be read (compressed or too large) and the fix, or an empty string if it can.
+    """Return an error message if the body is too large or has an unsupported compression, or else "".
 
-    The flags say whether the caller must also load all of it as text, as JSON or as HTML.
+    The size limit depends on how the caller wants to load it: as plain text, as JSON or as an HTML page.
     """
     if reply.coding:
         return f"it is compressed with {reply.coding}; send `Accept-Encoding: gzip`, or `identity`"

@@ -77,9 +77,9 @@ class AgentRun:
         self._attempts: set[asyncio.Task[bool]] = set()
 
     def mark(self, name: str) -> float:
-        """Write a named timestamp into the journal, such as the start of a fault, and return its time.
+        """Write a named timestamp, such as the start of a fault, into the run's event log, and return its time.
 
-        This disarms the emergency brake, because failures from now on may be caused by a fault.
+        From now on, failing requests no longer stop the run automatically, because a fault may be causing them.
         """
         at = now()
         self.brake(armed=False)
@@ -91,7 +91,10 @@ class AgentRun:
         return at
 
     def set_max_rate(self, max_rate: float, *, dense: bool) -> None:
-        """Allow extra attempts, up to `max_rate` per second in total. With `dense`, they continue despite failures."""
+        """Let the request rate grow beyond the planned rate, up to `max_rate` per second in total.
+
+        `dense` is for use during a fault: the highest rate that has worked so far is kept even if requests fail.
+        """
         self._pace.set_max_rate(max_rate, now(), dense=dense)
 
     def keep_rate(self) -> None:
@@ -108,7 +111,10 @@ class AgentRun:
             self._ramp.finish()
 
     def extend_deadline(self) -> None:
-        """Postpone the deadline of slow traffic, because its client is still reading the journal."""
+        """Postpone the automatic end of a run with a low request rate, which needs longer to collect enough samples.
+
+        This is called whenever holdfast reads the results, which shows that it is still waiting for them.
+        """
         if now() < self._ends_at and (self._ramp.factor < 1 or min(self._planned_rates.values()) < MIN_THROTTLED_RATE):
             self._ends_at = max(self._ends_at, min(now() + self._seconds, self._latest_end))
 
@@ -172,7 +178,10 @@ class AgentRun:
         await asyncio.gather(*senders)
 
     async def _ramp_up(self) -> float:
-        """Run the ramp, adopt the rate that it finds, and return the time at which the next attempt is due."""
+        """Increase the traffic gradually to measure the target's capacity, and lower the planned rates if needed.
+
+        Return the time at which the next request is due.
+        """
         ramp = self._ramp
         due = await ramp.climb(self._send_batch, self._sleep_unless_stopped, now, lambda: sum(self._rates().values()))
         self._planned_rates = {name: rate * ramp.factor for name, rate in self._planned_rates.items()}
@@ -192,7 +201,11 @@ class AgentRun:
         return all(await asyncio.gather(*(self._start_attempt(probe, planned, extra=False) for _ in range(size))))
 
     async def _monitor_target(self) -> Probe | None:
-        """Adapt the rate until the run stops. Return the probe that triggered the emergency brake, or None."""
+        """Adjust the request rate to the target's health twice a second, until the run stops.
+
+        If most of a probe's requests fail before any fault, stop the traffic and return that probe. Return None if the
+        run stops for another reason.
+        """
         while await self._sleep_unless_stopped(now() + TICK_S):
             self._adapt()
             if (failures := self._brake.tick(now())) and self._armed and self.running:
@@ -234,7 +247,10 @@ class AgentRun:
         return {name: rate * self._pace.steady_factor for name, rate in self._planned_rates.items()}
 
     async def _send_steady(self, probe: Probe, planned: float) -> None:
-        """Start attempts at the probe's rate from the time `planned` on, skipping those beyond the connection limit."""
+        """Send the probe's regular requests at its rate until the run stops, without waiting for responses.
+
+        The first is sent at the time `planned`. A request is skipped if it would exceed the connection limit.
+        """
         in_flight = set[asyncio.Task[bool]]()
         while await self._sleep_unless_stopped(planned):
             if len(in_flight) + 1 <= max(1, self._connections / len(self._probes)):
@@ -243,10 +259,10 @@ class AgentRun:
             planned += jittered_interval(self._planned_rates[probe.name] * self._pace.steady_factor, self._jitter)
 
     async def _send_extra(self, probe: Probe) -> None:
-        """Start extra attempts between the steady ones, skipping any that are overdue or beyond the concurrency limit.
+        """Send optional requests between the probe's regular ones, to get more samples, until the run stops.
 
-        Their intervals are random. With exactly three between any two steady requests, round robin over two pods would
-        send every steady one to the same pod, and their error rate would be twice the true one, or zero.
+        They are skipped while too many are in flight. Their intervals are random, because a fixed pattern could make a
+        round-robin load balancer send every regular request to the same pod, which would distort the error rate.
         """
         planned, last, in_flight = now(), now(), set[asyncio.Task[bool]]()
         while await self._sleep_unless_stopped(planned):
@@ -272,14 +288,21 @@ class AgentRun:
         return not (self._stop.is_set() or self._braked)
 
     def _start_attempt(self, probe: Probe, planned: float, *, extra: bool) -> asyncio.Task[bool]:
-        """Start the probe's next attempt in the background. The task's result says whether it succeeded."""
+        """Start the probe's next attempt in the background. The task's result says whether it succeeded.
+
+        `planned` is the time for which it was scheduled. `extra` marks an optional request beyond the planned rate.
+        """
         task = asyncio.create_task(self._attempt(probe, next(self._sequences[probe.name]), planned, extra=extra))
         self._attempts.add(task)
         task.add_done_callback(self._attempts.discard)
         return task
 
     async def _attempt(self, probe: Probe, seq: int, planned: float, *, extra: bool) -> bool:
-        """Make one attempt, report it to the journal and the rate control, and return whether it succeeded."""
+        """Send the probe's request number `seq`, log its outcome, and return whether it succeeded.
+
+        The outcome is also used to adjust the request rate. `planned` is the time for which the request was scheduled.
+        `extra` marks an optional request beyond the planned rate.
+        """
         self._attempts_left -= 1
         if self._attempts_left < 0:
             self.stop()
@@ -330,9 +353,10 @@ class AgentRun:
         return served
 
     def _slowdown_fields(self, probe: Probe) -> dict[str, Any]:
-        """Return the journal fields for an attempt at a reduced rate, or nothing at the full rate.
+        """Return the fields to log with a request that is sent at a reduced rate, or `{}` at the full rate.
 
-        `slot` is the interval between attempts in seconds. `weight` is how many normal attempts this one stands for.
+        `slot` is the interval between requests in seconds. `weight` corrects statistics for a temporary slowdown: at a
+        third of the usual rate, each request counts three times.
         """
         if (steady := self._pace.steady_factor) == 1:
             return {}
@@ -430,6 +454,7 @@ class AgentRuns:
         return sum(run.running for run in self._live.values())
 
     def _journal_path(self, name: str) -> Path:
+        """Return the path of the named run's event log. Raises ValueError if the name is invalid."""
         if not _VALID_NAME.match(name):
             raise ValueError(f"{name!r} is not a valid run name: use up to 60 lower-case letters, digits and hyphens")
         return self._folder / f"{name}.ndjson"
@@ -457,7 +482,7 @@ def _validate_plan(probes: Sequence[Probe], seconds: float) -> None:
 
 
 def _polling_seconds(plan: Mapping[str, Any]) -> dict[str, float]:
-    """Return, for each probe, the seconds for which the actions of its journey may poll."""
+    """Return, by probe name, the total seconds that its journey's steps may spend polling for an expected response."""
     seconds = {}
     for spec in plan["probes"]:
         seconds[spec["name"]] = float(sum(step.get("wait_s", 0) for step in spec.get("steps", ())))
@@ -465,7 +490,10 @@ def _polling_seconds(plan: Mapping[str, Any]) -> dict[str, float]:
 
 
 def _ramp_for(plan: Mapping[str, Any], rates: Mapping[str, float]) -> Ramp:
-    """Return the ramp of a plan. It is finished already if the plan has no slow start."""
+    """Create the `Ramp` that increases a plan's traffic gradually towards `rates` (requests per second by probe).
+
+    If the plan does not set `slow_start`, it is marked as finished, so the traffic starts at the full rate.
+    """
     sending_s = {spec["name"]: float(spec.get("sending_s", 0.0)) for spec in plan["probes"]}
     guarded = {name: rate for name, rate in rates.items() if name not in plan.get("unguarded", ())}
     ramp = Ramp(guarded, sending_s, plan.get("connections") or inf)

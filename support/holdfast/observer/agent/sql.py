@@ -49,6 +49,7 @@ class PostgresLogin:
 
     @property
     def has_host_list(self) -> bool:
+        """Whether `host` is a comma-separated list of several hosts."""
         return "," in self.host
 
 
@@ -147,6 +148,7 @@ class PostgresConnection:
         self.close()
 
     def close(self) -> None:
+        """Close the connection immediately, without sending a cancel request to the server."""
         self._raw.pgconn.finish()
 
 

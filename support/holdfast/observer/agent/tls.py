@@ -15,10 +15,10 @@ _TMPFS = Path("/dev/shm")  # noqa: S108 (a key must be a file to be loaded, and 
 
 
 def client_tls_context(told: Tls) -> ssl.SSLContext:
-    """Return a TLS client context for the settings in `told`.
+    """Return a TLS client context for the settings dict `told`.
 
-    It presents `certificate` and `key`, if given. It verifies the server against `authority`, and against the system's
-    CAs if `public` is set. With neither, it accepts any certificate.
+    Its keys `certificate` and `key` give a client certificate. `authority` is a CA to trust, and `public` adds the
+    system's CAs. With neither of those two, the server is not verified.
     """
     return _cached_client_context(
         told.get("certificate", ""), told.get("key", ""), told.get("authority", ""), "public" in told
@@ -31,14 +31,18 @@ def server_tls_context(settings: Tls) -> ssl.SSLContext:
 
 
 def client_certificate_file(told: Tls) -> str:
-    """Return the path of a PEM file with the certificate and key of the TLS settings `told`, or "" if they
-    have none.
+    """Write the client certificate and key to a temporary PEM file, and return its path.
+
+    `told` is the dict of TLS settings. Return "" if it has no client certificate.
     """
     return _pem_file(told["certificate"], told["key"]).name if told.get("certificate") else ""
 
 
 def authority_file(told: Tls) -> str:
-    """Return the path of a CA file for the TLS settings `told`, or "" if the server is not to be verified."""
+    """Return the path of the CA file with which to verify the server, or "" if it is not to be verified.
+
+    `told` is the dict of TLS settings. It selects the system's CAs (`public`) or a custom one (`authority`).
+    """
     if "public" in told:
         paths = ssl.get_default_verify_paths()
         return paths.cafile or paths.openssl_cafile

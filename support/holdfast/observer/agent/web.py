@@ -215,9 +215,10 @@ async def _read_head(reader: asyncio.StreamReader) -> bytes:
 
 
 def _repair_head(head: bytes) -> bytes:
-    """Fix headers that browsers accept and h11 rejects: invalid names, and any Transfer-Encoding but one `chunked`.
+    """Rewrite raw response headers that browsers accept but the h11 parser rejects.
 
-    A gateway that copies its upstream's headers sends `chunked` twice, and older servers send `identity`.
+    Headers with invalid names are dropped. Transfer-Encoding is reduced to a single `chunked`, or removed: some
+    gateways send `chunked` twice, and older servers send `identity`.
     """
     head = _INVALID_HEADER.sub(b"", _SPACED_NAME.sub(rb"\n\1:", head))
     is_chunked = b"chunked" in b"".join(_TRANSFER_ENCODING.findall(head)).lower()

@@ -70,7 +70,10 @@ class Browser:
     cache: ReplyCache | None = None
 
     async def send_step(self, step: Mapping[str, Any], values: Values) -> StepResponse:
-        """Send the request of one journey step, and return the response. Raises `UnexpectedResponse` and `NoValue`."""
+        """Send the HTTP request of one journey step, with placeholders filled from `values`, and return the response.
+
+        Raises `NoValue` if a placeholder has no value, and `UnexpectedResponse` for a missing form or an unusable URL.
+        """
         self.remark = ""
         try:
             request = await self._build_request(step, values)
@@ -91,9 +94,10 @@ class Browser:
         return response
 
     def resolve_if_link(self, name: str, value: Any, response: StepResponse, source: Mapping[str, Any]) -> Any:
-        """Resolve an extracted value against the response's URL if a later action uses it as a link.
+        """Resolve a relative link that was extracted from a response, as a browser would.
 
-        Other values are returned unchanged. `source` says from which part of the response the value was extracted.
+        This applies only if a later request uses the placeholder `name` as its URL. Otherwise `value` is returned
+        unchanged. `source` says where it was extracted: from a header, a cookie, JSON or the page.
         """
         if name not in self.site.get("links", ()) or not isinstance(value, str):
             return value
@@ -168,7 +172,11 @@ class Browser:
         return _Request("POST", _parse_url(url), {"origin": origin, **headers, "content-type": content_type}, body)
 
     def _find_form(self, page: StepResponse, given: Mapping[str, list[str]], *, signs_in: bool) -> Form:
-        """Return the form on the page that best matches the given fields, or raise `UnexpectedResponse`."""
+        """Return the form on the page that best matches the given fields, or raise `UnexpectedResponse`.
+
+        A sign-in page to which the customer was redirected is accepted only if the step is meant to sign in
+        (`signs_in`).
+        """
         is_usable = page.status == 200 and (signs_in or not page.led_to_sign_in)
         if is_usable and (reason := reading.unreadable_reason(page.reply, as_page=True)):
             page, is_usable = StepResponse(page.url, unreadable_reply(reason)), False
@@ -191,7 +199,11 @@ class Browser:
     async def _fetch(
         self, request: _Request, step: Mapping[str, Any], *, follow: bool, until: Collection[int] = ()
     ) -> StepResponse:
-        """Send a request, and return the last response. With `follow`, follow redirects up to a status in `until`."""
+        """Send a request, and return the response.
+
+        With `follow`, follow up to ten redirects and return the last response. A redirect whose status code is in
+        `until` is returned instead of followed.
+        """
         first_path, led_to_sign_in = request.url.path.rstrip("/"), False
         for _ in range(1 + _MAX_REDIRECTS):
             response = StepResponse(
@@ -254,9 +266,10 @@ class Browser:
         *,
         home: bool,
     ) -> Reply:
-        """Send a request, retrying after HTTP 429 if that is enabled and time remains.
+        """Send a request and return the reply. After HTTP 429, retry if that is enabled and time remains.
 
-        If it goes to the website under test (`home`), try each of its DNS names until the certificate matches one.
+        `home` means that the request goes to the website under test. Its Service has several DNS names, so if TLS
+        verification fails, the request is retried with the next name.
         """
         within, connect_s = step["timeout_s"], step.get("connect_s") or CONNECT_S
         trust = self.site.get("trust") or {"home": {}, "others": {}, "names": []}
@@ -282,6 +295,7 @@ class Browser:
 
 @lru_cache(_URL_CACHE_SIZE)
 def _parse_url(text: str) -> httpx.URL:
+    """Percent-encode the characters that a URL may not contain, and parse it. Results are cached."""
     return httpx.URL(quote(text, URL_SAFE_CHARACTERS))
 
 
@@ -298,7 +312,10 @@ def _build_redirect_request(request: _Request, response: StepResponse) -> _Reque
 
 
 def _unreadable_reason(response: StepResponse, step: Mapping[str, Any], values: Values) -> str:
-    """Return why the step cannot read the body, or an empty string if it can, or does not need the body."""
+    """Return why the response body cannot be checked: it is too large, or its compression is unsupported.
+
+    Return an empty string if the body is readable, or if this journey step does not look at it.
+    """
     expect = step["expect"]
     body_sources = [source for source in step["keep"].values() if not (source["header"] or source["cookie"])]
     needs_error_check = response.reply.coding or response.document.mentions_errors
@@ -344,6 +361,7 @@ def _render_fields(fields: Mapping[str, list[str]], values: Values) -> dict[str,
 
 
 def _is_multipart(headers: Mapping[str, str]) -> bool:
+    """Return whether the Content-Type header is multipart/form-data."""
     return headers.get("content-type", "").lower().startswith(forms.MULTIPART)
 
 

@@ -40,7 +40,10 @@ def _cached_header(cookies_json: str, url: str) -> str:
 
 
 def cookies_of_host(cookies: Cookies, url: str) -> dict[str, str]:
-    """Return all cookies of the URL's host by name, whatever their path. One that applies to the URL itself wins."""
+    """Return the name and value of every cookie for the URL's host, regardless of the cookie's Path.
+
+    If two have the same name, use the one that a browser would send to this URL.
+    """
     urls = [*(f"http://{urlsplit(url).netloc}/{scope.partition('/')[2]}" for scope in cookies), url]
     by_name: dict[str, str] = {}
     for scope_url in urls:
@@ -85,6 +88,7 @@ def _simplify_set_cookie(set_cookie: str, host: str) -> str:
 
 
 def _build_jar(cookies: Cookies) -> CookieJar:
+    """Convert cookies stored as `{"domain/path": {name: value}}` to a standard `CookieJar`."""
     jar = httpx.Cookies(CookieJar(_POLICY))
     for scope, values in cookies.items():
         domain, _, path = scope.partition("/")

@@ -26,6 +26,7 @@ class ParsedBody:
 
     @cached_property
     def text(self) -> str:
+        """The response body, decoded to a string."""
         return reading.decode_body(self.reply)
 
     @cached_property
@@ -52,7 +53,10 @@ class ParsedBody:
         return graphql.errors_in(self.json) if self.mentions_errors else []
 
     def unreadable_reason(self, *, as_text: bool, as_json: bool, as_page: bool) -> str:
-        """Return why the body cannot be read as text, JSON or HTML, as the flags require; an empty string if it can."""
+        """Return why the body cannot be processed (too large, or unsupported compression), or "" if it can.
+
+        The flags say how the caller wants to load it: as plain text, as JSON or as an HTML page.
+        """
         if (formats := (as_text, as_json, as_page)) not in self._unreadable_reasons:
             self._unreadable_reasons[formats] = reading.unreadable_reason(
                 self.reply, as_text=as_text, as_json=as_json, as_page=as_page
@@ -69,7 +73,7 @@ class ParsedBody:
         return json_paths.find(path, self.json, values, self._paths if self.shared else None)
 
     def count(self, record_id: str) -> int:
-        """Return how often a test record's {id} or {uuid} occurs in the body."""
+        """Return how many times this ID of a test record occurs in the response body."""
         return (
             len(self._offsets_by_id.get(record_id, ())) if self._uses_index(record_id) else self.text.count(record_id)
         )
@@ -83,8 +87,10 @@ class ParsedBody:
         return reading.body_contains(self.reply, phrase)
 
     def locations_of(self, record_id: str) -> list[str]:
-        """Return a label for each occurrence of the id, such as its JSON key or HTML tag, to detect
-        duplicate records.
+        """Describe where a test record's ID occurs in the body, with one label per occurrence.
+
+        A label names the JSON key or HTML tag, and is empty in plain text. Callers count equal labels to detect a
+        record that was stored twice.
         """
         if isinstance(self.json, dict | list):
             texts = (
@@ -117,7 +123,7 @@ class ParsedBody:
 
     @cached_property
     def _json_strings_by_id(self) -> dict[str, list[occurrences.JsonString]]:
-        """The JSON strings in which each test record's id occurs."""
+        """An index from each test record's ID to the strings in the JSON body that contain it."""
         index = dict[str, list[occurrences.JsonString]]()
         for entry in occurrences.json_strings(self.json):
             for record_id in {record_id for record_id, _ in occurrences.find_record_ids(entry[0])}:
@@ -131,7 +137,10 @@ class ReplyCache(dict[str, asyncio.Task[Reply]]):
     _latest: ParsedBody | None = None
 
     def document_of(self, reply: Reply) -> ParsedBody:
-        """Return the parsed body of a reply, reusing the previous one if it is the same large reply."""
+        """Return a lazily parsed view of the reply's body.
+
+        The view of the most recent large reply is cached, so that searching it for many records parses it only once.
+        """
         if self._latest and self._latest.reply is reply:
             self._latest.shared = True
         elif len(reply.body) > _SMALL_BODY_BYTES:

@@ -28,9 +28,10 @@ class _VerbatimDecimal(Decimal):
 
 
 def parse_decimal(text: str) -> Decimal:
-    """Parse a number into a Decimal whose `str` is exactly `text`.
+    """Parse a number into a Decimal that prints exactly as `text`, so that "19.90" keeps its trailing zero.
 
-    19.949999999999999 compares equal to 19.95, because that is how some servers print this double.
+    For comparisons, floating-point noise is removed: some servers print 19.95 as 19.949999999999999, and the two
+    compare equal.
     """
     number = Decimal(text)
     if len(text) > _DOUBLE_DIGITS and f"{float(text):.17g}" == text:
@@ -51,13 +52,19 @@ def parse_json(text: str) -> Any:
 
 
 def number_to_wire(text: str) -> Any:
-    """Convert a number's text to an int or float, or to `{DIGITS: text}` if that would change its digits."""
+    """Convert a number's text to a value that keeps its exact digits when it is sent as JSON.
+
+    "19.9" becomes a plain float. "19.90" would lose its zero, so it stays a string, wrapped as `{DIGITS: "19.90"}`.
+    """
     value = json.loads(text)
     return value if json.dumps(value) == text else {DIGITS: text}
 
 
 def number_text(value: Any) -> str:
-    """Return the text of an int, float, Decimal or `{DIGITS: text}` wrapper, or an empty string for a non-number."""
+    """Return a number as text with its exact digits, or an empty string if the value is not a number.
+
+    Besides int, float and Decimal, this accepts `{DIGITS: "19.90"}`, the form in which holdfast sends exact numbers.
+    """
     if isinstance(value, dict):
         return value[DIGITS] if len(value) == 1 and isinstance(value.get(DIGITS), str) else ""
     if isinstance(value, Decimal):

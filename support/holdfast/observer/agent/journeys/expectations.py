@@ -42,10 +42,12 @@ class StepResponse:
 
     @property
     def text(self) -> str:
+        """The response body, decoded to a string."""
         return self.document.text
 
     @property
     def json(self) -> Any:
+        """The response body parsed as JSON, or the sentinel `NO_JSON` if it is not JSON."""
         return self.document.json
 
     @cached_property
@@ -82,7 +84,10 @@ class StepResponse:
         return self.document.contains_text(text)
 
     def find_json(self, path: str, values: Values) -> list[Any] | None:
-        """Return the matches of a JSONPath, whose placeholders `values` fill, or None if it cannot be evaluated."""
+        """Return the values that a JSONPath selects in the body, or None if the path or the JSON is invalid.
+
+        Placeholders such as `{id}` in the path are filled from `values`.
+        """
         return self.document.find_json(path, values)
 
     def __str__(self) -> str:
@@ -168,9 +173,10 @@ def _content_differences(response: StepResponse, expect: Mapping[str, Any], valu
 
 
 def _expects_errors(response: StepResponse, step: Mapping[str, Any], values: Values) -> bool:
-    """Return whether the step expects the response's GraphQL errors, by a JSONPath or a `contains` text.
+    """Return whether the journey step deliberately expects the GraphQL errors in this response.
 
-    For a step that confirms a write, only a JSONPath counts.
+    It does if one of its expected JSONPaths points into the errors, or if one of its expected texts occurs in the
+    errors but not in the data. A text is not enough for a step whose response acknowledges a write.
     """
     errors = {"errors": response.errors}
     data = response.json.get("data") if isinstance(response.json, dict) else None
@@ -191,7 +197,11 @@ def _expects_errors(response: StepResponse, step: Mapping[str, Any], values: Val
 
 
 def _json_path_differences(response: StepResponse, path: str, expected: Values, values: Values) -> Iterator[Difference]:
-    """Yield (expected, actual) for each condition, such as `{"at_least": 3}`, that a JSONPath's matches fail."""
+    """Check the values at a JSONPath in the response. Yield (expected, actual) texts for each failed check.
+
+    `expected` maps operators to operands. For example, `{"at_least": 3}` requires each selected value to be 3 or more.
+    Placeholders in the path and the operands are filled from `values`.
+    """
     evaluated = response.find_json(path, values)
     matches = evaluated or []
     is_list = len(matches) == 1 and isinstance(matches[0], list | None) and not re.search(r"[*?]|\.\.", path)
@@ -262,6 +272,7 @@ def _decode_cookie(cookie: str) -> str:
 
 
 def _format_json(value: Any) -> str:
+    """Format a value as JSON for a message, keeping non-ASCII characters and the exact digits of numbers."""
     return exact.dumps(value, ensure_ascii=False)
 
 

@@ -26,9 +26,10 @@ _SHORTEST_COOKIE = 8  # characters; shorter ones are settings
 def credential_lifetime(
     response: StepResponse, tokens: Iterable[Any], cookies: Cookies, now: float
 ) -> tuple[float, str]:
-    """Return the seconds until a sign-in's first credential expires, and its name if it is a cookie.
+    """Return how long the credentials from a sign-in stay valid, as (seconds, cookie name).
 
-    Return `(0, "")` if the website states no expiry.
+    The earliest expiry in the response's JSON or in a JWT is used, or else that of a session cookie. The name is empty
+    unless that credential is a cookie. Return `(0, "")` if the website states no expiry.
     """
     lifetimes = [
         (seconds, "") for seconds in (*_json_lifetimes(response.json, now), *_jwt_lifetimes(str([*tokens]), now))
@@ -66,7 +67,10 @@ def _parse_lifetime(expiry: str, now: float) -> float:
 
 
 def _jwt_lifetimes(text: str, now: float) -> Iterator[float]:
-    """Yield the lifetime of each JWT in the text, both from `now` and from its issue time, since clocks may differ."""
+    """Yield two estimates of the remaining seconds for each JWT in the text: `exp - now` and `exp - iat`.
+
+    The second helps if the server's clock differs from ours.
+    """
     for payload in _JWT.findall(text):
         with contextlib.suppress(ValueError, KeyError, TypeError, OverflowError):
             claims = json.loads(base64.urlsafe_b64decode(f"{payload}=="))

@@ -32,7 +32,10 @@ Fields = Sequence[tuple[str, str | File]]
 
 
 def uploads_of(step: Mapping[str, Any], values: Mapping[str, Any], stored: Mapping[str, str]) -> list[tuple[str, File]]:
-    """Return a step's uploads as (field name, file). `stored` maps paths to base64 content. Raises `NoValue`."""
+    """Return the files that a journey step uploads, as (form field name, file) pairs.
+
+    `stored` maps file paths to base64 content. Placeholders are filled from `values`; a missing one raises `NoValue`.
+    """
     files: list[tuple[str, File]] = []
     for field_template, uploads in step["files"].items():
         for upload in uploads:

@@ -24,7 +24,11 @@ class JsonRowIndex:
     _rows: dict[tuple[str, str], dict[Any, _Rows]] = field(default_factory=dict)  # by path to the rows, and field
 
     def find(self, path: object, document: Any, operands: Mapping[str, Any]) -> list[Any] | None:
-        """Return the matches of a compiled JSONPath, or None if its first filter cannot use an index."""
+        """Evaluate a compiled JSONPath such as `$[?@.name == "x"]` with an index, instead of scanning every item.
+
+        Return the selected values. None means that no index fits this path, and the caller must evaluate it normally.
+        `operands` has the values of the variables in the filter.
+        """
         if not isinstance(path, JSONPath):  # a union of several
             return None
         for position, segment in enumerate(path.segments):  # noqa: B007 (both are used after the loop)
@@ -59,7 +63,10 @@ class JsonRowIndex:
         return [match.obj for match in matches]
 
     def _index_by_field(self, rows: JSONPath, field_path: JSONPath, document: Any) -> dict[Any, _Rows]:
-        """Return the rows at the path `rows`, grouped by the value of a field. The index is built on first use."""
+        """Return a lookup table for a JSON list, from a field's value to the (position, item) pairs that have it.
+
+        `rows` selects the items in the document, and `field_path` selects the field in an item. The table is cached.
+        """
         if (name := (str(rows), str(field_path))) not in self._rows:
             index = dict[Any, _Rows]()
             for position, row in enumerate(rows.findall(document)):
@@ -71,7 +78,11 @@ class JsonRowIndex:
 
 
 def _index_keys(value: Any) -> Iterator[Any]:
-    """Yield the keys under which a value is indexed: a scalar itself, and `(id,)` for each test record's id in it."""
+    """Yield the dictionary keys under which a JSON value is stored in a search index.
+
+    A string or number is its own key, for equality searches. Each test record ID inside the value is also a key, for
+    substring searches. Those IDs are wrapped in 1-tuples, to keep the two kinds apart.
+    """
     if isinstance(value, str | int | Decimal):
         yield value
     texts = [item for item in value if isinstance(item, str)] if isinstance(value, dict | list) else [str(value)]
@@ -85,7 +96,11 @@ def _index_keys(value: Any) -> Iterator[Any]:
 def _indexable_conditions(
     expression: filters.BaseExpression, operands: Mapping[str, Any]
 ) -> Iterator[tuple[JSONPath, list[Any]]]:
-    """Yield (field path, index keys) for a filter's AND-ed conditions. A matching row has one of those keys."""
+    """Yield the conditions of a JSONPath filter that an index can answer, as (field path, keys to look up).
+
+    For `@.name == "x" && @.age > 3`, that is the path of `name` with the key "x". `operands` has the values of the
+    filter's variables.
+    """
     if isinstance(expression, filters.FunctionExtension) and expression.name in ("match", "search"):
         field_path, wanted = expression.args[0], _constant_value(expression.args[1], operands)
         is_plain = isinstance(wanted, str) and not set(wanted.replace(".*", "")) & set("|?*{[(\\")

@@ -26,6 +26,7 @@ class _Parser(jsonpath.Parser):
     """A JSONPath parser that reads numbers as exact Decimals, where the library's parser uses floats."""
 
     def parse_integer_literal(self, stream: TokenStream) -> BaseExpression:
+        """Parse a number in a JSONPath filter as an exact Decimal, so that no digits are lost to floating point."""
         return FloatLiteral(value=exact.parse_decimal(stream.next().value))  # type: ignore[arg-type]
 
     parse_float_literal = parse_integer_literal
@@ -54,14 +55,20 @@ class IndexedMatches(list[Any]):
     """The cached matches of a path without placeholders, such as $[*].name, which are searched for many records."""
 
     def likely_equal(self, wanted: Any) -> list[Any]:
-        """Return the matches that most likely equal `wanted`, because they have the same text or record id."""
+        """Return the values in this list that have the same text as `wanted`, or contain the same test record ID.
+
+        This is a fast index lookup. The caller still has to compare the candidates exactly.
+        """
         text = templates.as_text(wanted)
         name = occurrences.RECORD_ID.search(text)
         return self._by_text.get(name[0] if name else text, [])
 
     @cached_property
     def _by_text(self) -> dict[str, list[Any]]:
-        """The matches, indexed by the test record ids in them, or else by their text."""
+        """A lookup table for these JSONPath results. The keys are the test record IDs that a result contains.
+
+        A result without such an ID has its whole text as the key.
+        """
         index = dict[str, list[Any]]()
         for match in self:
             for part in match if isinstance(match, list) else [match]:
@@ -115,7 +122,10 @@ def find(path: str, document: Any, values: Mapping[str, Any], cache: JsonPathCac
 
 
 def _to_operand(text: str) -> object:
-    """Return the text for use in a filter. Numeric text is wrapped so that it equals both number and string."""
+    """Prepare a placeholder's value for comparison in a JSONPath filter.
+
+    Numeric text such as "17" becomes an object that equals both 17 and "17". Other text is returned unchanged.
+    """
     if not exact.NUMBER.fullmatch(text):
         return text
     number = _NumberOrText(exact.parse_decimal(text))

@@ -26,9 +26,10 @@ def leading_placeholder(target: str) -> str:
 
 
 def render_url(target: str, values: Mapping[str, Any], query: str) -> str:
-    """Fill the placeholders of a URL template, and append `query`. Raises `NoValue`.
+    """Fill the placeholders of a URL template from `values`, and append the query string `query`.
 
-    Values are percent-encoded, except for a link at the very start and any paths that directly follow it.
+    Values are percent-encoded, except where they form the start of the URL, as in `{next_page}` or `{base}{path}`.
+    Raises `NoValue` if a placeholder has no value.
     """
     link = ""
     while name := leading_placeholder(target):
@@ -45,7 +46,11 @@ def render_url(target: str, values: Mapping[str, Any], query: str) -> str:
 
 
 def resolve_link(link: str, base: str, site: str, *, in_html: bool) -> str:
-    """Resolve a link found on the page at `base`. A relative link within `site` is returned as a path."""
+    """Resolve a link against `base`, the URL of the page on which it was found.
+
+    An absolute link stays absolute. A relative one is returned without the prefix `site`, the website's root URL. With
+    `in_html`, entities such as `&amp;` are decoded first.
+    """
     link = (_ENTITY.sub(lambda entity: html.unescape(entity[0]), link) if in_html else link).strip()
     if urlsplit(link).scheme:
         return link
@@ -54,11 +59,11 @@ def resolve_link(link: str, base: str, site: str, *, in_html: bool) -> str:
 
 
 def redirect_request(method: str, url: str, status: int, location: str) -> tuple[str, str]:
-    """Return the method and URL with which to follow a redirect.
+    """Return the HTTP method and the absolute URL with which to follow a redirect.
 
-    As in a browser, 301 and 302 turn a POST into a GET. Other methods also become GET if the redirect shows that the
-    write is done: it leads to the record itself or to its list, where a repeated DELETE would remove every record. Nor
-    is a DELETE repeated on another record, such as the post of a deleted comment.
+    As in a browser, 303 leads to a GET, and so do 301 and 302 after a POST. After a PUT, PATCH or DELETE, 301 and 302
+    lead to a GET only if the write appears to be done. For example, if DELETE /orders/7 redirects to /orders or to
+    another record, repeating the DELETE there would remove other data.
     """
     target = urljoin(url, quote(location.encode("latin-1"), URL_SAFE_CHARACTERS)).partition("#")[0]
     old, new = urlsplit(url), urlsplit(target)

@@ -20,12 +20,15 @@ _TAG = re.compile(r"<(\w+)")
 
 
 def find_record_ids(text: str) -> Iterator[tuple[str, int]]:
-    """Yield (id, offset) for everything in the text that looks like a test record's {id} or {uuid}."""
+    """Yield (ID, offset) for each UUID in the text, and each ID of the form that holdfast gives its test records."""
     return ((match[1], match.start()) for match in _ANYWHERE.finditer(text))
 
 
 def json_strings(document: Any) -> Iterator[JsonString]:
-    """Yield (string, its key, depth) for every string in parsed JSON. Keys are yielded too, with None as their key."""
+    """Yield (string, key, nesting depth) for every string in parsed JSON.
+
+    `{"title": "x"}` gives `("x", "title", 1)` for the value, and `("title", None, 0)` for the key itself.
+    """
     stack = [(document, "", 0)]
     while stack:
         part, key, depth = stack.pop()
@@ -39,7 +42,11 @@ def json_strings(document: Any) -> Iterator[JsonString]:
 
 
 def json_locations(texts: Iterable[JsonString], record_id: str) -> Iterator[str]:
-    """Yield a label of depth and key, such as "2 title", for each occurrence of the id in these JSON strings."""
+    """Yield a label for each place where a record's ID occurs in a JSON document.
+
+    `texts` has the document's strings as (string, key, nesting depth). The label "2 title" means that the ID is in the
+    field `title`, two levels deep.
+    """
     for text, key, depth in texts:
         if record_id not in text:
             continue

@@ -74,7 +74,10 @@ class Form:
         return Submission(action.strip(), "POST" if method.upper() == "POST" else "GET", enctype.lower(), fields)
 
     def _choose_button(self, given: Mapping[str, list[str]]) -> Control | None:
-        """Return the submit button that the given fields name, or else the first one. None means there is no button."""
+        """Choose which of the form's submit buttons to press, or return None if it has none.
+
+        Prefer a button whose name is among the field values in `given`. Otherwise take the first.
+        """
         buttons = [control for control in self.controls if control.kind in _BUTTONS]
         named = [control for control in buttons if control.name in given]
         with_value = [control for control in named if control.values == given[control.name]]
@@ -122,11 +125,15 @@ class HtmlPage(HTMLParser):
         return " ".join(" ".join(dict.fromkeys(self._error_texts or self._texts)).split())
 
     def form_with(self, given: Mapping[str, Collection[str]]) -> Form | None:
-        """Return the form that best matches these fields, or None. The last wins a tie: sign-out forms come first."""
+        """Return the page's form that best matches the field names in `given`, or None if no form matches.
+
+        Of equally good forms, the last is chosen, because a sign-out form is usually at the top of the page.
+        """
         best = max(reversed(self.forms), key=lambda form: form.match_score(given), default=None)
         return best if best and (not given or best.names.intersection(given)) else None
 
     def handle_starttag(self, tag: str, attrs: list[tuple[str, str | None]]) -> None:
+        """Process an opening HTML tag: record forms and their fields, and note where errors or hidden text begin."""
         attributes = {name: value or "" for name, value in reversed(attrs)}  # of two, the first counts
         class_and_role = attributes.get("class", "") + attributes.get("role", "")
         is_error = tag not in (*_VOID_TAGS, "body", "html") and _ERROR_MARKER.search(class_and_role)
@@ -191,6 +198,7 @@ class HtmlPage(HTMLParser):
                 self._inside = "option"
 
     def handle_endtag(self, tag: str) -> None:
+        """Process a closing HTML tag: end the form, field, error message or hidden section that it closes."""
         if tag in self._error_tags:
             self._error_tags.pop()
         if tag in self._inert:
@@ -203,6 +211,7 @@ class HtmlPage(HTMLParser):
             self._form, self._inert = None, []
 
     def handle_data(self, data: str) -> None:
+        """Store text between HTML tags: as the value of an open <option> or <textarea>, or else as visible text."""
         if self._open_control and self._open_control.values and self._inside == "option":
             self._open_control.values[-1], self._inside = " ".join(data.split()), ""
         elif self._open_control and self._open_control.values and self._inside == "textarea":

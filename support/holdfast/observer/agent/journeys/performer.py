@@ -73,10 +73,11 @@ class Performer:
         patient: bool = True,
         cache: ReplyCache | None = None,
     ) -> ActionResult:
-        """Perform the steps in order until one fails, and return the outcome with that of each write.
+        """Send a journey's requests in order until one fails, within a total of `within` seconds.
 
-        `overrides` replaces parts of the session. Unless `patient` is set, HTTP 429 before the first write is not
-        retried.
+        The result names any failed step, and says whether each write was acknowledged. `overrides` replaces the
+        session's cookies, headers or placeholder values. `seq` is the attempt's number, which makes record IDs unique.
+        If `patient` is False, HTTP 429 is retried only once a write has been sent. `cache` shares GET responses.
         """
         session = copy.deepcopy({**self.sign_in.session, **(overrides or {})})
         result = ActionResult({}, session["cookies"], session["headers"], grant=session["grant"])
@@ -169,6 +170,7 @@ class Performer:
 
 
 def _cookie_values(result: ActionResult) -> list[str]:
+    """Return the values of all cookies in the result's session, for every domain and path."""
     values: list[str] = []
     for jar in result.cookies.values():
         values.extend(jar.values())
@@ -184,7 +186,10 @@ def _names_kept_by(steps: Iterable[Step]) -> set[str]:
 
 
 def _assign_step_values(step: Step, values: ChainMap[str, Any], seq: str) -> None:
-    """Set {id}, {uuid} and the step's own placeholders in `values`, for attempt number `seq`."""
+    """Add the placeholder values that a journey step defines to `values`.
+
+    These include `id` and `uuid`, which identify its test record. The attempt's number, `seq`, makes them unique.
+    """
     if step["id"]:
         values["id"] = step["id"].replace(SEQ, seq)
     if "id" in values.maps[0] or "id" in values.maps[1]:
@@ -210,7 +215,11 @@ async def _retry_step(visit: Visit, step: Step, values: ChainMap[str, Any]) -> S
 
 
 async def _try_step(visit: Visit, step: Step, values: ChainMap[str, Any]) -> StepResponse:
-    """Send a step's request once, check the response, and extract its `keep` values. Raises `UnexpectedResponse`."""
+    """Send a journey step's request once, check the response, and return it.
+
+    Values that later steps need, such as an order number, are extracted into `values`. Raises `UnexpectedResponse` if a
+    check fails or such a value is missing.
+    """
     response, browser = await visit.send_step(step, values), visit.browser
     for expected, actual in unmet_expectations(response, step, values):
         raise UnexpectedResponse(expected, browser.remark + actual, response)
@@ -229,7 +238,11 @@ async def _try_step(visit: Visit, step: Step, values: ChainMap[str, Any]) -> Ste
 def _record_response(
     result: ActionResult, response: StepResponse | None, values: Mapping[str, Any], step: Step
 ) -> None:
-    """Update `result` from the latest response: status, sign-out, and occurrences of the record's id."""
+    """Copy details of the latest response into `result`. With None, reset the status and counts.
+
+    They include the HTTP status, whether the customer has been signed out, and how often the test record's ID occurs in
+    the body.
+    """
     result.status = response.status if response else 0
     result.count = 0
     result.places = {}
@@ -247,16 +260,19 @@ def _record_response(
 
 
 async def perform_once(query: Mapping[str, Any], within: float) -> dict[str, Any]:
-    """Handle the query `actions`: perform its `steps` once, and return the result as a dict."""
+    """Send the journey requests in `query["steps"]` once, and return the `ActionResult` as a dict."""
     return asdict(await Performer(query).perform(query["steps"], within, seq=query["seq"]))
 
 
 async def perform_for_each(query: Mapping[str, Any], within: float) -> dict[str, Any]:
-    """Handle the query `actions_for_each`: perform its `steps` in each of its `sessions`, `at_once` at a time.
+    """Run the same journey steps once per session, for example to read back or delete many test records.
 
-    If the steps only read (`look`), each page is fetched once for all sessions. Otherwise only steps marked `shared`
-    are, and a session for which the cached page fails fetches it again. A customer who was signed out signs in again.
-    If the website stops responding, the remaining sessions are skipped, and `silent` has the last failure.
+    `query` has the `steps`, the `sessions`, and the concurrency (`at_once`). A customer who was signed out signs in
+    again. GET responses are cached across sessions: all of them for a read-only query (`look`), otherwise those of
+    steps marked `shared`, which are fetched again if the cached copy fails.
+
+    Return one result per session under the key `done`. It is None if the session was skipped, because time ran out or
+    the website stopped responding. In the latter case, the key `silent` has the last failure.
     """
     customer, slots = Performer(query), asyncio.Semaphore(query["at_once"])
     has_shared_steps = not query["look"] and any(step.get("shared") for step in query["steps"])

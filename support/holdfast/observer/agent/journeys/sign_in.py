@@ -45,13 +45,19 @@ E = TypeVar("E", bound=_SignInResult)
 
 
 def session_uses_grant(grant: Grant, cookies: Cookies, headers: Mapping[str, str]) -> bool:
-    """Return whether a session still uses this sign-in's credentials. A later action may have replaced them."""
+    """Return whether a session's cookies and headers still have the credentials (`grant`) from a sign-in.
+
+    A later step, such as a sign-out, may have removed or replaced them.
+    """
     has_cookie = not grant.get("cookie") or any(grant["cookie"] in jar for jar in cookies.values())
     return bool(grant) and has_cookie and grant["headers"].items() <= headers.items()
 
 
 def apply_grant(grant: Grant, values: MutableMapping[str, Any], cookies: Cookies, headers: dict[str, str]) -> None:
-    """Copy the credentials of a new sign-in into a session, keeping whatever else later actions have added."""
+    """Copy a sign-in's credentials (`grant`) into a session's placeholder values, cookies and headers.
+
+    The three are updated in place, and their other entries are kept.
+    """
     values.update(grant["values"])
     headers.update(grant["headers"])
     for scope, jar in grant["cookies"].items():
@@ -69,9 +75,10 @@ class SessionRenewer(Generic[E]):
         self._perform, self._paused_until = perform, -inf
 
     def start_sign_in(self, within: float, *, refused: bool = True) -> asyncio.Task[E] | None:
-        """Start a new sign-in, unless one is running or has just finished. Return the latest one's task.
+        """Sign in again in the background, and return the task. Return None if the journey has no sign-in steps.
 
-        Return None if there are no sign-in steps. `refused` means that the session was rejected, not about to expire.
+        If a sign-in is running or has only just finished, return its task instead. `refused` gives the reason: True if
+        the website has rejected the session, False if the session is about to expire.
         """
         needs_cooldown = refused or not self._latest or not self._latest.done() or self._latest.result().step >= 0
         is_paused = needs_cooldown and time.monotonic() < self._paused_until
@@ -82,7 +89,11 @@ class SessionRenewer(Generic[E]):
         return self._latest
 
     async def _sign_in(self, within: float, *, refused: bool) -> E:
-        """Perform the sign-in steps, first without the old credentials, and update the session if they succeed."""
+        """Sign in again, store the new credentials in the session on success, and return the result.
+
+        The first try omits the old credentials. If the website rejects it, a second try includes the old session's
+        cookies and headers. `refused` records that the old session was rejected, as opposed to being about to expire.
+        """
         credential_headers = self.session["grant"].get("headers", self.session["headers"])
         other_headers = {
             name: value for name, value in self.session["headers"].items() if name not in credential_headers
@@ -111,7 +122,11 @@ class Visit:
     _signing_in: bool = False
 
     async def send_step(self, step: Step, values: ChainMap[str, Any]) -> StepResponse:
-        """Send a step's request, renewing expiring credentials first, unless the step expects 401 or 403."""
+        """Send a journey step's request, and return the response. First renew credentials that are about to expire.
+
+        They are not renewed if the step expects HTTP 401 or 403, or if the journey has its own session. A request that
+        gets 401 because a renewal has just revoked its token is sent once more.
+        """
         if not self.shared or {_UNAUTHORIZED, _FORBIDDEN} & {*step["expect"]["status"]}:
             self._requested_at = time.time()
             return await self.browser.send_step(step, values)
@@ -167,7 +182,10 @@ class Visit:
         await asyncio.wait([sign_in_task], timeout=max(0.0, self.browser.deadline - time.monotonic()) / 2)
 
     def _adopt_renewed_grant(self, values: ChainMap[str, Any]) -> bool:
-        """Switch to credentials that were renewed ahead of their expiry, and return whether there were any."""
+        """Switch this journey to the newest credentials, if a background sign-in has renewed them before expiry.
+
+        This updates its cookies, headers and placeholder `values`. Return whether it has switched.
+        """
         newest, browser = self.sign_in.session["grant"], self.browser
         was_renewed = newest.get("at") != self.grant.get("at") and not newest["refused"]
         if not (was_renewed and session_uses_grant(self.grant, browser.cookies, browser.headers)):

@@ -76,7 +76,10 @@ class RedirectedResponse(Protocol):
 
 
 def redirect_to_inspect(response: RedirectedResponse, step: Step) -> str:
-    """Return a redirect's URL if it must be fetched to tell whether it is the sign-in page, or an empty string."""
+    """Return the target URL of a redirect that might lead to the sign-in page, so that the caller can fetch it.
+
+    Return an empty string if there is no redirect, or no need to look at the target's content.
+    """
     if response.reply.status not in MOVED or not _should_check_redirect(response, step):
         return ""
     url = urljoin(response.url, response.location)
@@ -133,7 +136,11 @@ def _expects_sign_in_page(response: RedirectedResponse, step: Step) -> bool:
 
 
 def _should_check_redirect(response: RedirectedResponse, step: Step) -> bool:
-    """Return whether a redirect to the sign-in page would fail this step; not if it expects or keeps the Location."""
+    """Return whether a redirect to the sign-in page should count as a failure of this journey step.
+
+    It should for form submissions, writes and sign-ins. It should not for a step such as a sign-out, or one that checks
+    or extracts the Location header itself.
+    """
     header_names = [*step["expect"]["headers"], *(source["header"] for source in step["keep"].values())]
     if "location" in map(str.lower, header_names) or _ONE_TIME_CODE.search(urlsplit(response.location).query):
         return False

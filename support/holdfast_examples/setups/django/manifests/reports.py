@@ -29,6 +29,7 @@ app.config_from_object("django.conf:settings", namespace="CELERY")
 
 @functools.cache
 def _redis() -> Redis:
+    """Return the shared client for the Redis database that Celery uses as its broker."""
     return Redis.from_url(settings.CELERY_BROKER_URL, socket_timeout=1, decode_responses=True)
 
 
@@ -67,7 +68,10 @@ def _requeue_overdue(after_s: float) -> None:
 
 
 def _watch_open_reports(**_: object) -> None:
-    """Start a thread that requeues lost jobs, if a visibility timeout is configured."""
+    """When a Celery worker is ready, start a thread that requeues the jobs of overdue reports.
+
+    Do nothing unless the broker's `visibility_timeout` is set.
+    """
     if timeout := settings.CELERY_BROKER_TRANSPORT_OPTIONS.get("visibility_timeout"):
         threading.Thread(target=_requeue_overdue, args=[2 * timeout], daemon=True).start()
 

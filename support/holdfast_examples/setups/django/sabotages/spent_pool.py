@@ -14,6 +14,10 @@ class _StartupOnlyConnection(psycopg.Connection):
 
     @classmethod
     def connect(cls, *arguments: Any, **options: Any) -> Self:
+        """Open a connection for the first eight successful calls, and raise `OperationalError` from then on.
+
+        This is a deliberate bug: the pool fills at startup, but can never replace a broken connection.
+        """
         if cls.opened >= _SIZE:
             raise psycopg.OperationalError("the connection is closed")
         connection = super().connect(*arguments, **options)

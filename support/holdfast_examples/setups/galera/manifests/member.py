@@ -38,7 +38,10 @@ def recover_position(data: Path, server: list[str]) -> tuple[str, int]:
 
 
 def serve_position(address: str, seqno: int) -> None:
-    """Send this member's sequence number to every client that connects to POSITION_PORT. Never returns."""
+    """Tell the other Galera members how recent this member's data is. Never returns.
+
+    Every TCP client of POSITION_PORT receives `seqno`, the number of this member's last transaction.
+    """
     with socket.create_server((address, POSITION_PORT)) as listener:
         while True:
             with listener.accept()[0] as connection:
@@ -65,7 +68,11 @@ def sql(host: str, statement: str) -> str:
 
 
 def state_of(host: str) -> int | str:
-    """Return a waiting member's sequence number, a running member's wsrep_cluster_status, or "" if unreachable."""
+    """Ask another Galera member for its state.
+
+    A member that is waiting to start gives the number of its last transaction. A running one gives its
+    wsrep_cluster_status, such as "Primary". Return "" if it is unreachable.
+    """
     try:
         with socket.create_connection((host, POSITION_PORT), timeout=1) as connection:
             return int(connection.recv(32))
@@ -74,7 +81,11 @@ def state_of(host: str) -> int | str:
 
 
 def await_turn(this_member: str, seqno: int, others: list[str]) -> list[str]:
-    """Wait until this member may start. Return the members to join, or [] if it must bootstrap the cluster."""
+    """Wait until this member may start. Return the members to join, or [] if it must bootstrap the cluster.
+
+    It bootstraps if all members are waiting and its last transaction number, `seqno`, is the highest. Members that are
+    stuck without quorum are shut down, so that they restart and take part in this comparison.
+    """
     last_change, previous_states = time.monotonic(), None
     while True:
         with ThreadPoolExecutor() as threads:
@@ -97,6 +108,11 @@ def await_turn(this_member: str, seqno: int, others: list[str]) -> list[str]:
 
 
 def main() -> None:
+    """Start this pod's MariaDB server, which joins the Galera cluster or bootstraps it.
+
+    First lock the data volume and find the last committed transaction. Then wait until a cluster is running, or this
+    member is known to have the newest data. Finally replace this process with mariadbd.
+    """
     data, address, this_member = Path(os.environ["DATA"]), os.environ["POD_IP"], os.environ["MEMBER"]
     server = ["mariadbd", *sys.argv[1:], f"--datadir={data}"]
     lock = os.open(data.parent, os.O_RDONLY)  # the server of a pod that was deleted by force may still run

@@ -59,6 +59,7 @@ def advance_setup(anonymous: MongoClient[dict[str, Any]]) -> bool:
 
 
 def main() -> None:
+    """Set up this member of the MongoDB replica set, retrying every second until that is complete."""
     with connect_locally() as anonymous:
         while True:
             try:

@@ -13,6 +13,10 @@ class StalePool(QueuePoolWithMaxBacklog):  # type: ignore[misc]
     has_lost_database = False
 
     def _invalidate(self, *arguments: Any, **options: Any) -> None:
+        """Invalidate the pool's connections as usual, and remember that the database has had an outage.
+
+        SQLAlchemy calls this after a disconnect. From then on, `connect` deliberately returns some dead connections.
+        """
         self.has_lost_database = True
         super()._invalidate(*arguments, **options)
 

@@ -11,6 +11,7 @@ from django.db import connection
 
 
 def _check_pool_forever() -> None:
+    """Open Django's database connection pool, and replace its dead idle connections every two seconds."""
     connection.pool.open()
     while True:
         time.sleep(2)

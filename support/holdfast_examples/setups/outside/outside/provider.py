@@ -37,6 +37,7 @@ _TIMEOUT_S = 120.0
 
 
 def _wait_until(description: str, condition: Callable[[], bool]) -> None:
+    """Poll until `condition` returns True. After two minutes, raise TimeoutError with the `description`."""
     deadline = time.monotonic() + _TIMEOUT_S
     while not condition():
         if time.monotonic() > deadline:
@@ -61,6 +62,7 @@ def _run(*command: object, stdin: str = "", check: bool = True) -> str:
 
 
 def _read_secret(name: str, key: str) -> str:
+    """Return the value of `key` in the secret `name`, from the mounted file /data/secrets.json."""
     return json.loads((DATA / "secrets.json").read_text())[name][key]
 
 
@@ -75,26 +77,35 @@ class Store(ABC):
         self.primary, self.replica = (second, first) if swapped else (first, second)
 
     @abstractmethod
-    def start_primary(self) -> None: ...
+    def start_primary(self) -> None:
+        """Start the primary server's process, and wait until it accepts connections."""
 
     @abstractmethod
     def start_replica(self) -> None:
         """Start the replica, and wait until it replicates from the primary."""
 
     @abstractmethod
-    def fail_over(self) -> None: ...
+    def fail_over(self) -> None:
+        """Make the replica the new primary, restart the old primary as its replica, and update DNS."""
 
     def swap(self) -> None:
-        """Record that the primary and the replica have swapped roles."""
+        """Exchange the addresses in `primary` and `replica`, and save the new primary's for a container restart.
+
+        This only records the roles. It does not promote or stop a server.
+        """
         self.primary, self.replica = self.replica, self.primary
         (DATA / "primary").write_text(self.primary)
 
     def stop(self, address: str, stop_signal: signal.Signals) -> None:
+        """Send the signal to the server process at this IP address, and wait for it to exit."""
         self.servers[address].send_signal(stop_signal)
         self.servers[address].wait(_TIMEOUT_S)
 
     def update_dns(self) -> None:
-        """Point the DNS name at the primary in each node's hosts file, locking it against the other stores."""
+        """Point the store's DNS name at the current primary, in the hosts file that CoreDNS reads on each node.
+
+        A lock keeps other stores from editing the file at the same time. Do nothing if a sabotage has frozen the name.
+        """
         if self.name_is_stuck:
             return
         for folder in NAMES.iterdir():
@@ -112,6 +123,7 @@ class Postgres(Store):
     """PostgreSQL with a synchronous replica. Each user owns one database and has no other privileges."""
 
     def _run_sql(self, address: str, statements: str) -> str:
+        """Run SQL with psql on the server that has this IP address, and return the output. An SQL error raises."""
         return _run("psql", "-h", DATA / address, "-qAtX", "-v", "ON_ERROR_STOP=1", stdin=statements)
 
     def _start(self, address: str, *settings: str) -> None:
@@ -130,6 +142,10 @@ class Postgres(Store):
         _wait_until(f"{address} answers", lambda: "accepting" in _run("pg_isready", "-h", folder, check=False))
 
     def start_primary(self) -> None:
+        """Start the PostgreSQL primary, and wait until it accepts connections.
+
+        The first start also runs initdb, creates the users and their databases, and turns on synchronous replication.
+        """
         folder = DATA / self.primary
         if (DATA / "filled").exists():
             self._start(self.primary)
@@ -151,13 +167,16 @@ class Postgres(Store):
         (DATA / "filled").touch()
 
     def _set_synchronous_standby_names(self, names: str, *addresses: str) -> None:
+        """Set `synchronous_standby_names` on each of these servers, and reload its configuration."""
         for address in addresses:
             self._run_sql(address, f"ALTER SYSTEM SET synchronous_standby_names = '{names}'; SELECT pg_reload_conf();")
 
     def become_asynchronous(self) -> None:
+        """Turn off synchronous replication on both servers, so that a failover can lose acknowledged commits."""
         self._set_synchronous_standby_names("", self.primary, self.replica)
 
     def start_replica(self) -> None:
+        """Replace the replica's data with a new base backup of the primary, start it, and wait until it streams."""
         folder = DATA / self.replica
         shutil.rmtree(folder, ignore_errors=True)
         _run("pg_basebackup", "-h", self.primary, "-D", folder, "--checkpoint=fast", "--no-sync", "--no-manifest")
@@ -167,7 +186,11 @@ class Postgres(Store):
         _wait_until("the replica follows", lambda: self._run_sql(self.primary, streaming) == "1")
 
     def fail_over(self) -> None:
-        """Fail over as if a zone was lost. As on Aurora, the old primary returns as a replica before DNS changes."""
+        """Promote the replica first, and abruptly stop the old primary 1.5 seconds later.
+
+        In between, both run as primaries, as when a zone is cut off. The old primary is then rebuilt as a replica. DNS
+        changes last, so clients reach that read-only server for a few seconds, as they do on Aurora.
+        """
         self._run_sql(self.replica, "SELECT pg_promote()")
         self.swap()
         time.sleep(_FENCED_AFTER_S)
@@ -189,6 +212,7 @@ class Redis(Store):
         self._provider_password = os.environ["REDISCLI_AUTH"] = secrets.token_hex()
 
     def _redis_cli(self, address: str, *command: str) -> str:
+        """Run a Redis command as the admin user `provider`, and return its output. A failure does not raise."""
         return _run("redis-cli", "-h", address, "--user", "provider", *command, check=False)
 
     def _start(self, address: str, *settings: str) -> None:
@@ -214,9 +238,11 @@ class Redis(Store):
         _wait_until(f"{address} answers", lambda: self._redis_cli(address, "PING") == "PONG")
 
     def start_primary(self) -> None:
+        """Start the Redis primary, and wait until it responds to PING."""
         self._start(self.primary)
 
     def start_replica(self) -> None:
+        """Start the Redis replica, and wait until its replication link to the primary is up."""
         self._start(self.replica, f"replicaof {self.primary} 6379")
         _wait_until(
             "the replica follows",
@@ -224,7 +250,10 @@ class Redis(Store):
         )
 
     def fail_over(self) -> None:
-        """Simulate a node replacement: promote the replica, change DNS, then restart the old primary as a replica."""
+        """Shut down the primary, promote the replica, update DNS, and then restart the old primary as a replica.
+
+        This simulates a cloud provider replacing a node.
+        """
         self.stop(self.primary, signal.SIGTERM)
         self._redis_cli(self.replica, "REPLICAOF", "NO", "ONE")
         self.swap()
