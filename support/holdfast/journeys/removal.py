@@ -33,6 +33,12 @@ class SentWrite:
     lost: bool = False  # whether a verdict has declared it lost
     may_be_hidden: bool = False  # whether it can be stored but invisible, like a job that has no result yet
     undone: bool = False  # whether a step of the scenario has deleted it
+    ended_at: float = -inf  # when its attempt ended; -inf for a write that no other could overlap
+
+    @property
+    def stored_by(self) -> float:
+        """The time by which it was stored. Any write that started before this time may have been stored first."""
+        return max(self.started_at, self.ended_at)
 
     @property
     def session(self) -> Session:
@@ -98,7 +104,7 @@ class RecordRemoval:
             at_risk_until = max(data_at_risk_until(self.records.customer.system), self._last_known_loss())
         missing = self._find_missing(list(self._reusable_keys), at_risk_until)
         loss_times = [
-            written.started_at
+            written.stored_by
             for written in missing
             if not (self._may_be_paginated or written.may_be_hidden or written.undone)
         ]
@@ -128,7 +134,7 @@ class RecordRemoval:
         for written in sorted(self._reusable_keys, key=lambda written: written.started_at):
             identity = self._record_identity(written)
             if written.lost:
-                last_loss = written.started_at
+                last_loss = max(last_loss, written.stored_by)
             elif identity in identities:
                 last_loss = max(last_loss, nextafter(written.started_at, -inf))
             identities.add(identity)

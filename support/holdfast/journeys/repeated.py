@@ -194,7 +194,9 @@ class JourneyTraffic(Traffic):
             record_id, started_at = _record_id(write["session"]), self.run.to_suite_time(attempt.start)
             lost = format_write_id(attempt.probe, attempt.seq) in self.gone
             hidden = not attempt.ok or (finished is not None and record_id not in finished)
-            yield SentWrite(write, started_at, self._read_back_at.get((write_index, record_id), -inf), lost, hidden)
+            last_visible_at = self._read_back_at.get((write_index, record_id), -inf)
+            ended_at = self.run.to_suite_time(attempt.end)
+            yield SentWrite(write, started_at, last_visible_at, lost, hidden, ended_at=ended_at)
 
     def _write_extra_record(self, write_index: int) -> Session | None:
         """Run the journey once more. Return the session of the given write, or None if it was not confirmed."""

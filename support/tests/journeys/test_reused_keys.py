@@ -2,6 +2,7 @@
 
 import itertools
 import uuid
+from dataclasses import replace
 from math import inf
 from unittest import mock
 
@@ -153,13 +154,23 @@ def test_records_with_unverifiable_ownership_are_left_and_counted(lab, kind, cav
     assert caveats[0].startswith(f'{len(left(lab))} records of "orders 2 rings" were not deleted')
 
 
-def test_a_missing_record_shows_a_loss_without_a_fault(lab):
+@pytest.mark.parametrize("judged_lost", [False, True], ids=["missing", "judged lost"])
+@pytest.mark.parametrize("head_start_s", [0, 1.5], ids=["in order", "overtaken"])
+def test_a_missing_record_shows_a_loss_without_a_fault(lab, monkeypatch, head_start_s, judged_lost):
+    """Order 4 is lost, so order 3 may be too, even if its request was sent later and overtook that of order 4."""
     scenario = stopped(lab, NAMELESS)
+    sent = list(scenario.world.traffic.sent_writes(0))
+    assert all(write.ended_at > write.started_at for write in sent)
+    timed = []
+    for write in sent:
+        number = int(write.session["values"]["order"])
+        stored_at = sent[0].started_at + number
+        write = replace(write, started_at=stored_at, ended_at=stored_at + 0.5)
+        timed.append(replace(write, started_at=stored_at - head_start_s, lost=judged_lost) if number == 4 else write)
+    monkeypatch.setattr(repeated.JourneyTraffic, "sent_writes", lambda *_: timed)
     lab.shop.orders[2]["reference"] = THEIRS
     del lab.shop.orders[3]
-    assert scenario.run_clean_ups() == []
-    assert THEIRS in left(lab)
-    assert len(left(lab)) <= 4
+    assert (scenario.run_clean_ups(), left(lab)) == ([], ["the same", "the same", THEIRS])
 
 
 @pytest.mark.parametrize("order", PAGES)
