@@ -100,7 +100,7 @@ def keepsake_is_still_there(context: BehaveContext, kept: Callable[[World], Comp
 
 @then("no instance of the {part:Part} has restarted")
 def no_instance_has_restarted(context: BehaveContext, part: str) -> None:
-    """Every pod from before the failure is still running."""
+    """No pod that was ready before the fault has been removed, replaced or restarted."""
     pods = served.find_restarted_pods(incident_of(context.world), part)
     expect(pods, served.were_not_restarted(), f"An instance of the {part} did not keep running")
 

@@ -57,7 +57,8 @@ def install(package: str) -> None:
     sys.meta_path.insert(0, _Finder(package))  # first, or a moved package's files would be loaded twice
     sys.meta_path.append(_ExampleStepsFinder())  # last: a team's own file of the same name wins
     for name in NAMES.keys() & sys.modules.keys():
-        if name.startswith(package) and "." not in name:  # such as holdfast_lab, while it is importing holdfast
+        # Such as holdfast_lab, while it is importing holdfast. The entry is None if its import has been blocked.
+        if name.startswith(package) and "." not in name and sys.modules[name] is not None:
             sys.modules[name].__class__ = _ModuleWithOldNames
 
 

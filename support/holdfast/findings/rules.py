@@ -795,7 +795,7 @@ SERVICE_SELECTS_FOREIGN_POD = Rule(
 )
 AUTOSCALER_WITHOUT_METRICS = Rule(
     "autoscaler-without-metrics",
-    summary="an HPA has no metrics",
+    summary="an HPA cannot read its metrics",
     fix="Install metrics-server, and give every container `requests`.",
     promises=("WB-109",),
 )

@@ -406,7 +406,7 @@ def judge_after_end(incident: Incident, limit: float) -> ExplainedVerdict:
     end = incident.end()
     shortest = end.earliest - incident.injected_at
     longest = end.latest - incident.injected_at
-    duration = ("fault ended", f"{round(shortest, 1):g} to {longest:.1f} s after it had begun")
+    duration = ("fault ended", f"{round(shortest, 1):g} to {longest:.1f} s after the fault began")
     judged = incident.judge(limit, end, figures=[duration], after="it had ended")
     if judged.verdict.kept:
         return judged

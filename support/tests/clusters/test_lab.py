@@ -16,13 +16,13 @@ from support.tests.patience import HUNG_S
 _WATCH = """
 import os, sys
 
-class Watch:
-    def find_spec(name, *_):
-        if name.startswith("holdfast_lab"):
-            with open(os.environ["IMPORTED"], "a") as log:
-                print(name, file=log)
+# An import hook would miss the modules that holdfast's own hook finds first.
+def watch(event, arguments):
+    if event == "exec" and "/holdfast_lab/" in getattr(arguments[0], "co_filename", ""):
+        with open(os.environ["IMPORTED"], "a") as log:
+            print(arguments[0].co_filename.rpartition("/holdfast_lab/")[2], file=log)
 
-sys.meta_path.insert(0, Watch)
+sys.addaudithook(watch)
 if os.environ["ABSENT"]:
     sys.modules["holdfast_lab"] = None
 """
@@ -49,7 +49,7 @@ _TEAM = {
 
 @pytest.mark.process
 @pytest.mark.parametrize(
-    ("absent", "expected"), [("", {"holdfast_lab", "holdfast_lab.plugin"}), ("yes", set())], ids=["there", "absent"]
+    ("absent", "expected"), [("", {"__init__.py", "plugin.py"}), ("yes", set())], ids=["there", "absent"]
 )
 def test_a_teams_run_imports_only_the_plugin_of_the_lab(home, absent, expected):  # noqa: F811
     for name, text in _TEAM.items():

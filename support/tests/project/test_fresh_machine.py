@@ -23,13 +23,13 @@ BUILD_IMAGES = """
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from holdfast.base.paths import examples_dir
-from holdfast.base.progress import Steps
+from holdfast.base.progress import ProgressReporter
 from holdfast_lab.embedded import images
 from holdfast_lab.embedded.podman import Podman
 
 def build(name):
     recipe = images.Recipe([name], "FROM scratch", requirements=examples_dir() / "setups/kafka/requirements.txt")
-    images._build(recipe, Podman(root=Path.cwd() / name, run_root=Path.cwd() / name), None, Steps())
+    images._build_image(recipe, Podman(root=Path.cwd() / name, run_root=Path.cwd() / name), None, ProgressReporter())
 
 with ThreadPoolExecutor() as pool:
     list(pool.map(build, ["first", "second"]))
@@ -38,7 +38,7 @@ with ThreadPoolExecutor() as pool:
 BUILDAH = '#!/bin/sh\nfor context; do :; done\nls "$context/packages" >> packages.txt\n'
 RUN_NPM = """
 import subprocess
-from holdfast.base.progress import Steps
+from holdfast.base.progress import ProgressReporter
 from holdfast.programs import toolchain
 
 node = toolchain.find(toolchain.NODE, Steps())

@@ -175,7 +175,7 @@ def test_a_restore_fails_without_the_backup_s_wal(past: Past, monkeypatch: pytes
     held = replace(past.first, segments=past.first.segments[1:])
     monkeypatch.setattr(wal, "segment_size", lambda _: MIB)
     way = _way()
-    way._to_pin(held, [])
+    way._to_archive_state(held, [])
     rows, log = _restore(past.live, held, monkeypatch)
     assert rows == []
     assert f"lacks the WAL segment {held.start}, which the backup {held.backup} needs" in str(way.why(log)[0])

@@ -81,7 +81,7 @@ class _Base(ABC):
 
     def close(self) -> None:
         """Release the probe's resources, such as open connections. By default, there is nothing to release."""
-        return None  # noqa: RET501
+        return
 
 
 class HttpProbe(_Base):

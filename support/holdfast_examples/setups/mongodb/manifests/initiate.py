@@ -66,7 +66,7 @@ def main() -> None:
                 if advance_setup(anonymous):
                     return
             except PyMongoError as error:
-                sys.stderr.write(f"The replica set is not complete yet: {error}\n")
+                sys.stderr.write(f"Could not set up this replica set member; retrying in 1 s: {error}\n")
             time.sleep(1)
 
 
