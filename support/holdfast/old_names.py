@@ -175,7 +175,7 @@ def _adopt_fields(subclass: type[Any], new_names: dict[str, str]) -> None:
         subclass.__annotations__ = {new_names.get(name, name): hint for name, hint in declared.items()}
     elif not any(new in getattr(subclass, "__dataclass_fields__", ()) for new in new_names.values()):
         return
-    if subclass.__new__ is object.__new__:
+    if not any("__new__" in vars(base) for base in subclass.__mro__ if base is not object):
         type.__setattr__(subclass, "__new__", staticmethod(_new_accepting_old_fields))
 
 

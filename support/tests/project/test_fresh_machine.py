@@ -41,7 +41,7 @@ import subprocess
 from holdfast.base.progress import ProgressReporter
 from holdfast.programs import toolchain
 
-node = toolchain.find(toolchain.NODE, Steps())
+node = toolchain.find(toolchain.NODE, ProgressReporter())
 subprocess.run([node, toolchain.npm_script(node), "--version"], check=True)
 print(node)
 """
