@@ -17,8 +17,9 @@ SYSTEMS = ("bud-stack", "hello-dd", "persys-cloud", "svetu")  # not the shop: it
 
 
 def part_of(numstat: str) -> str:
-    """Return the part with the most changed lines in `git diff --numstat` output, or `general`. Markdown is
-    ignored.
+    """Return the part with the most changed lines in `git diff --numstat` output, or `general`.
+
+    Markdown is ignored.
     """
     lines = Counter({GENERAL: 0})
     for added, removed, path in (line.split("\t") for line in numstat.splitlines()):

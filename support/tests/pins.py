@@ -51,8 +51,9 @@ def fails_first_command(sources: Sequence[Source]) -> bool:
 
 
 def find_unavailable_pins(pins: Sequence[str], resolve: Callable[[Sequence[str]], object]) -> list[str]:
-    """Return "pin: error" for each pin that `resolve` fails on. Bisects, since clients report only the
-    first failure.
+    """Return "pin: error" for each pin that `resolve` fails on.
+
+    Bisects, since clients report only the first failure.
     """
     try:
         resolve(pins)

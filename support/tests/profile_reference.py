@@ -41,8 +41,9 @@ def _tables() -> Iterator[str]:
 
 
 def _sections() -> dict[str, type[BaseModel]]:
-    """Return the model of each profile section by key, in profile order. A repeated key gets its parent as
-    a prefix.
+    """Return the model of each profile section by key, in profile order.
+
+    A repeated key gets its parent as a prefix.
     """
     keys: dict[type[BaseModel], str] = {}
     queue: list[type[BaseModel]] = [Profile]

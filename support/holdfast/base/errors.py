@@ -178,8 +178,9 @@ def full_explanation_of(error: BaseException) -> Explanation:
 
 
 def explanation_of(error: BaseException) -> Explanation:
-    """Return any exception's message as a structured Explanation. That of a broken promise is shortened for
-    display.
+    """Return any exception's message as a structured Explanation.
+
+    That of a broken promise is shortened for display.
     """
     explanation = full_explanation_of(error)
     if "\n" in explanation.headline:  # it embeds a multi-line message from a plugin or library

@@ -274,8 +274,9 @@ class BaseStore(StoreWorkload, ABC):
         return self.ephemeral_data_risks()
 
     def _known_data_folders(self, pod: Pod) -> list[str]:
-        """Return a member's data directories, or [] if the server does not reveal them. Subclasses may
-        override this.
+        """Return a member's data directories, or [] if the server does not reveal them.
+
+        Subclasses may override this.
         """
         try:
             return self.data_folders(pod)

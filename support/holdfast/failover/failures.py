@@ -73,7 +73,7 @@ def victims(noun: str) -> list[Victim]:
 
 
 def _primary_victim(noun: str) -> Victim:
-    """Return the Gherkin fault target "the leading <noun>" (the primary), with the faults that it supports."""
+    """Return the fault target "the leading database" (the primary), with the faults that it supports."""
 
     def lose(loss: PodLoss) -> VictimAction:
         return incident_action(lose_leader, noun, loss).hitting(_declare_store_fault(noun, loss.means, Whom.PRIMARY))
@@ -97,15 +97,13 @@ def _primary_victim(noun: str) -> Victim:
 
 
 def _primary_disk_victim(noun: str) -> Victim:
-    """Return the Gherkin fault target "the disk of the leading <noun>". Its only fault fills the primary's volume."""
+    """Return the fault target "the disk of the leading database". Its only fault fills the primary's volume."""
     filled = incident_action(fill_volume, noun).hitting(_declare_store_fault(noun, means.FILL, Whom.PRIMARY))
     return Victim(f"the disk of the leading {member_of(noun)}", troubles={"is full": filled})
 
 
 def _primary_node_victim(noun: str) -> Victim:
-    """Return the Gherkin fault target for the primary's node, which steps can power off or cut off from the
-    network.
-    """
+    """Return the fault target "the machine of the leading database": the primary's node, to power off or isolate."""
     powered_off = incident_action(power_off_primary_node, noun).hitting(
         _declare_store_fault(noun, means.POWER, Whom.NODE_OF_PRIMARY, NODE_BACK_S)
     )
@@ -120,7 +118,7 @@ def _primary_node_victim(noun: str) -> Victim:
 
 
 def _all_replicas_victim(noun: str) -> Victim:
-    """Return the Gherkin fault target "every copy of the <noun>". Its only fault freezes all replicas."""
+    """Return the fault target "every copy of the database". Its only fault freezes all replicas."""
     frozen = incident_action(freeze, noun, Whom.REPLICAS).hitting(
         _declare_store_fault(noun, means.FREEZE, Whom.REPLICAS)
     )
@@ -128,7 +126,7 @@ def _all_replicas_victim(noun: str) -> Victim:
 
 
 def _all_members_victim(noun: str) -> Victim:
-    """Return the Gherkin fault target "every <noun>", whose faults affect all members of the store at once."""
+    """Return the fault target "every database", whose faults affect all members of the store at once."""
     losses = {}
     if noun != CACHE:
         losses["is restarted"] = run(restart_all_members, noun).hitting(
@@ -142,7 +140,7 @@ def _all_members_victim(noun: str) -> Victim:
 
 
 def _any_member_victim(noun: str) -> Victim:
-    """Return the Gherkin fault target "one <noun>", whose faults affect a single member, primary or not."""
+    """Return the fault target "one database", whose faults affect a single member, primary or not."""
 
     def lose(loss: PodLoss) -> VictimAction:
         return incident_action(lose_member, noun, loss).hitting(_declare_store_fault(noun, loss.means, Whom.ONE))
@@ -158,14 +156,14 @@ def _any_member_victim(noun: str) -> Victim:
 
 
 def _single_member_victim(noun: str) -> Victim:
-    """Return the fault target for the Gherkin step "the <noun> crashes", which crashes a store's only pod."""
+    """Return the fault target "the database". Its only fault crashes a store's only pod."""
     return Victim(
         f"the {noun}", losses={"crashes": run(crash, noun).hitting(_declare_store_fault(noun, means.CRASH, Whom.ONE))}
     )
 
 
 def _new_primary_victim(noun: str) -> Victim:
-    """Return the Gherkin fault target "the new leading <noun>": the primary that took over after a first fault."""
+    """Return the fault target "the new leading database": the primary that took over after a first fault."""
 
     def lose(loss: PodLoss) -> VictimAction:
         return stored_action(lose_successor, loss).hitting(_declare_store_fault(noun, loss.means, Whom.SUCCESSOR))
@@ -179,7 +177,7 @@ def _new_primary_victim(noun: str) -> Victim:
 def _single_replica_victims(noun: str) -> list[Victim]:
     """Return the Gherkin fault targets for freezing one replica.
 
-    "The first copy of the <noun>" is the synchronous replica, and "the second copy" is another replica.
+    The synchronous replica is "the first copy of the database", and another is "the second copy of the database".
     """
 
     def frozen(role: ReplicaRole) -> VictimAction:

@@ -132,8 +132,9 @@ class NodeDrained:
         return drain_permissions(None if self.everybody else self.namespace)
 
     def precheck(self, cluster: Cluster) -> str:
-        """Find the pods to evict, and return a message that lists them. Raise Refusal unless the node is
-        schedulable.
+        """Find the pods to evict, and return a message that lists them.
+
+        Raise Refusal unless the node is schedulable.
         """
         node = cluster.get("nodes", self.machine)
         self._node_uid = node["metadata"].get("uid", "")

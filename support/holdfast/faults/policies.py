@@ -61,8 +61,9 @@ class PolicyPartition:
         return [Permission("patch", _KIND, self.namespace), Permission("create", "pods", self.namespace, "exec")]
 
     def precheck(self, cluster: Cluster) -> str:
-        """Check that NetworkPolicies admit the traffic and that it flows. Save them, and return a message
-        naming them.
+        """Check that NetworkPolicies admit the traffic and that it flows.
+
+        Save them, and return a message naming them.
         """
         applicable = [body for body in cluster.list(_KIND, self.namespace) if self._applies_to_destination(body)]
         policies = [self._partition_change(body) for body in applicable if body["spec"].get("ingress")]

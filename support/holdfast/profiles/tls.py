@@ -11,8 +11,9 @@ from holdfast.profiles.values import SecretKeyOrEmpty
 
 
 class ClientTls(Section):
-    """TLS for a store. Write `true` if it needs no client certificate. The server is verified only with
-    `authority`.
+    """TLS for a store.
+
+    Write `true` if it needs no client certificate. The server is verified only with `authority`.
     """
 
     certificate: SecretKeyOrEmpty = ""

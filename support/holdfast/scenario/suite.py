@@ -31,8 +31,9 @@ class Component(Protocol):
         """Return what is wrong with the component now, or an empty list if it is healthy."""
 
     def unsettled(self, deadline: Deadline) -> list[str]:
-        """Return the temporary problems that must clear before a fault is injected. Empty if the component
-        is stable.
+        """Return the temporary problems that must clear before a fault is injected.
+
+        Empty if the component is stable.
         """
 
 

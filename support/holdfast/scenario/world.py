@@ -168,6 +168,7 @@ class World:
 
     def find_incident(self, kind: type[T]) -> T | None:
         """Return the record of the fault that was injected under traffic, if it is an instance of `kind`.
+
         Else None.
         """
         return self._incident if isinstance(self._incident, kind) else None

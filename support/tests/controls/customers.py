@@ -31,8 +31,9 @@ SETTINGS = failover_settings({"ttl": 20, "loop_wait": 2}, ClientTimeouts())
 
 
 def attempts(probe: str, away: float = 0.0, since: float = FAULT, lasts: float = _LASTS_S, **bad: Any) -> list[Attempt]:
-    """Return `lasts` seconds of attempts, which fail for `away` seconds from `since`. `bad` sets the
-    failures' fields.
+    """Return `lasts` seconds of attempts, which fail for `away` seconds from `since`.
+
+    `bad` sets the failures' fields.
     """
     failed = {"outcome": "fail", "status": 503, "error": REASON, **bad}
     starts = [(seq, seq / RATE) for seq in range(int(lasts * RATE))]
@@ -69,8 +70,9 @@ def customers(
 
 
 def happened(incident: Kind, instances: Sequence[Pod] = (), injection: Injection = INJECTION) -> Kind:
-    """Mark the incident's fault as injected, and return it. `instances` are the application's pods before
-    the fault.
+    """Mark the incident's fault as injected, and return it.
+
+    `instances` are the application's pods before the fault.
     """
     incident.injection, incident.recovery_budget, incident.ready_pods_before = (
         injection,

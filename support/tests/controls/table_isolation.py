@@ -37,8 +37,9 @@ _FEW: dict[str, Any] = {"side_by_side.MIN_RESPONSES": 3}  # answers that a verdi
 
 
 def at_instance(well: Any, broken: Any) -> Control:
-    """Return a control that varies the session that goes directly to a pod. The one through the ingress
-    always passes.
+    """Return a control that varies the session that goes directly to a pod.
+
+    The one through the ingress always passes.
     """
     return looked_at("installation.session_at_pod", well, broken, store(well), **_PODS)
 

@@ -18,8 +18,9 @@ Change = Callable[[FakeApi], object]
 
 
 def add_workload(api: FakeApi, kind: str, name: str, container: Json, size: int = 3, **spec: Any) -> Json:
-    """Add a workload with a PodDisruptionBudget and one ready pod per node, and return it. `spec` extends
-    the pod spec.
+    """Add a workload with a PodDisruptionBudget and one ready pod per node, and return it.
+
+    `spec` extends the pod spec.
     """
     labels = {"app": name}
     full_container = {"name": name, "image": f"docker.io/library/{name}:1", "readinessProbe": PROBE, **container}

@@ -25,8 +25,9 @@ _FRAME_BYTES = 30_000  # bytes of a frame, as a kubelet copies them
 
 @contextmanager
 def real_agent(folder: Path, host: str = "127.0.0.1", token: str = "") -> Iterator[int]:
-    """Run the observer's agent for the duration of the block, and yield its port. An empty token disables
-    authentication.
+    """Run the observer's agent for the duration of the block, and yield its port.
+
+    An empty token disables authentication.
     """
     loop = asyncio.new_event_loop()
     listening = loop.run_until_complete(AgentServer(AgentRuns(folder), "one", token).serve(host, 0))
@@ -54,8 +55,9 @@ class PodRoutes:
 
 @contextmanager
 def forwarding_api_server(port: int, folder: Path, token: str = "") -> Iterator[PodRoutes]:
-    """Run a fake API server in front of the agent at `port`. It lists one ready agent pod, and every response has
-    `token`.
+    """Run a fake API server in front of the agent at `port`.
+
+    It lists one ready agent pod, and every response has `token`.
     """
     server, routes = ThreadingHTTPServer(("127.0.0.1", 0), _Forwarding), PodRoutes(port)
     api = SmallApi(server, "http")

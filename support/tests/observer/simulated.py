@@ -105,8 +105,9 @@ def simulate(
 
 
 class Queue:
-    """A server with one worker, which also serves abandoned requests. `capacity` maps a time to requests
-    per second.
+    """A server with one worker, which also serves abandoned requests.
+
+    `capacity` maps a time to requests per second.
     """
 
     def __init__(self, capacity):

@@ -91,8 +91,9 @@ def test_a_report_that_fails_leaves_no_earlier_one_as_the_latest(
 
 
 def failures(folder: Path, is_failing: Any, *, struck: bool = True) -> list[FaultOutage]:
-    """Return the outages of a release at second 5, at ten requests a second. `is_failing` picks the failed
-    requests.
+    """Return the outages of a release at second 5, at ten requests a second.
+
+    `is_failing` picks the failed requests.
     """
     journal = Journal()
     journal.marks, journal.end_reason = {"taken": 5.0}, "over"

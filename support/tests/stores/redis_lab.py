@@ -82,8 +82,9 @@ class LocalRedis:
         self.processes[number].wait()
 
     def scenario(self, sentinel: Any = (), **entry: Any) -> Any:
-        """Build a scenario's world with two servers and two Sentinels. The arguments override keys of a
-        valid profile.
+        """Build a scenario's world with two servers and two Sentinels.
+
+        The arguments override keys of a valid profile.
         """
         cluster = namespace()
         cluster.add_statefulset("sentinel")

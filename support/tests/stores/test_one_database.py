@@ -30,8 +30,9 @@ SPACE, NAMES = "databases", [f"orders-db-{number}" for number in range(3)]
 
 
 class Orders(FakeCluster):
-    """A fake cluster with three database pods, of which the first is the primary. A deleted pod is replaced
-    at once.
+    """A fake cluster with three database pods, of which the first is the primary.
+
+    A deleted pod is replaced at once.
     """
 
     def __init__(self) -> None:

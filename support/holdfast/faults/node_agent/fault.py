@@ -88,8 +88,9 @@ class AgentFault(ABC):
         return NODE_AGENT_PERMISSIONS
 
     def precheck(self, cluster: Cluster) -> str:
-        """Check that the pods run outside a sandbox, and plan one agent per node. Return a message naming
-        the nodes.
+        """Check that the pods run outside a sandbox, and plan one agent per node.
+
+        Return a message naming the nodes.
         """
         self._plans = {}
         for name in self.pods:

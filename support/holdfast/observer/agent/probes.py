@@ -282,8 +282,9 @@ class LedgerProbe(_Base):
         return f"row {seq:06d}"
 
     def note(self, seq: int) -> LedgerId:
-        """Return the unique ID of test write number `seq`. Store its `str()` with the data, so it can be
-        found later.
+        """Return the unique ID of test write number `seq`.
+
+        Store its `str()` with the data, so it can be found later.
         """
         return make_ledger_id(self.ledger, self.name, seq, self.payload(seq))
 

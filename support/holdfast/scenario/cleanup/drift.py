@@ -63,8 +63,9 @@ def snapshot_related_objects(system: Installation) -> list[object]:
 
 
 def has_no_drift_from(before: ConfigSnapshot) -> ComplaintMatcher[ConfigSnapshot]:
-    """Match a configuration snapshot that equals `before`. A mismatch names each changed setting, but not
-    its value.
+    """Match a configuration snapshot that equals `before`.
+
+    A mismatch names each changed setting, but not its value.
     """
 
     def complaints(now: ConfigSnapshot) -> list[str]:

@@ -164,8 +164,9 @@ class Injector:
         self.end(injection)
 
     def end(self, injection: Injection, runs: Sequence[Marker] = ()) -> None:
-        """Revert a fault, or confirm that it has expired. `runs` is the test traffic that records the time
-        of its end.
+        """Revert a fault, or confirm that it has expired.
+
+        `runs` is the test traffic that records the time of its end.
         """
         self.runner.end(injection, runs, within=self.world.suite.limits.fault_effect)
         self.active_injections.remove(injection)

@@ -131,8 +131,9 @@ class VictimAction:
 
 
 def run(function: Callable[..., Any], *arguments: Any) -> VictimAction:
-    """Return a callable that injects a step's fault by calling `function(world, *arguments)`. The result is
-    dropped.
+    """Return a callable that injects a step's fault by calling `function(world, *arguments)`.
+
+    The result is dropped.
     """
     return VictimAction(function, arguments)
 

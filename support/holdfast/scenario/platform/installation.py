@@ -150,8 +150,9 @@ class Installation:
 
     @property
     def website_workloads(self) -> Sequence[str]:
-        """The names of the workloads that serve the website, outermost proxy first. Raises Unknown if there
-        are none.
+        """The names of the workloads that serve the website, outermost proxy first.
+
+        Raises Unknown if there are none.
         """
         if not self.profile.web or not self.profile.site.workloads:
             raise Unknown("the profile names no workload that serves a website (key `workloads` of the section `web`)")
@@ -274,15 +275,17 @@ class Installation:
 
     @property
     def reader_account(self) -> model.Account | None:
-        """A database account that can read the application's tables too. By default None: use the profile's
-        account.
+        """A database account that can read the application's tables too.
+
+        By default None: use the profile's account.
         """
         return None
 
     @property
     def missing_secret_effects(self) -> Mapping[str, str]:
-        """A map from "<secret>/<key>" to what customers would notice if that credential were missing. Empty
-        by default.
+        """A map from "<secret>/<key>" to what customers would notice if that credential were missing.
+
+        Empty by default.
         """
         return {}
 

@@ -111,8 +111,9 @@ class BaseStoreDefaults:
         raise Skipped(f"holdfast has no consumer for {the(self.name)}")
 
     def remove_own_data(self) -> str:
-        """Remove nothing and return an empty string. A store overrides this to delete test data left by
-        killed runs.
+        """Remove nothing and return an empty string.
+
+        A store overrides this to delete test data left by killed runs.
         """
         return ""
 
@@ -125,8 +126,9 @@ class BaseStoreDefaults:
         return ()
 
     def failover_blocked(self) -> str:
-        """Describe the setting that prevents a failover. The default is an empty string, which means that
-        none does.
+        """Describe the setting that prevents a failover.
+
+        The default is an empty string, which means that none does.
         """
         return ""
 
@@ -148,8 +150,9 @@ class BaseStoreDefaults:
         return (), ()
 
     def demand_switchable(self) -> None:
-        """Do nothing. A store overrides this to raise Skipped if holdfast cannot request a planned change
-        of primary.
+        """Do nothing.
+
+        A store overrides this to raise Skipped if holdfast cannot request a planned change of primary.
         """
 
     def demand_evictable(self, pods: Sequence[Pod], /) -> None:
@@ -170,14 +173,16 @@ class LedStoreDefaults:
         raise Unknown(f"holdfast cannot ask {the(self.name)} for a switchover")
 
     def synchronous(self) -> list[str]:
-        """Return the pod names of the synchronous replicas. The default is empty: any replica may become
-        the primary.
+        """Return the pod names of the synchronous replicas.
+
+        The default is empty: any replica may become the primary.
         """
         return []
 
     def takeover(self) -> RecoveryBudget:
-        """Return `NOT_DERIVED`, meaning no estimate. A store overrides this to predict its failover time
-        from settings.
+        """Return `NOT_DERIVED`, meaning no estimate.
+
+        A store overrides this to predict its failover time from settings.
         """
         return NOT_DERIVED
 

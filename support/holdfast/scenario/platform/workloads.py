@@ -366,8 +366,9 @@ class WorkloadState:
 
     @property
     def title(self) -> str:
-        """The workload's Kubernetes name for messages. Its key in the profile is prepended if the name
-        lacks that key.
+        """The workload's Kubernetes name for messages.
+
+        Its key in the profile is prepended if the name lacks that key.
         """
         return self.name if self.entry_name in self.name else f"{self.entry_name} {self.name}"
 

@@ -286,8 +286,9 @@ class Writers(Traffic):
 
     @property
     def all_titles(self) -> Mapping[str, str]:
-        """A map from probe name to its label in charts. For a store without a primary, direct writes are
-        just "writes".
+        """A map from probe name to its label in charts.
+
+        For a store without a primary, direct writes are just "writes".
         """
         titles = dict(super().all_titles)
         if self.members and not getattr(self.members.entry, "has_leader", True):

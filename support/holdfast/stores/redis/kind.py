@@ -159,8 +159,9 @@ class RedisStore(
             self.query_sentinels()
 
     def _check_master_access(self) -> list[str]:
-        """Read a key from the master, at its pod IP and at the address that Sentinel announces. Return any
-        problems.
+        """Read a key from the master, at its pod IP and at the address that Sentinel announces.
+
+        Return any problems.
         """
         view = self.view()
         problems = self.disputes(view)

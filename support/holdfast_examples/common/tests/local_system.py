@@ -43,16 +43,18 @@ def shipped_steps() -> Iterator[None]:
 
 
 class LocalObserver(Observer):
-    """An observer that runs in this process. It reaches only `ports`, which maps "<Service>:<port>" to a
-    local port.
+    """An observer that runs in this process.
+
+    It reaches only `ports`, which maps "<Service>:<port>" to a local port.
     """
 
     def __init__(self, ports: Mapping[str, int], without: ResponseFilter) -> None:
         self._ports, self._filter_response = ports, without
 
     def ask_several(self, questions: Sequence[Mapping[str, Any]], at_once: int, within: float) -> list[Json]:
-        """Run the queries, and return their responses. Ignore `within`, because a busy test machine is not
-        an outage.
+        """Run the queries, and return their responses.
+
+        Ignore `within`, because a busy test machine is not an outage.
         """
         local_queries = [self._redirect(dict(query)) for query in questions]
         responses = asyncio.run(
@@ -115,8 +117,9 @@ class LocalSystem:
         return world
 
     def play(self, scenario: Any, profile: Profile, without: ResponseFilter = lambda _, answer: answer) -> str:
-        """Run a scenario regardless of its tags. Return PASSED, or the reason why a step skipped it. Errors
-        propagate.
+        """Run a scenario regardless of its tags.
+
+        Return PASSED, or the reason why a step skipped it. Errors propagate.
         """
         world = self.begin(profile, without)
         try:

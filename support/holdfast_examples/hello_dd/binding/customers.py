@@ -125,8 +125,9 @@ ACTIVITIES: Mapping[str, tuple[Callable[[OnlineStore, float], Customers], float]
 
 
 def start_customer_traffic(system: OnlineStore, activity: str) -> Customers:
-    """Start continuous traffic for an activity, such as "buying". Its rate does not depend on the store's
-    responses.
+    """Start continuous traffic for an activity, such as "buying".
+
+    Its rate does not depend on the store's responses.
     """
     start, rate = ACTIVITIES[activity]
     return start(system, system.pace(rate))

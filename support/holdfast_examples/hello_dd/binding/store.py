@@ -65,15 +65,17 @@ class OnlineStore(OnPostgresAndRedis):
         return problems
 
     def stored(self, statement: str, params: Sequence[Any] = ()) -> list[Row]:
-        """Run SQL on the primary database, and return the rows. Raises SqlError, or Unknown if there is no
-        database.
+        """Run SQL on the primary database, and return the rows.
+
+        Raises SqlError, or Unknown if there is no database.
         """
         require_capabilities(self.profile, "store_tables")
         return self.sql.ask(self.database.leader_address, statement, params)
 
     def look_up(self, order_id: str) -> HttpRequest:
-        """Build the request that reads an order. Raises Skipped if the profile says that the API has no
-        such endpoint.
+        """Build the request that reads an order.
+
+        Raises Skipped if the profile says that the API has no such endpoint.
         """
         require_capabilities(self.profile, "order_look_up")
         return api.get_order(order_id)
@@ -98,8 +100,9 @@ class OnlineStore(OnPostgresAndRedis):
         return product
 
     def read_only_products(self, count: int) -> list[Product]:
-        """Return `count` products that nobody buys, each with a different stock and price. Create any that
-        are missing.
+        """Return `count` products that nobody buys, each with a different stock and price.
+
+        Create any that are missing.
         """
         if not self.own.new_products:
             return self._existing_products.first(count) if count else []

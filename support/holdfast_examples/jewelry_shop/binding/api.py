@@ -68,8 +68,9 @@ class AnonymousClient:
 
 
 class Session:
-    """An API client with a user's access token. Its request methods return the response without checking
-    the status.
+    """An API client with a user's access token.
+
+    Its request methods return the response without checking the status.
     """
 
     def __init__(self, client: Sender, token: str) -> None:

@@ -40,8 +40,9 @@ _REQUESTS_PER_POD = 4  # a pod has several processes, each with its own database
 
 
 class Shop(OnPostgresAndRedis, ReportsVersions):
-    """The multi-tenant application under test, for one scenario. The shops that it creates are cleaned up
-    afterwards.
+    """The multi-tenant application under test, for one scenario.
+
+    The shops that it creates are cleaned up afterwards.
     """
 
     reasons = {**Installation.reasons, **REASONS}  # noqa: RUF012 (as in its base)

@@ -94,8 +94,9 @@ class Engine:
         return JSONResponse({"Id": created["Id"]}, 201)
 
     def _list_entry(self, container: dict[str, Any], name_prefix: str) -> dict[str, Any]:
-        """Return a container's entry in the container list. Docker's API prefixes names with "/", and podman's does
-        not.
+        """Return a container's entry in the container list.
+
+        Docker's API prefixes names with "/", and podman's does not.
         """
         if container["Id"] in self._running:
             state, status = "running", ""

@@ -77,8 +77,9 @@ class MarketplaceTraffic(Traffic):
         return (_PUBLISH_PROBE,)
 
     def listed(self) -> Iterable[StoredRow] | None:
-        """Read back the listings that this traffic published. They come from the monolith, which gets a
-        copy of all.
+        """Read back the listings that this traffic published.
+
+        They come from the monolith, which gets a copy of all.
         """
         stored_rows: list[StoredRow] = []
         for row in self.rows():

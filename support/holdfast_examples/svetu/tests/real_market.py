@@ -126,8 +126,9 @@ class Market:
         return self.databases[side].rows(query, *values)
 
     def call(self, method: str, message: Any, headers: dict[str, str] | None = None) -> tuple[Any, dict[str, str]]:
-        """Call the listings service directly, and return its reply and trailing metadata. Raises RpcError
-        on failure.
+        """Call the listings service directly, and return its reply and trailing metadata.
+
+        Raises RpcError on failure.
         """
         reply_type = rpc.DESCRIPTOR.services_by_name["ListingsService"].methods_by_name[method].output_type.name
         with grpc.insecure_channel(self.direct) as channel:

@@ -54,8 +54,9 @@ class EtcdProbe(LedgerProbe):
         return Result("ok", answered_by=ip, timeline=f"{term:08X}")
 
     async def _find_leader(self) -> tuple[str, int]:
-        """Return the leader's IP address and Raft term, which are cached briefly. Raise LookupError if
-        there is none.
+        """Return the leader's IP address and Raft term, which are cached briefly.
+
+        Raise LookupError if there is none.
         """
         now = time.monotonic()
         if now < self._cache_expires_at:

@@ -79,8 +79,9 @@ class _Call:
 
 
 class Dependency:
-    """A client for one downstream service. `timeout_s` applies to each attempt, and the circuit breaker is
-    optional.
+    """A client for one downstream service.
+
+    `timeout_s` applies to each attempt, and the circuit breaker is optional.
     """
 
     def __init__(

@@ -28,8 +28,9 @@ async def load_receipt(connection: AsyncConnection[DictRow], order_id: str) -> R
 
 
 async def release_stock(inventory: Dependency, order_id: str, product_ids: Sequence[str], within_s: float) -> bool:
-    """Release any reservations that an order has for these products, in reverse order. Return whether all
-    succeeded.
+    """Release any reservations that an order has for these products, in reverse order.
+
+    Return whether all succeeded.
     """
     deadline, all_released = time.monotonic() + within_s, True
     for product_id in reversed(product_ids):

@@ -9,8 +9,9 @@ MAX_QUEUED = 24
 
 
 class ConcurrencyLimiter:
-    """A concurrency limit with a bounded queue. The queue absorbs bursts, and further requests are rejected
-    at once.
+    """A concurrency limit with a bounded queue.
+
+    The queue absorbs bursts, and further requests are rejected at once.
     """
 
     def __init__(self, max_active: int, max_queued: int = MAX_QUEUED) -> None:
@@ -19,8 +20,9 @@ class ConcurrencyLimiter:
 
     @contextmanager
     def slot(self, within: float) -> Iterator[bool]:
-        """Wait up to `within` seconds for a free slot, and yield whether one was acquired. Hold it until the block
-        ends.
+        """Wait up to `within` seconds for a free slot, and yield whether one was acquired.
+
+        Hold it until the block ends.
         """
         with ExitStack() as held:
             for semaphore, seconds in ((self._admitted_slots, 0.0), (self._active_slots, within)):

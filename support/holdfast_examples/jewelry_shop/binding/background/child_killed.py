@@ -40,8 +40,9 @@ class ChildKilled(ExecFault, NothingToRevert):
         output_of(cluster, self.place, scripts.kill_child(self.pid))
 
     def verify_injected(self, cluster: Cluster, within: float) -> str:
-        """Wait until the child process is gone, and describe that. Raise FaultFailed if the container has
-        ended too.
+        """Wait until the child process is gone, and describe that.
+
+        Raise FaultFailed if the container has ended too.
         """
 
         def read_process_state(_: Deadline) -> str:

@@ -38,8 +38,9 @@ class RowSnapshot:
 
 
 def read_snapshot(database: ShopDatabase, tenant: str) -> RowSnapshot:
-    """Read all of a shop's rows in one query, so that they are consistent. Raise Unknown if there is no
-    tenant table.
+    """Read all of a shop's rows in one query, so that they are consistent.
+
+    Raise Unknown if there is no tenant table.
     """
     tenant_tables = {str(row["name"]) for row in database.query(_TENANT_TABLES_SQL)} - {
         *_IGNORED_TABLES,

@@ -115,8 +115,9 @@ def _tenant_responses(
 
 
 def _require_shared_pod(settings: JewelryShopSettings, responses: Mapping[str, list[HttpResponse]]) -> None:
-    """Raise Unknown unless at least one pod has served all shops. Skip the check if responses do not name
-    their pod.
+    """Raise Unknown unless at least one pod has served all shops.
+
+    Skip the check if responses do not name their pod.
     """
     if not settings.served_by_header:
         return

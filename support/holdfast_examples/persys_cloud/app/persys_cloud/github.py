@@ -107,8 +107,9 @@ class GitHubStub:
         return JSONResponse(REPOSITORIES if request.url.path.endswith("repos") else USER)
 
     async def file(self, request: Request) -> Response:
-        """Serve a file of the Git repository. Each clone requests info/refs first and once, so record and
-        delay that.
+        """Serve a file of the Git repository.
+
+        Each clone requests info/refs first and once, so record and delay that.
         """
         name, marker_parts = request.path_params["file"], request.path_params.get("way", "").split("-")
         if name == "info/refs":

@@ -64,8 +64,9 @@ class Store:
         self.since = time.time()  # when the mode last changed
 
     async def read(self, *keys: str) -> list[dict[str, Entry]]:
-        """Read several keys or prefixes in one transaction. For each, return its entries by their last path
-        segment.
+        """Read several keys or prefixes in one transaction.
+
+        For each, return its entries by their last path segment.
         """
         result = await self._request("/kv/txn", {"success": [{"request_range": _key_range(key)} for key in keys]})
         ranges = []
@@ -118,8 +119,9 @@ class Store:
         return "TTL" in result["result"]
 
     async def _request(self, path: str, body: Any, writes: bool = False) -> Any:
-        """POST to etcd, update the connection's mode, and return the JSON response. `writes` marks a
-        mutating request.
+        """POST to etcd, update the connection's mode, and return the JSON response.
+
+        `writes` marks a mutating request.
         """
         try:
             response = (await self._client.post(path, json=body)).raise_for_status()

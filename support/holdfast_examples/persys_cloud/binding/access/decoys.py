@@ -66,8 +66,9 @@ def wrong_name_certificate(cloud: Cloud) -> Mapping[str, str]:
 
 
 def register_fake_scheduler(world: World, tls: Mapping[str, str]) -> None:
-    """Add a fake scheduler to service discovery, and wait for the gateways to connect. Raise Unknown if
-    they do not.
+    """Add a fake scheduler to service discovery, and wait for the gateways to connect.
+
+    Raise Unknown if they do not.
     """
     cloud = cloud_of(world)
     ScenarioFaults(world).prepare()  # raises if faults are not allowed

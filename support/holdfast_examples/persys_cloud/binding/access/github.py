@@ -151,8 +151,9 @@ class SecretScan:
     secrets: Mapping[str, str] = field(repr=False)
 
     def complaints(self) -> Iterator[str]:
-        """Yield a problem for each secret in a response, in any encoding. Raise Unknown if there is nothing
-        to check.
+        """Yield a problem for each secret in a response, in any encoding.
+
+        Raise Unknown if there is nothing to check.
         """
         encodings = telemetry.encoded_secrets(self.secrets, _MIN_SECRET_LENGTH)
         if not (encodings and self.responses):

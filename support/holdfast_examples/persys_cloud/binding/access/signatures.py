@@ -313,8 +313,9 @@ def send_command_from_before_restart(world: World) -> InvalidRequests:
 
 
 def agent_start_time(cloud: Cloud, server: str) -> float:
-    """Return the Unix time, in whole seconds, at which a server's agent started. Raise Unknown if it is not
-    running.
+    """Return the Unix time, in whole seconds, at which a server's agent started.
+
+    Raise Unknown if it is not running.
     """
     statuses = cloud.cluster.get("pods", server, cloud.namespace).get("status", {}).get("containerStatuses", ())
     states = [status["state"] for status in statuses if status["name"] == cloud.profile.entry(AGENT).container]

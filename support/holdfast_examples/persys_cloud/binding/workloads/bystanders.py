@@ -28,8 +28,9 @@ class UnmanagedContainer:
 
 @dataclass(frozen=True, slots=True)
 class Bystanders:
-    """The state of the workloads that must stay undisturbed. `records` is None while a fault keeps the
-    database down.
+    """The state of the workloads that must stay undisturbed.
+
+    `records` is None while a fault keeps the database down.
     """
 
     orders: Sequence[Order]
@@ -93,8 +94,9 @@ def start_unmanaged_container(world: World) -> None:
 
 
 def read_bystanders(world: World) -> Bystanders:
-    """Read the state of the workloads that the scenario has not disrupted or removed. Raise Unknown if
-    there are none.
+    """Read the state of the workloads that the scenario has not disrupted or removed.
+
+    Raise Unknown if there are none.
     """
     cloud, foreign = cloud_of(world), world.things.find(UnmanagedContainer)
     orders = [order for order in cloud.orders if not (order.disrupted or order.expected_status == GONE)]

@@ -38,8 +38,9 @@ _COUNTED = CloudCheck("the actual number and duration of the repairs", "The repa
 
 @dataclass(frozen=True, slots=True)
 class ContainerDisruption:
-    """A disrupted workload, its expected repair, and the requests that probe its port. `at` is on the
-    probe's clock.
+    """A disrupted workload, its expected repair, and the requests that probe its port.
+
+    `at` is on the probe's clock.
     """
 
     order: Order

@@ -147,8 +147,9 @@ class ListingRepository:
         return rpc.ListListingsResponse(listings=map(listing_from_row, rows), total=total), version_metadata(*rows)
 
     async def fetch_listings(self, connection: Connection, ids: list[int]) -> list[DictRow]:
-        """Return the rows of these listings, newest first, with their pictures and attributes. Includes
-        deleted ones.
+        """Return the rows of these listings, newest first, with their pictures and attributes.
+
+        Includes deleted ones.
         """
         cursor = await self.execute(
             connection,
@@ -173,8 +174,9 @@ class ListingRepository:
     async def _lock_for_change(
         self, connection: Connection, customer: Customer, listing_id: int, source_type: str
     ) -> None:
-        """Lock a listing until the transaction ends. Raises ServiceError unless it exists and the customer may
-        change it.
+        """Lock a listing until the transaction ends.
+
+        Raises ServiceError unless it exists and the customer may change it.
         """
         lock = "SELECT user_id, source_type, is_deleted FROM {listings} WHERE id = %(id)s FOR UPDATE"
         cursor = await self.execute(connection, lock, {"id": listing_id})

@@ -96,8 +96,9 @@ def _bulk_entry(
     stock_by_id: Mapping[str, Product] | ServiceError,
     price_by_id: Mapping[str, Price] | ServiceError,
 ) -> JsonObject:
-    """Return one product's entry in a bulk response. A `ServiceError` in place of a mapping means that its
-    service failed.
+    """Return one product's entry in a bulk response.
+
+    A `ServiceError` in place of a mapping means that its service failed.
     """
     if not isinstance(stock_by_id, ServiceError) and requested_id not in stock_by_id:
         return {"productId": requested_id, "status": "not_found", "inventory": None, "pricing": None}

@@ -148,8 +148,9 @@ class ShopStatus(APIView):
     permission_classes = (PlatformAdministrator,)
 
     def post(self, _request: Request, tenant_id: UUID, action: str) -> Response:
-        """Suspend the shop if `action` is "suspend", and otherwise reactivate it. This applies from its next
-        request on.
+        """Suspend the shop if `action` is "suspend", and otherwise reactivate it.
+
+        This applies from its next request on.
         """
         status = Tenant.SUSPENDED if action == "suspend" else Tenant.ACTIVE
         with platform_transaction():

@@ -178,8 +178,9 @@ class Export(APIView):
     """GET /api/inventory/export/?pace_s=N"""
 
     def get(self, request: Request) -> StreamingHttpResponse:
-        """Stream all items as CSV over `pace_s` seconds. Tests use this to have a request in flight when a
-        pod stops.
+        """Stream all items as CSV over `pace_s` seconds.
+
+        Tests use this to have a request in flight when a pod stops.
         """
         try:
             pace_s = float(request.query_params.get("pace_s", "0"))

@@ -31,8 +31,9 @@ class Membership:
         self._next_heartbeat_at = 0.0  # on the monotonic clock
 
     async def ready(self) -> str:
-        """Return why the agent is not ready, or "" if it is. Once registered, it stays ready without the
-        schedulers.
+        """Return why the agent is not ready, or "" if it is.
+
+        Once registered, it stays ready without the schedulers.
         """
         if not await self._engine.ping():
             return "the container engine does not answer"

@@ -137,8 +137,9 @@ class Engine:
         return str(response.json()["Id"])
 
     async def pull(self, image: str) -> None:
-        """Pull an image and ignore errors. Engines report them inconsistently, and `create` detects a
-        missing image.
+        """Pull an image and ignore errors.
+
+        Engines report them inconsistently, and `create` detects a missing image.
         """
         with contextlib.suppress(ServiceError):
             await self._request("POST", f"{_DOCKER}/images/create", params={"fromImage": image})

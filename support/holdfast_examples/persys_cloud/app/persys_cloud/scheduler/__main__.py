@@ -1,5 +1,6 @@
-"""Starts the scheduler. It serves the workload API with mutual TLS, and the agents' signed messages on a
-plain port.
+"""Starts the scheduler.
+
+It serves the workload API with mutual TLS, and the agents' signed messages on a plain port.
 """
 
 from ref_common.background import run_periodically

@@ -121,8 +121,9 @@ class OrderIntake:
         return workload.with_status("Running", "it runs") if sabotaged("running-at-acceptance") else workload
 
     async def _dispatch_and_wait(self, node: Node, workload: Workload) -> None:
-        """Send a workload to its agent and wait until it has started, for DISPATCH=inline. A timeout marks it as
-        Failed.
+        """Send a workload to its agent and wait until it has started, for DISPATCH=inline.
+
+        A timeout marks it as Failed.
         """
         try:
             async with asyncio.timeout(self._settings.agent_timeout_s):

@@ -32,8 +32,9 @@ class Leadership:
 
     @property
     def is_leader(self) -> bool:
-        """Whether this scheduler is the leader. It uses the local clock, so after a freeze it knows that its lease
-        ended.
+        """Whether this scheduler is the leader.
+
+        It uses the local clock, so after a freeze it knows that its lease ended.
         """
         return not self._settings.coordination or time.monotonic() < self._leader_until
 

@@ -94,8 +94,9 @@ class ServerRegistry:
         await self._sync_dns_entries([node for node in snapshot.nodes.values() if node.status == ACTIVE])
 
     async def _sync_dns_entries(self, active: list[Node]) -> None:
-        """Make the servers' DNS entries match the active servers. Entries with a port belong to schedulers,
-        and stay.
+        """Make the servers' DNS entries match the active servers.
+
+        Entries with a port belong to schedulers, and stay.
         """
         prefix, ttl = f"{self._settings.dns_key_prefix}/", self._settings.announce_ttl_s
         (entries,) = await self._records.store.read(prefix)

@@ -171,8 +171,9 @@ class Marketplace:
 
 
 def _source_type(values: Mapping[str, Any], default: str = "c2c") -> str:
-    """Return the request's source_type, such as "c2c" (private sellers) or "b2c" (shops). Raises ServiceError if
-    invalid.
+    """Return the request's source_type, such as "c2c" (private sellers) or "b2c" (shops).
+
+    Raises ServiceError if invalid.
     """
     source = values.get("source_type", default)
     if source not in ("c2c", "b2c", default):

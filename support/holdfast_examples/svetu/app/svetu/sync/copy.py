@@ -44,8 +44,9 @@ class Copier:
             pass
 
     async def _copy_batch(self) -> int:
-        """Copy one batch of changes, and return its size. They leave the outbox only after the target has
-        committed.
+        """Copy one batch of changes, and return its size.
+
+        They leave the outbox only after the target has committed.
         """
         pending = PENDING.labels(self.direction)
         async with self.source.transaction() as source:
