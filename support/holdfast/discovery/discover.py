@@ -60,7 +60,7 @@ class Discovery:
         if risks:
             yield "Risks in the configuration, each with the promises that it endangers:"
             yield from risks
-            yield "Once you have a profile, `holdfast profile check` shows the command that verifies each fix."
+            yield "Once you have a profile, `holdfast profile check` shows how to verify a fix, if a scenario can."
         elif self.unrecognised or undetermined or any(not component.section for component in self.components):
             yield "No risks were found in the parts that could be checked."
         else:

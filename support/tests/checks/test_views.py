@@ -155,7 +155,8 @@ ADDRESS = ServiceState(
     ("change", "words"),
     [
         ({"exists": False}, "does not exist"),
-        ({"ports": frozenset()}, "lacks the ports 6379"),
+        ({"ports": frozenset()}, "lacks the ports 6379 (it has none)"),
+        ({"ports": frozenset({80})}, "lacks the ports 6379 (it has 80)"),
         ({"endpoint_ips": frozenset()}, "has no ready endpoints"),
         ({"endpoints": []}, "redis maps 6379 to a targetPort that no pod has"),
         ({"endpoint_ips": frozenset({"a", "b"})}, "not ready pods of its workload: b"),

@@ -51,7 +51,9 @@ class ServiceState:
 
         problems = []
         if missing_ports:
-            problems.append(f"{self.name} lacks the ports {format_value(sorted(missing_ports))}")
+            missing = format_value(sorted(missing_ports))
+            present = format_value(sorted(self.ports)) if self.ports else "none"
+            problems.append(f"the Service {self.name} lacks the ports {missing} (it has {present})")
         if not self.endpoint_ips:
             problems.append(f"{self.name} has no ready endpoints")
         elif ports_without_target:
