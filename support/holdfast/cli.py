@@ -47,6 +47,7 @@ def _test(options: argparse.Namespace) -> int:
         notify=options.notify,
         failed=options.failed,
         in_cluster=options.in_cluster,
+        render=not options.no_report,
     )
 
 
@@ -282,13 +283,16 @@ def _parser() -> argparse.ArgumentParser:
         "--in-cluster", action="store_true", help="run as a Job in the cluster, with the ServiceAccount `suite`"
     )
     test.add_argument(
+        "--no-report", action="store_true", help="do not build the HTML report; `holdfast report` can build it later"
+    )
+    test.add_argument(
         "--notify",
         type=_webhook_url,
         default=os.environ.get(_NOTIFY_VARIABLE, ""),
         metavar="URL",
         help=f"post to this Slack-compatible webhook when faults begin and when the run ends ({_NOTIFY_VARIABLE})",
     )
-    command("report", "rebuild the report of the last run", _report)
+    command("report", "build the report of the last run", _report)
     command("catalogue", "list every promise with its latest result, and write catalogue.html", _catalogue)
     command("halt", "stop all disruptive runs in the cluster, including other teams', and revert their faults", _halt)
     command(

@@ -41,9 +41,8 @@ class LabHooks(RunHooks):
                 provision.add_programs(
                     provision.chosen_scenarios(request.arguments, _load_profiles(where).values()), steps
                 )
-            bring_up.up(
-                lambda: _required_systems(where, folders), request.nodes, self.platform, steps, _install_renderer
-            )
+            meanwhile = _install_renderer if request.renders_report else lambda: None
+            bring_up.up(lambda: _required_systems(where, folders), request.nodes, self.platform, steps, meanwhile)
             yield
 
     def install_missing(self, scenarios: Collection[Set[str]], profiles: Collection[str]) -> None:

@@ -38,6 +38,7 @@ runs:
       working-directory: ${{ inputs.working-directory }}
       env:
         INPUT_NAME: ${{ inputs.name }}
+        INPUT_ARGS: ${{ inputs.args }}
         INPUT_MATRIX: ${{ toJSON(matrix) }}
         INPUT_PACKAGES: ${{ inputs.packages }}
       run: exec python3 "$GITHUB_ACTION_PATH/steps.py" install

@@ -35,6 +35,8 @@ def install() -> int:
     uv, python = ["sh", str(CHECKOUT / ".ci/uv"), "--quiet"], str(state_dir / "venv/bin/python")
     sync = [*uv, "sync", "--project", str(CHECKOUT), "--frozen", "--no-dev"]
     sync += ["--all-extras", "--no-extra", "embedded"]  # the report, and the client of every store
+    if "--no-report" in _input("args").split():
+        sync += ["--no-extra", "report"]
     # Only an editable install takes the checkout for its workspace. uv's cache would miss a change of the code.
     if Path.cwd() != CHECKOUT:
         sync += ["--no-editable", "--reinstall-package", "holdfast"]

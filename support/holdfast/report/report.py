@@ -130,6 +130,12 @@ def build_run(run_dir: Path, *, run_name: str, first_page: FirstPage = "") -> Pa
     return write_atomically(latest, page.read_text(encoding="utf-8"))
 
 
+def remove_pages(folder: Path) -> None:
+    """Delete the report and the catalogue in a folder, so that they are not mistaken for those of a later run."""
+    for name in ("index.html", "catalogue.html"):
+        (folder / name).unlink(missing_ok=True)
+
+
 def newest_results() -> Path:
     """Return the results folder in $HOLDFAST_RUN_DIR if set, or else the newest one of holdfast or plain behave."""
     if run_dir := run_dir_from_environment():

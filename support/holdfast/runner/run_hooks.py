@@ -25,6 +25,7 @@ class RunRequest:
     arguments: Sequence[str]  # for behave
     nodes: int  # how many, if a cluster has to be created
     failed_folders: Set[str] | None  # with --failed: the feature folders that had failures
+    renders_report: bool = True
 
 
 class Scheduler:

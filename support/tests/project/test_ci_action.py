@@ -171,6 +171,13 @@ def test_holdfast_comes_from_the_checkout_also_for_a_plugin(tmp_path) -> None:
     assert (Path(overrides).read_text(), plugin) == (f"holdfast @ {shipped_dir().as_uri()}\n", "./plugin")
 
 
+@pytest.mark.process
+@pytest.mark.parametrize(("args", "installed"), [("--tags @smoke", True), ("--tags @smoke --no-report", False)])
+def test_node_is_installed_only_for_a_report(tmp_path, args: str, installed: bool) -> None:
+    (job := Job(tmp_path)).run("install", args=args)
+    assert ("--no-extra report" not in (job.root / "temp/uv").read_text()) == installed
+
+
 def test_no_input_is_pasted_into_a_script_and_what_follows_the_run_happens_always() -> None:
     assert [name for name, step in STEPS.items() if "${{" in step.get("run", "")] == []
     assert [name for name, step in STEPS.items() if re.search(r"inputs\.(kubeconfig|notify)", str(step))] == ["test"]

@@ -46,11 +46,12 @@ def test(
     notify: str,
     failed: bool,
     in_cluster: bool,
+    render: bool = True,  # noqa: PT028 (this is not a pytest test)
 ) -> int:
     """Prepare the cluster, run behave with `arguments` in `jobs` processes, build the report, and return the exit code.
 
     `failed` reruns only the last run's failures, and continues its report. `notify` is a webhook URL that receives the
-    outcome, even if the run cannot start. `in_cluster` runs behave as a Job.
+    outcome, even if the run cannot start. `in_cluster` runs behave as a Job. Without `render`, no HTML is built.
     """
     progress = ProgressReporter()
 
@@ -62,7 +63,7 @@ def test(
         _notify(notify, messages.escape_slack(message), progress)
 
     config = None
-    conclusion.write_placeholder_report(conclusion.UNFINISHED)  # what stays if it is killed
+    _record_no_results(conclusion.UNFINISHED, config, render=render)  # what stays if it is killed
     try:
         with gc_paused():
             behave_arguments = selection.prepare_behave_arguments(arguments)
@@ -73,19 +74,21 @@ def test(
         if runner != "default" and not runner.startswith(("holdfast.", "behave.", "support.running.")):
             progress.say(f"`holdfast test` has its own runner. To use yours, {runner}, run plain `behave`.")
         code, run_dir = _prepare_and_run(
-            behave_arguments, nodes, jobs, seed, progress, announce, failed=failed, in_cluster=in_cluster
+            behave_arguments, nodes, jobs, seed, progress, announce, failed=failed, in_cluster=in_cluster, render=render
         )
     except Refusal as refusal:
-        announce(_record_no_results(f"The tests could not begin: {refusal}", config))
+        announce(_record_no_results(f"The tests could not begin: {refusal}", config, render=render))
         raise
     if not any((run_dir / "results").glob("*-result.json")):  # a refused run has none
         folders.unfinished_marker_file(run_dir).unlink(missing_ok=True)
-        announce(_record_no_results(f"Nothing was checked: the tests ended with exit code {code}.", config))
+        announce(
+            _record_no_results(f"Nothing was checked: the tests ended with exit code {code}.", config, render=render)
+        )
         return code
     report_error = ""
     try:
         with HEARTBEAT.during("judging the results"):
-            return _conclude(run_dir, code, config, progress)
+            return _conclude(run_dir, code, config, progress, render=render)
     except Refusal as refusal:
         report_error = f"\n\n{messages.escape_slack(f'There is no report. {refusal}')}"
         raise
@@ -107,6 +110,7 @@ def _prepare_and_run(
     *,
     failed: bool,
     in_cluster: bool,
+    render: bool,
 ) -> tuple[int, Path]:
     """Prepare the cluster and run behave. Return its exit code and the run's folder."""
     from holdfast.checks.quota.during_run import record_resource_usage  # a refused selection must not wait for these
@@ -125,7 +129,7 @@ def _prepare_and_run(
     with (
         nullcontext() if in_cluster else behave_process.prefork(),
         HEARTBEAT.during("preparing the run"),
-        hooks.prepared(target, RunRequest(settings.run, arguments, nodes, failed_folders), progress),
+        hooks.prepared(target, RunRequest(settings.run, arguments, nodes, failed_folders, render), progress),
     ):
         run_dir = last_dir or requested_dir or folders.new_run_dir(settings.run)
         run_dir.mkdir(parents=True, exist_ok=True)
@@ -147,7 +151,10 @@ def _prepare_and_run(
         if last_dir and folders.unfinished_marker_file(last_dir).exists():
             report_run_failure(selection.parse_behave_config(arguments), last_dir / "results", _KILLED)
         folders.unfinished_marker_file(run_dir).touch()
-        report.preload_renderer()
+        if render:
+            report.preload_renderer()
+        else:
+            report.remove_pages(run_dir)  # with --failed, they show the attempt before
         with (
             record_resource_usage(run_dir, target.connect, profiles),
             announcements.forwarding_messages(run_dir / "results", announce),
@@ -160,9 +167,12 @@ def _prepare_and_run(
     return code, run_dir
 
 
-def _record_no_results(message: str, config: Any) -> str:
+def _record_no_results(message: str, config: Any, *, render: bool) -> str:
     """Replace the previous run's outcome files with `message`, so that CI reads no stale results. Return `message`."""
     conclusion.write_placeholder_report(message)
+    if not render:
+        with suppress(OSError):  # a read-only folder is reported when the run starts
+            report.remove_pages(folders.latest_dir())
     _write_junit_error(message, config)
     return message
 
@@ -236,7 +246,7 @@ def show_catalogue() -> int:
     return ExitCode.OK
 
 
-def _conclude(run_dir: Path, code: int, config: Any, progress: ProgressReporter) -> int:
+def _conclude(run_dir: Path, code: int, config: Any, progress: ProgressReporter, *, render: bool) -> int:
     """Print a finished run's verdict, write its JUnit file and report, and return the final exit code.
 
     These always agree on whether the run has passed.
@@ -261,6 +271,10 @@ def _conclude(run_dir: Path, code: int, config: Any, progress: ProgressReporter)
     if workspace.has_console(config):
         already_printed.extend(verdict.stop_messages)
     _print_verdict(verdict, run_dir, progress, already_printed=already_printed)
+    if not render:
+        progress.say(f"results: {results}")
+        progress.say("To build the report, run `holdfast report`.")
+        return code
     with progress.step("building the report", usually_s=2):
         built = conclusion.build_report(run_dir, verdict)
     _print_report_paths(built, progress)
