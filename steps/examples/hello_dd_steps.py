@@ -42,7 +42,10 @@ def customers_open_page(context: Context, number: int, known: bool, at_once: int
     context.world.things.put(pages.open_page(context.world, number, at_once, known=known))
 
 
-@when("{number:Count} customers open the page of the product at each instance of the {part:Part}")
+@when(
+    "{number:Count} customers open the page of the product at each pod of the {part:Part}",
+    formerly="{number:Count} customers open the page of the product at each instance of the {part:Part}",
+)
 def customers_open_page_everywhere(context: Context, number: int, part: str) -> None:
     """Request the product page this many times from each pod, one request after another."""
     context.world.things.put(pages.open_on_every_pod(context.world, part, number))
@@ -77,8 +80,11 @@ def stock_and_price_are_shown(context: Context) -> None:
 
 
 @then(
-    "the right {part:Shown} is shown, and the other figure is marked as missing",
-    formerly="the right {part:Shown} is shown, and the rest is said to be missing",
+    "the right {part:Shown} is shown, and the other value is marked as missing",
+    formerly=[
+        "the right {part:Shown} is shown, and the other figure is marked as missing",
+        "the right {part:Shown} is shown, and the rest is said to be missing",
+    ],
 )
 def only_one_part_is_shown(context: Context, part: str) -> None:
     """Every page shows this value (stock or price) correctly, and marks the other as missing."""
@@ -138,7 +144,10 @@ def stock_is_as_before_again(context: Context, limit: Duration) -> None:
     sales.require_stock_restored(context.world, orders.pieces_left, context.world.things.get(Product).left, limit)
 
 
-@then("it is refused, and the customer is told how many pieces are left")
+@then(
+    "the order is refused, and the customer is told how many pieces are left",
+    formerly="it is refused, and the customer is told how many pieces are left",
+)
 def it_is_refused_with_what_is_left(context: Context) -> None:
     """The order is rejected, and the error states the stock that the product had at the start of the scenario."""
     placed_orders = context.world.things.get(orders.Orders)
@@ -146,7 +155,10 @@ def it_is_refused_with_what_is_left(context: Context) -> None:
     expect(placed_orders, matcher, "An order for more than is in stock was not rejected with the expected error")
 
 
-@then("support finds that number in the logs of the gateway and of both services")
+@then(
+    "the request ID is in the logs of the gateway and of both services",
+    formerly="support finds that number in the logs of the gateway and of both services",
+)
 def number_is_in_the_logs(context: Context) -> None:
     """The request ID appears in the logs of all three services, whatever their log format."""
     request_numbers.require_ids_logged(context.world)
@@ -168,7 +180,10 @@ def customer_gets_same_receipt(context: Context) -> None:
     )
 
 
-@then("it is refused because only {pieces:Pieces} are left")
+@then(
+    "the order is refused because only {pieces:Pieces} are left",
+    formerly="it is refused because only {pieces:Pieces} are left",
+)
 def it_is_refused_because_few_are_left(context: Context, pieces: int) -> None:
     """The order is rejected, and the error states how many pieces are in stock."""
     matcher = is_rejected_because(reasons.insufficient_stock(pieces))
@@ -204,7 +219,10 @@ def manager_orders_mistaken_report(context: Context, mistake: tuple[int, str]) -
     context.world.things.put(reports.request_report(context.world, *mistake))
 
 
-@then("the report is finished with the right figures within {limit:Duration}")
+@then(
+    "the report is finished with the right numbers within {limit:Duration}",
+    formerly="the report is finished with the right figures within {limit:Duration}",
+)
 def report_is_finished(context: Context, limit: Duration) -> None:
     """The report matches the stored data of the scenario's product, has no duplicate lines, and adds up."""
     reports.require_completed(context.world, limit)
@@ -246,8 +264,11 @@ def only_one_service_is_broken(context: Context, service: str) -> None:
 
 
 @when(
-    "customers open known and unknown products, and send good, faulty and too large orders",
-    formerly="customers look at goods, mistype, and buy what is there and what is not",
+    "customers open pages and place orders, some valid and some invalid",
+    formerly=[
+        "customers open known and unknown products, and send good, faulty and too large orders",
+        "customers look at goods, mistype, and buy what is there and what is not",
+    ],
 )
 def customers_send_mixed_requests(context: Context) -> None:
     """Send valid and invalid page requests and orders until the product sells out, reading the gateway's metrics."""

@@ -25,7 +25,7 @@ def mistakes_are_tried(context: Context, somebody_tries: Callable[[World, Any], 
     context.world.things.put(somebody_tries(context.world, context.table))
 
 
-@then("it is refused because {reason:Reason}")
+@then("the request is refused because {reason:Reason}", formerly="it is refused because {reason:Reason}")
 @then("the last request is refused because {reason:Reason}")
 @then("each of these requests is refused because {reason:Reason}")
 def it_is_refused(context: Context, reason: str) -> None:

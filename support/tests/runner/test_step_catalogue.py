@@ -60,7 +60,7 @@ def test_only_matching_fault_targets_are_listed() -> None:
 def test_the_name_of_a_folder_shows_what_its_features_use() -> None:
     command = [sys.executable, "-m", "holdfast.cli", "steps", "--profile", "persys-cloud"]
     told = subprocess.run(command, cwd=project_dir(), capture_output=True, text=True, check=True).stdout
-    assert "Then it is refused because" in told  # which is said of every system
+    assert "Then the request is refused because" in told  # which is said of every system
     assert "features/jewelry-shop/" not in told
 
 

@@ -5,7 +5,7 @@ Feature: Attempts that must not succeed are seen when they do
 
   Scenario Outline: The wrong password
     Given a shop whose "wrong password" is "<state>"
-    Then it is refused because the name or password is wrong
+    Then the request is refused because the name or password is wrong
 
     Examples:
       | state  |
@@ -23,7 +23,7 @@ Feature: Attempts that must not succeed are seen when they do
 
   Scenario Outline: The ring of another shop
     Given a shop whose "ring of another shop" is "<state>"
-    Then it is refused because the shop has no such ring
+    Then the request is refused because the shop has no such ring
 
     Examples:
       | state  |
@@ -41,7 +41,7 @@ Feature: Attempts that must not succeed are seen when they do
 
   Scenario Outline: The branch of another shop
     Given a shop whose "branch of another shop" is "<state>"
-    Then it is refused because it contains a mistake
+    Then the request is refused because it contains a mistake
 
     Examples:
       | state  |
@@ -59,7 +59,7 @@ Feature: Attempts that must not succeed are seen when they do
 
   Scenario Outline: The sale with a mistake
     Given a shop whose "sale with a mistake" is "<state>"
-    Then it is refused because it contains a mistake
+    Then the request is refused because it contains a mistake
 
     Examples:
       | state  |
@@ -86,7 +86,7 @@ Feature: Attempts that must not succeed are seen when they do
 
   Scenario Outline: The sales of a suspended shop
     Given a shop whose "sales of a suspended shop" is "<state>"
-    Then it is refused because the shop is suspended
+    Then the request is refused because the shop is suspended
 
     Examples:
       | state  |
@@ -95,7 +95,7 @@ Feature: Attempts that must not succeed are seen when they do
 
   Scenario Outline: The looks of a suspended shop
     Given a shop whose "looks of a suspended shop" is "<state>"
-    Then it is refused because the shop is suspended
+    Then the request is refused because the shop is suspended
 
     Examples:
       | state  |

@@ -76,7 +76,7 @@ Feature: Sentences about background work can fail
 
   Scenario Outline: The age of the gold price
     Given a shop whose "age of the gold price" is "<state>"
-    Then the gold price is at most 20 seconds old from then on
+    Then the gold price never gets older than 20 seconds
 
     Examples:
       | state  |
@@ -85,7 +85,7 @@ Feature: Sentences about background work can fail
 
   Scenario Outline: The periods of the gold price
     Given a shop whose "periods of the gold price" is "<state>"
-    Then a new gold price comes exactly once every 10 seconds
+    Then the gold price is updated exactly once every 10 seconds
 
     Examples:
       | state  |
@@ -103,7 +103,7 @@ Feature: Sentences about background work can fail
 
   Scenario Outline: The periods without a scheduler
     Given a shop whose "periods without a scheduler" is "<state>"
-    Then at most 2 new gold prices are missing
+    Then at most 2 updates of the gold price were missed
 
     Examples:
       | state  |
@@ -130,7 +130,7 @@ Feature: Sentences about background work can fail
 
   Scenario Outline: The work of the others
     Given a shop whose "work of the others" is "<state>"
-    Then the other workers went on without losing a valuation
+    Then the other workers continued without losing a valuation
 
     Examples:
       | state  |
@@ -139,7 +139,7 @@ Feature: Sentences about background work can fail
 
   Scenario Outline: The valuations meanwhile
     Given a shop whose "valuations meanwhile" is "<state>"
-    Then the other workers went on without losing a valuation
+    Then the other workers continued without losing a valuation
 
     Examples:
       | state  |

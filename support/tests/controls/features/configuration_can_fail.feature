@@ -5,7 +5,7 @@ Feature: Every sentence about limits and settings can fail
 
   Scenario Outline: The refused program
     Given a shop whose "refused program" is "<state>"
-    Then it is refused because it needs too much
+    Then the request is refused because it needs too much
 
     Examples:
       | state  |
@@ -14,7 +14,7 @@ Feature: Every sentence about limits and settings can fail
 
   Scenario Outline: The limit named in a refusal
     Given a shop whose "limit named in a refusal" is "<state>"
-    Then it is refused because it needs too much
+    Then the request is refused because it needs too much
 
     Examples:
       | state  |

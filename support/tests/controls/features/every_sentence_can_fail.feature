@@ -5,7 +5,7 @@ Feature: Every sentence can fail
 
   Scenario Outline: The parked basket
     Given a shop whose "parked basket" is "<state>"
-    Then the basket is found on the leading cache server
+    Then the basket is stored on the primary cache server
 
     Examples:
       | state  |
@@ -14,7 +14,7 @@ Feature: Every sentence can fail
 
   Scenario Outline: The copies of a sale
     Given a shop whose "copies of a sale" is "<state>"
-    Then the sale is on both copies within 2 seconds
+    Then the sale is on both replicas within 2 seconds
 
     Examples:
       | state  |
@@ -32,7 +32,7 @@ Feature: Every sentence can fail
 
   Scenario Outline: The instances that follow
     Given a shop whose "instances that follow" is "<state>"
-    Then every part of the shop uses the new leader within 10 seconds
+    Then every part of the shop uses the new primary within 10 seconds
 
     Examples:
       | state  |

@@ -5,7 +5,7 @@ Feature: Every sentence about growth can fail
 
   Scenario Outline: The sight of the autoscaler
     Given a shop whose "sight of the autoscaler" is "<state>"
-    Then it is known how busy every instance was in the last 60 seconds
+    Then the CPU and memory metrics of every pod are at most 60 seconds old
 
     Examples:
       | state  |

@@ -77,7 +77,7 @@ Feature: Every sentence about health can fail
 
   Scenario Outline: The counters of the traffic
     Given a shop whose "counters of the traffic" is "<state>"
-    Then all of this is counted exactly once
+    Then the metrics count every request exactly once
 
     Examples:
       | state  |
@@ -86,7 +86,7 @@ Feature: Every sentence about health can fail
 
   Scenario Outline: The counters that only rise
     Given a shop whose "counters that only rise" is "<state>"
-    Then no count ever goes down
+    Then no counter in the metrics ever goes down
 
     Examples:
       | state  |
@@ -95,7 +95,7 @@ Feature: Every sentence about health can fail
 
   Scenario Outline: The known use
     Given a shop whose "known use" is "<state>"
-    Then it is known how busy every instance was in the last 60 seconds
+    Then the CPU and memory metrics of every pod are at most 60 seconds old
 
     Examples:
       | state  |
@@ -104,7 +104,7 @@ Feature: Every sentence about health can fail
 
   Scenario Outline: The age of the known use
     Given a shop whose "age of the known use" is "<state>"
-    Then it is known how busy every instance was in the last 60 seconds
+    Then the CPU and memory metrics of every pod are at most 60 seconds old
 
     Examples:
       | state  |
@@ -122,7 +122,7 @@ Feature: Every sentence about health can fail
 
   Scenario Outline: The lines in the logs
     Given a shop whose "lines in the logs" is "<state>"
-    Then every line in the logs says when, where and what
+    Then every log line says what happened, when and where
 
     Examples:
       | state  |

@@ -14,7 +14,7 @@ Feature: Sentences about the online store can fail
 
   Scenario Outline: The page without a price
     Given a shop whose "page without a price" is "<state>"
-    Then the right stock is shown, and the other figure is marked as missing
+    Then the right stock is shown, and the other value is marked as missing
 
     Examples:
       | state  |
@@ -32,7 +32,7 @@ Feature: Sentences about the online store can fail
 
   Scenario Outline: The order for too much
     Given a shop whose "order for too much" is "<state>"
-    Then it is refused because only 10 pieces are left
+    Then the order is refused because only 10 pieces are left
 
     Examples:
       | state  |
@@ -50,7 +50,7 @@ Feature: Sentences about the online store can fail
 
   Scenario Outline: The finished report
     Given a shop whose "finished report" is "<state>"
-    Then the report is finished with the right figures within 60 seconds
+    Then the report is finished with the right numbers within 60 seconds
 
     Examples:
       | state  |
@@ -86,7 +86,7 @@ Feature: Sentences about the online store can fail
 
   Scenario Outline: The numbers that come back
     Given a shop whose "numbers that come back" is "<state>"
-    Then every answer has the number of its request
+    Then every answer has the ID of its request
 
     Examples:
       | state  |
@@ -95,7 +95,7 @@ Feature: Sentences about the online store can fail
 
   Scenario Outline: The numbers that are new
     Given a shop whose "numbers that are new" is "<state>"
-    Then every answer has a new number
+    Then every answer has a new request ID
 
     Examples:
       | state  |
@@ -104,7 +104,7 @@ Feature: Sentences about the online store can fail
 
   Scenario Outline: The logs without the old number
     Given a shop whose "logs without the old number" is "<state>"
-    Then the old number is in no log
+    Then no log contains the invalid request ID
 
     Examples:
       | state  |
@@ -149,7 +149,7 @@ Feature: Sentences about the online store can fail
 
   Scenario Outline: The order for more than the stock
     Given a shop whose "order for more than the stock" is "<state>"
-    Then it is refused, and the customer is told how many pieces are left
+    Then the order is refused, and the customer is told how many pieces are left
 
     Examples:
       | state  |
@@ -194,7 +194,7 @@ Feature: Sentences about the online store can fail
 
   Scenario Outline: The number in logs of any format
     Given a shop whose "number in logs of any format" is "<state>"
-    Then support finds that number in the logs of the gateway and of both services
+    Then the request ID is in the logs of the gateway and of both services
 
     Examples:
       | state  |

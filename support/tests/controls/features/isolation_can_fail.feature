@@ -5,7 +5,7 @@ Feature: Sentences about shops beside each other can fail
 
   Scenario Outline: The sights of the shops
     Given a shop whose "sights of the shops" is "<state>"
-    Then each shop sees only what is its own
+    Then each shop sees only its own data
 
     Examples:
       | state  |
@@ -14,7 +14,7 @@ Feature: Sentences about shops beside each other can fail
 
   Scenario Outline: The access rules of the database
     Given a shop whose "access rules of the database" is "<state>"
-    Then everything that belongs to a shop is protected from the others
+    Then the database protects the data of each shop from all other shops
 
     Examples:
       | state  |
@@ -23,7 +23,7 @@ Feature: Sentences about shops beside each other can fail
 
   Scenario Outline: The people at work
     Given a shop whose "people at work" is "<state>"
-    Then the people of "Goldregen" can go on working
+    Then the staff of "Goldregen" can work as usual
 
     Examples:
       | state  |
@@ -32,7 +32,7 @@ Feature: Sentences about shops beside each other can fail
 
   Scenario Outline: The sales of the people at work
     Given a shop whose "sales of the people at work" is "<state>"
-    Then the people of "Goldregen" can go on working
+    Then the staff of "Goldregen" can work as usual
 
     Examples:
       | state  |
@@ -41,7 +41,7 @@ Feature: Sentences about shops beside each other can fail
 
   Scenario Outline: The refusals of two shops
     Given a shop whose "refusals of two shops" is "<state>"
-    Then each shop sees only what is its own
+    Then each shop sees only its own data
 
     Examples:
       | state  |
@@ -50,7 +50,7 @@ Feature: Sentences about shops beside each other can fail
 
   Scenario Outline: The answers of two shops
     Given a shop whose "answers of two shops" is "<state>"
-    Then each shop sees only what is its own
+    Then each shop sees only its own data
 
     Examples:
       | state  |

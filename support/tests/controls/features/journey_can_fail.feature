@@ -32,7 +32,7 @@ Feature: Sentences about shops, their sales and their customers can fail
 
   Scenario Outline: The sight of the owner
     Given a shop whose "sight of the owner" is "<state>"
-    Then its owner sees exactly one branch and one till
+    Then the owner sees exactly one branch and one till
 
     Examples:
       | state  |
@@ -50,7 +50,7 @@ Feature: Sentences about shops, their sales and their customers can fail
 
   Scenario Outline: The search of a colleague
     Given a shop whose "search of a colleague" is "<state>"
-    Then the salesperson finds it within 2 seconds
+    Then the salesperson finds the ring within 2 seconds
 
     Examples:
       | state  |
@@ -97,7 +97,7 @@ Feature: Sentences about shops, their sales and their customers can fail
 
   Scenario Outline: The working day
     Given a shop whose "working day" is "<state>"
-    Then all of this succeeds within 30 seconds
+    Then the whole journey succeeds within 30 seconds
 
     Examples:
       | state  |
@@ -169,7 +169,7 @@ Feature: Sentences about shops, their sales and their customers can fail
 
   Scenario Outline: The refusals of a rush
     Given a shop whose "refusals of a rush" is "<state>"
-    Then everybody else is told that too few are left
+    Then the other sales are refused because too little is in stock
 
     Examples:
       | state  |

@@ -140,7 +140,7 @@ Feature: Every sentence about recovery can fail
 
   Scenario Outline: The health without a database
     Given a shop whose "health without a database" is "<state>"
-    Then every instance reports within 12 seconds that the database is missing
+    Then every pod reports within 12 seconds that the database is unavailable
 
     Examples:
       | state  |
@@ -149,7 +149,7 @@ Feature: Every sentence about recovery can fail
 
   Scenario Outline: The life without a database
     Given a shop whose "life without a database" is "<state>"
-    Then every instance reports within 12 seconds that the database is missing
+    Then every pod reports within 12 seconds that the database is unavailable
 
     Examples:
       | state  |

@@ -5,7 +5,7 @@ Feature: Sentences about refusals and about what is stored can fail
 
   Scenario Outline: The refusal because <reason>
     Given a shop whose "refusal because <reason>" is "<state>"
-    Then it is refused because <reason>
+    Then the request is refused because <reason>
 
     Examples:
       | state  | reason                          |

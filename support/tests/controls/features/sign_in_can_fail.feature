@@ -4,7 +4,7 @@ Feature: Sentences about sign-ins can fail
 
   Scenario Outline: The sign-ins everywhere
     Given a shop whose "sign-ins everywhere" is "<state>"
-    Then each of these sign-ins is valid at every instance
+    Then each of these sign-ins is valid at every pod
 
     Examples:
       | state  |
