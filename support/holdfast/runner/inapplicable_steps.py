@@ -10,6 +10,7 @@ from itertools import product
 from pathlib import Path
 from typing import Any
 
+from behave.model import Step
 from behave.step_registry import StepRegistry
 
 from holdfast.journeys import step_text, validation
@@ -21,7 +22,7 @@ from holdfast.profiles.systems import SYSTEMS, systems_in
 from holdfast.report.labels import system_of
 from holdfast.runner import vocabulary
 from holdfast.runner.feature_targets import ANY_STORE, runs_for
-from holdfast.runner.own_steps import registry
+from holdfast.runner.own_steps import meaning_of, registry
 from holdfast.runner.step_faults import undeclared_fault_errors
 from holdfast.runner.tags import needs
 from holdfast.runner.vocabulary import StepScope
@@ -74,7 +75,7 @@ def _find_journey_errors(scenario: Any, targets: Sequence[_Target], step_registr
         actions = (action for action in step_registry.steps[step.step_type] if ":SiteAction}" in action.pattern)
         match = next(filter(None, (action.match(step.name) for action in actions)), None)
         if not match:
-            other_steps.append(step)
+            other_steps.append(Step(step.filename, step.line, step.keyword, step.step_type, meaning_of(step)))
         elif ":SiteAction}" in definition.pattern:
             action_steps.append((step, match))
         elif not vocabulary.owners_of(definition.location.filename):  # a system's steps may overlap with its actions
@@ -177,7 +178,7 @@ class _StepChecker:
             return f"is a step of {KINDS[key].title}, which {target.title} does not have. {_missing_part_hint(target)}"
         is_general = owners == []
         vocabulary.prefer_systems(systems_in(candidates))
-        arguments = definition.match(step.name).arguments or ()
+        arguments = definition.match(meaning_of(step)).arguments or ()
         for argument in arguments:
             type_name, word = types.get(argument.name, ""), argument.original
             word_owners = [name for name, lists in self._words.items() if word in lists.get(type_name, ())]
@@ -195,7 +196,7 @@ class _StepChecker:
         values = {argument.name: argument.value for argument in arguments}
         if isinstance(values.get("victim"), Victim) and (reason := _why_fault_unsupported(values)):
             return f"cannot be done: {reason}."
-        if is_general and (noun := target.find_missing_part(step.name)):
+        if is_general and (noun := target.find_missing_part(meaning_of(step))):
             return f"refers to the {noun}, which {target.title} does not have. {_missing_part_hint(target)}"
         return ""
 

@@ -3,10 +3,10 @@
 from __future__ import annotations
 
 import os
-from collections.abc import Callable
+from collections.abc import Callable, Iterable
 from functools import cache, partial
 from pathlib import Path
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from behave.matchers import make_step_matcher
 from behave.runner import the_step_registry
@@ -14,6 +14,12 @@ from behave.step_registry import AmbiguousStep, StepRegistry
 
 from holdfast.base.paths import shipped_dir
 from holdfast.runner.context_state import holdfast_values
+from holdfast.runner.reading.spelling import spelling_variants
+from holdfast.runner.wording.reading import Reading, is_journey
+
+if TYPE_CHECKING:  # slow to import
+    from holdfast.runner.wording.released import ReleasedWordings
+    from holdfast.runner.wording.translator import Translator
 
 # The one that behave's decorators fill and its runner reads. `behave.step_registry.registry` is replaced by an empty
 # one when a run starts.
@@ -24,11 +30,16 @@ class _OwnStepsFirst(StepRegistry):  # type: ignore[misc]
     """A registry in which a team's or plugin's step overrides a shipped step with the same wording.
 
     Shipped features always use the shipped step. A team's pattern that merely matches a shipped step as well loses, as
-    it does in behave, unless the step's victim has `yields` set.
+    it does in behave, unless that wording is new or its victim has `yields` set. Synonyms come last.
     """
+
+    # `vocabulary` sets these two when it has loaded the shipped steps.
+    translator: Translator | None = None
+    released: ReleasedWordings | None = None
 
     _cached_definitions: dict[str, list[Any]] | None = None  # the definitions for which `_match_cache` holds
     _match_cache: dict[tuple[str, str], Any]
+    _own_by_type: dict[str, list[Any]]
 
     def add_step_definition(self, keyword: str, step_text: str, func: Callable[..., None]) -> None:
         """Register a step. Raise AmbiguousStep for a conflict, unless it is between a shipped step and a team's."""
@@ -59,46 +70,132 @@ class _OwnStepsFirst(StepRegistry):  # type: ignore[misc]
                 definitions.append(definition)
 
     def find_step_definition(self, step: Any) -> Any:
-        """Return the definition that runs this step, or None."""
-        first = self._find_first_definition(step)
-        if first is None:
-            return None
-        in_shipped_feature = _is_in_shipped_folder("features", getattr(step, "filename", ""))
-        if in_shipped_feature and not _is_shipped(first):  # environment.py has imported the team's steps first
-            shipped = filter(_is_shipped, self.steps[step.step_type])
-            return next((definition for definition in shipped if definition.match(step.name)), first)
-        if in_shipped_feature or not _is_shipped(first):
-            return first
-        yields = any(getattr(argument.value, "yields", False) for argument in first.match(step.name).arguments or ())
-        definitions = (*self.steps[step.step_type], *self.steps["step"])
-        competing = (
-            candidate
-            for candidate in definitions
-            if (yields or _replaces(candidate, first)) and candidate.match(step.name)
-        )
-        return next((candidate for candidate in competing if not _is_shipped(candidate)), first)
+        """Return the definition that runs this step, or None if the step is undefined or ambiguous."""
+        readings = self.find_readings(step)
+        return readings[0].definition if len(readings) == 1 else None
 
-    def _find_first_definition(self, step: Any) -> Any:
-        """Return the first definition that matches a step, or None.
+    def find_readings(self, step: Any) -> list[Reading]:
+        """Return the meanings of a step: none if it is undefined, and several if it is ambiguous."""
+        first = self.find_first_definition(step)
+        exact = [Reading(first, step.name)] if first else []
+        in_shipped_feature = _is_in_shipped_folder("features", getattr(step, "filename", ""))
+        if first and _is_own(first) and in_shipped_feature:
+            shipped = _matching(shipped_definitions()[step.step_type], step.name)
+            return self._translate(step, shipped[:1], shipped=True) or exact
+        if first and not _is_shipped(first):
+            return exact
+        if not in_shipped_feature and (own := self._find_overriding(step, first)):
+            return [own]
+        return self._translate(step, exact, shipped=in_shipped_feature)
+
+    def _find_overriding(self, step: Any, shipped: Any) -> Reading | None:
+        """Return the team's step or action that runs in place of the matching `shipped` definition, or of none."""
+        definitions = self.own_definitions(step.step_type)
+        candidates: list[Reading] = []
+        for spelling in dict.fromkeys([step.name, *spelling_variants(step.name)]):
+            candidates += _matching(definitions, spelling)
+        if not candidates:
+            return None
+        if shipped is None or self.is_new(Reading(shipped, step.name)):
+            return candidates[0]
+        yields = any(getattr(value, "yields", False) for value in Reading(shipped, step.name).values.values())
+        for candidate in candidates:
+            is_teams_step = candidate.text == step.name and not _is_shipped(candidate.definition)
+            if is_teams_step and (yields or _replaces(candidate.definition, shipped)):
+                return candidate
+        return None
+
+    def _translate(self, step: Any, exact: list[Reading], *, shipped: bool) -> list[Reading]:
+        """Return a step's exact reading if it has one that can run, and otherwise what its synonyms mean."""
+        if self.translator is None or (exact and exact[0].is_supported()):
+            return exact
+        return self.translator.readings(step.step_type, step.name, shipped=shipped) or exact
+
+    def is_new(self, reading: Reading) -> bool:
+        """Return whether a reading has a shipped wording that earlier releases did not accept."""
+        return self.released is not None and not _is_own(reading.definition) and reading not in self.released
+
+    def own_definitions(self, step_type: str) -> list[Any]:
+        """Return the definitions of teams, plugins and journey actions that a step of this type can match."""
+        self._drop_stale_caches()
+        if step_type not in self._own_by_type:
+            self._own_by_type[step_type] = list(filter(_is_own, [*self.steps[step_type], *self.steps["step"]]))
+        return self._own_by_type[step_type]
+
+    def find_first_definition(self, step: Any) -> Any:
+        """Return the first definition that matches a step as it stands, or None.
 
         The result is cached, because behave tries hundreds of patterns and every pre-run check repeats the search.
         """
-        if self._cached_definitions != self.steps:
-            self._cached_definitions = {kind: [*definitions] for kind, definitions in self.steps.items()}
-            self._match_cache = {}
+        self._drop_stale_caches()
         if (key := (step.step_type, step.name)) not in self._match_cache:
             self._match_cache[key] = super().find_step_definition(step)
         return self._match_cache[key]
 
+    def _drop_stale_caches(self) -> None:
+        """Empty the caches if a definition has been added or removed."""
+        if self._cached_definitions != self.steps:
+            self._cached_definitions = {kind: [*definitions] for kind, definitions in self.steps.items()}
+            self._match_cache = {}
+            self._own_by_type = {}
+
+    def clear(self) -> None:
+        """Forget all definitions, and their synonyms."""
+        super().clear()
+        self.translator = self.released = None
+
     def find_match(self, step: Any) -> Any:
         """Return behave's match for a step, with its function and arguments, or None if the step is undefined."""
-        definition = self.find_step_definition(step)
-        if definition is None:
+        readings = self.find_readings(step)
+        if len(readings) != 1:
             return None
-        match = definition.match(step.name)
-        if getattr(definition.func, "holdfast_step", False):  # declared with holdfast's decorators
+        match = readings[0].match_for(step.name)
+        if getattr(match.func, "holdfast_step", False):  # declared with holdfast's decorators
             match.run = partial(_run_with_holdfast_values, match.run)
         return match
+
+
+def readings_of(step: Any, step_registry: StepRegistry = registry) -> list[Reading]:
+    """Return the meanings of a step: none if it is undefined, and several if it is ambiguous."""
+    if isinstance(step_registry, _OwnStepsFirst):
+        return step_registry.find_readings(step)
+    definition = step_registry.find_step_definition(step)
+    return [Reading(definition, step.name)] if definition else []
+
+
+def meaning_of(step: Any) -> str:
+    """Return a step's text with its synonyms translated, as its definition matches it."""
+    readings = readings_of(step)
+    return readings[0].text if len(readings) == 1 else str(step.name)
+
+
+def is_defined_without_new_wordings(step: Any, step_registry: StepRegistry) -> bool:
+    """Return whether a step, exactly as it stands, is a team's own or has a released wording."""
+    if not isinstance(step_registry, _OwnStepsFirst):
+        return step_registry.find_step_definition(step) is not None
+    first = step_registry.find_first_definition(step)
+    if first is None:
+        return False
+    is_new = step_registry.is_new(Reading(first, step.name))
+    return not is_new or bool(_matching(step_registry.own_definitions(step.step_type), step.name))
+
+
+def shipped_definitions() -> dict[str, list[Any]]:
+    """Return holdfast's own step definitions by step type, without those that perform a profile's actions."""
+    return {
+        step_type: [definition for definition in definitions if not _is_own(definition)]
+        for step_type, definitions in registry.steps.items()
+    }
+
+
+def _matching(definitions: Iterable[Any], text: str) -> list[Reading]:
+    """Return a reading for each of these definitions that matches a text."""
+    return [Reading(definition, text) for definition in definitions if definition.match(text)]
+
+
+def _is_own(definition: Any) -> bool:
+    """Return whether a team or a plugin chose a definition's words, in a step file or as a profile's action."""
+    return is_journey(definition) or not _is_shipped(definition)
 
 
 def _replaces(definition: Any, shipped: Any) -> bool:

@@ -37,11 +37,13 @@ from holdfast.failover import step_vocabulary
 from holdfast.failover.store import KINDS
 from holdfast.journeys import step_text
 from holdfast.profiles import GENERAL_FOLDERS, Profile, known_profiles, load_profile, profile_names
-from holdfast.profiles.stores import QUEUE, nouns_of
+from holdfast.profiles.stores import CACHE, QUEUE, nouns_of
 from holdfast.profiles.systems import SYSTEMS, System, Words, resolved, systems_in
 from holdfast.report.labels import system_of
-from holdfast.runner.own_steps import prefer_own_steps, registry
+from holdfast.runner.own_steps import prefer_own_steps, registry, shipped_definitions
 from holdfast.runner.step_matchers import parse_matcher, team_types_kept
+from holdfast.runner.wording.released import ReleasedWordings
+from holdfast.runner.wording.translator import Translator
 from holdfast.scenario import incident
 from holdfast.scenario.injection import disturbances
 from holdfast.scenario.injection.victim import Victim, merge_victims
@@ -76,6 +78,7 @@ class StepScope:
     systems: Sequence[System]
     stores: Iterable[str] = ()  # names of stores in addition to those in the profiles
     folders: Iterable[str] = ()  # feature folders; one that is named after a kind of store brings that kind in
+    chosen_profiles: Sequence[Profile] = ()  # those of `profiles` that the user has selected
 
     @property
     def kinds(self) -> list[str]:
@@ -116,7 +119,8 @@ def scope_of(folders: Iterable[str], chosen: Iterable[str] = ()) -> StepScope:
         promised_folders.extend(profile.promises)
     systems = systems_in([*promised_folders, *folders])
     shipped_profiles = load_valid_profiles(system.name for system in systems if system.name in known_profiles())
-    return with_nouns(StepScope([*shipped_profiles.values(), *profiles], systems, folders=folders))
+    all_profiles = [*shipped_profiles.values(), *profiles]
+    return with_nouns(StepScope(all_profiles, systems, folders=folders, chosen_profiles=list(profiles)))
 
 
 def load_valid_profiles(names: Iterable[str]) -> dict[str, Profile]:
@@ -186,6 +190,25 @@ def _load(scope: StepScope) -> None:
                 behave.register_type(**resolved(system.types))
             exec_file(str(file), dict(step_globals))
             behave.use_default_step_matcher()
+    registry.translator = Translator(shipped_definitions(), scope.chosen_profiles or scope.profiles)
+    registry.released = _released_wordings(scope)
+
+
+def _released_wordings(scope: StepScope) -> ReleasedWordings:
+    """Return the wordings that earlier releases accepted in this scope."""
+    plugins: list[Words] = []
+    for system in scope.systems:
+        if not is_example(system):
+            plugins += [resolved(system.words), resolved(system.former_words), _victim_words(resolved(system.victims))]
+    for key in scope.kinds:
+        if not KINDS.package_of(key).startswith("holdfast."):
+            plugins += [KINDS[key].words, _victim_words(KINDS[key].victims)]
+    names = {
+        "<name>": list(_parts(scope)),
+        "<noun>": [noun for noun in scope.nouns if noun != CACHE],  # a cache had fewer faults, which are listed apart
+        "<service>": _proxied_services(scope),
+    }
+    return ReleasedWordings(names, set().union(*_merge_words(*plugins).values()))
 
 
 def _step_files(scope: StepScope) -> dict[Path, list[str]]:
@@ -271,7 +294,7 @@ def temporary_scope(scope: StepScope) -> Iterator[None]:
     """Replace behave's steps and words by those of this scope for a `with` block."""
     saved_scope = _STATE.scope
     saved_files = _STATE.systems_by_file
-    saved_steps = registry.steps
+    saved_registry = dict(vars(registry))
     saved_types = dict(ParseMatcher.TYPE_REGISTRY)
     registry.clear()
     try:
@@ -280,7 +303,8 @@ def temporary_scope(scope: StepScope) -> Iterator[None]:
     finally:
         _STATE.scope = saved_scope
         _STATE.systems_by_file = saved_files
-        registry.steps = saved_steps
+        vars(registry).clear()
+        vars(registry).update(saved_registry)
         ParseMatcher.TYPE_REGISTRY.update(saved_types)
 
 
@@ -512,11 +536,16 @@ def _general_victims(scope: StepScope, kinds: Iterable[str]) -> list[Victim]:
     if not has_queue:
         victims = [replace(victim, yields=True) if QUEUE in victim.name.split() else victim for victim in victims]
 
+    return [*victims, *proxy_faults.victims(_proxied_services(scope))]
+
+
+def _proxied_services(scope: StepScope) -> list[str]:
+    """Return the services whose calls can go through the fault proxy."""
     proxied_services: set[str] = set()
     for profile in scope.profiles:
         if profile.fault_proxy:
             proxied_services.update(profile.fault_proxy.routes)
-    return [*victims, *proxy_faults.victims(sorted(proxied_services))]
+    return sorted(proxied_services)
 
 
 def _victim_words(victims: Sequence[Victim]) -> Words:

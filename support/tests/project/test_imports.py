@@ -45,6 +45,8 @@ _SHARED = ("common", "setups")  # folders beside the examples
 _EXAMPLE_WORDS = ("jewelry", "persys", "shops?", "sales?")  # beside their names and the ids of their promises
 
 _OLD_NAMES = "holdfast/commands/upgrade/"  # tables of earlier releases: may name stores and examples
+# The step texts of earlier releases, and the words that people use for any website, such as "the shop".
+_WORDINGS = ("holdfast/runner/wording/released.yaml", "holdfast/runner/wording/synonyms.yaml")
 _FOR_MANAGERS = "holdfast/plugin/postgres.py"
 # File -> why its code may name a store or manager outside that one's folder.
 _MAY_NAME_STORES = {
@@ -249,7 +251,7 @@ def named_examples(files: Files) -> Iterator[str]:
     words = re.compile(rf"\b({'|'.join([*map(_words, _examples(files)), *_EXAMPLE_WORDS])})\b")
     promises = re.compile(rf"\b(?:{'|'.join(ids)})-(?:[A-Z]-)?\d+")
     for path, text in _below(files, "holdfast/", "").items():
-        if not path.startswith(_OLD_NAMES):
+        if not path.startswith((_OLD_NAMES, *_WORDINGS)):
             yield from (f"{path} names {word}" for word in {*words.findall(_words(text)), *promises.findall(text)})
 
 

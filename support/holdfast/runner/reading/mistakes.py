@@ -12,6 +12,7 @@ from behave.model import Step
 from behave.step_registry import StepRegistry
 
 from holdfast.base.errors import ExitCode, Refusal
+from holdfast.runner.own_steps import is_defined_without_new_wordings
 from holdfast.runner.reading.spelling import normalize_units, spelling_variants
 
 _MAX_LISTED = 10  # mistakes in one refusal
@@ -125,8 +126,12 @@ def _not_run_message(element: Any, line: int, text: str) -> str:
 
 
 def _is_step(text: str, step_registry: StepRegistry) -> bool:
-    """Return whether a text matches any Given, When or Then definition."""
-    return bool(text) and any(step_registry.find_step_definition(Step("", 0, kind, kind, text)) for kind in _STEP_TYPES)
+    """Return whether a text matches any Given, When or Then definition.
+
+    Synonyms and new wordings do not count, because a description may well say "No data is lost".
+    """
+    steps = (Step("", 0, kind, kind, text) for kind in _STEP_TYPES)
+    return bool(text) and any(is_defined_without_new_wordings(step, step_registry) for step in steps)
 
 
 def _empty_scenario_errors(scenario: Any) -> Iterator[str]:

@@ -35,9 +35,11 @@ def spelling_variants(step_name: str) -> list[str]:
 
 def normalize_undefined_steps(scenarios: Iterable[Any], step_registry: StepRegistry) -> None:
     """Change the text of each undefined step to a normalised spelling that has a definition, if there is one."""
+    # holdfast's registry also knows synonyms. A step that needs them keeps the words of its author.
+    find_exact = getattr(step_registry, "find_first_definition", step_registry.find_step_definition)
     for step in chain.from_iterable(scenario.all_steps for scenario in scenarios):
-        if step_registry.find_step_definition(step) is None:
+        if find_exact(step) is None:
             for spelling in (*spelling_variants(step.name), step.name):
                 step.name = spelling
-                if step_registry.find_step_definition(step):
+                if find_exact(step):
                     break
