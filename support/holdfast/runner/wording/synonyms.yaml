@@ -51,3 +51,4 @@ words:
   is silent: [does not respond]
   writing: [saving data]
   copier: [sync service]
+  a copy of the cache: [a former primary of the cache]
