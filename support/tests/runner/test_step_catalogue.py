@@ -67,7 +67,7 @@ def test_the_name_of_a_folder_shows_what_its_features_use() -> None:
 @pytest.mark.parametrize(
     ("system", "own", "foreign"),
     [
-        ("bud-stack", {"simulator", "no key opens that model"}, {"copier", "the shop is suspended"}),
+        ("bud-stack", {"simulator", "the key is not valid"}, {"copier", "the shop is suspended"}),
         ("svetu", {"copier", "a forged sign-in"}, {"simulator", "an expired certificate"}),
     ],
 )
