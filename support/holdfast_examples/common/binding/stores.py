@@ -58,3 +58,8 @@ def sql_client(system: Installation, user: str, password: str, database: str) ->
 def primary_writer(system: Installation, ledger: str) -> DirectProbeSpec:
     """Return a probe that writes to holdfast's own table on the primary, on a new connection each time."""
     return direct_probe(system, DIRECT, postgres(system).leader_address, ledger)
+
+
+def inspect_tables(system: Installation) -> tables.TableCheck:
+    """Check the tables and foreign keys of every database for which the profile lists some."""
+    return tables.check_required_tables(system)
