@@ -4,8 +4,9 @@ from __future__ import annotations
 
 from holdfast.base.expect import expect
 from holdfast.checks import load_ramp
-from holdfast.checks.autoscaler import load_peak, manual_scaling
+from holdfast.checks.autoscaler import autoscaler, load_peak, manual_scaling
 from holdfast.checks.full_recovery import WEBSITE
+from holdfast.checks.inspections import assert_no_differences, inspect_system
 from holdfast.faults import means
 from holdfast.faults.guards import MAX_FAULT_DURATION_S
 from holdfast.runner.grammar import given, then, when
@@ -14,8 +15,11 @@ from holdfast.scenario.injection.hits import calls_to
 from holdfast.scenario.world import BehaveContext
 
 
-@given("the application runs with as few instances as agreed")
-@given("the website runs with as few instances as agreed")
+@given(
+    "the application runs with its minimum number of pods",
+    formerly="the application runs with as few instances as agreed",
+)
+@given("the website runs with its minimum number of pods", formerly="the website runs with as few instances as agreed")
 def application_has_smallest_size(context: BehaveContext) -> None:
     """Check that the autoscaled workload runs its minimum number of pods, all ready. Prepare a later load spike."""
     load_peak.prepare(context.world)
@@ -33,20 +37,29 @@ def number_of_customers_grows(context: BehaveContext, number: int) -> None:
     context.world.things.put(load_ramp.ramp_up(context.world, number))
 
 
-@then("the number of instances is as agreed again within {limit:Duration}")
+@then(
+    "the number of pods is back between its minimum and maximum within {limit:Duration}",
+    formerly="the number of instances is as agreed again within {limit:Duration}",
+)
 def size_is_corrected(context: BehaveContext, limit: Duration) -> None:
     """The replica count returns to between its minimum and maximum without manual action."""
     manual_scaling.assert_hpa_corrects(context.world, limit)
 
 
-@then("enough instances serve them within {limit:Duration}")
+@then(
+    "enough pods serve the customers within {limit:Duration}",
+    formerly="enough instances serve them within {limit:Duration}",
+)
 def application_has_grown(context: BehaveContext, limit: Duration) -> None:
     """The workload scales up as far as the load needs, within its maximum, and the new pods receive traffic."""
     growth = load_peak.evaluate_scale_up(context.world)
     expect(growth, load_peak.scaled_up_within(limit), "The application did not scale up with the load")
 
 
-@then("the extra instances are stopped within {limit:Duration} after the rush")
+@then(
+    "the extra pods are stopped within {limit:Duration} after the rush",
+    formerly="the extra instances are stopped within {limit:Duration} after the rush",
+)
 def extra_instances_are_stopped(context: BehaveContext, limit: Duration) -> None:
     """The workload scales down to its minimum in time and stays there, without going lower or rising again."""
     load_peak.assert_scaled_down(context.world, limit)
@@ -55,3 +68,9 @@ def extra_instances_are_stopped(context: BehaveContext, limit: Duration) -> None
         load_peak.stays_at_min_replicas(),
         "The number of instances did not stay at the minimum after the load spike",
     )
+
+
+@then("the autoscaler has the minimum, maximum and target load that the profile lists")
+def autoscaler_matches_profile(context: BehaveContext) -> None:
+    """The HorizontalPodAutoscaler has the profile's settings, and scales by no other metric."""
+    assert_no_differences(inspect_system(context.world, autoscaler.HpaRules, autoscaler.read_rules))

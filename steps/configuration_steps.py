@@ -5,26 +5,27 @@ from __future__ import annotations
 from decimal import Decimal
 
 from holdfast.base.expect import expect
-from holdfast.checks.configuration import secrecy, uses
+from holdfast.checks.configuration import configuration, secrecy, uses
+from holdfast.checks.inspections import assert_no_differences, inspect_system
 from holdfast.checks.quota import capacity, quota
 from holdfast.runner.grammar import then, when
 from holdfast.scenario.world import BehaveContext
 
 
-@when("a program that {demand:Demand} is started")
+@when("a pod that {demand:Demand} is started", formerly="a program that {demand:Demand} is started")
 def program_is_started(context: BehaveContext, demand: str) -> None:
     """Test the namespace's quota by trying to create a pod with these CPU and memory needs. The pod never runs."""
     context.world.things.put(quota.try_to_create_pod(context.world, demand))
 
 
-@then("nothing of it remains")
+@then("the refused pod does not exist", formerly="nothing of it remains")
 def nothing_of_it_remains(context: BehaveContext) -> None:
     """The attempt to create a pod that must be rejected has left no pod in the cluster."""
     attempt = context.world.things.get(quota.AdmissionAttempt)
     expect(attempt, quota.has_left_nothing(), "A pod that should have been rejected exists in the cluster")
 
 
-@then("it gets exactly the agreed share")
+@then("the pod gets the default CPU and memory that the profile lists", formerly="it gets exactly the agreed share")
 def program_gets_agreed_share(context: BehaveContext) -> None:
     """A pod that sets no resource requests or limits gets the defaults that the profile lists."""
     attempt = context.world.things.get(quota.AdmissionAttempt)
@@ -32,10 +33,13 @@ def program_gets_agreed_share(context: BehaveContext) -> None:
     expect(attempt, matcher, "A pod without resource settings did not get the default CPU and memory")
 
 
-@then("at least {share:Percent} of every resource is left")
+@then(
+    "at least {share:Percent} of every resource quota is left at the system's maximum size",
+    formerly="at least {share:Percent} of every resource is left",
+)
 def resources_are_left(context: BehaveContext, share: Decimal) -> None:
     """At the system's maximum size, this share of each quota (CPU, memory and others) is still free."""
-    need = context.world.things.get(capacity.ResourceNeed)
+    need = inspect_system(context.world, capacity.ResourceNeed, capacity.compute_peak_need)
     expect(
         need, capacity.leaves_headroom(share), "The resource quota leaves too little room for the system's maximum size"
     )
@@ -47,7 +51,21 @@ def no_secret_can_be_read(context: BehaveContext, place: str) -> None:
     secrecy.assert_no_secret_exposed(context.world, place)
 
 
-@then("every instance uses {what:Used}")
+@then("every pod uses {what:Used}", formerly="every instance uses {what:Used}")
 def every_instance_uses(context: BehaveContext, what: str) -> None:
     """Every running pod has the current settings, or gets its password from the expected source."""
     uses.assert_pods_use(context.world, what)
+
+
+@then("the CPU, memory and storage limits are those that the profile lists")
+def limits_match_profile(context: BehaveContext) -> None:
+    """The namespace's ResourceQuotas and LimitRanges are enforced, and no value is higher or lower."""
+    assert_no_differences(inspect_system(context.world, quota.ResourceQuota, quota.read_quota))
+
+
+@then("no required setting or password is missing, too short or a placeholder")
+def configuration_is_complete(context: BehaveContext) -> None:
+    """Every key of a ConfigMap or Secret that the profile lists has a real value."""
+    assert_no_differences(
+        inspect_system(context.world, configuration.StoredConfiguration, configuration.read_configuration)
+    )

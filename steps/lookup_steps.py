@@ -2,15 +2,18 @@
 
 from __future__ import annotations
 
-from holdfast.base.expect import expect
 from holdfast.checks.calls import backoff, call_counts, order, traces
-from holdfast.checks.inspections import LookUp
+from holdfast.checks.inspections import (
+    LookUp,
+    assert_no_differences,
+    store_with_primary,
+    store_with_servers,
+)
 from holdfast.failover import health_checks
 from holdfast.failover.external import store as external_store
-from holdfast.report.attach import attach_text
 from holdfast.runner.grammar import then, when
 from holdfast.runner.vocabulary import Duration
-from holdfast.scenario.inspections.results import Inspection, conforms_to_profile
+from holdfast.scenario.inspections.results import Inspection
 from holdfast.scenario.world import BehaveContext
 
 
@@ -24,9 +27,7 @@ def subject_is_looked_up(context: BehaveContext, subject: LookUp) -> None:
 @then("they are exactly as agreed")
 def they_are_as_agreed(context: BehaveContext) -> None:
     """The inspected objects match the profile: nothing is missing, different or extra."""
-    inspection = context.world.things.latest(Inspection)
-    attach_text("Observed state", str(inspection))
-    expect(inspection, conforms_to_profile(), inspection.mismatch_headline)
+    assert_no_differences(context.world.things.latest(Inspection))
 
 
 @then("every answer comes within {limit:Duration}")
@@ -71,50 +72,57 @@ def trace_shows_each_service(context: BehaveContext, limit: Duration) -> None:
     traces.assert_traced(context.world, limit)
 
 
-@then("there is exactly one leader")
-def there_is_one_leader(context: BehaveContext) -> None:
+@then("the {store:Store} has exactly one primary", formerly="there is exactly one leader")
+def there_is_one_leader(context: BehaveContext, store: str = "") -> None:
     """All members of the store, and all records of its leadership, name the same primary."""
-    health_checks.require_one_primary(context.world, context.world.things.get(health_checks.InspectedPrimary).store)
+    health_checks.require_one_primary(context.world, store_with_primary(context.world, store))
 
 
-@then("its address always leads to a server that takes changes")
-def address_leads_to_leader(context: BehaveContext) -> None:
+@then(
+    "the address of the {store:Store} always leads to its primary",
+    formerly="its address always leads to a server that takes changes",
+)
+def address_leads_to_leader(context: BehaveContext, store: str = "") -> None:
     """Each of several new connections to an external database or cache reaches a writable primary."""
-    external_store.require_primary_at_address(context.world.things.get(health_checks.InspectedPrimary).store)
+    external_store.require_primary_at_address(store_with_primary(context.world, store))
 
 
-@then("all others copy it")
-def all_others_copy_it(context: BehaveContext) -> None:
+@then("every replica of the {store:Store} follows the primary", formerly="all others copy it")
+def all_others_copy_it(context: BehaveContext, store: str = "") -> None:
     """No replica is missing or lagging, and the failover manager knows every member."""
-    health_checks.require_replicas_follow(context.world, context.world.things.get(health_checks.InspectedPrimary).store)
+    health_checks.require_replicas_follow(context.world, store_with_primary(context.world, store))
 
 
-@then("its loss would cost no confirmed data")
-def its_loss_costs_no_data(context: BehaveContext) -> None:
+@then(
+    "the {store:Store} is configured to keep all confirmed data when its primary fails",
+    formerly="its loss would cost no confirmed data",
+)
+def its_loss_costs_no_data(context: BehaveContext, store: str = "") -> None:
     """The settings ensure that every write which the primary confirms is also on a replica or on disk."""
-    health_checks.require_safe_settings(context.world, context.world.things.get(health_checks.InspectedPrimary).store)
+    health_checks.require_safe_settings(context.world, store_with_primary(context.world, store))
 
 
-@then("all of them are there and up to date")
-def servers_are_there(context: BehaveContext) -> None:
+@then("every server of the {store:Store} is running and up to date", formerly="all of them are there and up to date")
+def servers_are_there(context: BehaveContext, store: str = "") -> None:
     """No member of the store is missing, unresponsive or lagging."""
-    health_checks.require_all_members_healthy(
-        context.world, context.world.things.get(health_checks.InspectedMembers).store
-    )
+    health_checks.require_all_members_healthy(context.world, store_with_servers(context.world, store))
 
 
-@then("the loss of one of them would cost no confirmed data")
-def loss_of_one_costs_no_data(context: BehaveContext) -> None:
+@then(
+    "the {store:Store} is configured to keep all confirmed data when one server fails",
+    formerly="the loss of one of them would cost no confirmed data",
+)
+def loss_of_one_costs_no_data(context: BehaveContext, store: str = "") -> None:
     """The settings ensure that every confirmed write is on a second member, or on disk if there is only one."""
-    health_checks.require_safe_settings(
-        context.world, context.world.things.get(health_checks.InspectedMembers).store, "one server"
-    )
+    health_checks.require_safe_settings(context.world, store_with_servers(context.world, store), "one server")
 
 
-@then("{copies:Count} copies follow it")
-def copies_follow_it(context: BehaveContext, copies: int) -> None:
+@then(
+    "the {store:Store} has {copies:Count} replicas that follow the primary", formerly="{copies:Count} copies follow it"
+)
+def copies_follow_it(context: BehaveContext, copies: int, store: str = "") -> None:
     """This many replicas are in sync with the primary, so that each could take over."""
-    store = context.world.things.get(health_checks.InspectedPrimary).store
+    inspected = store_with_primary(context.world, store)
     timeout = context.suite.limits.at_rest
     matcher = health_checks.has_replica_count(copies)
-    context.world.eventually(store.leadership, matcher, timeout, "A replica is missing or lagging")
+    context.world.eventually(inspected.leadership, matcher, timeout, "A replica is missing or lagging")

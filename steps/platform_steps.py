@@ -5,6 +5,7 @@ from __future__ import annotations
 from holdfast.base.expect import expect
 from holdfast.base.waiting import throughout
 from holdfast.checks import volumes
+from holdfast.checks.inspections import inspect_system
 from holdfast.checks.web import request_logs
 from holdfast.checks.workloads import readiness, restarts
 from holdfast.runner.grammar import then, when
@@ -16,7 +17,7 @@ from holdfast.scenario.world import BehaveContext
 @then("every part was running within {limit:Duration} after the installation")
 def every_part_is_running(context: BehaveContext, limit: Duration) -> None:
     """Every workload has its agreed number of pods, all ready and at the current revision."""
-    seconds_left = context.world.things.get(readiness.WorkloadsReadiness).left(limit)
+    seconds_left = inspect_system(context.world, readiness.WorkloadsReadiness, readiness.read).left(limit)
     observe = readiness.state_poller(context.world.installation)
     context.world.eventually(
         observe,
@@ -29,7 +30,7 @@ def every_part_is_running(context: BehaveContext, limit: Duration) -> None:
 @then("no part has crashed since the installation")
 def no_part_has_crashed(context: BehaveContext) -> None:
     """No container has run out of memory, exited with an error, or is unable to start."""
-    pod_states = context.world.things.get(restarts.ContainerSnapshot)
+    pod_states = inspect_system(context.world, restarts.ContainerSnapshot, restarts.read_container_snapshot)
     expect(pod_states, restarts.have_not_failed(), "A container of the system has crashed or cannot start")
 
 
@@ -37,7 +38,8 @@ def no_part_has_crashed(context: BehaveContext) -> None:
 def no_part_restarts(context: BehaveContext, span: Duration) -> None:
     """During this time, no pod is restarted, replaced or unable to run."""
     system = context.world.installation
-    matcher = restarts.kept_running_since(context.world.things.get(restarts.ContainerSnapshot))
+    before = inspect_system(context.world, restarts.ContainerSnapshot, restarts.read_container_snapshot)
+    matcher = restarts.kept_running_since(before)
     throughout(
         lambda _: restarts.read_container_snapshot(system),
         matcher,
@@ -47,17 +49,20 @@ def no_part_restarts(context: BehaveContext, span: Duration) -> None:
     )
 
 
-@then("each address leads to exactly the instances that work")
+@then(
+    "each internal address leads to all of its ready pods, and to no others",
+    formerly="each address leads to exactly the instances that work",
+)
 def each_address_leads_to_working_instances(context: BehaveContext) -> None:
     """The endpoints of each Service are exactly its ready pods."""
-    addresses = context.world.things.get(readiness.InternalAddresses).addresses
+    addresses = inspect_system(context.world, readiness.InternalAddresses, readiness.read_service_endpoints).addresses
     expect(addresses, services.have_ready_endpoints(), "A Service does not route to exactly the pods that are ready")
 
 
 @then("every database and cache server keeps its data on a disk of its own")
 def data_lies_on_own_disks(context: BehaveContext) -> None:
     """Each persistent volume has the agreed size, and really holds the data of one running server."""
-    claims = context.world.things.get(volumes.ClaimInventory)
+    claims = inspect_system(context.world, volumes.ClaimInventory, volumes.read_claims)
     expect(
         claims,
         volumes.persist_all_data(),
@@ -65,7 +70,10 @@ def data_lies_on_own_disks(context: BehaveContext) -> None:
     )
 
 
-@when("the front calls the application at its internal address")
+@when(
+    "the proxy calls the application at its internal address",
+    formerly="the front calls the application at its internal address",
+)
 def proxy_calls_application(context: BehaveContext) -> None:
     """Send requests from a proxy pod to the application's Service, on every agreed port."""
     context.world.things.put(request_logs.request_from_front_pod(context.world.installation))

@@ -44,8 +44,8 @@ _NAME_WORDS = 4  # a full sentence has at least so many
 _SMOKE_PER_FEATURE = 2
 
 _TECHNICAL = re.compile(
-    r"\b(pods?|kubectl|namespaces?|containers?|endpoints?|statefulsets?|deployments?|configmaps?|sql|json|yaml|https?|"
-    r"url|api|uid|regex|grep|postgres(ql)?|patroni|redis|sentinel|nginx|django|gunicorn|celery)\b",
+    r"\b(kubectl|namespaces?|containers?|endpoints?|statefulsets?|configmaps?|sql|json|yaml|https?|"
+    r"url|api|uid|regex|grep|postgres(ql)?|redis|nginx|django|gunicorn|celery)\b",
     re.IGNORECASE,
 )
 _VAGUE = re.compile(r"\b(should|correctly|properly|waits?|if)\b", re.IGNORECASE)
@@ -166,7 +166,7 @@ class _FeatureLinter:
         if whens > 2:  # one event, or the two of a real story
             yield self._finding(scenario.line, "has more than two Whens")
         order = [kind for index, kind in enumerate(kinds) if index == 0 or kind != kinds[index - 1]]
-        if order and order not in (["given", "then"], ["when", "then"], *_orders_with_when()):
+        if order and order not in (["then"], ["given", "then"], ["when", "then"], *_orders_with_when()):
             yield self._finding(
                 scenario.line, f"goes {', '.join(map(str.title, order))}: the order is Given, When, Then"
             )

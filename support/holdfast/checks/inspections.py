@@ -3,9 +3,11 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Mapping
+from typing import TypeVar, cast
 
 from holdfast.base.english import the
 from holdfast.base.errors import Unknown
+from holdfast.base.expect import expect
 from holdfast.checks import volumes
 from holdfast.checks.autoscaler import autoscaler
 from holdfast.checks.configuration import configuration, in_use
@@ -14,12 +16,18 @@ from holdfast.checks.workloads import readiness, restarts
 from holdfast.failover.base_store import BaseStore, find_any_store, no_primary_skip
 from holdfast.failover.external.store import OutsideStore
 from holdfast.failover.health_checks import InspectedMembers, InspectedPrimary
+from holdfast.failover.led_store import LedStore
 from holdfast.failover.store import Store
+from holdfast.report.attach import attach_text
+from holdfast.scenario.inspections.results import Inspection, conforms_to_profile
 from holdfast.scenario.platform.installation import Installation
 from holdfast.scenario.platform.workloads import Workload
 from holdfast.scenario.world import World
 
 LookUp = Callable[[World], object]  # returns the object that the following Then steps check
+Result = TypeVar("Result")
+
+_READ_BY_A_THEN = "read by a Then step"  # the name under which `inspect` stores its results
 
 _READERS: Mapping[str, Callable[[Installation], object]] = {
     "the parts of the system": readiness.read,
@@ -56,7 +64,45 @@ def leader_of(name: str) -> LookUp:
         if isinstance(store, BaseStore) and not store.entry.has_leader:
             raise no_primary_skip(name)
         if not isinstance(store, Store | OutsideStore):
-            raise Unknown(f"{the(name)} has no leader")
+            raise Unknown(f"{the(name)} has no primary")
         return InspectedPrimary(store)
 
     return look_up
+
+
+def inspect(world: World, kind: type[Result], look_up: LookUp) -> Result:
+    """Read what a Then step checks, and keep it for steps such as "every answer comes within".
+
+    If a When step has already read it, return that result: the scenario has chosen the moment.
+    """
+    earlier = world.things.find(kind)
+    if earlier is not None and not any(earlier is result for result in world.things.named(kind)):
+        return earlier
+    result = cast(Result, look_up(world))
+    world.things.put(result, _READ_BY_A_THEN)
+    return result
+
+
+def inspect_system(world: World, kind: type[Result], read: Callable[[Installation], Result]) -> Result:
+    """Call `inspect` with a function that reads from the system under test."""
+    return inspect(world, kind, _as_lookup(read))
+
+
+def assert_no_differences(inspection: Inspection) -> None:
+    """Attach the observed values to the report. Raise Broken if they differ from the expected ones."""
+    attach_text("Observed state", str(inspection))
+    expect(inspection, conforms_to_profile(), inspection.mismatch_headline)
+
+
+def store_with_primary(world: World, name: str) -> LedStore:
+    """Return the named store, which must have a primary. Without a name, return the one of an earlier step."""
+    if name:
+        world.things.put(leader_of(name)(world))
+    return world.things.get(InspectedPrimary).store
+
+
+def store_with_servers(world: World, noun: str) -> BaseStore:
+    """Return the store that steps call `noun`. Without a noun, return the one of an earlier step."""
+    if noun:
+        world.things.put(servers_of(noun)(world))
+    return world.things.get(InspectedMembers).store

@@ -87,7 +87,7 @@ def require_deliveries_resume(world: World, noun: str, limit: float) -> None:
     traffic = incident.traffic
     if not traffic.specification.consumers:
         raise Unknown(
-            f'no consumer is running: add the step "a reader takes the messages from the {noun}" before the fault'
+            f'no consumer is running: add the step "a consumer reads the messages from the {noun}" before the fault'
         )
     if traffic.fault_watch.settled_until == inf and not incident.given_up:  # no step has waited for the writers yet
         incident.settle(limit)

@@ -19,6 +19,7 @@ from holdfast.findings.finding import as_findings
 from holdfast.stores.postgres.backup import LatestBackup
 from holdfast.stores.postgres.kind import PostgresStore
 from holdfast.stores.postgres.slots import WalRetention
+from holdfast.stores.postgres.tables import TableCheck
 from holdfast.stores.postgres.view import ClusterView
 from holdfast.stores.redis.external import ExternalRedis
 from holdfast.stores.redis.kind import RedisStore
@@ -117,6 +118,8 @@ CONTROLS: dict[str, Control] = {
     "memory of a cache": looked_at("memory.read_memory", [_ROOMY], [replace(_ROOMY, evicted=1)]),
     "changes kept for a copy": looked_at("slots.read_wal_retention", _KEPT_WAL, replace(_KEPT_WAL, limit=-1)),
     "latest backup": thing(_BACKUP, replace(_BACKUP, age=timedelta(hours=26))),
+    "age of the backup": looked_at("backup.read_latest", _BACKUP, replace(_BACKUP, age=timedelta(hours=26))),
+    "required tables": looked_at("tables.check_required_tables", TableCheck([], 0), TableCheck(["no table a"], 0)),
     "resource limits": thing(_AGREED, budget_of(seen_quota(pods="31"))),
     "second rule of sizes": thing(_AGREED, replace(_AGREED, ranges=[_STRICTER, *_AGREED.ranges])),
     "rules for growth": thing(_RULES, replace(_RULES, view=replace(VIEW, maximum=6))),

@@ -75,6 +75,10 @@ class ControlThings:
         """Return the recorded object of this type, or None."""
         return self.known.get(kind)
 
+    def named(self, _: type) -> list[Any]:
+        """Return nothing, because controls record no object under a name."""
+        return []
+
     def put(self, thing: object, _: str = "") -> None:
         """Record an object under its type."""
         self.known[type(thing)] = thing

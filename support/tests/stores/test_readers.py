@@ -113,7 +113,7 @@ def test_consumers_that_received_nothing_before_the_fault_are_inconclusive(silen
 def test_the_result_is_inconclusive_without_a_consumer():
     world = world_of(SENT, polls(SENT))
     world.traffic.consumers = ()
-    with raises_explained(Unknown, headline="a reader takes the messages from the queue"):
+    with raises_explained(Unknown, headline="a consumer reads the messages from the queue"):
         readers.require_deliveries_resume(world, "queue", 60)
 
 

@@ -6,6 +6,7 @@ from collections.abc import Callable, Mapping
 
 from holdfast.base.expect import expect
 from holdfast.checks.configuration import configuration
+from holdfast.checks.inspections import inspect_system
 from holdfast.checks.web import logs, secrets_in_logs
 from holdfast.scenario.world import World
 
@@ -23,7 +24,7 @@ def _assert_no_secret_in_logs(world: World) -> None:
 
 
 def _assert_no_secret_in_config_maps(world: World) -> None:
-    stored = world.things.get(configuration.StoredConfiguration)
+    stored = inspect_system(world, configuration.StoredConfiguration, configuration.read_configuration)
     expect(stored, configuration.has_no_secret_in_config_maps(), "A password can be read in a setting")
 
 

@@ -7,6 +7,7 @@ from collections.abc import Callable, Mapping
 from holdfast.base.expect import expect
 from holdfast.base.matchers import ComplaintMatcher
 from holdfast.checks.configuration import in_use
+from holdfast.checks.inspections import inspect_system
 from holdfast.checks.workloads import rollout
 from holdfast.scenario.world import World
 
@@ -18,7 +19,11 @@ def assert_pods_use(world: World, phrase: str) -> None:
 
 def _make_check(matcher: ComplaintMatcher[in_use.RunningConfiguration], reason: str) -> Callable[[World], None]:
     """Return a check that applies the matcher to the pods' environments, and fails with `reason`."""
-    return lambda world: expect(world.things.get(in_use.RunningConfiguration), matcher, reason)
+
+    def check(world: World) -> None:
+        expect(inspect_system(world, in_use.RunningConfiguration, in_use.read_running_configuration), matcher, reason)
+
+    return check
 
 
 def _assert_new_version(world: World) -> None:

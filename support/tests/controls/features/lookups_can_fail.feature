@@ -50,7 +50,7 @@ Feature: Every sentence about what was looked up can fail
 
   Scenario Outline: The resource limits
     Given a shop whose "resource limits" is "<state>"
-    Then they are exactly as agreed
+    Then the CPU, memory and storage limits are those that the profile lists
 
     Examples:
       | state  |
@@ -68,7 +68,7 @@ Feature: Every sentence about what was looked up can fail
 
   Scenario Outline: The rules for growth
     Given a shop whose "rules for growth" is "<state>"
-    Then they are exactly as agreed
+    Then the autoscaler has the minimum, maximum and target load that the profile lists
 
     Examples:
       | state  |
@@ -86,7 +86,7 @@ Feature: Every sentence about what was looked up can fail
 
   Scenario Outline: The settings and passwords
     Given a shop whose "settings and passwords" is "<state>"
-    Then they are exactly as agreed
+    Then no required setting or password is missing, too short or a placeholder
 
     Examples:
       | state  |
@@ -150,6 +150,24 @@ Feature: Every sentence about what was looked up can fail
   Scenario Outline: The speed of the status pages
     Given a shop whose "speed of the status pages" is "<state>"
     Then every answer comes within 3 seconds
+
+    Examples:
+      | state  |
+      | well   |
+      | broken |
+
+  Scenario Outline: The age of the backup
+    Given a shop whose "age of the backup" is "<state>"
+    Then the latest backup is not older than the profile allows
+
+    Examples:
+      | state  |
+      | well   |
+      | broken |
+
+  Scenario Outline: The required tables
+    Given a shop whose "required tables" is "<state>"
+    Then every database has the tables and foreign keys that the profile lists
 
     Examples:
       | state  |
