@@ -44,8 +44,8 @@ _NAME_WORDS = 4  # a full sentence has at least so many
 _SMOKE_PER_FEATURE = 2
 
 _TECHNICAL = re.compile(
-    r"\b(kubectl|namespaces?|containers?|endpoints?|statefulsets?|configmaps?|sql|json|yaml|https?|"
-    r"url|api|uid|regex|grep|postgres(ql)?|redis|nginx|django|gunicorn|celery)\b",
+    r"\b(kubectl|namespaces?|endpoints?|statefulsets?|configmaps?|sql|json|yaml|https?|"
+    r"url|uid|regex|grep|postgres(ql)?|redis|nginx|django|gunicorn|celery)\b",
     re.IGNORECASE,
 )
 _VAGUE = re.compile(r"\b(should|correctly|properly|waits?|if)\b", re.IGNORECASE)

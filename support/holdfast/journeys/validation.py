@@ -12,7 +12,7 @@ from holdfast.journeys.customer import SharedCustomerState, missing_value_messag
 from holdfast.journeys.script import IdAllocator, Script, Step
 from holdfast.profiles import Profile
 
-_TARGETS_FIRST_WEBSITE = re.compile(r"\bthe website\b|^a (new version|version with .*) is released$")
+_TARGETS_FIRST_WEBSITE = re.compile(r"\bthe website\b|^a (new version|version with .*) is (released|deployed)$")
 
 
 def find_step_errors(profile: Profile, steps: Iterable[tuple[Any, Any]]) -> Iterator[str]:

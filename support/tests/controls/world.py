@@ -15,6 +15,7 @@ from holdfast.base import waiting
 from holdfast.base.limits import Limits
 from holdfast.base.paths import project_dir
 from holdfast.base.waiting import Deadline
+from holdfast.failover.health_checks import InspectedMembers, InspectedPrimary
 from holdfast.kube import ApiError
 from holdfast.scenario.cleanup.recovery_tracker import RecoveryTracker
 from holdfast.scenario.incident import Incident
@@ -159,6 +160,10 @@ class ControlWorld:
             self.installation, thing.world = thing, cast(Any, self)
         elif isinstance(thing, Traffic):
             self.traffic = thing
+        elif isinstance(thing, InspectedPrimary | InspectedMembers):
+            self.things.put(thing)
+            for look_up in ("inspections.leader_of", "inspections.servers_of"):  # for a step that names the store
+                self._place(look_up, lambda _: thing)
         else:
             self.things.put(thing)
 

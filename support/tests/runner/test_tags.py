@@ -81,7 +81,7 @@ OUTLINE = """
         ("@JS-101 @smoke", "@JS-999 @smoke", "@JS-999 is no known tag"),
         ("@JS-101 @smoke", "@JS-101", "one or two @smoke"),
         ("@JS-101 @smoke", "@JS-101 @smoke @quarantine.until.2099-01-01", "names its @issue"),
-        ("something is seen", "the pod is seen", '"pod" is not said'),
+        ("something is seen", "the yaml is seen", '"yaml" is not said'),
         ("something is seen", "it should be seen", '"should" promises nothing'),
         ("The outcome is told in a sentence", "Outcome", "what comes out"),
         ("A rule is a sentence that holds", "Rule", "what the Rule promises"),

@@ -112,7 +112,7 @@ Feature: Sentences about background work can fail
 
   Scenario Outline: The restart of a worker
     Given a shop whose "restart of a worker" is "<state>"
-    Then the background worker is complete again within 90 seconds
+    Then the background worker is healthy again within 90 seconds
 
     Examples:
       | state  |
@@ -121,7 +121,7 @@ Feature: Sentences about background work can fail
 
   Scenario Outline: The answer of a worker
     Given a shop whose "answer of a worker" is "<state>"
-    Then the background worker is complete again within 90 seconds
+    Then the background worker is healthy again within 90 seconds
 
     Examples:
       | state  |

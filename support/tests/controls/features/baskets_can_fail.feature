@@ -5,7 +5,7 @@ Feature: Every sentence about the cache can fail
 
   Scenario Outline: The lost cache servers
     Given a shop whose "lost cache servers" is "<state>"
-    Then the cache is complete again within 60 seconds
+    Then the cache is healthy again within 60 seconds
 
     Examples:
       | state  |
@@ -14,7 +14,7 @@ Feature: Every sentence about the cache can fail
 
   Scenario Outline: The return of cache servers
     Given a shop whose "return of cache servers" is "<state>"
-    Then the cache is complete again within 60 seconds
+    Then the cache is healthy again within 60 seconds
 
     Examples:
       | state  |
@@ -41,7 +41,7 @@ Feature: Every sentence about the cache can fail
 
   Scenario Outline: The refused writes
     Given a shop whose "refused writes" is "<state>"
-    Then the cache refuses new data within 5 seconds
+    Then the cache refuses writes within 5 seconds
 
     Examples:
       | state  |
@@ -50,7 +50,7 @@ Feature: Every sentence about the cache can fail
 
   Scenario Outline: The remains of refused writes
     Given a shop whose "remains of refused writes" is "<state>"
-    Then the cache refuses new data within 5 seconds
+    Then the cache refuses writes within 5 seconds
 
     Examples:
       | state  |
@@ -59,7 +59,7 @@ Feature: Every sentence about the cache can fail
 
   Scenario Outline: The writes after the refusals
     Given a shop whose "writes after the refusals" is "<state>"
-    Then the cache accepts new data again within 30 seconds
+    Then the cache accepts writes again within 30 seconds
 
     Examples:
       | state  |

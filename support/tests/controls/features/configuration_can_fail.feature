@@ -23,7 +23,7 @@ Feature: Every sentence about limits and settings can fail
 
   Scenario Outline: The remains of a program
     Given a shop whose "remains of a program" is "<state>"
-    Then nothing of it remains
+    Then the refused pod does not exist
 
     Examples:
       | state  |
@@ -32,7 +32,7 @@ Feature: Every sentence about limits and settings can fail
 
   Scenario Outline: The share of a program that says nothing
     Given a shop whose "share of a program that says nothing" is "<state>"
-    Then it gets exactly the agreed share
+    Then the pod gets the default CPU and memory that the profile lists
 
     Examples:
       | state  |
@@ -41,7 +41,7 @@ Feature: Every sentence about limits and settings can fail
 
   Scenario Outline: The room for the busiest day
     Given a shop whose "room for the busiest day" is "<state>"
-    Then at least 10 % of every resource is left
+    Then at least 10 % of every resource quota is left at the system's maximum size
 
     Examples:
       | state  |
@@ -59,7 +59,7 @@ Feature: Every sentence about limits and settings can fail
 
   Scenario Outline: The passwords in use
     Given a shop whose "passwords in use" is "<state>"
-    Then every instance uses the current passwords
+    Then every pod uses the current passwords
 
     Examples:
       | state  |
@@ -68,7 +68,7 @@ Feature: Every sentence about limits and settings can fail
 
   Scenario Outline: The settings in use
     Given a shop whose "settings in use" is "<state>"
-    Then every instance uses the current settings
+    Then every pod uses the current settings
 
     Examples:
       | state  |
@@ -77,7 +77,7 @@ Feature: Every sentence about limits and settings can fail
 
   Scenario Outline: The version in use
     Given a shop whose "version in use" is "<state>"
-    Then every instance uses the installed version
+    Then every pod uses the installed version
 
     Examples:
       | state  |

@@ -14,7 +14,7 @@ Feature: Every sentence about customers can fail
 
   Scenario Outline: The interruption of the cache
     Given a shop whose "interruption of the cache" is "<state>"
-    Then the cache accepts new data again within 30 seconds
+    Then the cache accepts writes again within 30 seconds
 
     Examples:
       | state  |
@@ -23,7 +23,7 @@ Feature: Every sentence about customers can fail
 
   Scenario Outline: The customers turned away
     Given a shop whose "customers turned away" is "<state>"
-    Then no customer was turned away
+    Then no requests fail
 
     Examples:
       | state  |
@@ -32,7 +32,7 @@ Feature: Every sentence about customers can fail
 
   Scenario Outline: The help of another instance
     Given a shop whose "help of another instance" is "<state>"
-    Then no customer was turned away
+    Then no requests fail
 
     Examples:
       | state  |
@@ -41,7 +41,7 @@ Feature: Every sentence about customers can fail
 
   Scenario Outline: The customers during a failure
     Given a shop whose "customers during a failure" is "<state>"
-    Then no customer was turned away
+    Then no requests fail
 
     Examples:
       | state  |
@@ -50,7 +50,7 @@ Feature: Every sentence about customers can fail
 
   Scenario Outline: The customers of a lost instance
     Given a shop whose "customers of a lost instance" is "<state>"
-    Then no customer was turned away
+    Then no requests fail
 
     Examples:
       | state  |
@@ -59,7 +59,7 @@ Feature: Every sentence about customers can fail
 
   Scenario Outline: The share of customers turned away
     Given a shop whose "share of customers turned away" is "<state>"
-    Then at most 1 % of customers were turned away
+    Then at most 1 % of requests fail
 
     Examples:
       | state  |
@@ -77,7 +77,7 @@ Feature: Every sentence about customers can fail
 
   Scenario Outline: The longest time without an answer
     Given a shop whose "longest time without an answer" is "<state>"
-    Then the shop was never away for longer than 1 second
+    Then the shop is never down for longer than 1 second
 
     Examples:
       | state  |

@@ -5,7 +5,7 @@ Feature: Every sentence about drains, partitions and silence can fail
 
   Scenario Outline: The emptied machine
     Given a shop whose "emptied machine" is "<state>"
-    Then the machine is empty within 5 minutes
+    Then the node is empty within 5 minutes
 
     Examples:
       | state  |
@@ -14,7 +14,7 @@ Feature: Every sentence about drains, partitions and silence can fail
 
   Scenario Outline: The leader that is cut off
     Given a shop whose "leader that is cut off" is "<state>"
-    Then the database that is cut off stops confirming data within 45 seconds
+    Then the database that is cut off stops confirming writes within 45 seconds
 
     Examples:
       | state  |

@@ -23,7 +23,7 @@ Feature: Every sentence can fail
 
   Scenario Outline: The followers
     Given a shop whose "followers" is "<state>"
-    Then the copies accept no changes of their own
+    Then the replicas refuse direct writes
 
     Examples:
       | state  |
@@ -41,7 +41,7 @@ Feature: Every sentence can fail
 
   Scenario Outline: The service of the instances
     Given a shop whose "service of the instances" is "<state>"
-    Then no instance of the application was taken out of service
+    Then no pod of the application was taken out of service
 
     Examples:
       | state  |

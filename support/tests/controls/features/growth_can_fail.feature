@@ -14,7 +14,7 @@ Feature: Every sentence about growth can fail
 
   Scenario Outline: The size set by hand
     Given a shop whose "size set by hand" is "<state>"
-    Then the number of instances is as agreed again within 60 seconds
+    Then the number of pods is back between its minimum and maximum within 60 seconds
 
     Examples:
       | state  |
@@ -23,7 +23,7 @@ Feature: Every sentence about growth can fail
 
   Scenario Outline: The growth
     Given a shop whose "growth" is "<state>"
-    Then enough instances serve them within 2 minutes
+    Then enough pods serve the customers within 2 minutes
 
     Examples:
       | state  |
@@ -32,7 +32,7 @@ Feature: Every sentence about growth can fail
 
   Scenario Outline: The speed of growth
     Given a shop whose "speed of growth" is "<state>"
-    Then enough instances serve them within 60 seconds
+    Then enough pods serve the customers within 60 seconds
 
     Examples:
       | state  |
@@ -41,7 +41,7 @@ Feature: Every sentence about growth can fail
 
   Scenario Outline: The largest size
     Given a shop whose "largest size" is "<state>"
-    Then enough instances serve them within 2 minutes
+    Then enough pods serve the customers within 2 minutes
 
     Examples:
       | state  |
@@ -50,7 +50,7 @@ Feature: Every sentence about growth can fail
 
   Scenario Outline: The room for the largest size
     Given a shop whose "room for the largest size" is "<state>"
-    Then enough instances serve them within 2 minutes
+    Then enough pods serve the customers within 2 minutes
 
     Examples:
       | state  |
@@ -59,7 +59,7 @@ Feature: Every sentence about growth can fail
 
   Scenario Outline: The new instances
     Given a shop whose "new instances" is "<state>"
-    Then enough instances serve them within 2 minutes
+    Then enough pods serve the customers within 2 minutes
 
     Examples:
       | state  |
@@ -68,7 +68,7 @@ Feature: Every sentence about growth can fail
 
   Scenario Outline: The extra instances
     Given a shop whose "extra instances" is "<state>"
-    Then the extra instances are stopped within 5 minutes after the rush
+    Then the extra pods are stopped within 5 minutes after the rush
 
     Examples:
       | state  |
@@ -77,7 +77,7 @@ Feature: Every sentence about growth can fail
 
   Scenario Outline: The smallest size
     Given a shop whose "smallest size" is "<state>"
-    Then the extra instances are stopped within 5 minutes after the rush
+    Then the extra pods are stopped within 5 minutes after the rush
 
     Examples:
       | state  |
@@ -86,7 +86,7 @@ Feature: Every sentence about growth can fail
 
   Scenario Outline: The direction of the size
     Given a shop whose "direction of the size" is "<state>"
-    Then the extra instances are stopped within 5 minutes after the rush
+    Then the extra pods are stopped within 5 minutes after the rush
 
     Examples:
       | state  |
@@ -95,7 +95,7 @@ Feature: Every sentence about growth can fail
 
   Scenario Outline: The requests during growth
     Given a shop whose "requests during growth" is "<state>"
-    Then at most 0.1 % of customers were turned away
+    Then at most 0.1 % of requests fail
 
     Examples:
       | state  |

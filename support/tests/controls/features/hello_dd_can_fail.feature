@@ -140,7 +140,7 @@ Feature: Sentences about the online store can fail
 
   Scenario Outline: The longer waits
     Given a shop whose "longer waits" is "<state>"
-    Then customers waited between 450 milliseconds and 750 milliseconds longer meanwhile
+    Then customers waited between 450 milliseconds and 750 milliseconds longer during the failure
 
     Examples:
       | state  |

@@ -133,7 +133,7 @@ Feature: Sentences about shops, their sales and their customers can fail
 
   Scenario Outline: The spread of customers
     Given a shop whose "spread of customers" is "<state>"
-    Then every running instance has served at least one of them
+    Then every running pod has served at least one request
 
     Examples:
       | state  |
@@ -142,7 +142,7 @@ Feature: Sentences about shops, their sales and their customers can fail
 
   Scenario Outline: The unknown name
     Given a shop whose "unknown name" is "<state>"
-    Then they are told that there is no such shop
+    Then the customers are told that there is no such shop
 
     Examples:
       | state  |

@@ -5,7 +5,7 @@ Feature: Every sentence about leaders can fail
 
   Scenario Outline: The other leader
     Given a shop whose "other leader" is "<state>"
-    Then another database leads
+    Then a new primary database is elected
 
     Examples:
       | state  |
@@ -14,7 +14,7 @@ Feature: Every sentence about leaders can fail
 
   Scenario Outline: The history of the database
     Given a shop whose "history of the database" is "<state>"
-    Then another database leads
+    Then a new primary database is elected
 
     Examples:
       | state  |
@@ -23,7 +23,7 @@ Feature: Every sentence about leaders can fail
 
   Scenario Outline: The planned change
     Given a shop whose "planned change" is "<state>"
-    Then another database leads
+    Then a new primary database is elected
 
     Examples:
       | state  |
@@ -32,7 +32,7 @@ Feature: Every sentence about leaders can fail
 
   Scenario Outline: The number of planned changes
     Given a shop whose "number of planned changes" is "<state>"
-    Then another database leads
+    Then a new primary database is elected
 
     Examples:
       | state  |
@@ -41,7 +41,7 @@ Feature: Every sentence about leaders can fail
 
   Scenario Outline: The remaining copy
     Given a shop whose "remaining copy" is "<state>"
-    Then the remaining copy has every sale before it is confirmed
+    Then the remaining replica has every sale before it is confirmed
 
     Examples:
       | state  |
@@ -86,7 +86,7 @@ Feature: Every sentence about leaders can fail
 
   Scenario Outline: The copies of the database
     Given a shop whose "copies of the database" is "<state>"
-    Then the database is complete again within 120 seconds
+    Then the database is healthy again within 120 seconds
 
     Examples:
       | state  |
@@ -95,7 +95,7 @@ Feature: Every sentence about leaders can fail
 
   Scenario Outline: The single leader of the database
     Given a shop whose "single leader of the database" is "<state>"
-    Then the database is complete again within 120 seconds
+    Then the database is healthy again within 120 seconds
 
     Examples:
       | state  |
@@ -104,7 +104,7 @@ Feature: Every sentence about leaders can fail
 
   Scenario Outline: The return of a former leader
     Given a shop whose "return of a former leader" is "<state>"
-    Then the database is complete again within 120 seconds
+    Then the database is healthy again within 120 seconds
 
     Examples:
       | state  |
@@ -113,7 +113,7 @@ Feature: Every sentence about leaders can fail
 
   Scenario Outline: The end of what it stored alone
     Given a shop whose "end of what it stored alone" is "<state>"
-    Then the database is complete again within 120 seconds
+    Then the database is healthy again within 120 seconds
 
     Examples:
       | state  |
@@ -122,7 +122,7 @@ Feature: Every sentence about leaders can fail
 
   Scenario Outline: The remains of a former leader
     Given a shop whose "remains of a former leader" is "<state>"
-    Then nothing that only the former leader had stored is left
+    Then the unconfirmed writes of the former primary are gone
 
     Examples:
       | state  |
@@ -131,7 +131,7 @@ Feature: Every sentence about leaders can fail
 
   Scenario Outline: The copies of the cache
     Given a shop whose "copies of the cache" is "<state>"
-    Then the cache is complete again within 60 seconds
+    Then the cache is healthy again within 60 seconds
 
     Examples:
       | state  |
@@ -140,7 +140,7 @@ Feature: Every sentence about leaders can fail
 
   Scenario Outline: The former leader of the cache
     Given a shop whose "former leader of the cache" is "<state>"
-    Then the cache is complete again within 60 seconds
+    Then the cache is healthy again within 60 seconds
 
     Examples:
       | state  |
@@ -149,7 +149,7 @@ Feature: Every sentence about leaders can fail
 
   Scenario Outline: The restarted cache server
     Given a shop whose "restarted cache server" is "<state>"
-    Then the cache is complete again within 60 seconds
+    Then the cache is healthy again within 60 seconds
 
     Examples:
       | state  |
@@ -158,7 +158,7 @@ Feature: Every sentence about leaders can fail
 
   Scenario Outline: The link of a restarted server
     Given a shop whose "link of a restarted server" is "<state>"
-    Then the cache is complete again within 60 seconds
+    Then the cache is healthy again within 60 seconds
 
     Examples:
       | state  |
@@ -167,7 +167,7 @@ Feature: Every sentence about leaders can fail
 
   Scenario Outline: The other leader of the cache
     Given a shop whose "other leader of the cache" is "<state>"
-    Then another cache server leads within 10 seconds
+    Then a new primary cache server is elected within 10 seconds
 
     Examples:
       | state  |

@@ -5,7 +5,7 @@ Feature: Every sentence about what was looked up can fail
 
   Scenario Outline: The leader of the database
     Given a shop whose "leader of the database" is "<state>"
-    Then there is exactly one leader
+    Then the database has exactly one primary
 
     Examples:
       | state  |
@@ -14,7 +14,7 @@ Feature: Every sentence about what was looked up can fail
 
   Scenario Outline: The leader of the cache
     Given a shop whose "leader of the cache" is "<state>"
-    Then there is exactly one leader
+    Then the cache has exactly one primary
 
     Examples:
       | state  |
@@ -23,7 +23,7 @@ Feature: Every sentence about what was looked up can fail
 
   Scenario Outline: The copies that follow the database's leader
     Given a shop whose "copies that follow the database's leader" is "<state>"
-    Then 2 copies follow it
+    Then the database has 2 replicas that follow the primary
 
     Examples:
       | state  |
@@ -32,7 +32,7 @@ Feature: Every sentence about what was looked up can fail
 
   Scenario Outline: The copies that follow the cache's leader
     Given a shop whose "copies that follow the cache's leader" is "<state>"
-    Then 2 copies follow it
+    Then the cache has 2 replicas that follow the primary
 
     Examples:
       | state  |
@@ -41,7 +41,7 @@ Feature: Every sentence about what was looked up can fail
 
   Scenario Outline: The number of copies
     Given a shop whose "number of copies" is "<state>"
-    Then 2 copies follow it
+    Then the cache has 2 replicas that follow the primary
 
     Examples:
       | state  |

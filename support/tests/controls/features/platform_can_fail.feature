@@ -32,7 +32,7 @@ Feature: Every sentence about the parts of a system can fail
 
   Scenario Outline: The addresses
     Given a shop whose "addresses" is "<state>"
-    Then each address leads to exactly the instances that work
+    Then each internal address leads to all of its ready pods, and to no others
 
     Examples:
       | state  |

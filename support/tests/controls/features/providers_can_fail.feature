@@ -2,7 +2,7 @@ Feature: Every sentence about a provider's failover can fail
 
   Scenario Outline: The interruption by a provider
     Given a shop whose "interruption by a provider" is "<state>"
-    Then the cache accepts new data again in the promised time
+    Then the cache accepts writes again within the time that the profile allows
 
     Examples:
       | state  |
@@ -11,7 +11,7 @@ Feature: Every sentence about a provider's failover can fail
 
   Scenario Outline: The data after a provider's failover
     Given a shop whose "data after a provider's failover" is "<state>"
-    Then the cache has no wrong data, and what it has lost is counted
+    Then the cache is not empty and has no wrong data
 
     Examples:
       | state  |

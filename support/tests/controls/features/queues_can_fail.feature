@@ -2,7 +2,7 @@ Feature: Every sentence about messages and about all servers can fail
 
   Scenario Outline: The presence of all servers
     Given a shop whose "presence of all servers" is "<state>"
-    Then all of them are there and up to date
+    Then every server of the database is running and up to date
 
     Examples:
       | state  |
@@ -11,7 +11,7 @@ Feature: Every sentence about messages and about all servers can fail
 
   Scenario Outline: The safety without one server
     Given a shop whose "safety without one server" is "<state>"
-    Then the loss of one of them would cost no confirmed data
+    Then the database is configured to keep all confirmed data when one server fails
 
     Examples:
       | state  |
@@ -29,7 +29,7 @@ Feature: Every sentence about messages and about all servers can fail
 
   Scenario Outline: The return of the readers
     Given a shop whose "return of the readers" is "<state>"
-    Then readers of the database get messages again within 60 seconds
+    Then consumers of the database get messages again within 60 seconds
 
     Examples:
       | state  |

@@ -5,7 +5,7 @@ Feature: Every sentence about recovery can fail
 
   Scenario Outline: The full number of the application
     Given a shop whose "full number of the application" is "<state>"
-    Then the application is complete again within 60 seconds
+    Then the application is healthy again within 60 seconds
 
     Examples:
       | state  |
@@ -14,7 +14,7 @@ Feature: Every sentence about recovery can fail
 
   Scenario Outline: The full number of the front
     Given a shop whose "full number of the front" is "<state>"
-    Then the front is complete again within 60 seconds
+    Then the front is healthy again within 60 seconds
 
     Examples:
       | state  |
@@ -23,7 +23,7 @@ Feature: Every sentence about recovery can fail
 
   Scenario Outline: The full number of the background worker
     Given a shop whose "full number of the background worker" is "<state>"
-    Then the background worker is complete again within 60 seconds
+    Then the background worker is healthy again within 60 seconds
 
     Examples:
       | state  |
@@ -32,7 +32,7 @@ Feature: Every sentence about recovery can fail
 
   Scenario Outline: The full number of the scheduler
     Given a shop whose "full number of the scheduler" is "<state>"
-    Then the scheduler is complete again within 60 seconds
+    Then the scheduler is healthy again within 60 seconds
 
     Examples:
       | state  |
@@ -41,7 +41,7 @@ Feature: Every sentence about recovery can fail
 
   Scenario Outline: The full number of the cache watcher
     Given a shop whose "full number of the cache watcher" is "<state>"
-    Then the cache watcher is complete again within 60 seconds
+    Then the cache watcher is healthy again within 60 seconds
 
     Examples:
       | state  |
@@ -50,7 +50,7 @@ Feature: Every sentence about recovery can fail
 
   Scenario Outline: The new instance
     Given a shop whose "new instance" is "<state>"
-    Then the scheduler is complete again within 60 seconds
+    Then the scheduler is healthy again within 60 seconds
 
     Examples:
       | state  |
@@ -59,7 +59,7 @@ Feature: Every sentence about recovery can fail
 
   Scenario Outline: The end of a lost instance
     Given a shop whose "end of a lost instance" is "<state>"
-    Then the scheduler is complete again within 60 seconds
+    Then the scheduler is healthy again within 60 seconds
 
     Examples:
       | state  |
@@ -68,7 +68,7 @@ Feature: Every sentence about recovery can fail
 
   Scenario Outline: The parts of a lost machine
     Given a shop whose "parts of a lost machine" is "<state>"
-    Then every part that stores no data runs on another machine
+    Then every part that stores no data runs on another node
 
     Examples:
       | state  |
@@ -86,7 +86,7 @@ Feature: Every sentence about recovery can fail
 
   Scenario Outline: The strength after a loss
     Given a shop whose "strength after a loss" is "<state>"
-    Then the whole system is complete again within 120 seconds
+    Then the whole system is healthy again within 120 seconds
 
     Examples:
       | state  |
@@ -95,7 +95,7 @@ Feature: Every sentence about recovery can fail
 
   Scenario Outline: The restarts after a loss
     Given a shop whose "restarts after a loss" is "<state>"
-    Then the whole system is complete again within 120 seconds
+    Then the whole system is healthy again within 120 seconds
 
     Examples:
       | state  |
@@ -104,7 +104,7 @@ Feature: Every sentence about recovery can fail
 
   Scenario Outline: The settings after a loss
     Given a shop whose "settings after a loss" is "<state>"
-    Then the whole system is complete again within 120 seconds
+    Then the whole system is healthy again within 120 seconds
 
     Examples:
       | state  |
@@ -176,7 +176,7 @@ Feature: Every sentence about recovery can fail
 
   Scenario Outline: The lives without a database
     Given a shop whose "lives without a database" is "<state>"
-    Then no instance of the application has restarted
+    Then no pod of the application has restarted
 
     Examples:
       | state  |
@@ -185,7 +185,7 @@ Feature: Every sentence about recovery can fail
 
   Scenario Outline: The cold start
     Given a shop whose "cold start" is "<state>"
-    Then the whole system is complete again within 300 seconds
+    Then the whole system is healthy again within 300 seconds
 
     Examples:
       | state  |
@@ -194,7 +194,7 @@ Feature: Every sentence about recovery can fail
 
   Scenario Outline: The sale after a cold start
     Given a shop whose "sale after a cold start" is "<state>"
-    Then the whole system is complete again within 300 seconds
+    Then the whole system is healthy again within 300 seconds
 
     Examples:
       | state  |
@@ -203,7 +203,7 @@ Feature: Every sentence about recovery can fail
 
   Scenario Outline: The restarts after a cold start
     Given a shop whose "restarts after a cold start" is "<state>"
-    Then the whole system is complete again within 300 seconds
+    Then the whole system is healthy again within 300 seconds
 
     Examples:
       | state  |

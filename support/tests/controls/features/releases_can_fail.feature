@@ -5,7 +5,7 @@ Feature: Every sentence about releases can fail
 
   Scenario Outline: The complete release
     Given a shop whose "complete release" is "<state>"
-    Then the release is complete within 120 seconds
+    Then the deployment is complete within 120 seconds
 
     Examples:
       | state  |
@@ -14,7 +14,7 @@ Feature: Every sentence about releases can fail
 
   Scenario Outline: The released version
     Given a shop whose "released version" is "<state>"
-    Then every instance uses the new version
+    Then every pod uses the new version
 
     Examples:
       | state  |
@@ -32,7 +32,7 @@ Feature: Every sentence about releases can fail
 
   Scenario Outline: The report of a stuck release
     Given a shop whose "report of a stuck release" is "<state>"
-    Then the release is reported as stuck within 120 seconds
+    Then the deployment is reported as stuck within 120 seconds
 
     Examples:
       | state  |
@@ -41,7 +41,7 @@ Feature: Every sentence about releases can fail
 
   Scenario Outline: The service during a stuck release
     Given a shop whose "service during a stuck release" is "<state>"
-    Then the release is reported as stuck within 120 seconds
+    Then the deployment is reported as stuck within 120 seconds
 
     Examples:
       | state  |
@@ -50,7 +50,7 @@ Feature: Every sentence about releases can fail
 
   Scenario Outline: The remains of a release
     Given a shop whose "remains of a release" is "<state>"
-    Then every instance uses the old version
+    Then every pod uses the old version
 
     Examples:
       | state  |
@@ -59,7 +59,7 @@ Feature: Every sentence about releases can fail
 
   Scenario Outline: The instances after a release
     Given a shop whose "instances after a release" is "<state>"
-    Then every instance uses the old version
+    Then every pod uses the old version
 
     Examples:
       | state  |
@@ -68,7 +68,7 @@ Feature: Every sentence about releases can fail
 
   Scenario Outline: The service of a hanging instance
     Given a shop whose "service of a hanging instance" is "<state>"
-    Then it receives no more requests after 8 seconds
+    Then the hanging pod receives no more requests after 8 seconds
 
     Examples:
       | state  |
@@ -77,7 +77,7 @@ Feature: Every sentence about releases can fail
 
   Scenario Outline: The return of a hanging instance
     Given a shop whose "return of a hanging instance" is "<state>"
-    Then the application is complete again within 90 seconds
+    Then the application is healthy again within 90 seconds
 
     Examples:
       | state  |
@@ -86,7 +86,7 @@ Feature: Every sentence about releases can fail
 
   Scenario Outline: The looks at the other instances
     Given a shop whose "looks at the other instances" is "<state>"
-    Then no customer of the other instances was turned away
+    Then no requests to the other pods fail
 
     Examples:
       | state  |
@@ -95,7 +95,7 @@ Feature: Every sentence about releases can fail
 
   Scenario Outline: The maintenance of each part
     Given a shop whose "maintenance of each part" is "<state>"
-    Then it may stop only one of each
+    Then the second pod keeps running until the first one is replaced
 
     Examples:
       | state  |

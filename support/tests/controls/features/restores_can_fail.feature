@@ -2,7 +2,7 @@ Feature: Every sentence about a restored copy can fail
 
   Scenario Outline: The time of a restore
     Given a shop whose "time of a restore" is "<state>"
-    Then the copy answers within 1 minute
+    Then the restored database accepts writes within 1 minute
 
     Examples:
       | state  |
@@ -11,7 +11,7 @@ Feature: Every sentence about a restored copy can fail
 
   Scenario Outline: The agreed time of a restore
     Given a shop whose "agreed time of a restore" is "<state>"
-    Then the copy answers within the agreed time
+    Then the restored database accepts writes within the time that the profile allows
 
     Examples:
       | state  |
@@ -20,7 +20,7 @@ Feature: Every sentence about a restored copy can fail
 
   Scenario Outline: The loss of a restore
     Given a shop whose "loss of a restore" is "<state>"
-    Then the copy has everything that was confirmed until 1 minute before
+    Then the restored database has lost at most the last 1 minute of data
 
     Examples:
       | state  |
@@ -29,7 +29,7 @@ Feature: Every sentence about a restored copy can fail
 
   Scenario Outline: The agreed loss of a restore
     Given a shop whose "agreed loss of a restore" is "<state>"
-    Then the copy lacks no more than the agreed loss
+    Then the restored database has lost no more data than the profile allows
 
     Examples:
       | state  |

@@ -5,7 +5,7 @@ Feature: Every sentence about any database or cache can fail
 
   Scenario Outline: The other members of a database
     Given a shop whose "other members of a database" is "<state>"
-    Then all others copy it
+    Then every replica of the database follows the primary
 
     Examples:
       | state  |
@@ -14,7 +14,7 @@ Feature: Every sentence about any database or cache can fail
 
   Scenario Outline: The other servers of a cache
     Given a shop whose "other servers of a cache" is "<state>"
-    Then all others copy it
+    Then every replica of the cache follows the primary
 
     Examples:
       | state  |
@@ -23,7 +23,7 @@ Feature: Every sentence about any database or cache can fail
 
   Scenario Outline: The settings of a database that copies
     Given a shop whose "settings of a database that copies" is "<state>"
-    Then its loss would cost no confirmed data
+    Then the database is configured to keep all confirmed data when its primary fails
 
     Examples:
       | state  |
@@ -32,7 +32,7 @@ Feature: Every sentence about any database or cache can fail
 
   Scenario Outline: The disks of a cache
     Given a shop whose "disks of a cache" is "<state>"
-    Then its loss would cost no confirmed data
+    Then the cache is configured to keep all confirmed data when its primary fails
 
     Examples:
       | state  |
@@ -41,7 +41,7 @@ Feature: Every sentence about any database or cache can fail
 
   Scenario Outline: The copies of a new write
     Given a shop whose "copies of a new write" is "<state>"
-    Then every copy has the new data within 10 seconds
+    Then every replica has the new data within 10 seconds
 
     Examples:
       | state  |
@@ -50,7 +50,7 @@ Feature: Every sentence about any database or cache can fail
 
   Scenario Outline: The second place of a cache
     Given a shop whose "second place of a cache" is "<state>"
-    Then another server or a disk has a copy of its data
+    Then the data of the cache is also on a replica or on a disk
 
     Examples:
       | state  |
@@ -59,7 +59,7 @@ Feature: Every sentence about any database or cache can fail
 
   Scenario Outline: The address of a database
     Given a shop whose "address of a database" is "<state>"
-    Then its address always leads to a server that takes changes
+    Then the address of the database always leads to its primary
 
     Examples:
       | state  |
@@ -68,7 +68,7 @@ Feature: Every sentence about any database or cache can fail
 
   Scenario Outline: The memory of a cache
     Given a shop whose "memory of a cache" is "<state>"
-    Then no cache server has thrown anything away for want of memory
+    Then no cache server has dropped data because its memory was full
 
     Examples:
       | state  |
@@ -77,7 +77,7 @@ Feature: Every sentence about any database or cache can fail
 
   Scenario Outline: The changes kept for a copy
     Given a shop whose "changes kept for a copy" is "<state>"
-    Then a copy that stays away cannot fill the disk of the leader
+    Then a replica that stays down cannot fill the disk of the primary
 
     Examples:
       | state  |
@@ -95,7 +95,7 @@ Feature: Every sentence about any database or cache can fail
 
   Scenario Outline: The interruption of the database
     Given a shop whose "interruption of the database" is "<state>"
-    Then the database accepts new data again within 30 seconds
+    Then the database accepts writes again within 30 seconds
 
     Examples:
       | state  |

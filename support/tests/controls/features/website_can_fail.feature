@@ -32,7 +32,7 @@ Feature: Every sentence about any website can fail
 
   Scenario Outline: The longest time without a page
     Given a shop whose "longest time without a page" is "<state>"
-    Then the website was never away for longer than 1 second
+    Then the website is never down for longer than 1 second
 
     Examples:
       | state  |
@@ -41,7 +41,7 @@ Feature: Every sentence about any website can fail
 
   Scenario Outline: The confirmed things
     Given a shop whose "confirmed things" is "<state>"
-    Then everything that was confirmed to them is there exactly once
+    Then everything that was confirmed to customers is stored exactly once
 
     Examples:
       | state  |
@@ -50,7 +50,7 @@ Feature: Every sentence about any website can fail
 
   Scenario Outline: The return of an instance of a website
     Given a shop whose "return of an instance of a website" is "<state>"
-    Then the website is complete again within 60 seconds
+    Then the website is healthy again within 60 seconds
 
     Examples:
       | state  |
@@ -95,7 +95,7 @@ Feature: Every sentence about any website can fail
 
   Scenario Outline: The restarts of a website
     Given a shop whose "restarts of a website" is "<state>"
-    Then no instance of the website was restarted meanwhile
+    Then no pod of the website was restarted during the outage
 
     Examples:
       | state  |
