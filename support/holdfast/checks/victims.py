@@ -2,8 +2,9 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable, Mapping
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import replace
+from itertools import chain
 
 from holdfast.base.english import the
 from holdfast.base.errors import Unknown
@@ -17,6 +18,7 @@ from holdfast.checks.workloads import hung_pod, replacement, rollout
 from holdfast.faults import means
 from holdfast.faults.means import Means
 from holdfast.profiles.stores import CACHE, DATABASE
+from holdfast.scenario.guards.pod_data.guard import data_at_risk
 from holdfast.scenario.incident import inject_workload_fault
 from holdfast.scenario.injection import disturbances
 from holdfast.scenario.injection.disturbances import FaultFactory
@@ -25,6 +27,8 @@ from holdfast.scenario.injection.injector import injector
 from holdfast.scenario.injection.victim import (
     CRASHES,
     KILLED_WITHOUT_WARNING,
+    POD_LOSSES,
+    RESTARTED,
     SHUT_DOWN,
     Victim,
     VictimAction,
@@ -32,7 +36,7 @@ from holdfast.scenario.injection.victim import (
     run,
     stored_action,
 )
-from holdfast.scenario.platform.workloads import PodLoss, Workload
+from holdfast.scenario.platform.workloads import Pod, PodLoss, Workload, simultaneous_loss
 from holdfast.scenario.world import World
 
 _STOPPED, _SILENT = "is stopped", "stops answering"
@@ -59,31 +63,42 @@ def _one_pod_victim(
 ) -> Victim:
     """Define the fault target that steps call "an instance of the <name>".
 
-    A kill or a shutdown hits one pod of each of the `workloads`. A freeze or a network fault hits one pod of the
-    `backend`. The fault "crashes" is not supported, because Kubernetes would restart the pod instead of replacing it.
+    A kill or a restart hits one pod of each of the `workloads`. A crash, a freeze or a network fault hits one pod of
+    the `backend`.
     """
     hang = Hit(means.FREEZE, Whom.ONE, backend, hung_pod.FREEZE_S)
     one_off_faults = {
         KILLED_WITHOUT_WARNING: _fault_action(means.KILL, Whom.ONE, workloads),
         SHUT_DOWN: _fault_action(means.DELETE, Whom.ONE, workloads),
+        RESTARTED: _fault_action(means.DELETE, Whom.ONE, workloads),
+        CRASHES: _fault_action(means.CRASH, Whom.ONE, backend),
         "hangs": stored_action(hang_pod, hang).hitting(hang),
     }
     timed_faults = {**extra_timed_faults, _SILENT: _fault_action(means.FREEZE, Whom.ONE, backend)}
     network_fault = _fault_action(means.DROP, Whom.ONE, backend)
-    return Victim(f"an instance of the {name}", one_off_faults, timed_faults, network_fault)
+    return Victim(
+        f"an instance of the {name}",
+        one_off_faults,
+        timed_faults,
+        network_fault,
+    )
 
 
 def _all_pods_victim(name: str, workloads: str | WorkloadSelector, backend: str | WorkloadSelector) -> Victim:
     """Define the fault target that steps call "every instance of the <name>".
 
-    A freeze or a stop hits all pods of the `workloads`. A network fault hits only those of the `backend`.
+    A network fault hits the pods of the `backend`. Any other fault hits all pods of the `workloads`.
     """
+    one_off_faults = {}
+    for text, loss in POD_LOSSES.items():
+        hit = Hit(loss.means, Whom.ALL, workloads)
+        one_off_faults[text] = run(lose_all_pods, hit).hitting(hit)
     timed_faults = {
         _SILENT: _fault_action(means.FREEZE, Whom.ALL, workloads),
         _STOPPED: _fault_action(means.SCALE_DOWN, Whom.ALL, workloads),
     }
     network_fault = _fault_action(means.DROP, Whom.ALL, backend)
-    return Victim(f"every instance of the {name}", {}, timed_faults, network_fault)
+    return Victim(f"every instance of the {name}", one_off_faults, timed_faults, network_fault)
 
 
 def _disk_victim(workload: str) -> Victim:
@@ -105,6 +120,31 @@ def lose_pod(world: World, hit: Hit) -> None:
     loss = PodLoss.for_means(hit.means)
     for name in hit.workloads(world.installation):
         world.things.put(replacement.take_down_pod(world, name, loss))
+
+
+def crash_pod(world: World, hit: Hit) -> None:
+    """Crash one pod that receives traffic. Its container restarts in the same pod."""
+    (name,) = hit.workloads(world.installation)
+    workload = world.the(Workload, name)
+    data_at_risk(world, name)  # assess now, so that the guard takes none of the measured time
+    _lose_at_once(world, {workload: pods_with_traffic(world, workload)[:1]}, PodLoss.CRASH)
+
+
+def lose_all_pods(world: World, hit: Hit) -> None:
+    """Take down all pods of the workloads at the same moment, by the means that the hit declares."""
+    injector(world)  # waits until the platform is healthy, so that no pod is missed
+    pods_by_workload = {}
+    for name in hit.workloads(world.installation):
+        data_at_risk(world, name)
+        workload = world.the(Workload, name)
+        pods_by_workload[workload] = workload.ready_pods()
+    _lose_at_once(world, pods_by_workload, PodLoss.for_means(hit.means))
+
+
+def _lose_at_once(world: World, pods_by_workload: Mapping[Workload, Sequence[Pod]], loss: PodLoss) -> None:
+    fault = simultaneous_loss(pods_by_workload, loss)
+    replacement.start_counting_requests(world)
+    inject_workload_fault(world, fault, list(chain.from_iterable(pods_by_workload.values())))
 
 
 def hang_pod(world: World, hit: Hit) -> hung_pod.HungPod:
@@ -150,6 +190,7 @@ def restore_power(world: World) -> None:
 _INJECTIONS: Mapping[Means, Callable[..., None]] = {
     **dict.fromkeys((means.KILL, means.DELETE), lose_pod),
     **dict.fromkeys((means.SCALE_DOWN, means.STOP_ONE), stop_pods),
+    means.CRASH: crash_pod,
     means.FREEZE: freeze_pods,
     means.FILL: fill_volume,
     means.DROP: disturb_pods,

@@ -7,34 +7,44 @@ the primary. The store builds the fault, for example in `Workload.lost`. Then `I
 from __future__ import annotations
 
 from collections.abc import Sequence
+from dataclasses import replace
 
 from holdfast.base.errors import Skipped, Unknown
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import SYSTEM_CLOCK, Deadline
-from holdfast.failover.base_store import find_any_store
+from holdfast.failover.base_store import BaseStore, find_any_store
 from holdfast.failover.failover import Failover, SecondFailure, prepare_failover, prepare_store_incident
 from holdfast.failover.health_checks import require_one_primary
 from holdfast.failover.led_store import store_of, switchover_fault, synchronous_replicas
 from holdfast.faults import means
 from holdfast.faults.base import Fault
 from holdfast.faults.choice import FaultChoice, unknown_choice
-from holdfast.faults.crashes.sigkill import PodsKilled
 from holdfast.faults.means import Means
 from holdfast.faults.node_agent.effects import ContainersFrozen, PodsCutOff
 from holdfast.faults.nodes import NodeFailure
 from holdfast.faults.pods import PodsDeleted
 from holdfast.faults.processes import ProcessesFrozen
 from holdfast.observer.placement import CONTROL_PLANE
-from holdfast.profiles.stores import CACHE, DATABASE, member_of
+from holdfast.profiles.stores import CACHE, DATABASE, StoreSection, member_of
 from holdfast.scenario.incident import Incident, inject_workload_fault
 from holdfast.scenario.injection import disturbances
 from holdfast.scenario.injection.hits import Hit, Whom
 from holdfast.scenario.injection.injector import affected_by_loss_of, injector
 from holdfast.scenario.injection.lost_nodes import node_loss_fault
-from holdfast.scenario.injection.victim import Victim, VictimAction, incident_action, run, stored_action
+from holdfast.scenario.injection.victim import (
+    POD_LOSSES,
+    RESTARTED,
+    SHUT_DOWN,
+    Victim,
+    VictimAction,
+    incident_action,
+    run,
+    stored_action,
+)
 from holdfast.scenario.platform.installation import Installation
 from holdfast.scenario.platform.store_abilities import AwaitsWorstMoment
-from holdfast.scenario.platform.workloads import PodLoss
+from holdfast.scenario.platform.workloads import Pod, PodLoss, simultaneous_loss
+from holdfast.scenario.traffic import Writers
 from holdfast.scenario.traffic.watch import FULL_RECOVERY_S
 from holdfast.scenario.world import World
 from holdfast.verdicts import recovery_budget
@@ -62,38 +72,46 @@ def victims(noun: str) -> list[Victim]:
         _primary_victim(noun),
         _primary_disk_victim(noun),
         _primary_node_victim(noun),
+        _one_replica_victim(noun),
         _all_replicas_victim(noun),
         _all_members_victim(noun),
         _any_member_victim(noun),
+        _single_member_victim(noun),
     ]
-    # A victim "the cache" would take steps away from teams' own patterns, such as "the {part} crashes".
     if noun != CACHE:
-        targets += [_single_member_victim(noun), _new_primary_victim(noun), *_single_replica_victims(noun)]
-    return targets
+        targets += [_new_primary_victim(noun), *_single_replica_victims(noun)]
+    return [replace(target, store_noun=noun) for target in targets]
+
+
+def _members_victim(name: str, noun: str, whom: Whom, lose: VictimAction, hang: VictimAction) -> Victim:
+    """Return a fault target that can crash, be killed, be restarted and hang.
+
+    `lose` is given the `PodLoss` as its last argument.
+    """
+    losses = {}
+    for text, loss in POD_LOSSES.items():
+        action = replace(lose, arguments=(*lose.arguments, loss))
+        losses[text] = action.hitting(_declare_store_fault(noun, loss.means, whom))
+    troubles = {_freeze_step_text(noun): hang.hitting(_declare_store_fault(noun, means.FREEZE, whom))}
+    return Victim(name, losses, troubles)
 
 
 def _primary_victim(noun: str) -> Victim:
     """Return the fault target "the leading database" (the primary), with the faults that it supports."""
-
-    def lose(loss: PodLoss) -> VictimAction:
-        return incident_action(lose_leader, noun, loss).hitting(_declare_store_fault(noun, loss.means, Whom.PRIMARY))
-
-    losses = {
-        "crashes": lose(PodLoss.CRASH),
-        "is killed without warning": lose(PodLoss.KILL),
-    }
+    victim = _members_victim(
+        f"the leading {member_of(noun)}",
+        noun,
+        Whom.PRIMARY,
+        lose=incident_action(lose_leader, noun),
+        hang=incident_action(freeze, noun, Whom.PRIMARY),
+    )
+    losses = dict(victim.losses)
     if noun != CACHE:
-        switchover = incident_action(request_switchover, noun).hitting(
+        losses["hands over to a copy"] = incident_action(request_switchover, noun).hitting(
             _declare_store_fault(noun, means.SWITCHOVER, Whom.PRIMARY)
         )
-        losses["hands over to a copy"] = switchover
-    frozen = incident_action(freeze, noun, Whom.PRIMARY).hitting(_declare_store_fault(noun, means.FREEZE, Whom.PRIMARY))
-    return Victim(
-        f"the leading {member_of(noun)}",
-        losses=losses,
-        troubles={_freeze_step_text(noun): frozen},
-        aim=incident_action(disturb_leader, noun).hitting(_declare_store_fault(noun, means.DROP, Whom.PRIMARY)),
-    )
+    aim = incident_action(disturb_leader, noun).hitting(_declare_store_fault(noun, means.DROP, Whom.PRIMARY))
+    return replace(victim, losses=losses, aim=aim)
 
 
 def _primary_disk_victim(noun: str) -> Victim:
@@ -117,49 +135,83 @@ def _primary_node_victim(noun: str) -> Victim:
     )
 
 
-def _all_replicas_victim(noun: str) -> Victim:
-    """Return the fault target "every copy of the database". Its only fault freezes all replicas."""
-    frozen = incident_action(freeze, noun, Whom.REPLICAS).hitting(
-        _declare_store_fault(noun, means.FREEZE, Whom.REPLICAS)
+def _one_replica_victim(noun: str) -> Victim:
+    """Return the fault target "one copy of the database": the synchronous replica, or else the first by name."""
+    victim = _members_victim(
+        f"one copy of the {noun}",
+        noun,
+        Whom.REPLICA,
+        lose=incident_action(lose_replicas, noun, Whom.REPLICA),
+        hang=incident_action(freeze_follower, noun, ReplicaRole.SYNCHRONOUS),
     )
-    return Victim(f"every copy of the {noun}", troubles={_freeze_step_text(noun): frozen})
+    return replace(victim, yields=True, why_not_in_store=_why_no_replica)
+
+
+def _all_replicas_victim(noun: str) -> Victim:
+    """Return the fault target "every copy of the database", whose faults affect all replicas at once."""
+    victim = _members_victim(
+        f"every copy of the {noun}",
+        noun,
+        Whom.REPLICAS,
+        lose=incident_action(lose_replicas, noun, Whom.REPLICAS),
+        hang=incident_action(freeze, noun, Whom.REPLICAS),
+    )
+    return replace(victim, why_not_in_store=_why_no_replica)
 
 
 def _all_members_victim(noun: str) -> Victim:
     """Return the fault target "every database", whose faults affect all members of the store at once."""
-    losses = {}
-    if noun != CACHE:
-        losses["is restarted"] = run(restart_all_members, noun).hitting(
-            _declare_store_fault(noun, means.DELETE, Whom.ALL)
-        )
-        losses["is killed without warning"] = incident_action(kill_all_members, noun).hitting(
-            _declare_store_fault(noun, means.KILL, Whom.ALL)
-        )
-    frozen = incident_action(freeze_members, noun, Whom.ALL).hitting(_declare_store_fault(noun, means.FREEZE, Whom.ALL))
-    return Victim(f"every {member_of(noun)}", losses=losses, troubles={_freeze_step_text(noun): frozen})
+    victim = _members_victim(
+        f"every {member_of(noun)}",
+        noun,
+        Whom.ALL,
+        lose=incident_action(lose_all_members, noun),
+        hang=incident_action(freeze_members, noun, Whom.ALL),
+    )
+    restart = run(restart_all_members, noun).hitting(_declare_store_fault(noun, means.DELETE, Whom.ALL))
+    return replace(victim, losses={**victim.losses, RESTARTED: restart, SHUT_DOWN: restart})
 
 
 def _any_member_victim(noun: str) -> Victim:
     """Return the fault target "one database", whose faults affect a single member, primary or not."""
-
-    def lose(loss: PodLoss) -> VictimAction:
-        return incident_action(lose_member, noun, loss).hitting(_declare_store_fault(noun, loss.means, Whom.ONE))
-
-    frozen = incident_action(freeze_members, noun, Whom.ONE).hitting(_declare_store_fault(noun, means.FREEZE, Whom.ONE))
-    return Victim(
+    victim = _members_victim(
         f"one {member_of(noun)}",
-        losses={"crashes": lose(PodLoss.CRASH), "is killed without warning": lose(PodLoss.KILL)},
-        troubles={_freeze_step_text(noun): frozen},
-        aim=incident_action(disturb_member, noun).hitting(_declare_store_fault(noun, means.DROP, Whom.ONE)),
-        yields=True,
+        noun,
+        Whom.ONE,
+        lose=incident_action(lose_member, noun),
+        hang=incident_action(freeze_members, noun, Whom.ONE),
     )
+    aim = incident_action(disturb_member, noun).hitting(_declare_store_fault(noun, means.DROP, Whom.ONE))
+    return replace(victim, aim=aim, yields=True)
 
 
 def _single_member_victim(noun: str) -> Victim:
-    """Return the fault target "the database". Its only fault crashes a store's only pod."""
-    return Victim(
-        f"the {noun}", losses={"crashes": run(crash, noun).hitting(_declare_store_fault(noun, means.CRASH, Whom.ONE))}
+    """Return the fault target "the database", which is a store's only pod."""
+    victim = _members_victim(
+        f"the {noun}",
+        noun,
+        Whom.ONE,
+        lose=run(lose_only_member, noun),
+        hang=run(freeze_only_member, noun),
     )
+    return replace(victim, yields=noun == CACHE, why_not_in_store=_why_not_single)
+
+
+def _why_no_replica(name: str, entry: StoreSection, fault_text: str) -> str:
+    """Return a message if the profile says that the store is a single server."""
+    if not entry.has_pods or entry.replicas != 1:
+        return ""
+    return f'"{name}" is a single server, with no replica. Write "the {entry.noun} {fault_text}"'
+
+
+def _why_not_single(name: str, entry: StoreSection, fault_text: str) -> str:
+    """Return a message with the possible readings if the profile says that the store has several members."""
+    if not entry.has_pods or entry.min_pods <= 1:
+        return ""
+    member = member_of(entry.noun)
+    targets = [f"the primary {member}", f"a replica of the {entry.noun}"] if entry.has_leader else [f"one {member}"]
+    readings = " or ".join(f'"{target} {fault_text}"' for target in [*targets, f"every {member}"])
+    return f'"{name}" has {entry.min_pods} members, so the step is ambiguous. Write {readings}'
 
 
 def _new_primary_victim(noun: str) -> Victim:
@@ -217,37 +269,70 @@ def _declare_store_fault(noun: str, fault_means: Means, whom: Whom, seconds: flo
 
 
 def lose_leader(world: World, noun: str, loss: PodLoss) -> Failover:
-    """Crash or kill the primary under traffic."""
+    """Crash, kill or restart the primary under traffic."""
     incident = prepare_failover(world, noun)
     return _inject_primary_loss(incident, loss)
 
 
 def _inject_primary_loss(incident: Failover, loss: PodLoss) -> Failover:
-    """Crash or kill the primary. Raise Skipped if clients would have no way to reach its replacement pod."""
+    """Take down the primary. Raise Skipped if clients would have no way to reach its replacement pod."""
     store = incident.store
     incident.once = True
-    if loss == PodLoss.KILL and not (store.entry.failover or store.entry.way_in):
+    if loss != PodLoss.CRASH and not (store.entry.failover or store.entry.way_in):
         raise Skipped(
             f"the profile names no Service for the {incident.noun}, so a replacement pod would be unreachable"
         )
-    fault = store.lost(incident.leader, loss)
-    return incident.strike(fault, incident.budget("restart"))
+    budget = recovery_budget.NOT_DERIVED if loss == PodLoss.SHUTDOWN else incident.budget("restart")
+    return incident.strike(store.lost(incident.leader, loss), budget)
 
 
 def crash(world: World, noun: str) -> None:
     """Crash the only member, which then restarts in its pod. Raise Unknown unless exactly one member is ready."""
+    lose_only_member(world, noun, PodLoss.CRASH)
+
+
+def lose_only_member(world: World, noun: str, loss: PodLoss) -> None:
+    """Take down a single server. Raise Unknown unless exactly one member is ready."""
     store = find_any_store(world.installation, noun)
+    member = _only_member(store)
+    if isinstance(world.find_traffic(), Writers):  # the store's own incident knows which losses its settings allow
+        world.incident = lose_member(world, noun, loss)
+    else:
+        inject_workload_fault(world, store.lost(member, loss), [member])
+
+
+def _only_member(store: BaseStore) -> Pod:
+    """Return the store's pod. Raise Unknown unless exactly one is ready."""
     members = store.ready_pods()
     if len(members) != 1:
         raise Unknown(
-            f"{len(members)} members of the {noun} are ready, but this step needs exactly one: "
-            "use a step that says which member crashes"
+            f"{len(members)} members of the {store.entry.noun} are ready, but this step needs exactly one: "
+            "use a step that says which member it means"
         )
-    inject_workload_fault(world, store.lost(members[0], PodLoss.CRASH), members)
+    return members[0]
+
+
+def lose_replicas(world: World, noun: str, whom: Whom, loss: PodLoss) -> Failover:
+    """Take down all replicas, or the one whose loss matters most: the synchronous one, if there is one."""
+    incident = prepare_failover(world, noun)
+    replicas = _replicas_synchronous_first(incident)
+    if not replicas:
+        raise Unknown(f"the {noun} has no replica: {incident.before}")
+    incident.missing = "missing after the failure"
+    if whom is Whom.REPLICAS:
+        return incident.strike(simultaneous_loss({incident.store: replicas}, loss), hit=replicas)
+    target, *others = replicas
+    incident.remaining = others[0] if others else None
+    return incident.strike(incident.store.lost(target, loss), hit=[target])
+
+
+def _replicas_synchronous_first(incident: Failover) -> list[Pod]:
+    synchronous = synchronous_replicas(incident.store)
+    return sorted(incident.store.followers(), key=lambda pod: (pod.name not in synchronous, pod.name))
 
 
 def lose_member(world: World, noun: str, loss: PodLoss) -> Incident:
-    """Crash or kill one member, whatever its role."""
+    """Crash, kill or restart one member, whatever its role."""
     incident = prepare_store_incident(world, noun)
     store = find_any_store(world.installation, noun)
     pod = store.member_to_lose()
@@ -294,10 +379,15 @@ def await_successor(incident: Failover) -> str:
 
 def kill_all_members(world: World, noun: str) -> Incident:
     """Kill and delete every member at the same moment. Their volumes stay."""
+    return lose_all_members(world, noun, PodLoss.KILL)
+
+
+def lose_all_members(world: World, noun: str, loss: PodLoss) -> Incident:
+    """Take down every member at the same moment."""
     incident = prepare_store_incident(world, noun)
     store = find_any_store(world.installation, noun)
     members = store.ready_pods()
-    fault = PodsKilled(store.system.namespace, [pod.name for pod in members])
+    fault = simultaneous_loss({store: members}, loss)
     return incident.strike(fault, recovery_budget.startup_budget(), members)
 
 
@@ -307,7 +397,11 @@ def restart_all_members(world: World, noun: str) -> None:
     fault_injector = injector(world)
     members = store.ready_pods()
     fault = PodsDeleted(store.system.namespace, [pod.name for pod in members])
-    fault_injector.inject(fault, [], members, alongside=True)
+    traffic = world.find_traffic()
+    if traffic and not traffic.running_probes.stopped and not fault_injector.has_injected:
+        inject_workload_fault(world, fault, members, alongside=True)
+    else:  # later steps keep judging from the earlier fault
+        fault_injector.inject(fault, [], members, alongside=True)
     fault_injector.end_all()
     store.await_rejoin(world, FULL_RECOVERY_S)
 
@@ -343,6 +437,13 @@ def freeze_members(world: World, noun: str, whom: Whom, seconds: float) -> Incid
     return incident.strike(store.freeze_fault(pods, seconds), budget, pods)
 
 
+def freeze_only_member(world: World, noun: str, seconds: float) -> None:
+    """Freeze a single server. Raise Unknown unless exactly one member is ready."""
+    store = find_any_store(world.installation, noun)
+    members = [_only_member(store)]
+    inject_workload_fault(world, store.freeze_fault(members, seconds), members)
+
+
 def freeze_follower(world: World, noun: str, role: ReplicaRole, seconds: float) -> Failover:
     """Freeze one replica for `seconds`: the synchronous one or another one, depending on `role`.
 
@@ -350,8 +451,7 @@ def freeze_follower(world: World, noun: str, role: ReplicaRole, seconds: float) 
     """
     role = ReplicaRole.parse(role)
     incident = prepare_failover(world, noun)
-    synchronous = synchronous_replicas(incident.store)
-    replicas = sorted(incident.store.followers(), key=lambda pod: (pod.name not in synchronous, pod.name))
+    replicas = _replicas_synchronous_first(incident)
     # The first replica is the synchronous one, so it never counts as the other one.
     candidates = replicas[:1] if role is ReplicaRole.SYNCHRONOUS else replicas[1:]
     if not candidates:

@@ -1,4 +1,4 @@
-"""The two faults that send SIGKILL.
+"""The faults that send SIGKILL.
 
 `PodsKilled` is behind "is killed without warning", and `ProcessesKilled` is behind "crashes". Both send the signal in
 `Sigkill.fire`.
@@ -167,6 +167,63 @@ class ProcessesKilled(ExecFault):
 
         wait_for_evidence(is_running, equal_to(True), within, f"A container must run in {self.place}")
         return f"a container runs in {self.place} again"
+
+
+@dataclass(slots=True)
+class PodsCrashed:
+    """Crashes several pods as one fault, or else the first would be back before the last has crashed."""
+
+    crashes: Sequence[ProcessesKilled]
+    kind: str = field(default="processes-killed", init=False)
+    seconds: float = field(default=0.0, init=False)
+
+    @property
+    def namespace(self) -> str:
+        return self.crashes[0].namespace
+
+    @property
+    def places(self) -> list[ContainerRef]:
+        """The containers that crash, which the guards read."""
+        return [crash.place for crash in self.crashes]
+
+    @property
+    def target(self) -> str:
+        return ", ".join(crash.target for crash in self.crashes)
+
+    def rights(self) -> Sequence[Permission]:
+        return self.crashes[0].rights()
+
+    def precheck(self, cluster: Cluster) -> str:
+        """Raise Refusal unless all pods are Ready. Return the state of their containers as text."""
+        return "; ".join(crash.precheck(cluster) for crash in self.crashes)
+
+    def remedies(self) -> Sequence[Remedy]:
+        return self.crashes[0].remedies()
+
+    def arm(self, cluster: Cluster, image: str) -> None:
+        """Prepare each kill, adding an ephemeral container with this image where one is needed."""
+        _in_parallel(lambda crash: crash.arm(cluster, image), self.crashes)
+
+    def traces(self) -> list[str]:
+        """Describe each ephemeral container that was added to prepare the kills."""
+        traces: list[str] = []
+        for crash in self.crashes:
+            traces.extend(crash.traces())
+        return traces
+
+    def inject(self, cluster: Cluster) -> None:
+        _in_parallel(lambda crash: crash.inject(cluster), self.crashes)
+
+    def verify_injected(self, cluster: Cluster, within: float) -> str:
+        """Prove that the processes are gone from every pod."""
+        return "; ".join(crash.verify_injected(cluster, within) for crash in self.crashes)
+
+    def revert(self, cluster: Cluster) -> None:
+        """Do nothing, because the kubelet restarts the containers."""
+
+    def verify_reverted(self, cluster: Cluster, within: float) -> str:
+        """Wait until every container runs again."""
+        return "; ".join(crash.verify_reverted(cluster, within) for crash in self.crashes)
 
 
 @dataclass(slots=True)

@@ -7,13 +7,15 @@ A run and `holdfast profile check` both ask this module.
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Collection, Sequence
 
 from holdfast.base.errors import Skipped
 from holdfast.faults import means
+from holdfast.profiles.stores import StoreSection
+from holdfast.profiles.workload import WorkloadSection
 from holdfast.scenario.platform.store_abilities import GuardsOutage, NeedsBootstrap
 from holdfast.scenario.platform.store_workload import StoreWorkload
-from holdfast.scenario.platform.workloads import Pod
+from holdfast.scenario.platform.workloads import Pod, WorkloadReader
 
 # Kinds of fault. A member that leaves gracefully does not cost the others their quorum.
 _GRACEFUL = {*means.EVICT.kinds, *means.DRAIN.kinds, *means.SCALE_DOWN.kinds, *means.RELEASE.kinds}
@@ -63,6 +65,29 @@ def require_recovery(store: StoreWorkload, fault_kind: str, pods: Sequence[Pod])
     if reason:
         loss = "its quorum" if survivors else "all its members"
         raise Skipped(f"{store.entry.name} would lose {loss}, and {reason}; {_OPT_IN}")
+
+
+def require_manager_recovery(
+    reader: WorkloadReader, name: str, entry: StoreSection, fault_kind: str, pod_names: Collection[str]
+) -> None:
+    """Raise Skipped if a fault replaces all of a store's servers or all pods of its failover manager, but not both.
+
+    Sentinels that stay may know only the servers' old addresses, and new ones may not know the current primary.
+    """
+    replaces_several = len(pod_names) > 1 and fault_kind in (*means.KILL.kinds, *means.DELETE.kinds)
+    if not replaces_several or entry.recovered_by or not isinstance(entry.failover, WorkloadSection):
+        return
+
+    def loses_all_pods(workload: str) -> bool:
+        pods = reader.ready_pods(workload)
+        return bool(pods) and all(pod.name in pod_names for pod in pods)
+
+    for companion in entry.companions(name):
+        if loses_all_pods(name) != loses_all_pods(companion):
+            raise Skipped(
+                f'"{name}" and "{companion}" may not find each other again if only one of them loses all its pods; '
+                f"{_OPT_IN}"
+            )
 
 
 def _finalizers(store: StoreWorkload, pods: Sequence[Pod]) -> list[str]:

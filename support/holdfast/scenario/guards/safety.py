@@ -11,13 +11,22 @@ from holdfast.base.errors import Broken, Refusal, Unknown, unsafe_target
 from holdfast.base.explanation import Advice, Explanation
 from holdfast.base.waiting import SYSTEM_CLOCK, Deadline
 from holdfast.faults.base import Fault, blast_radius_of
+from holdfast.faults.crashes.sigkill import PodsCrashed
 from holdfast.faults.node_agent.effects import PodsCutOff
 from holdfast.findings.finding import Finding, Stops
 from holdfast.kube import ApiError
 from holdfast.observer.observer import ObserverError, RespError
 from holdfast.profiles.stores import StoreSection
-from holdfast.scenario.guards.outage_recovery import require_recovery
-from holdfast.scenario.guards.pod_data.effects import EVICTING, FREEZING, GENTLE, REPLACING, SILENCING, may_restart
+from holdfast.scenario.guards.outage_recovery import require_manager_recovery, require_recovery
+from holdfast.scenario.guards.pod_data.effects import (
+    DELETING,
+    EVICTING,
+    FREEZING,
+    GENTLE,
+    REPLACING,
+    SILENCING,
+    may_restart,
+)
 from holdfast.scenario.guards.pod_data.guard import erased_from_application, restart_erases_store
 from holdfast.scenario.judging.blame import suggested_fixes
 from holdfast.scenario.platform.installation import Installation
@@ -146,7 +155,11 @@ def _protect_stores(
     for name, entry in profile.stores.items():
         members = [] if _hits_sidecar(fault, entry.container) else reader.ready_pods(name)
         hit_members = hit_among(members)
-        hit_companions = hit_among(_companions_with_data(reader, name, entry))
+        require_manager_recovery(reader, name, entry, fault.kind, pod_names)
+        companions = list(_companions_with_data(reader, name, entry))
+        hit_companions = hit_among(companions)
+        if fault.kind in DELETING and 1 < len(hit_companions) == len(companions):
+            hit_members = members  # no member can use its data without theirs
         if not hit_members and not hit_companions:
             continue
         store = _store(world, name)
@@ -204,7 +217,11 @@ def _relevant_stops(
         may_restart(fault, pod, entry.container) for pod in reader.pod_objects(name)
     ):
         yield Stops.PRIMARY
-    if fault.kind in REPLACING or any(restart_erases_store(fault, store, pod) for pod in reader.pod_objects(name)):
+    empties_all_memory = hits_all and bool(entry.failover) and isinstance(fault, PodsCrashed)
+    erases_files = fault.kind in REPLACING or any(
+        restart_erases_store(fault, store, pod) for pod in reader.pod_objects(name)
+    )
+    if empties_all_memory or erases_files:
         yield Stops.OUTAGE
 
 

@@ -81,6 +81,15 @@ class InjectedFault:
     fault: Fault
     hit: Sequence[Pod]
     ended_at: float = inf  # when it ended, on the runner's clock
+    step_text: str = ""  # of the step that injected it
+    started_at: float = inf  # on the runner's clock; infinite if the injection never began
+    is_proved: bool = False  # whether its effect was observed
+
+    def mark(self, name: str) -> float:
+        """Record when the injection begins. The fault runner calls this just before it, and again after it."""
+        del name
+        self.started_at = min(self.started_at, SYSTEM_CLOCK.now())
+        return self.started_at
 
 
 @dataclass(slots=True)
@@ -129,12 +138,12 @@ class Injector:
         history.log_fault(self.system.cluster, fault.target, fault.seconds, self.world.suite.run)
         had_injected = self.has_injected
         self.has_injected = True
-        record = InjectedFault(fault, hit)
+        record = InjectedFault(fault, hit, step_text=get_declared_hits(self.world).step_text)
         self.injected.append(record)
         try:
             injection = self.runner.inject(
                 fault,
-                runs,
+                [*runs, record],
                 within=self.world.suite.limits.fault_effect,
                 alongside=alongside or bool(self.active_injections),
             )
@@ -145,6 +154,7 @@ class Injector:
                 _mention_traces(error, fault)
             raise
 
+        record.is_proved = True
         if not fault.seconds:
             record.ended_at = SYSTEM_CLOCK.now()
         self.active_injections.append(injection)

@@ -12,6 +12,8 @@ from typing import Any
 
 from holdfast.base.errors import Unknown
 from holdfast.faults import means
+from holdfast.profiles import Profile
+from holdfast.profiles.stores import StoreSection
 from holdfast.scenario.injection import disturbances
 from holdfast.scenario.injection.disturbances import CUT_OFF, FaultFactory, NetworkFaultInjector
 from holdfast.scenario.injection.hits import Hit, HitDeclaration, Hits, hits_of
@@ -25,6 +27,13 @@ TimedFaultAction = Callable[[World, float], None]  # injects a fault that lasts 
 CRASHES = "crashes"
 KILLED_WITHOUT_WARNING = "is killed without warning"
 SHUT_DOWN = "is shut down"
+RESTARTED = "is restarted"
+POD_LOSSES = {
+    CRASHES: PodLoss.CRASH,
+    KILLED_WITHOUT_WARNING: PodLoss.KILL,
+    RESTARTED: PodLoss.SHUTDOWN,
+    SHUT_DOWN: PodLoss.SHUTDOWN,
+}
 
 PACKET_FAULT_TEXT = "loses or delays packets"  # stands for the steps that give a percentage or a delay
 _NETWORK_TROUBLES = (f"{CUT_OFF}...", "loses ... % of its packets", "sends its packets ... late")
@@ -41,6 +50,22 @@ class Victim:
     aim: NetworkFaultInjector | None = None
     # Whether a team's step pattern wins if it matches too. Set it for a new name, so that upgrades break no step.
     yields: bool = False
+    # For a part of a store: what steps call that store, and its name in the profile if the victim's name includes it.
+    store_noun: str = ""
+    store_name: str = ""
+    # Returns why a store has no such part, given the store's name and entry, and the fault's words.
+    why_not_in_store: Callable[[str, StoreSection, str], str] | None = None
+
+    def why_not_in(self, profile: Profile, fault_text: str) -> str:
+        """Return why this target is missing or ambiguous in a profile, or an empty string if it is neither."""
+        if self.why_not_in_store is None:
+            return ""
+        reasons = [
+            self.why_not_in_store(name, entry, fault_text)
+            for name, entry in profile.stores.items()
+            if entry.noun == self.store_noun and self.store_name in ("", name)
+        ]
+        return reasons[0] if reasons and all(reasons) else ""
 
     def inject_one_off(self, world: World, loss: str) -> None:
         """Inject the one-off fault that a step text such as "crashes" names. Raise Unknown if it is not supported."""
@@ -210,6 +235,7 @@ def merge_victims(victims: Iterable[Victim]) -> list[Victim]:
             losses={**earlier.losses, **victim.losses},
             troubles={**earlier.troubles, **victim.troubles},
             aim=victim.aim or earlier.aim,
+            store_noun=victim.store_noun or earlier.store_noun,
         )
     return list(by_name.values())
 

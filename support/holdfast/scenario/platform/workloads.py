@@ -19,11 +19,11 @@ from holdfast.base.waiting import Deadline
 from holdfast.faults import history, means
 from holdfast.faults.base import Fault
 from holdfast.faults.choice import FaultChoice, unknown_choice
-from holdfast.faults.crashes.sigkill import PodsKilled, ProcessesKilled
+from holdfast.faults.crashes.sigkill import PodsCrashed, PodsKilled, ProcessesKilled
 from holdfast.faults.means import Means
 from holdfast.faults.node_agent.effects import ContainersFrozen
 from holdfast.faults.node_agent.fault import JobSettings, why_no_agent
-from holdfast.faults.pods import PodDeleted
+from holdfast.faults.pods import PodDeleted, PodsDeleted
 from holdfast.faults.processes import ContainerRef, ProcessesFrozen, why_cannot_freeze
 from holdfast.faults.scripts import Processes
 from holdfast.faults.sizes import ScaledDown
@@ -231,6 +231,24 @@ class Workload:
         if response.status == 200:
             return ""
         return f"fails its health check: {response.status or response.error}"
+
+
+def simultaneous_loss(pods_by_workload: Mapping[Workload, Sequence[Pod]], loss: PodLoss) -> Fault:
+    """Return one fault that takes all these pods down at once. Raise Unknown if a workload has none."""
+    crashes: list[ProcessesKilled] = []
+    for workload, pods in pods_by_workload.items():
+        if not pods:
+            raise Unknown(f"{the(workload.name)} has no ready pod")
+        crashes.extend(ProcessesKilled(workload.place(pod), workload.processes) for pod in pods)
+    namespace = crashes[0].namespace
+    pod_names = list(dict.fromkeys(crash.place.pod for crash in crashes))
+    match loss:
+        case PodLoss.CRASH:
+            return PodsCrashed(crashes)
+        case PodLoss.KILL:
+            return PodsKilled(namespace, pod_names)
+        case PodLoss.SHUTDOWN:
+            return PodsDeleted(namespace, pod_names)
 
 
 class InstallationView(Protocol):
