@@ -33,15 +33,17 @@ def _with_name(victim: Victim, noun: str, name: str) -> Victim:
     """Return a copy of the target whose faults first make `noun` mean the store `name`."""
 
     def in_named_store(action: Callable[..., None]) -> VictimAction:
-        def inject(world: World, *arguments: Any) -> None:
+        assert isinstance(action, VictimAction)
+
+        def inject(world: World, *arguments: Any) -> Any:
             world.installation.store_names_by_noun[noun] = name
-            action(world, *arguments)
+            return action.function(world, *arguments)
 
         def hits(world: World) -> Hits:
             world.installation.store_names_by_noun[noun] = name
             return hits_of(action, world)
 
-        return VictimAction(inject, hits=hits)
+        return replace(action, function=inject, hits=hits)
 
     return replace(
         victim,

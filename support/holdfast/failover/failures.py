@@ -149,14 +149,13 @@ def _one_replica_victim(noun: str) -> Victim:
 
 def _all_replicas_victim(noun: str) -> Victim:
     """Return the fault target "every copy of the database", whose faults affect all replicas at once."""
-    victim = _members_victim(
+    return _members_victim(
         f"every copy of the {noun}",
         noun,
         Whom.REPLICAS,
         lose=incident_action(lose_replicas, noun, Whom.REPLICAS),
         hang=incident_action(freeze, noun, Whom.REPLICAS),
     )
-    return replace(victim, why_not_in_store=_why_no_replica)
 
 
 def _all_members_victim(noun: str) -> Victim:

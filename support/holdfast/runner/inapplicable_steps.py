@@ -194,16 +194,20 @@ class _StepChecker:
                     f'uses "{word}", which is defined for {" and ".join(word_owners)}, not for {target_name}. {remedy}'
                 )
         values = {argument.name: argument.value for argument in arguments}
-        if isinstance(values.get("victim"), Victim) and (reason := _why_fault_unsupported(values)):
+        if isinstance(values.get("victim"), Victim) and (reason := _why_fault_unsupported(values, target.profile)):
             return f"cannot be done: {reason}."
         if is_general and (noun := target.find_missing_part(meaning_of(step))):
             return f"refers to the {noun}, which {target.title} does not have. {_missing_part_hint(target)}"
         return ""
 
 
-def _why_fault_unsupported(arguments: Mapping[str, Any]) -> str:
+def _why_fault_unsupported(arguments: Mapping[str, Any], profile: Profile | None) -> str:
     """Return why the fault that these step arguments describe cannot be injected, or "" if it can."""
-    reason: str = arguments["victim"].why_unsupported(*fault_words_in(arguments))
+    victim: Victim = arguments["victim"]
+    loss, trouble = fault_words_in(arguments)
+    reason = victim.why_unsupported(loss, trouble)
+    if profile and not reason:
+        reason = victim.why_not_in(profile, loss or f"{trouble} for {arguments.get('span')}")
     return reason or why_out_of_range(
         float(arguments.get("share", 100)), arguments.get("late", 0.0), arguments.get("span", 0.0)
     )

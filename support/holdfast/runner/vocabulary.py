@@ -24,7 +24,7 @@ from behave.step_registry import setup_step_decorators
 
 from holdfast.base.errors import Refusal
 from holdfast.base.paths import examples_dir, shipped_dir
-from holdfast.checks import dependencies, inspections, network_policies, nodes, served
+from holdfast.checks import dependencies, inspections, named_stores, network_policies, nodes, served
 from holdfast.checks.calls import call_counts, proxy_faults
 from holdfast.checks.configuration import secrecy, uses
 from holdfast.checks.full_recovery import WEBSITE, WHOLE_SYSTEM
@@ -526,6 +526,7 @@ def _general_victims(scope: StepScope, kinds: Iterable[str]) -> list[Victim]:
     victims: list[Victim] = []
     for noun in scope.nouns:
         victims.extend(store_failures.victims(noun))  # such as "the leading database"
+    victims.extend(named_stores.victims(scope.profiles))
     victims.extend(generic_victims(_parts(scope), scope.nouns))
     for key in kinds:
         victims.extend(KINDS[key].victims)

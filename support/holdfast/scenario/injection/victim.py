@@ -147,6 +147,11 @@ class VictimAction:
             self.record(world, result)
         return result
 
+    @property
+    def needs_traffic(self) -> bool:
+        """Whether this fault always becomes an incident, and so cannot be injected without traffic."""
+        return self.record is _store_as_incident
+
     def hitting(self, *hits: Hit) -> VictimAction:
         """Return a copy of this callable, annotated with the faults it may inject. Any other fault is rejected.
 
