@@ -162,7 +162,7 @@ requirements:
 # ------------------------------------------------------------------ Stock reports
 - id: HD-181
   capability: Stock reports
-  title: A stock report that a manager requests is finished within one minute and has the right figures.
+  title: A stock report that a manager requests is finished within one minute and has the right numbers.
   source: "document, section 2, pattern 4 (202, jobId, 30 polls every 2 s)"
   priority: P0
   evidence: >-
@@ -350,7 +350,7 @@ requirements:
     ten orders a second while a gateway pod, then a stock service pod, is killed; downtime is measured as a lower and an
     upper bound; confirmed orders are compared with the database at the first success and after full recovery; 20 s
     later the reserved items match the confirmed orders
-  limit: 5 s; 0 lost, 0 doubled; the instance is replaced within 60 s
+  limit: 5 s; 0 lost, 0 doubled; the pod is replaced within 60 s
   refusal: too few orders before, during or after the fault make the result inconclusive
   harm: disruptive
 - id: HD-363

@@ -27,7 +27,7 @@ def no_counter_decreases(context: Context) -> None:
     from holdfast_examples.common.binding import counter_checks
 
     readings = context.world.things.get(counter_checks.CounterReadings)
-    expect(readings, counter_checks.never_decrease(), "A counter in the metrics of an instance has decreased")
+    expect(readings, counter_checks.never_decrease(), "A counter in the metrics of a pod has decreased")
 
 
 @then(

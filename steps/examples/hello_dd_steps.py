@@ -243,6 +243,12 @@ def caller_simulates_failure(context: Context, staff: bool) -> None:
     context.world.things.put(health.simulate(context.world, staff=staff))
 
 
+@when("an operator opens the health check of the store")
+def operator_opens_health_check(context: Context) -> None:
+    """Request the gateway's report on the services behind it, without a token."""
+    context.world.things.put(health.request_health(context.world))
+
+
 @then("the health check says that every service works", formerly="it says that every service works")
 def every_service_works(context: Context) -> None:
     """The health check lists every service behind the gateway as healthy."""

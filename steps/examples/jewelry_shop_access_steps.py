@@ -36,7 +36,7 @@ def person_is_recognised(context: Context, person: str, limit: Duration) -> None
 def sign_ins_are_valid_everywhere(context: Context) -> None:
     """Every pod accepts each session, whichever pod created it."""
     sign_ins = context.world.things.get(authentication.SignInsEverywhere)
-    expect(sign_ins, authentication.are_valid_everywhere(), "A sign-in is not valid at every instance of the shop")
+    expect(sign_ins, authentication.are_valid_everywhere(), "A sign-in is not valid at every pod of the shop")
 
 
 @given('the shops "{one:Company}" and "{other:Company}" both have goods, sales and branches')
@@ -68,7 +68,7 @@ def each_sees_its_own(context: Context) -> None:
 )
 def every_table_is_protected(context: Context) -> None:
     """Row-level security separates the shops in the database, even if the application forgets to filter."""
-    rules = context.world.things.get(isolation.RowSecurity)
+    rules = context.world.things.find(isolation.RowSecurity) or isolation.look_up_access_rules(context.world)
     expect(rules, isolation.protect_every_table(), "The database does not enforce the separation of the shops' data")
 
 

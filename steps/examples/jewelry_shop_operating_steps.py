@@ -31,6 +31,12 @@ def users_send_requests_with_secrets(context: Context) -> None:
     context.world.things.put(logged_requests.send_requests_with_secrets(context.world))
 
 
+@when("an operator opens the status pages")
+def operator_opens_status_pages(context: Context) -> None:
+    """Request every health endpoint of every ready pod of the application."""
+    context.world.things.put(health_pages.look_up(context.world))
+
+
 @then("every status page says within {limit:Duration} that {news:News}")
 def every_status_page_says(context: Context, limit: Duration, news: str) -> None:
     """Every pod's status page reports this state in time, with the agreed fields and no other failure."""

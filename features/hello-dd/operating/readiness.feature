@@ -1,32 +1,32 @@
 Feature: Readiness
 
-  Before a customer comes, every service must be there and say so truthfully.
-  A service that only looks ready takes customers and serves nobody.
+  Before the first customer comes, every service must be running and report its true state.
+  A service that only looks ready receives requests, but cannot answer them.
 
   Rule: Every service is ready within one minute
 
     @HD-101 @smoke @critical
     Scenario: Every service was ready within a minute after its start
-      When the parts of the system are looked up
+      A service is running when all of its pods are ready.
       Then every part was running within 60 seconds after the installation
 
     @HD-101
-    Scenario: Every address leads to services that work
-      When the internal addresses are looked up
-      Then each address leads to exactly the instances that work
+    Scenario: Every internal address leads to pods that work
+      The services call each other at these addresses.
+      Then each internal address leads to all of its ready pods, and to no others
 
-  Rule: One health check tells which services work, and only staff can simulate a failure
+  Rule: One health check shows which services work, and only staff can simulate a failure
 
     @HD-301 @smoke
     Scenario: The health check of the store names every service
-      When the health check of the store is looked up
+      When an operator opens the health check of the store
       Then the health check says that every service works
       And every answer comes within 2 seconds
 
     @HD-301 @disruptive
     Scenario Outline: The health check names the <service> while it is stopped
-      When every instance of the <service> is stopped for up to 20 seconds
-      And the health check of the store is looked up
+      When every pod of the <service> is stopped for up to 20 seconds
+      And an operator opens the health check of the store
       Then the health check says that only the <service> does not work
 
       Examples: Services
@@ -39,4 +39,4 @@ Feature: Readiness
       When a caller with the right token simulates a failure of the stock service
       Then the health check says that only the stock service does not work
       When a caller without the right token simulates a failure of the stock service
-      Then it is refused because only staff may do this
+      Then the request is refused because only staff may do this

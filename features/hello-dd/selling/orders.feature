@@ -2,8 +2,8 @@ Feature: Orders
 
   A customer's journey ends with a receipt, and then the goods must come.
   A piece that was sold twice, or an order that was carried out twice,
-  ends in a refund and a lost customer. The ordered pieces are reserved,
-  which means set aside for the customer, before the price is asked for.
+  ends in a refund and a lost customer. The store first reserves the ordered
+  pieces for the customer, and then asks the price service for the price.
 
   Rule: A confirmed order has the right total, and exactly its pieces are reserved
 
@@ -16,7 +16,7 @@ Feature: Orders
       And the database has the sale exactly as confirmed
 
     @HD-141
-    Scenario: Fifty orders at the same moment get fifty numbers
+    Scenario: Fifty orders at the same moment get fifty different order numbers
       Given 50 pieces of a product are in stock at 45.00
       When 50 customers buy 1 piece each at the same moment
       Then exactly 50 sales are confirmed
@@ -26,7 +26,7 @@ Feature: Orders
     Scenario: An order for one piece too many is refused, and one for the last pieces is confirmed
       Given 10 pieces of a product are in stock at 45.00
       When a customer buys 11 pieces
-      Then it is refused because only 10 pieces are left
+      Then the order is refused because only 10 pieces are left
       And 10 pieces are left
       When a customer buys 10 pieces
       Then the sale costs 450.00
@@ -37,7 +37,7 @@ Feature: Orders
       Given 5 pieces of a product are in stock at 45.00
       When 20 customers buy 1 piece each at the same moment
       Then exactly 5 sales are confirmed
-      And everybody else is told that too few are left
+      And the other sales are refused because too little is in stock
       And 0 pieces are left
 
     @HD-147
@@ -70,7 +70,7 @@ Feature: Orders
     @HD-142
     Scenario: An order for more than is in stock changes nothing
       When a customer buys one piece more than is in stock
-      Then it is refused, and the customer is told how many pieces are left
+      Then the order is refused, and the customer is told how many pieces are left
       And the stock is as before
 
   Rule: An order that fails gives all its pieces back
@@ -80,7 +80,7 @@ Feature: Orders
       Given a product is in stock
       When the price service fails for up to 20 seconds
       And a customer buys 2 pieces
-      Then it is refused because the price service fails
+      Then the request is refused because the price service fails
       And the stock is as before
 
     @self-healing @HD-144 @disruptive @needs.fault_proxy
@@ -89,7 +89,7 @@ Feature: Orders
       When the price service fails for up to 20 seconds
       And giving pieces back fails for up to 20 seconds
       And a customer buys 2 pieces
-      Then it is refused because the price service fails
+      Then the request is refused because the price service fails
       And 10 pieces are left again within 10 seconds after the failure has ended
 
   Rule: An order is carried out once, even if it is sent twice
@@ -98,24 +98,24 @@ Feature: Orders
       Given a product is in stock
 
     @HD-146 @critical
-    Scenario Outline: An order that is sent twice <moment> is carried out once
-      When a customer sends one order for 2 pieces twice, <moment>
+    Scenario Outline: An order that is sent twice <timing> is carried out once
+      When a customer sends one order for 2 pieces twice, <timing>
       Then the customer gets the same receipt twice
       And the stock has gone down by 2 pieces
 
-      Examples: Moments
-        | moment              |
+      Examples: A second try and a double click
+        | timing              |
         | one after the other |
         | at the same moment  |
 
     @HD-261 @needs.fault_proxy
     Scenario: An order that is refused is not tried again by the store
       When a customer buys one piece more than is in stock
-      Then it is refused, and the customer is told how many pieces are left
+      Then the order is refused, and the customer is told how many pieces are left
       And the stock service was called once for each request
 
     @HD-146 @disruptive @needs.fault_proxy
-    Scenario: A reservation whose answer was lost is made once
+    Scenario: Pieces are reserved only once, even when the answer of the stock service is lost
       When the next answer of the stock service is lost
       And a customer buys 2 pieces
       Then the sale costs 2 times the price of the product

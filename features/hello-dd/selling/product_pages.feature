@@ -4,7 +4,7 @@ Feature: Product pages
   loses the customer. The gateway puts each page together: it asks the stock service
   and the price service.
 
-  Rule: A page shows the present stock and price of the product that was opened
+  Rule: A page shows the current stock and price of the product that was opened
 
     Background:
       Given a product is in stock
@@ -15,14 +15,14 @@ Feature: Product pages
       Then the right stock and price are shown
 
     @HD-121 @needs.instance_access
-    Scenario: Every instance shows a new stock and a new price at once
-      When 2 customers open the page of the product at each instance of the gateway
+    Scenario: Every pod shows a new stock and a new price at once
+      When 2 customers open the page of the product at each pod of the gateway
       And the stock changes to 7 pieces and the price to 39.90
-      And 2 customers open the page of the product at each instance of the gateway
+      And 2 customers open the page of the product at each pod of the gateway
       Then the right stock and price are shown
 
     @HD-122 @disruptive @needs.fault_proxy
-    Scenario: Stock and price are looked up at the same time
+    Scenario: The gateway asks for stock and price at the same time
       When the stock service answers 400 milliseconds late for up to 20 seconds
       And the price service answers 400 milliseconds late for up to 20 seconds
       And a customer opens the page of the product
@@ -32,30 +32,30 @@ Feature: Product pages
     @HD-123
     Scenario: There is no page for an unknown product
       When a customer opens the page of an unknown product
-      Then it is refused because there is no such product
+      Then the request is refused because there is no such product
 
     @HD-123 @HD-261 @needs.fault_proxy
     Scenario: A customer who asks for an unknown product is told that it does not exist
       When a customer opens the page of an unknown product
-      Then it is refused because there is no such product
+      Then the request is refused because there is no such product
       And the stock service was called once for each request
       When a customer opens the page of the product
       Then the right stock and price are shown
 
-  Rule: A missing figure is said to be missing, and never invented
+  Rule: A page says when the stock or the price is missing, and never invents a value
 
     Background:
       Given a product is in stock
 
     @HD-124 @critical @disruptive @needs.fault_proxy
-    Scenario Outline: While the <service> fails, a page still shows the <other>
+    Scenario Outline: While the <service> fails, a page still shows the <value>
       When the <service> fails for up to 20 seconds
       And a customer opens the page of the product
-      Then the right <other> is shown, and the other figure is marked as missing
+      Then the right <value> is shown, and the other value is marked as missing
       And every answer comes within 2 seconds
 
       Examples: What fails
-        | service       | other |
+        | service       | value |
         | stock service | price |
         | price service | stock |
 
@@ -64,7 +64,7 @@ Feature: Product pages
       When the stock service fails for up to 20 seconds
       And the price service fails for up to 20 seconds
       And a customer opens the page of the product
-      Then it is refused because stock and price are missing
+      Then the request is refused because stock and price are missing
 
   Rule: Up to 100 products can be checked at once
 
@@ -74,7 +74,7 @@ Feature: Product pages
       Then the right stock and price are shown
 
     @HD-161
-    Scenario: An unknown product among them is said to be unknown, and spoils no other
+    Scenario: An unknown product in a list is marked as unknown, and the others are still shown
       When a customer checks 8 products and an unknown one at once
       Then the right stock and price are shown
 
@@ -88,7 +88,7 @@ Feature: Product pages
     @HD-161
     Scenario Outline: A list of <number> products is refused
       When a customer checks <number> products at once
-      Then it is refused because it contains a mistake
+      Then the request is refused because it contains a mistake
 
       Examples: Too few and too many
         | number |
@@ -99,4 +99,4 @@ Feature: Product pages
     Scenario: While the price service fails, the stock of each product is still shown
       When the price service fails for up to 20 seconds
       And a customer checks 8 products at once
-      Then the right stock is shown, and the other figure is marked as missing
+      Then the right stock is shown, and the other value is marked as missing

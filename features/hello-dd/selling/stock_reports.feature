@@ -1,35 +1,35 @@
 Feature: Stock reports
 
-  The manager orders new goods after reading the stock report. It takes longer
+  The manager orders new goods after reading the stock report. A report takes longer
   than anybody waits for a page, so the report worker makes it in the background.
-  A report that never comes, or that calls itself finished and is empty, leaves
-  the shelves empty, too.
+  When a report never comes, or is marked as finished but is empty, the manager
+  orders nothing and the store runs out of goods.
 
-  Rule: A report is finished within a minute, once and with the right figures
+  Rule: A report is finished within a minute, once and with the right numbers
 
     Background:
       Given a product is in stock
 
     @journey @HD-181 @smoke @critical
-    Scenario: A report has the right figures
+    Scenario: A report has the right numbers
       When the manager orders a stock report
-      Then the report is finished with the right figures within 60 seconds
+      Then the report is finished with the right numbers within 60 seconds
 
     @HD-181
     Scenario Outline: A report with <mistake> is refused
       When the manager orders a stock report with <mistake>
-      Then it is refused because it contains a mistake
+      Then the request is refused because it contains a mistake
 
       Examples: Mistakes
-        | mistake                    |
-        | an end before its start    |
-        | an unknown kind of figures |
+        | mistake                 |
+        | an end before its start |
+        | an unknown report type  |
 
     @self-healing @HD-183 @disruptive @needs.fault_proxy
     Scenario: A report is finished once, even when its worker is killed
       Given the report worker is busy with a stock report
-      When an instance of the report worker is killed without warning
-      Then the report is finished with the right figures within 60 seconds
+      When a pod of the report worker is killed without warning
+      Then the report is finished with the right numbers within 60 seconds
 
   Rule: A report that cannot be made is marked as failed, with the reason
 
@@ -40,4 +40,4 @@ Feature: Stock reports
       And the manager orders a stock report
       Then the report is marked as failed within 60 seconds because of the stock service
       When the manager orders a stock report after the failure has ended
-      Then the report is finished with the right figures within 60 seconds
+      Then the report is finished with the right numbers within 60 seconds

@@ -1,21 +1,21 @@
-Feature: Broken services are left alone
+Feature: The store stops calling a broken service
 
-  A service that is down does not get up faster when everybody calls it, and
-  customers should not wait for what cannot come. After five failures in a row the
+  A service that is down does not recover faster when everybody calls it, and customers
+  should not wait for an answer that cannot come. After five failures in a row the
   gateway stops calling the service for a while. Engineers call this a circuit breaker.
 
   Background:
     Given a product is in stock
 
-  Rule: After five failures a service is left alone, and pages are fast without it
+  Rule: After five failures a service gets no more calls, and pages are fast without it
 
     @HD-281 @critical @disruptive @needs.fault_proxy
     Scenario: After five failures in a row the price service gets no more calls
       When the price service fails for up to 20 seconds
-      And 5 customers open the page of the product at each instance of the gateway
-      Then the right stock is shown, and the other figure is marked as missing
+      And 5 customers open the page of the product at each pod of the gateway
+      Then the right stock is shown, and the other value is marked as missing
       When 20 customers open the page of the product one after the other
-      Then the right stock is shown, and the other figure is marked as missing
+      Then the right stock is shown, and the other value is marked as missing
       And every answer comes within 200 milliseconds
       And the price service was not called for any request
 
@@ -24,7 +24,7 @@ Feature: Broken services are left alone
       Given customers are buying
       When the price service fails for 10 seconds
       Then customers can buy again within 8 seconds after the failure has ended
-      And no instance of the gateway has restarted
+      And no pod of the gateway has restarted
 
   Rule: Only a failure of the service itself counts
 
@@ -39,4 +39,4 @@ Feature: Broken services are left alone
     Scenario: The price service is still used while the stock service fails
       When the stock service fails for up to 20 seconds
       And 20 customers open the page of the product one after the other
-      Then the right price is shown, and the other figure is marked as missing
+      Then the right price is shown, and the other value is marked as missing

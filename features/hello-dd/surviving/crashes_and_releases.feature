@@ -1,19 +1,19 @@
 Feature: Crashes and releases
 
-  The gateway and the stock service run several times; such a running copy is
-  called an instance. Instances crash, and new versions come every week. A crash
-  must not cost an order, and a new version must not cost a customer.
+  The gateway and the stock service each run in several pods. Pods can crash, and new
+  versions are deployed every week. A crash must not lose an order, and customers
+  must not notice a new version.
 
-  Rule: A lost instance costs customers a few seconds at most, and no order
+  Rule: A crashed pod interrupts sales for a few seconds at most, and no order is lost
 
     Background:
       Given customers are buying
 
     @failover @self-healing @HD-361 @critical @disruptive
-    Scenario Outline: Customers can buy again soon after an instance of the <service> is killed
-      When an instance of the <service> is killed without warning
+    Scenario Outline: Customers can buy again soon after a pod of the <service> is killed
+      When a pod of the <service> is killed without warning
       Then customers can buy again within 5 seconds
-      And the <service> is complete again within 60 seconds
+      And the <service> is healthy again within 60 seconds
       And every confirmed sale is stored exactly once
 
       Examples: Services
@@ -27,15 +27,15 @@ Feature: Crashes and releases
       Given customers are looking at goods
 
     @HD-363 @disruptive
-    Scenario: A new version is released while customers look at goods
-      When a new version is released
-      Then the release is complete within 2 minutes
-      And no customer was turned away
+    Scenario: A new version is deployed while customers look at goods
+      When a new version is deployed
+      Then the deployment is complete within 2 minutes
+      And no requests fail
 
     @HD-363 @disruptive
     Scenario: A version that cannot be downloaded never replaces one that works
-      When a version with a program that cannot be downloaded is released
-      Then the release is reported as stuck within 2 minutes
+      When a version with a program that cannot be downloaded is deployed
+      Then the deployment is reported as stuck within 2 minutes
       When the release is withdrawn
-      Then every instance uses the old version
-      And no customer was turned away
+      Then every pod uses the old version
+      And no requests fail

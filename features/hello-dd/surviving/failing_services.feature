@@ -7,43 +7,43 @@ Feature: Failing and slow services
   Background:
     Given a product is in stock
 
-  Rule: A failure is told clearly, and never looks like a success
+  Rule: Customers get a clear error message, and a failure never looks like a success
 
     @HD-221 @critical @disruptive @needs.fault_proxy
-    Scenario Outline: An order is refused clearly when the price service <trouble>
-      When the price service <trouble> for up to 20 seconds
+    Scenario Outline: An order is refused clearly when the price service <fails>
+      When the price service <fails> for up to 20 seconds
       And a customer buys 2 pieces
-      Then it is refused because the price service <trouble>
+      Then the request is refused because the price service <fails>
       And the message is clear and has no technical details
       And the stock is as before
 
       Examples: Ways to fail
-        | trouble               |
+        | fails                 |
         | fails                 |
         | breaks off its answer |
         | closes the connection |
         | cannot be reached     |
         | hangs                 |
 
-  Rule: A hanging service holds nobody up for long
+  Rule: No customer waits long for a service that hangs
 
     @HD-241 @critical @disruptive @needs.fault_proxy
     Scenario Outline: While the <service> hangs, a page takes at most 2 seconds and an order at most 5 seconds
       The last check is about the customers who look up old orders: that needs neither service, so it stays fast.
-      A new order cannot be confirmed while a service hangs, so all pieces are left.
+      A new order cannot be confirmed while a service hangs, so the stock does not change.
 
       Given customers are looking up their orders
       When the <service> hangs for 15 seconds
       And 30 customers open the page of the product at the same moment
       Then every answer comes within 2 seconds
-      And the right <other> is shown, and the other figure is marked as missing
+      And the right <value> is shown, and the other value is marked as missing
       When a customer buys 2 pieces
       Then every answer comes within 5 seconds
       And the stock is as before within 10 seconds after the failure has ended
       And 95 % of the served customers waited at most 300 milliseconds
 
       Examples: Services
-        | service       | other |
+        | service       | value |
         | stock service | price |
         | price service | stock |
 
@@ -51,27 +51,27 @@ Feature: Failing and slow services
     Scenario: A network delay of half a second makes pages half a second slower and breaks nothing
       Given customers are looking at goods
       When the stock service answers 500 milliseconds late for 15 seconds
-      Then customers waited between 450 milliseconds and 750 milliseconds longer meanwhile
-      And no customer was turned away
+      Then customers waited between 450 milliseconds and 750 milliseconds longer during the failure
+      And no requests fail
 
-  Rule: A failed call is repeated once, and never more often
+  Rule: A failed call is repeated exactly once
 
     @HD-261 @disruptive @needs.fault_proxy
-    Scenario Outline: Nobody notices that one call <failed>
-      When the next call to the price service <failed>
+    Scenario Outline: Nobody notices that one call <fails>
+      When the next call to the price service <fails>
       And a customer opens the page of the product
       Then the right stock and price are shown
       And the price service was called twice for each request
 
       Examples: Ways to fail once
-        | failed           |
+        | fails            |
         | fails on the way |
         | is refused       |
         | is cut off       |
 
     @HD-261 @disruptive @needs.fault_proxy
-    Scenario: Nobody notices a service that fails and works by turns
-      Engineers call this flapping. No two calls in a row fail, so the gateway must go on calling the service.
+    Scenario: Nobody notices when every second call to a service fails
+      Engineers call this flapping. No two calls in a row fail, so the gateway must keep calling the service.
 
       When the price service fails every other call for up to 20 seconds
       And 20 customers open the page of the product one after the other
@@ -81,5 +81,5 @@ Feature: Failing and slow services
     Scenario: A service that fails all the time is called only twice for one page
       When the price service cannot be reached for up to 20 seconds
       And a customer opens the page of the product
-      Then the right stock is shown, and the other figure is marked as missing
+      Then the right stock is shown, and the other value is marked as missing
       And the price service was called twice for each request

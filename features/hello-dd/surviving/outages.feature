@@ -1,8 +1,8 @@
 @self-healing
-Feature: The store goes on without one of its services
+Feature: The store stays open without one of its services
 
-  Services stop: for maintenance, by mistake, or because their machine is gone. Customers then see what can still
-  be known, and nobody is sold what may not be there. When the service is back the store uses it again by itself.
+  A service can stop for maintenance, by mistake, or because its node fails. Pages then show what the other services
+  know, and the store confirms no order that it cannot check. When the service is back, the store uses it by itself.
 
   Rule: Without the stock or the price service the store shows what it still knows
 
@@ -12,15 +12,15 @@ Feature: The store goes on without one of its services
 
     @HD-341 @critical @disruptive
     Scenario Outline: Customers still see pages without the <service>, and can order again when it is back
-      When every instance of the <service> is stopped for 15 seconds
+      When every pod of the <service> is stopped for 15 seconds
       And a customer opens the page of the product
-      Then the right <other> is shown, and the other figure is marked as missing
+      Then the right <value> is shown, and the other value is marked as missing
       And every answer comes within 2 seconds
       And customers can buy again within 30 seconds after the failure has ended
       And every confirmed sale is stored exactly once
 
       Examples: What is stopped
-        | service       | other |
+        | service       | value |
         | stock service | price |
         | price service | stock |
 
@@ -30,13 +30,13 @@ Feature: The store goes on without one of its services
     Scenario: Pages show the price while the stock service is stopped, and the stock when it is back
       Given a product is in stock
       And customers are looking at goods
-      When every instance of the stock service is stopped for 15 seconds
+      When every pod of the stock service is stopped for 15 seconds
       And a customer opens the page of the product
-      Then the right price is shown, and the other figure is marked as missing
+      Then the right price is shown, and the other value is marked as missing
       And every answer comes within 2 seconds
       And customers are served again within 30 seconds after the failure has ended
 
-  Rule: No confirmed order is lost with the database, and the store recovers by itself
+  Rule: No confirmed order is lost when the database fails, and the store recovers by itself
 
     Background:
       Given customers are buying
@@ -46,11 +46,11 @@ Feature: The store goes on without one of its services
       When the database crashes
       Then customers can buy again within 60 seconds
       And every confirmed sale is stored exactly once
-      And no instance of the gateway has restarted
+      And no pod of the gateway has restarted
 
     @HD-343 @disruptive
     Scenario: Services that cannot work without the database get no more requests
-      When every instance of the database is stopped for 20 seconds
+      When every pod of the database is stopped for 20 seconds
       Then the stock service is taken out of service within 10 seconds
       And the price service is taken out of service within 10 seconds
       And customers can buy again within 60 seconds after the failure has ended

@@ -1,51 +1,51 @@
 Feature: Health and monitoring
 
-  Whoever is on call at night relies on the status pages, figures and logs.
-  A page that says "all is well" while the database is away, a count that misses
-  half, or a password in a log costs more than no page at all. An instance is one
-  of several running copies of a program.
+  An operator who is called at night relies on the status pages, metrics and logs.
+  All must be true. A status page that hides a failed database makes the outage
+  longer, and so does a metric that misses half of the requests.
+  A password in a log lets every reader of that log into the shop.
 
-  Rule: The status pages notice a failure within 6 seconds, and its end within 30
+  Rule: The status pages show a failure within 6 seconds, and the recovery within 30 seconds
 
     @JS-1001 @smoke @critical @needs.instance_access
     Scenario: When everything works, every status page says so
-      When the status pages are looked up
+      When an operator opens the status pages
       Then every status page says within 3 seconds that everything works
 
     @JS-1001 @disruptive @needs.instance_access
     Scenario Outline: When the <part> does not answer, every status page says so
-      When every instance of the <part> stops answering for 20 seconds
-      Then every status page says within 6 seconds that the <part> is missing
+      When every pod of the <part> stops answering for 20 seconds
+      Then every status page says within 6 seconds that the <part> is unavailable
       And every status page says within 30 seconds that everything works again
 
-      Examples: What is missing
+      Examples: Parts that a sale does not need
         | part              |
         | background worker |
         | cache             |
 
       @destructive
-      Examples: What nobody can sell without
+      Examples: Parts that every sale needs
         | part     |
         | database |
 
-  Rule: Figures and logs tell what really happened
+  Rule: Metrics and logs show what really happened
 
     @JS-1002 @serial @needs.instance_access
     Scenario: Every request and every sale is counted, and none of them twice
       Given "Goldregen" has 40 rings at 750.00 in stock
       When the salesperson opens many pages and makes some sales
-      Then all of this is counted exactly once
-      And no count ever goes down
+      Then the metrics count every request exactly once
+      And no counter in the metrics ever goes down
 
     @JS-1003 @smoke @needs.metrics
-    Scenario: It is known how busy every instance is
-      When the processor and memory figures are looked up
-      Then it is known how busy every instance was in the last 60 seconds
+    Scenario: Every pod has current CPU and memory metrics
+      Operators need these metrics to see which pod is overloaded.
+      Then the CPU and memory metrics of every pod are at most 60 seconds old
 
     @JS-1004
     Scenario: Logs show what happened to a request, and never a password
       Given "Goldregen" has 10 rings at 750.00 in stock
-      When people sign in, mistype their passwords, sell, and order background work
+      When the staff sign in, mistype their passwords, sell, and start background jobs
       Then every request can be followed through the logs
-      And every line in the logs says when, where and what
+      And every log line says what happened, when and where
       And no password and no other secret can be read in the logs

@@ -1,38 +1,38 @@
 Feature: Platform readiness
 
-  Whoever opens the shops in the morning relies on every part of the system.
-  A part that is missing or only half alive shows up later as a queue at the
-  till; here it shows up first, and by its name. An instance is one of several
-  running copies of a program; the front is the program that customers reach first.
+  A jeweller who opens the shop in the morning relies on every part of the system.
+  A part that is missing or keeps crashing soon causes a queue at the till.
+  These checks find that part before the customers do.
+  Customers reach the proxy first, which passes their requests to the application.
 
   Rule: Every part of the system is running, and keeps running
 
     @JS-101 @smoke @critical
     Scenario: Every part is running soon after the installation
-      When the parts of the system are looked up
+      A part is running when all of its pods are ready.
       Then every part was running within 180 seconds after the installation
 
     @JS-102 @serial
     Scenario: No part keeps crashing
+      A part that crashes and restarts can look healthy between two crashes.
       Crashes that a test has caused on purpose do not count.
 
-      When the restarts of all parts are looked up
       Then no part has crashed since the installation
       And during the next 60 seconds no part restarts
 
   Rule: Every internal address leads to a part that works
 
     @JS-103
-    Scenario: Internal addresses lead to all instances that work, and to no other
-      At these addresses the parts of the system find each other.
+    Scenario: Internal addresses lead to all pods that work, and to no other
+      The parts of the system call each other at these addresses.
+      The test sends a request to each pod behind each address.
 
-      When the internal addresses are looked up
-      Then each address leads to exactly the instances that work
+      Then each internal address leads to all of its ready pods, and to no others
       And every answer comes within 5 seconds
 
     @JS-104 @smoke
-    Scenario: The front finds the application at its internal address
-      When the front calls the application at its internal address
+    Scenario: The proxy finds the application at its internal address
+      When the proxy calls the application at its internal address
       Then every answer comes within 2 seconds
       And the answers come from the installed version
       And every request reaches the application

@@ -1,9 +1,9 @@
 Feature: Protected data
 
-  Money and customers' data lie in the database and in the cache, which keeps
-  parked baskets and sign-ins. An intruder in one corner of the system must not
-  reach them, but the shop's own parts must. Stolen data costs the trust of
-  every customer.
+  The database holds sales and customer data. The cache holds sign-ins and parked
+  baskets, which are sales that a salesperson has saved for later. The shop's own
+  parts must reach this data, and an intruder must not. Stolen data costs the trust
+  of every customer.
 
   Rule: Every part of the system reaches what it needs, and nothing more
 
@@ -34,6 +34,5 @@ Feature: Protected data
   Rule: Every database and cache server has its own disk
 
     @JS-702 @smoke @needs.exec
-    Scenario: The data of every database and cache server lies on its own disk
-      When the disks are looked up
+    Scenario: Every database and cache server keeps its data on its own disk
       Then every database and cache server keeps its data on a disk of its own

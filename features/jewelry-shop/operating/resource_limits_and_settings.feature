@@ -1,55 +1,54 @@
 Feature: Resource limits and settings
 
-  Each shop system gets a fixed share of the machines: enough for its busiest
-  day, and never so much that others have too little. A missing setting or
-  password shows only when a part is replaced, always at the worst moment.
-  What was agreed with the owners of the machines is written in the system's profile.
-  An instance is one of several running copies of a program.
+  The system gets a fixed share of the cluster, called its quota: enough for its
+  busiest day, and not so much that other teams have too little. It also needs all
+  of its settings and passwords. A missing one is often noticed only when a pod
+  restarts, and then the shop cannot sell.
 
-  Rule: The system gets its agreed share of the machines, and no more
+  Rule: The system gets its quota of CPU, memory and storage, and no more
 
     @JS-1051 @smoke
-    Scenario: The share is the agreed one
-      When the resource limits are looked up
-      Then they are exactly as agreed
+    Scenario: The system's quota is set and enforced
+      Then the system has this quota, unless the profile sets other values:
+        | pods | CPU cores | memory in GiB | storage in GiB |
+        | 30   | 20        | 6             | 5              |
 
     @JS-1051
-    Scenario Outline: A program that <demand> is refused
-      When a program that <demand> is started
-      Then it is refused because it needs too much
-      And nothing of it remains
+    Scenario Outline: A pod that needs <too much> is refused
+      When a pod that needs <too much> is started
+      Then the request is refused because it needs too much
+      And the refused pod does not exist
 
-      Examples: Too much
-        | demand                                               |
-        | needs more memory than one instance may have         |
-        | needs more processor time than one instance may have |
-        | needs more than the whole system may have            |
+      Examples: Needs above a limit
+        | too much                            |
+        | more memory than one pod may have   |
+        | more CPU time than one pod may have |
+        | more than the whole system may have |
 
     @JS-1051
-    Scenario: A program that does not say what it needs gets the agreed share
-      When a program that does not say what it needs is started
-      Then it gets exactly the agreed share
+    Scenario: A pod that does not say what it needs gets the default limits
+      When a pod that does not say what it needs is started
+      Then the pod may use 20 % of a CPU core and 128 MiB of memory, unless the profile sets other values
 
     @JS-1052
-    Scenario: The share is large enough for the busiest day
-      On that day the shop has its largest size, and every part may be replaced at the same time.
+    Scenario: The quota is large enough for the busiest day
+      On that day the application runs with its maximum number of pods.
+      There must also be room to update every part at the same time.
 
-      When the needs of the busiest day are looked up
-      Then at least 10 % of every resource is left
+      Then at least 10 % of every resource quota is left at the system's maximum size
 
   Rule: Every setting and every password is there, and in use
 
     @JS-1053 @smoke
     Scenario: Every setting and password is there, and none is easy to guess
-      None still has its example value, and no password is shorter than agreed.
+      A placeholder is an example value that nobody has replaced, such as "changeme".
 
-      When the settings and passwords are looked up
-      Then they are exactly as agreed
+      Then no required setting or password is missing, too short or a placeholder
+      And the key that protects sign-ins has at least 50 characters
       And no password and no other secret can be read in the settings
 
     @JS-1053 @needs.exec
-    Scenario: Every instance works with the current settings and passwords
-      When the settings and passwords in use are looked up
-      Then every instance uses the current passwords
-      And every instance uses the current settings
-      And every instance uses the installed version
+    Scenario: Every pod works with the current settings and passwords
+      Then every pod uses the current passwords
+      And every pod uses the current settings
+      And every pod uses the installed version

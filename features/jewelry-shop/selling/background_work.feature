@@ -1,9 +1,9 @@
 Feature: Background work
 
-  What takes too long for a waiting customer is done in the background.
-  Nobody watches it, so it must finish by itself, once and in time; a receipt
-  that never comes is noticed by the customer first. The programs that do this
-  work are called background workers.
+  Jobs that take too long for a waiting customer go to background workers: receipts,
+  gold prices, and valuations, which calculate what the stock is worth. Nobody watches
+  these jobs, so each must finish by itself, once and in time. Otherwise the customer
+  is the first to notice that a receipt is missing.
 
   Rule: Background work is finished in time and exactly once, whatever happens to a worker
 
@@ -30,30 +30,30 @@ Feature: Background work
       Then the valuation is finished with the right sum within 50 seconds
       And every kind of ring was valued exactly once
 
-      Examples: What is lost
+      Examples: What is killed
         | worker                                    |
         | the busy background worker                |
         | one process of the busy background worker |
 
     @self-healing @JS-405 @disruptive
-    Scenario: A background worker that hangs is restarted, and the others go on
+    Scenario: A background worker that hangs is restarted, and the others keep working
       Given the owner of "Goldregen" keeps ordering valuations of the stock
       When a background worker hangs
-      Then the background worker is complete again within 90 seconds
-      And the other workers went on without losing a valuation
+      Then the background worker is healthy again within 90 seconds
+      And the other workers continued without losing a valuation
 
-  Rule: The gold price is up to date, and soon up to date again after a failure
+  Rule: The gold price is updated regularly, and the updates soon continue after a failure
 
     @JS-404
-    Scenario: A new gold price comes every 10 seconds, exactly once
+    Scenario: The gold price is updated exactly once every 10 seconds
       Given the shop "Goldregen" is open
-      Then the gold price is at most 20 seconds old from then on
-      And a new gold price comes exactly once every 10 seconds
+      Then the gold price never gets older than 20 seconds
+      And the gold price is updated exactly once every 10 seconds
 
     @self-healing @JS-404 @disruptive
     Scenario: The gold price is up to date again soon after its scheduler was shut down
       Given the shop "Goldregen" is open
-      When an instance of the scheduler is shut down
+      When a pod of the scheduler is shut down
       Then the gold price is refreshed within 40 seconds
-      And the gold price is at most 20 seconds old from then on
-      And at most 3 new gold prices are missing
+      And the gold price never gets older than 20 seconds
+      And at most 3 updates of the gold price were missed

@@ -9,7 +9,7 @@ Feature: Complete shop journey
 
     @JS-201 @smoke @needs.exec @needs.instance_access
     Scenario: The shop is ready as soon as it is created
-      Ready means that every instance can sell, and that the database fits the installed version.
+      Ready means that every pod can sell, and that the database fits the installed version.
 
       When the platform administrator creates the shop "Goldregen"
       Then the shop is ready to sell
@@ -19,17 +19,17 @@ Feature: Complete shop journey
     Scenario: The platform administrator creates a shop with a branch and a till
       When the platform administrator creates the shop "Goldregen"
       Then the shop is open within 30 seconds
-      And its owner sees exactly one branch and one till
+      And the owner sees exactly one branch and one till
       And the database has the shop exactly as confirmed
 
     @JS-202 @smoke
     Scenario: A second shop under the same short name is refused and leaves nothing behind
       Given the shop "Goldregen" is open
       When the platform administrator creates another shop under the same short name
-      Then it is refused because the short name is taken
+      Then the request is refused because the short name is taken
       And nothing stored has changed
 
-  Rule: The people of a shop are known and work with the same stock
+  Rule: The staff of a shop can sign in, and all see the same stock
 
     @JS-203 @smoke
     Scenario Outline: The <person> of a new shop signs in and is recognised
@@ -38,7 +38,7 @@ Feature: Complete shop journey
       Then the <person> is recognised within 2 seconds
       And the database has the person exactly as confirmed
 
-      Examples: People of a shop
+      Examples: Staff
         | person      |
         | owner       |
         | salesperson |
@@ -53,14 +53,14 @@ Feature: Complete shop journey
         | cost price      | 450.00 |
         | selling price   | 750.00 |
         | quantity        | 10     |
-      Then the salesperson finds it within 2 seconds
+      Then the salesperson finds the ring within 2 seconds
       And the database has the ring exactly as confirmed
 
     @JS-204 @smoke
     Scenario Outline: A ring with <mistake> is refused and changes nothing
       Given "Goldregen" has 10 rings at 750.00 in stock
       When the owner adds a ring with <mistake> to the stock
-      Then it is refused because it contains a mistake
+      Then the request is refused because it contains a mistake
       And nothing stored has changed
 
       Examples: Mistakes
@@ -91,8 +91,8 @@ Feature: Complete shop journey
       A second shop shows that the first one did not succeed by chance.
 
       When a new shop is created and stocked and makes its first sale
-      Then all of this succeeds within 30 seconds
+      Then the whole journey succeeds within 30 seconds
       And the database has the sale exactly as confirmed
       When a new shop is created and stocked and makes its first sale
-      Then all of this succeeds within 30 seconds
+      Then the whole journey succeeds within 30 seconds
       And the database has the sale exactly as confirmed

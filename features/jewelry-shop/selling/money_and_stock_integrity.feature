@@ -1,8 +1,8 @@
 Feature: Money and stock integrity
 
-  Gold is counted by the piece and money to the cent.
-  However many tills sell at once, no ring is sold twice and every sum is right.
-  Each difference means that a jeweller counts the vault at night.
+  Gold is counted by the piece, and money to the cent.
+  Even when many tills sell at once, no ring is sold twice and every sum is right.
+  After any difference, the jeweller has to count the whole stock by hand.
 
   Rule: No ring is sold twice, and a refused sale leaves nothing behind
 
@@ -12,7 +12,7 @@ Feature: Money and stock integrity
       And "Goldregen" has 8 tills
       When every till tries to sell one ring at the same moment
       Then exactly 3 sales are confirmed
-      And everybody else is told that too few are left
+      And the other sales are refused because too little is in stock
       And 0 rings are left
 
     @JS-353
@@ -30,7 +30,7 @@ Feature: Money and stock integrity
         | the same goods on two lines      |
         | unknown goods                    |
         | a discount higher than the price |
-      Then it is refused because it contains a mistake
+      Then each of these requests is refused because it contains a mistake
       And nothing stored has changed
       When the salesperson sells 1 ring at 10 % tax
       Then the sale is completed within 2 seconds with these sums:
@@ -40,7 +40,7 @@ Feature: Money and stock integrity
   Rule: Money and stock are right to the cent and to the piece
 
     @JS-351
-    Scenario Outline: <goods> with <discount> discount and <tax> tax cost <total>
+    Scenario Outline: A sale of <goods> with <discount> discount and <tax> tax costs <total>
       Given the shop "Goldregen" is open
       When the salesperson sells <goods> with <discount> discount at <tax> tax
       Then the sale costs <total>
@@ -61,8 +61,8 @@ Feature: Money and stock integrity
         | 1 x 50.00                       | 100 %    | 10 %   | 0.00   |
 
     @journey @JS-354
-    Scenario: After a day of sales, rushes, refusals and corrections the books add up
+    Scenario: After a busy day, stock and money match the sales
       Given "Goldregen" has 3 rings at 750.00 in stock
       And "Goldregen" has 8 tills
-      When "Goldregen" goes through a day of sales, a rush, refused sales and corrections of the stock
+      When "Goldregen" has a busy day with sales, refused sales and stock corrections
       Then stock and money of every shop match its sales

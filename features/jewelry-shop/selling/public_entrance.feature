@@ -1,9 +1,9 @@
-Feature: Public entrance
+Feature: Public address
 
-  Customers know the shop by one name. Whoever does not find it there buys elsewhere.
-  Two programs work behind this name: the front, which receives every customer,
-  and the application, which does the rest. Several copies of each run at the same
-  time; such a running copy is called an instance.
+  Customers know the shop by its public name, which they type into their browser.
+  A customer who does not find the shop there buys elsewhere.
+  Behind this name, the proxy receives every request and passes it to the application.
+  Both run in several pods, which share the work.
 
   Rule: Customers reach the shop under its public name, and under no other
 
@@ -14,13 +14,13 @@ Feature: Public entrance
       And every request reaches the application
 
     @JS-951 @needs.ingress
-    Scenario: A hundred customers are shared among all running instances
+    Scenario: A hundred customers are shared among all running pods
       When 100 customers visit the shop under its public name
       Then every answer comes within 2 seconds
-      And every running instance has served at least one of them
+      And every running pod has served at least one request
 
     @JS-951 @needs.ingress
     Scenario: Under an unknown name there is no shop
       When 5 customers visit the shop under an unknown name
-      Then they are told that there is no such shop
+      Then the customers are told that there is no such shop
       And no request reaches the shop

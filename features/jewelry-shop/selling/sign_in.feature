@@ -1,22 +1,22 @@
 Feature: Sign-in
 
   A jeweller signs in once in the morning and works all day.
+  The application runs in several pods, and each of them must accept that sign-in.
   Nobody gets in without the right password. One stranger at the till would cost
-  more than a day without sales. The shop runs in several copies at the same time;
-  such a running copy is called an instance.
+  more than a day without sales.
 
   Rule: One sign-in is valid in the whole shop
 
     @JS-251 @smoke @critical @needs.instance_access
-    Scenario: A platform administrator who signs in at one instance is known at all of them
-      When the platform administrator signs in at each instance, one after the other
-      Then each of these sign-ins is valid at every instance
+    Scenario: A platform administrator who signs in at one pod is signed in at all of them
+      When the platform administrator signs in at each pod, one after the other
+      Then each of these sign-ins is valid at every pod
 
     @JS-251 @needs.instance_access
-    Scenario Outline: The <person> of a shop who signs in at one instance is known at all of them
+    Scenario Outline: A shop's <person> who signs in at one pod is signed in at all of them
       Given the shop "Goldregen" is open
-      When the <person> signs in at each instance, one after the other
-      Then each of these sign-ins is valid at every instance
+      When the <person> signs in at each pod, one after the other
+      Then each of these sign-ins is valid at every pod
 
       Examples: People who sign in
         | person      |
@@ -26,17 +26,17 @@ Feature: Sign-in
   Rule: Nobody gets in without the right name, the right password and a genuine sign-in
 
     @JS-252
-    Scenario Outline: Nobody can sign in with <something>
+    Scenario Outline: Nobody can sign in with <credentials>
       Given the shop "Goldregen" is open
-      When somebody tries to use the shop as its owner with <something>
-      Then it is refused because <reason>
+      When somebody tries to use the shop as its owner with <credentials>
+      Then the request is refused because <reason>
       And nothing stored has changed
       When the owner signs in
       Then the owner is recognised within 2 seconds
       And the database has the person exactly as confirmed
 
-      Examples: Not the right name and password
-        | something                                     | reason                          |
+      Examples: Wrong or missing names and passwords
+        | credentials                                   | reason                          |
         | a wrong password                              | the name or password is wrong   |
         | the right password without its last character | the name or password is wrong   |
         | the right password and one more character     | the name or password is wrong   |
@@ -46,16 +46,16 @@ Feature: Sign-in
         | no name                                       | the name or password is missing |
 
     @JS-252 @critical
-    Scenario Outline: Nobody can look, sell or change the stock with <something>
+    Scenario Outline: Nobody can view, sell or change the stock with <credentials>
       Given "Goldregen" has 10 rings at 750.00 in stock
-      When somebody tries to use the shop as its owner with <something>
-      Then it is refused because nobody is signed in
+      When somebody tries to use the shop as its owner with <credentials>
+      Then the request is refused because nobody is signed in
       And nothing stored has changed
       When the owner signs in
       Then the owner is recognised within 2 seconds
 
       Examples: No genuine sign-in
-        | something                     |
+        | credentials                   |
         | no sign-in                    |
         | an altered sign-in            |
         | an expired sign-in            |

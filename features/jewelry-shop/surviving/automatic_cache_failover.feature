@@ -1,36 +1,36 @@
 @failover
 Feature: Baskets and sign-ins survive the loss of a cache server
 
-  Sign-ins, parked baskets and tasks for the background workers are kept in the cache, which
-  answers faster than the database. It has three servers: a leader and two copies. When the
-  leader is lost a copy takes its place within seconds. Otherwise everybody at the tills
-  would have to sign in and type every basket again, while customers wait.
+  The cache holds sign-ins, background jobs and parked baskets, which are sales that a salesperson
+  has saved for later. It has three servers: a primary and two replicas. When the primary is lost,
+  a replica takes over within seconds. Otherwise everybody at the tills would have to sign in
+  and type every basket again, while customers wait.
 
-  Rule: In normal operation one cache server leads and everybody knows it
+  Rule: In normal operation the cache has exactly one primary
 
     @JS-601 @smoke @critical
-    Scenario: All cache servers name the same leader
-      When the leader of the cache is looked up
-      Then there is exactly one leader
-      And 2 copies follow it
+    Scenario: All cache servers agree on which one is the primary
+      Two primaries would each hold different baskets and sign-ins.
+      Then the cache has exactly one primary
+      And the cache has 2 replicas that follow the primary
 
     @JS-601
-    Scenario: A parked basket is kept on the leading cache server
+    Scenario: A parked basket is kept on the primary cache server
       Given the shop "Goldregen" is open
       When the salesperson parks a basket
-      Then the basket is found on the leading cache server
+      Then the basket is stored on the primary cache server
 
   Rule: The cache loses nothing that it has confirmed
 
     @JS-602 @critical @disruptive
-    Scenario Outline: The cache goes on after its leader <loss>
+    Scenario Outline: The cache works again soon after its primary <fails>
       Given data is being saved in the cache all the time
-      When the leading cache server <loss>
-      Then the cache accepts new data again within 30 seconds
+      When the primary cache server <fails>
+      Then the cache accepts writes again within 30 seconds
       And the data that the cache has confirmed is still there
 
-      Examples: Ways to lose the leader
-        | loss                      |
+      Examples: Ways to lose the primary
+        | fails                     |
         | crashes                   |
         | is killed without warning |
 
@@ -41,53 +41,53 @@ Feature: Baskets and sign-ins survive the loss of a cache server
       Given the shop "Goldregen" is open
       And a parked basket is kept on every cache server
       When every cache server is lost, one after the other
-      Then the cache is complete again within 60 seconds
+      Then the cache is healthy again within 60 seconds
       And the parked basket is still there
 
     @JS-607 @disruptive
-    Scenario: Without its copies the cache soon refuses new data
+    Scenario: Without its replicas the cache soon refuses writes
       Given data is being saved in the cache all the time
-      When every copy of the cache stops answering for 10 seconds
-      Then the cache refuses new data within 5 seconds
-      And the cache accepts new data again within 30 seconds
+      When every replica of the cache stops answering for 10 seconds
+      Then the cache refuses writes within 5 seconds
+      And the cache accepts writes again within 30 seconds
 
     @self-healing @JS-604 @disruptive
-    Scenario: A lost copy of the cache comes back as a copy and never as a second leader
-      When a copy of the cache is killed without warning
-      Then there was never more than one leading cache server
-      And the cache is complete again within 60 seconds
+    Scenario: A former primary of the cache restarts as a replica, and never as a second primary
+      When a former primary of the cache is killed without warning
+      Then there was never more than one primary cache server
+      And the cache is healthy again within 60 seconds
 
-  Rule: Sales go on and sign-ins are kept when the cache does not answer
+  Rule: Sales continue and sign-ins are kept when the cache does not answer
 
-    An instance is one of several running copies of the application.
+    A sale needs only the database, so the application must not wait long for the cache.
 
     @JS-603 @JS-605 @critical @disruptive
-    Scenario: Sales go on while another cache server takes over
+    Scenario: Sales continue while another cache server takes over
       Given customers are buying
-      When the leading cache server stops answering for 20 seconds
-      Then another cache server leads within 10 seconds
-      And the cache is complete again within 60 seconds
-      And no customer was turned away
+      When the primary cache server stops answering for 20 seconds
+      Then a new primary cache server is elected within 10 seconds
+      And the cache is healthy again within 60 seconds
+      And no requests fail
       And 95 % of the served customers waited at most 2 seconds
-      And no instance of the application was taken out of service
+      And no pod of the application was taken out of service
 
     @JS-605 @disruptive
-    Scenario: Sales go on while the whole cache is away
+    Scenario: Sales continue while the whole cache is down
       Given customers are buying
       When every cache server stops answering for 20 seconds
-      Then no customer was turned away
+      Then no requests fail
       And 95 % of the served customers waited at most 2 seconds
-      And no instance of the application was taken out of service
+      And no pod of the application was taken out of service
 
     @JS-606 @disruptive
-    Scenario: Nobody has to sign in again when the leading cache server does not answer
+    Scenario: Nobody has to sign in again when the primary cache server does not answer
       Given the owner of "Goldregen" is signed in on the website
-      When the leading cache server stops answering for 30 seconds
+      When the primary cache server stops answering for 30 seconds
       Then the owner is recognised within 12 seconds
       And the sign-in is still there
 
     @JS-608 @disruptive
-    Scenario: Work that was accepted is finished exactly once
+    Scenario: Background jobs are finished exactly once when the primary cache server does not answer
       Given the owner of "Goldregen" keeps ordering valuations of the stock
-      When the leading cache server stops answering for 20 seconds
+      When the primary cache server stops answering for 20 seconds
       Then every accepted valuation is finished exactly once within 45 seconds

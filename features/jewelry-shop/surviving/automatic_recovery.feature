@@ -1,9 +1,9 @@
 @self-healing
 Feature: Automatic recovery from a total outage
 
-  A power cut at night, a mistaken command on a Sunday: everything is off. Nobody
-  has to come in, and on Monday every sale, every sign-in and every parked basket
-  is where it was. A shop that stays closed loses the sales of a whole day.
+  A power cut or one wrong command can stop everything at once. The shop then starts
+  again without anybody's help, and still has every sale, sign-in and parked basket.
+  A shop that stays closed loses the sales of a whole day.
 
   Rule: After a total outage the shop starts again by itself with all its data
 
@@ -14,7 +14,7 @@ Feature: Automatic recovery from a total outage
     Scenario: Nothing is missing after every part was killed at the same moment
       Given the salesperson has signed in on the website and parked a basket
       When every part of the system is killed without warning
-      Then the whole system is complete again within 180 seconds
+      Then the whole system is healthy again within 180 seconds
       And every confirmed sale is stored exactly once
       And stock and money of every shop match its sales
       And the sign-in is still there
@@ -23,23 +23,23 @@ Feature: Automatic recovery from a total outage
     @JS-1151 @destructive @needs.node_power
     Scenario: Nothing is missing after a power cut
       Given the salesperson has signed in on the website and parked a basket
-      When every machine is without power for 20 seconds
-      Then the whole system is complete again within 180 seconds
+      When every node is without power for 20 seconds
+      Then the whole system is healthy again within 180 seconds
       And every confirmed sale is stored exactly once
       And stock and money of every shop match its sales
       And the sign-in is still there
       And the parked basket is still there
 
-  Rule: After every failure the shop is complete again by itself, with its old settings
+  Rule: After every failure the shop recovers by itself, with its settings unchanged
 
-    The same is checked after every failure in every other file, although the scenarios there do not say so.
+    Every other scenario with a failure also checks this when it ends.
 
     @JS-1152 @disruptive
-    Scenario: The shop is complete again after a planned restart, and after a crash
+    Scenario: The shop recovers from a planned restart, and from a crash
       Given customers are buying
-      When an instance of the cache is shut down
-      Then the whole system is complete again within 120 seconds
-      When the leading database crashes
-      Then the whole system is complete again within 120 seconds
+      When a pod of the cache is shut down
+      Then the whole system is healthy again within 120 seconds
+      When the primary database crashes
+      Then the whole system is healthy again within 120 seconds
       And every setting is as it was before the first failure
       And every confirmed sale is stored exactly once

@@ -1,9 +1,9 @@
 Feature: Releases without interruption
 
-  New versions come on working days, while customers stand at the counter.
-  Customers must not notice a release, and a version that does not work must
-  never replace one that does: every minute of a broken shop costs sales.
-  An instance is one of several running copies of the application.
+  New versions are deployed on working days, while customers stand at the counter.
+  Customers must not notice a release.
+  A version that does not work must never replace one that does, because every
+  minute of a broken shop costs sales.
 
   Rule: Customers notice neither a good release nor a bad one
 
@@ -11,21 +11,21 @@ Feature: Releases without interruption
       Given customers are looking and buying
 
     @JS-1101 @critical @disruptive @needs.ingress
-    Scenario: A new version is installed while customers look and buy
-      Given every instance of the application is busy with requests that take long
-      When a new version is released
-      Then the release is complete within 180 seconds
-      And every instance uses the new version
+    Scenario: A new version is deployed while customers look and buy
+      Given every pod of the application is busy with long requests
+      When a new version is deployed
+      Then the deployment is complete within 180 seconds
+      And every pod uses the new version
       And every long request was finished
-      And no customer was turned away
+      And no requests fail
 
     @JS-1102 @disruptive @needs.ingress
-    Scenario Outline: The old version goes on serving customers when the new one has <defect>
-      When a version with <defect> is released
-      Then the release is reported as stuck within 75 seconds
+    Scenario Outline: The old version keeps serving customers when the new one has <defect>
+      When a version with <defect> is deployed
+      Then the deployment is reported as stuck within 75 seconds
       When the release is withdrawn
-      Then every instance uses the old version
-      And no customer was turned away
+      Then every pod uses the old version
+      And no requests fail
 
       Examples: Versions that cannot work
         | defect                              |

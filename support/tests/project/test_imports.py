@@ -72,6 +72,7 @@ _MAY_USE_INTERNALS = (
     "holdfast_examples/jewelry_shop/binding/reconnection.py",
     "holdfast_examples/jewelry_shop/binding/leftovers.py",
     "holdfast_examples/jewelry_shop/binding/rate_limits.py",
+    "holdfast_examples/jewelry_shop/binding/resource_values.py",
     "holdfast_examples/jewelry_shop/binding/sales/baskets.py",
     "holdfast_examples/persys_cloud/binding/reporting.py",
     "holdfast_examples/persys_cloud/binding/packet_drop.py",

@@ -24,6 +24,7 @@ preferred:
   front: proxy
   entrance: ingress
   figures: metrics
+  stores something that no customer is told about: stores unconfirmed writes
 
 words:
   one copy of the: [a replica of the, a standby of the]

@@ -28,9 +28,9 @@ FROM inventory.products JOIN pricing.prices USING (product_id) WHERE product_id 
 PRODUCT_EXISTS = {"the product": True, "an unknown product": False}
 # Invalid request IDs, which the store must replace. An empty one is not sent at all.
 INVALID_REQUEST_IDS = {
-    "no number": "",
-    "a number that is far too long": "a" * 2000,  # the limit is 128 characters
-    "a number that forges a log line": '1", "level": "ERROR", "msg": "forged',
+    "no request ID": "",
+    "an ID that is far too long": "a" * 2000,  # the limit is 128 characters
+    "an ID that forges a log line": '1", "level": "ERROR", "msg": "forged',
 }
 
 

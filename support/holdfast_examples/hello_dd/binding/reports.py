@@ -36,7 +36,7 @@ _NO_RESULT = "the report is marked as completed but has no result"
 # A mistake's name in the feature -> the days from the report's start date to its end date, and the report's type.
 MISTAKES: Mapping[str, tuple[int, str]] = {
     "an end before its start": (-1, "inventory_summary"),
-    "an unknown kind of figures": (0, "unheard_of"),
+    "an unknown report type": (0, "unheard_of"),
 }
 
 

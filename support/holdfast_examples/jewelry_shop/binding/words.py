@@ -11,6 +11,8 @@ from holdfast_examples.jewelry_shop.binding.sales import goods, opening, refused
 from holdfast_examples.jewelry_shop.binding.sign_in import authentication, people
 from holdfast_examples.jewelry_shop.binding.tenants import isolation, suspension
 
+_RENAMED_STATES = {f"the {name} is missing": f"the {name} is unavailable" for name in health_pages.DEPENDENCY_NAMES}
+
 # A phrase in a plain list is passed to the step unchanged.
 WORDS: Mapping[str, Mapping[str, object] | Iterable[str]] = {
     "Subjects": {
@@ -18,7 +20,7 @@ WORDS: Mapping[str, Mapping[str, object] | Iterable[str]] = {
         "the access rules of the database": isolation.look_up_access_rules,
     },
     "Site": ["shop"],
-    "News": health_pages.REPORTED_STATES,
+    "News": {_RENAMED_STATES.get(state, state): state for state in health_pages.REPORTED_STATES},
     # User roles, with the binding's name for each.
     "Person": {"owner": "owner", "salesperson": "employee", "platform administrator": people.ADMINISTRATOR},
     "Doing": list(customers.TRAFFIC_BY_ACTIVITY),
@@ -46,3 +48,6 @@ WORDS: Mapping[str, Mapping[str, object] | Iterable[str]] = {
     "Pretence": {"tries to use the shop as its owner": authentication.impersonate_owner},
     "Credentials": authentication.INVALID_CREDENTIALS,
 }
+
+# Phrases of earlier releases, which still work: parameter type -> former phrase -> current phrase.
+FORMERLY: Mapping[str, Mapping[str, str]] = {"News": _RENAMED_STATES}

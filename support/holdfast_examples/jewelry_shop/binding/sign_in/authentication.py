@@ -6,7 +6,17 @@ import secrets
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
 
-from holdfast import ComplaintMatcher, HttpResponse, Pod, Skipped, Unknown, World, without_complaints
+from holdfast import (
+    Broken,
+    ComplaintMatcher,
+    Explanation,
+    HttpResponse,
+    Pod,
+    Skipped,
+    Unknown,
+    World,
+    without_complaints,
+)
 from holdfast_examples.common.binding import jwt
 from holdfast_examples.common.binding.rejections import InvalidRequest, InvalidRequests
 from holdfast_examples.jewelry_shop.binding.api import (
@@ -186,3 +196,11 @@ def _call_protected_endpoints(client: Sender, store: TenantShop, headers: Mappin
         ("POST", f"/api/inventory/items/{piece.id}/adjust-stock/", change),
     )
     return [client.send(method, path, body, headers) for method, path, body in calls]
+
+
+def assert_signing_key_length(system: Shop, minimum: int) -> None:
+    """Raise Broken if the key that signs tokens has fewer than `minimum` characters."""
+    length = len(system.secret(system.own.signing_key))
+    if length < minimum:
+        observation = f"{system.own.signing_key} has {length} characters, and needs at least {minimum}"
+        raise Broken(Explanation("The key that protects sign-ins is too short.", observations=[observation]))

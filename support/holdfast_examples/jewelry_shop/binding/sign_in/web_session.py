@@ -70,7 +70,7 @@ def assert_token_valid_everywhere(world: World) -> None:
     expect(
         SessionAcceptance(errors, _check_signing_key(system)),
         is_accepted_everywhere(),
-        "A sign-in is not valid on every instance",
+        "A sign-in is not valid on every pod",
     )
 
 
