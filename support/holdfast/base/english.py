@@ -16,6 +16,11 @@ def the(word: str, article: str = "the") -> str:
     return f"{article} {word}" if " " in word or word in _NOUNS else word
 
 
+def counted(count: int, noun: str) -> str:
+    """Put a number before a noun whose plural ends in "s": "1 record", "1,200 records"."""
+    return f"1 {noun}" if count == 1 else f"{count:,} {noun}s"
+
+
 def format_value(value: object) -> str:
     """Format a value for a message, without Python's brackets and quotes: `["a", "b"]` becomes `a, b`."""
     if isinstance(value, Mapping):

@@ -17,15 +17,17 @@ def assert_no_failures(world: World) -> None:
     """Raise Broken if any request has failed."""
 
     def reason(statistics: RequestStatistics) -> str:
-        return f"{statistics.all_requests.failed} of {statistics.all_requests.requests} customers were turned away"
+        return f"{statistics.all_requests.failed:,} of {statistics.all_requests.requests:,} requests failed"
 
+    _record_error_limit(world, 0.0)
     _assert_statistics(world, served.has_error_rate_at_most(0), reason, 0.0, only_none_failed=world.ending)
 
 
 def assert_error_rate(world: World, percent: Decimal) -> None:
     """Raise Broken if more than `percent` of the requests have failed."""
     matcher = served.has_error_rate_at_most(float(percent))
-    _assert_statistics(world, matcher, lambda _: f"More than {percent} % of customers were turned away", float(percent))
+    _record_error_limit(world, float(percent))
+    _assert_statistics(world, matcher, lambda _: f"More than {percent} % of requests failed", float(percent))
 
 
 def assert_no_long_outage(world: World, site: str, seconds: float) -> None:
@@ -40,6 +42,11 @@ def assert_no_long_outage(world: World, site: str, seconds: float) -> None:
     if traffic := world.find_traffic():
         traffic.step_results.gap_limit_s = float(seconds)
     _assert_statistics(world, matcher, reason)
+
+
+def _record_error_limit(world: World, percent: float) -> None:
+    if traffic := world.find_traffic():
+        traffic.step_results.error_limit_percent = percent
 
 
 def _assert_statistics(

@@ -28,7 +28,6 @@ from holdfast.findings.finding import Stops
 from holdfast.kube import ApiError
 from holdfast.observer.run import ObserverError
 from holdfast.profiles.stores import CACHE, DATABASE, QUEUE, member_of
-from holdfast.report.charts import preload_matplotlib
 from holdfast.scenario.guards import safety
 from holdfast.scenario.guards.cordons import reject_if_all_cordoned
 from holdfast.scenario.guards.safety import MEMBER_QUERY_TIMEOUT_S
@@ -78,7 +77,6 @@ def prepare_store_incident(world: World, noun: str) -> Incident:
     # Dense traffic is cheap enough to warm up during the checks.
     if traffic and traffic.specification.dense_during_fault:
         traffic.raise_rate_for_sample()
-        preload_matplotlib()
 
     downtime_causes: Sequence[str] = ()
     if not injector(world).has_injected:  # after an earlier fault, a member may rightly be down

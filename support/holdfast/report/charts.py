@@ -1,5 +1,6 @@
 """The failover chart: each probe's outcomes over time, and the resulting downtime.
 
+A plugin can attach one. The timeline that every scenario with a fault gets is in `timeline/`.
 Times are seconds since the fault, on the observer's clock. Times before the fault are negative.
 """
 

@@ -22,6 +22,7 @@ from holdfast.runner.feature_targets import target_of_feature
 from holdfast.runner.handover import hand_over_from_default_runner
 from holdfast.runner.tags import is_requested_wip
 from holdfast.runner.team_hooks import not_repeated_by_team_hook
+from holdfast.runner.timelines import record_step_end
 from holdfast.runner.workspace import require_holdfast_runner
 from holdfast.scenario.injection.hits import DeclaredHits, set_declared_hits
 
@@ -98,6 +99,7 @@ def after_step(context: Any, step: Any) -> None:
     if world:
         set_declared_hits(world, DeclaredHits())  # a team's hook, or its step that has called this one, goes on
         advising.attach_blamed_findings(world, step)
+        record_step_end(world, step)
     needs.skip_if_requested(context.scenario, step)
     rerun.record_failed_step(context.config, context.scenario, step)
     if world is None:

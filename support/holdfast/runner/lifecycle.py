@@ -53,6 +53,7 @@ from holdfast.runner.installations import installation_for
 from holdfast.runner.needs import NeedsChecker
 from holdfast.runner.run_hooks import hooks_for
 from holdfast.runner.tags import needs, promise_ids, why_disabled
+from holdfast.runner.timelines import publish_timeline
 from holdfast.runner.versions import versions_of
 from holdfast.scenario.cleanup import interrupted
 from holdfast.scenario.cleanup.drift import snapshot_config, snapshot_related_objects
@@ -283,6 +284,7 @@ def _diagnose_and_clean_up(world: World, *, failed: bool) -> None:
     keep = world.suite.settings.keep
     clean_up_results = world.clean_ups.run(keep=keep == "all" or (keep == "failed" and failed))
     _publish_outages(world)
+    publish_timeline(world)
     for notice in world.suite.leftover_notices:
         attach_caveat(notice)
     changes = world.suite.cluster.mutations[world.changes_before :]

@@ -12,7 +12,6 @@ from math import inf
 from typing import Self, cast
 
 from holdfast.base.errors import Unknown
-from holdfast.base.hosts import is_ip_address
 from holdfast.base.matchers import without_complaints
 from holdfast.base.waiting import SYSTEM_CLOCK, Deadline
 from holdfast.clients.sql import SqlError
@@ -21,7 +20,6 @@ from holdfast.kube import ApiError
 from holdfast.scenario.injection.injector import injector, recovery_tracker_of, warm_up
 from holdfast.scenario.judging.blame import record_causes
 from holdfast.scenario.judging.judgement import (
-    ChartContext,
     DowntimeJudgement,
     ExplainedVerdict,
     MeasuredEndpoint,
@@ -32,7 +30,7 @@ from holdfast.scenario.platform.workloads import Pod
 from holdfast.scenario.traffic import Traffic
 from holdfast.scenario.traffic.watch import RecoveryPromise
 from holdfast.scenario.world import World
-from holdfast.verdicts.attempts import Attempt, end_time
+from holdfast.verdicts.attempts import Attempt
 from holdfast.verdicts.downtime import Moment
 from holdfast.verdicts.ledger import LedgerVerdict
 from holdfast.verdicts.recovery_budget import NOT_DERIVED, RecoveryBudget
@@ -121,6 +119,8 @@ class Incident:
             self.traffic.fault_watch.on_recovered = fault_injector.poll_health
         self.traffic.raise_rate_for_fault()
         self.injection = fault_injector.inject(fault, runs, self.affected_pods, alongside=alongside)
+        if self.leader:
+            self.traffic.step_results.primary_by_mark[self.injection.before] = self.leader.name
         return self
 
     # The Then step.
@@ -177,9 +177,7 @@ class Incident:
         else:
             total_downtimes = [self.measure_endpoint(probe, inf) for probe in probes]  # reported, but without a limit
             after = after or "a later moment"
-        judgement = DowntimeJudgement(
-            self.traffic, limit, endpoints, total_downtimes, after, self.recovery_budget, _collect_chart_context(self)
-        )
+        judgement = DowntimeJudgement(self.traffic, limit, endpoints, total_downtimes, after, self.recovery_budget)
         return judgement.with_lost_as_failures()
 
     def measure_endpoint(self, probe: str, limit: float, since: Moment | None = None) -> MeasuredEndpoint:
@@ -459,29 +457,10 @@ def _describe_client_errors(incident: Incident, measurement: Measurement, since:
     return descriptions
 
 
-def _collect_chart_context(incident: Incident) -> ChartContext:
-    """Collect what the chart shows of the fault and the traffic."""
-    traffic = incident.traffic
-    fault = incident.injection.fault
-    attempts = traffic.attempts(*{*traffic.judged_probes, *traffic.all_titles})
-    if incident.ends_early and incident.is_ongoing:
-        duration = None  # the fault will end after this verdict, at a time that is not known yet
-    else:
-        duration = min(fault.seconds, incident.ended_early_at - incident.fault_started_at) or None
-    return ChartContext(
-        fault=f"{fault.target}: {fault.kind}",
-        at=incident.fault_started_at,
-        lasted=duration,
-        leader_before=incident.leader.name if incident.leader else "",
-        leader_after="",
-        attempts=[attempt for attempt in attempts if attempt.finished],
-    )
-
-
 def _add_report_details(
     incident: Incident, judgement: DowntimeJudgement, step_figures: Sequence[ReportRow], since: Moment | None
 ) -> None:
-    """Add the rows for the report's table, and the new primary's name for the chart, to `judgement`."""
+    """Add the rows for the report's table to `judgement`."""
     incident_figures: Sequence[ReportRow] = ()
     if judgement.worst.valid and since is None:
         incident_figures = incident.figures(judgement.limit)
@@ -492,9 +471,3 @@ def _add_report_details(
         errors = "; ".join(sorted({attempt.error for attempt in warm_up_failures}))
         figures.append(("remark", f"{len(warm_up_failures)} requests failed during the warm-up: {errors}"))
     judgement.extra_rows = [*figures, *step_figures, *incident_figures]
-
-    # This must follow `incident.figures`, which queries the store and so learns which pod has an announced address.
-    if incident.leader:
-        last_write = max(incident.confirmed_after(), key=end_time, default=None)
-        if last_write and not is_ip_address(last_write.answered_by):
-            judgement.chart_context = replace(judgement.chart_context, leader_after=last_write.answered_by)

@@ -25,6 +25,7 @@ from holdfast.findings.finding import Finding
 from holdfast.kube import ApiError
 from holdfast.observer.observer import ObserverError
 from holdfast.report.attach import attach_text
+from holdfast.report.timeline.model import TimelineEvent
 from holdfast.scenario.platform.installation import Installation
 from holdfast.scenario.suite import Component, Suite
 from holdfast.scenario.traffic import Traffic
@@ -114,6 +115,9 @@ class World:
     invariants: dict[str, bool] = field(default_factory=dict)
     _traffic: Traffic | None = None
     _incident: IncidentView | None = None
+    # For the timeline.
+    all_traffic: list[Traffic] = field(default_factory=list)  # including traffic that a later step has replaced
+    step_ends: list[TimelineEvent] = field(default_factory=list)  # of the Then steps, on the runner's clock
 
     @property
     def components(self) -> Sequence[Component]:
@@ -138,6 +142,8 @@ class World:
     def traffic(self, traffic: Traffic) -> None:
         """Set the scenario's running test traffic, for later steps to measure."""
         self._traffic = traffic
+        if not any(traffic is known for known in self.all_traffic):
+            self.all_traffic.append(traffic)
 
     @property
     def incident(self) -> IncidentView:

@@ -9,11 +9,12 @@ import pytest
 from holdfast.base.errors import Broken
 from holdfast.failover.failover import require_write_downtime_within
 from holdfast.report import outages as published
-from holdfast.report.charts import FAIL, LOST, _duration_brackets
 from holdfast.report.outages import PublishedOutage, format_outage_duration
 from holdfast.scenario.incident import Incident
+from holdfast.scenario.injection.injector import InjectedFault
 from holdfast.scenario.judging import judgement, lost_writes
 from holdfast.scenario.judging.outages import publish
+from holdfast.scenario.judging.timeline import build_timeline
 from holdfast.verdicts.downtime import Moment
 from holdfast.verdicts.gaps import find_success_gaps, longest_success_gap
 from holdfast.verdicts.ledger import LedgerVerdict, format_write_id
@@ -27,17 +28,19 @@ CRASH = replace(INJECTION, fault=SimpleNamespace(kind="killed", target="db-0", s
 @pytest.fixture
 def report(monkeypatch):
     """Ends the scenario of an incident, and returns what it has published."""
-    made = SimpleNamespace(rows=[], charts=[], figures=[])
+    made = SimpleNamespace(rows=[], figures=[])
 
     def attach(_, told):
         made.rows += [PublishedOutage(**fields) for fields in (told if isinstance(told, list) else [told])]
 
     monkeypatch.setattr(published, "attach_json", attach)
-    monkeypatch.setattr(judgement, "failover_chart", lambda chart: made.charts.append(chart) or "")
     monkeypatch.setattr(judgement, "attach_table", lambda _, __, rows: made.figures.extend(rows))
 
     def end(incident):
         publish(incident.traffic, fault_injected=True)
+        fault = InjectedFault(CRASH.fault, (), started_at=incident.at)
+        made.timeline = build_timeline([fault], [incident.traffic])
+        made.marks = {event.label: event.at for event in made.timeline.events}
         return made
 
     return end
@@ -76,11 +79,13 @@ def test_verdict_table_and_chart_have_the_same_figure(report, sales):
     incident = crash(sales)
     verdict = incident.judge(30).verdict
     told = report(incident)
-    (row,), (chart,) = told.rows, told.charts
-    (drawn,) = chart.bounds
+    (row,) = told.rows
     assert f"down for {format_outage_duration(row)}" in verdict.reason
-    assert (chart.title, drawn.label) == (f"Sales: {verdict.reason}", format_outage_duration(row))
-    assert (drawn.lower.length, drawn.upper.length) == pytest.approx((row.least, row.most or inf))
+    assert len(told.timeline.downtimes) == (0 if row.is_pause else 1)
+    for drawn in told.timeline.downtimes:
+        assert drawn.label == f"Down: {format_outage_duration(row)}"
+        assert drawn.end - drawn.start == pytest.approx(row.most or row.least)
+        assert told.marks["limit 30 s"] == pytest.approx(drawn.start + 30)
 
 
 @pytest.mark.parametrize("judged", [True, False])
@@ -108,12 +113,8 @@ def test_a_time_from_a_later_moment_has_its_own_limit_beside_the_whole_outage(re
     told = report(incident)
     rows = [(row.after, format_outage_duration(row), row.promised) for row in told.rows]
     assert rows == [("it had ended", "4.40 to 5.05 s", 10), ("", "34.85 to 35.15 s", None)]
-    drawn = {name: (span.start, words) for name, _, span, words in _duration_brackets(told.charts[0])}
-    assert drawn == {
-        "down after it had ended": (30, "4.40 to 5.05 s"),
-        "down in total": (pytest.approx(-0.1), "34.85 to 35.15 s"),
-        "promised at most": (30, "10 s"),
-    }
+    assert [(span.start, span.label) for span in told.timeline.downtimes] == [(30, "Recovery: 4.40 to 5.05 s")]
+    assert told.marks == {"fault": 0, "limit starts": 30, "limit 10 s": 40}
 
 
 @pytest.mark.parametrize(
@@ -131,7 +132,8 @@ def test_the_worst_endpoint_decides_and_is_named(report, other, kind):
     verdict = incident.judge(30).verdict
     assert (verdict.kind, verdict.reason.partition(":")[0]) == (kind, "by proxy")
     told, ways = report(incident), [] if kind in ("invalid", "unknown") else ["by proxy", "sales"]
-    assert [row.who for row in told.rows] == [row.name for row in told.charts[0].bounds] == ways
+    assert [row.who for row in told.rows] == ways
+    assert ("limit 30 s" in told.marks) == bool(ways)
 
 
 def test_an_endpoint_over_the_limit_breaks_the_promise_even_if_another_was_not_measured(report):
@@ -148,8 +150,8 @@ def test_an_invalid_measurement_is_never_shown(report, how):
     incident.judge(30)
     incident.traffic.invalid = how == "found faulty afterwards"
     told = report(incident)
-    assert (told.rows, told.charts[0].bounds, told.charts[0].limit) == ([], [], None)
-    assert "43.8" not in f"{told.charts[0].title} {told.figures}"
+    assert (told.rows, told.timeline.downtimes, told.marks) == ([], [], {"fault": 0})
+    assert "43.8" not in f"{told.timeline.caption()} {told.figures}"
 
 
 def test_a_passing_result_reports_its_final_streak(report):
@@ -162,7 +164,7 @@ def test_a_passing_result_reports_its_final_streak(report):
 def test_an_error_is_a_failure_on_the_chart_although_its_write_may_be_stored(report):
     incident = crash(attempts(SALES, 20, outcome="info", status=500))
     incident.judge(30)
-    assert sum(point.outcome == FAIL for point in report(incident).charts[0].series[0].points) == 200
+    assert sum(bucket.failed for bucket in report(incident).timeline.lanes[0].buckets) == 200
 
 
 @pytest.mark.parametrize("judged_first", [True, False])
@@ -176,8 +178,8 @@ def test_lost_writes_count_into_the_outage_and_are_marked(report, judged_first):
         assert "18.85 to 19.15 s" in incident.judge(30).verdict.reason
     told = report(incident)
     assert [(format_outage_duration(row), row.lost) for row in told.rows] == [("18.85 to 19.15 s", 160)]
-    assert "18.85 to 19.15 s" in told.charts[0].title
-    assert sum(point.outcome == LOST for point in told.charts[0].series[0].points) == 165
+    assert "18.85 to 19.15 s" in told.timeline.downtimes[0].label
+    assert sum(bucket.lost for bucket in told.timeline.lanes[0].buckets) == 165
 
 
 def test_lost_writes_are_reported_with_their_timing_and_a_sample_response():
@@ -219,11 +221,11 @@ def test_a_request_that_was_open_at_the_verdict_does_not_fail_when_writes_turn_o
 
 
 @pytest.mark.parametrize(("proxied", "covered"), [((), True), ([SALES], True), (["proxy"], False)])
-def test_the_budget_of_a_store_does_not_cover_a_proxy(report, proxied, covered):
+def test_the_budget_of_a_store_does_not_cover_a_proxy(proxied, covered):
     incident = crash(attempts(SALES, 3), proxy=attempts("proxy", 40))
     incident.traffic.proxied = proxied
     figures = dict(incident.judge(60).figures)
-    assert ("remark" in figures, report(incident).charts[0].allowed_by_settings is not None) == (covered, covered)
+    assert ("remark" in figures) == covered
     assert ("for the store alone" in figures["recovery budget"]) == bool(proxied)
 
 
@@ -241,11 +243,14 @@ def test_a_failure_message_has_no_repetitions():
     assert str(explanation).count("43.85") == 1
 
 
-@pytest.mark.parametrize(("learned", "shown"), [({"192.0.2.7": "db-1"}, "db-1"), ({}, "")])
+@pytest.mark.parametrize(("learned", "shown"), [({"192.0.2.7": "db-1"}, [(3.05, "db-1")]), ({}, [])])
 def test_a_chart_names_the_new_primary_and_no_address(report, monkeypatch, learned, shown):
-    incident = crash([replace(attempt, answered_by="192.0.2.7") for attempt in attempts(SALES, 3)])
-    incident.leader = SimpleNamespace(name="db-0")
+    incident = crash(
+        [replace(sale, answered_by="db-0" if sale.start < FAULT else "192.0.2.7") for sale in attempts(SALES, 3)]
+    )
+    incident.traffic.step_results.primary_by_mark["before"] = "db-0"
     store = incident.traffic.members = SimpleNamespace(aliases={}, pods=list)
     monkeypatch.setattr(Incident, "figures", lambda *_: store.aliases.update(learned) or ())
     incident.judge(30)
-    assert report(incident).charts[0].leader_after == shown
+    takeovers = [event for event in report(incident).timeline.events if event.kind == "takeover"]
+    assert [(event.at, event.description.split()[0]) for event in takeovers] == shown

@@ -10,28 +10,18 @@ then count as failures, which can make the downtime longer.
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable, Sequence
+from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field, replace
 from math import inf, isfinite
 
 from holdfast.base.errors import Unknown
 from holdfast.base.explanation import Explanation, complaint_text
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
-from holdfast.report.attach import attach_svg, attach_table
+from holdfast.report.attach import attach_table
 from holdfast.report.caveats import attach_caveat
-from holdfast.report.charts import (
-    FAIL,
-    LOST,
-    OK,
-    ChartInterval,
-    ChartOutage,
-    ChartPoint,
-    ChartSeries,
-    FailoverChart,
-    failover_chart,
-)
 from holdfast.report.earlier_step import EarlierStep
 from holdfast.report.outages import PublishedOutage
+from holdfast.report.timeline.model import DowntimeSpan, TimelineEvent
 from holdfast.scenario.judging.outages import count_failures_since
 from holdfast.scenario.traffic import Traffic
 from holdfast.scenario.traffic.results import ReportedOutages
@@ -91,7 +81,6 @@ class DowntimeJudgement:
     counted_from: str  # the name of that moment, such as "the cache was back"
     # For the report:
     recovery_budget: RecoveryBudget
-    chart_context: ChartContext
     extra_rows: Sequence[ReportRow] = ()  # figures besides those of the measurement
     step: EarlierStep = field(default_factory=EarlierStep)
 
@@ -250,7 +239,7 @@ class MeasuredEndpoint:
         return (lower_start, lower_start + bounds.lower), (upper_start, upper_end)
 
     def _upper_bound_start(self) -> float:
-        """Return the earliest time at which the downtime may have begun. The chart draws the limit from there too."""
+        """Return the earliest time at which the downtime may have begun. The timeline counts the limit from there."""
         bounds = self.measurement.bounds
         if not bounds.recovered:
             return bounds.worst.first_failed if bounds.worst else self.fault
@@ -267,7 +256,7 @@ class MeasuredEndpoint:
 
 
 def _publish(judgement: DowntimeJudgement) -> ReportedOutages:
-    """Attach the outages, the chart and the table to the report. Return the outage periods, to avoid duplicates."""
+    """Attach the outages and the table to the report. Return the outage periods, to avoid duplicates."""
     endpoints = []
     if judgement.worst.valid:
         endpoints = [endpoint for endpoint in worst_first(judgement.endpoints) if endpoint.valid]
@@ -279,7 +268,8 @@ def _publish(judgement: DowntimeJudgement) -> ReportedOutages:
         totals.extend(total for total in judgement.total_downtimes if total.title == endpoint.title)
     for total in totals:
         replace(_describe_outage(judgement, total), promised=None, risk="", after="", in_a_row=0).attach()
-    attach_svg("What customers got", failover_chart(chart_of(judgement, endpoints, totals)))
+    if endpoints:
+        _mark_on_timeline(judgement)
     ExplainedVerdict(judgement.verdict, figures=judgement.figures()).attach("Figures of the incident")
 
     # A probe without a valid measurement counts as reported for all time, so that no outage of it is ever listed.
@@ -357,82 +347,17 @@ def _evidence_figures(judgement: DowntimeJudgement) -> list[ReportRow]:
     return figures
 
 
-@dataclass(frozen=True, slots=True)
-class ChartContext:
-    """What the chart shows around the bounds: the fault and the traffic, as they were known at the verdict."""
-
-    fault: str
-    at: float  # on the observer's clock
-    lasted: float | None  # seconds
-    leader_before: str
-    leader_after: str
-    attempts: Sequence[Attempt]  # of every probe
-
-
-def chart_of(
-    judgement: DowntimeJudgement, endpoints: Sequence[MeasuredEndpoint], totals: Sequence[MeasuredEndpoint]
-) -> FailoverChart:
-    """Build the report's downtime chart for these endpoints.
-
-    `totals` has their downtime since the fault, if the step's limit counts from a later moment.
-    """
+def _mark_on_timeline(judgement: DowntimeJudgement) -> None:
+    """Add the worst endpoint's downtime and its limit to the scenario's timeline."""
     worst = judgement.worst
-    after = f" after {judgement.counted_from}" if judgement.counted_from else ""
-    if endpoints:
-        title = f"{worst.title}{after}: {worst.verdict.reason}"
-    else:
-        title = f"not measured: {judgement.verdict.reason}"
-    shows_budget = bool(endpoints) and worst.since is None and isfinite(judgement.budget_s)
-    return FailoverChart(
-        title=title[:1].upper() + title[1:],
-        series=_chart_series(judgement),
-        fault=judgement.chart_context.fault,
-        fault_until=judgement.chart_context.lasted,
-        bounds=_chart_bounds(judgement, endpoints, after) + _chart_bounds(judgement, totals, " in total"),
-        limit=judgement.limit if endpoints else None,
-        allowed_by_settings=judgement.budget_s if shows_budget else None,
-        leader_before=judgement.chart_context.leader_before,
-        leader_after=judgement.chart_context.leader_after,
-        marks=[(worst.since.latest - worst.fault, judgement.counted_from)] if worst.since else (),
-        latency_limit=judgement.traffic.step_results.response_limit_s,
-    )
-
-
-def _chart_series(judgement: DowntimeJudgement) -> list[ChartSeries]:
-    """Return one series for each probe that has attempts, starting with the judged endpoints."""
-    titles = {endpoint.measurement.probe: endpoint.title for endpoint in judgement.endpoints}
-    for probe, title in judgement.traffic.all_titles.items():
-        titles.setdefault(probe, title)
-    series = []
-    for probe, title in titles.items():
-        points = [
-            _chart_point(judgement, attempt) for attempt in judgement.chart_context.attempts if attempt.probe == probe
-        ]
-        if points:
-            series.append(ChartSeries(title, points))
-    return series
-
-
-def _chart_point(judgement: DowntimeJudgement, attempt: Attempt) -> ChartPoint:
-    """Show an attempt as its client saw it: a write that got an error has failed, even if it was stored."""
-    if not attempt.ok:
-        outcome = FAIL
-    elif judgement.traffic.with_final_outcome(attempt).ok:
-        outcome = OK
-    else:
-        outcome = LOST
-    return ChartPoint(attempt.planned - judgement.chart_context.at, outcome, attempt.seconds)
-
-
-def _chart_bounds(
-    judgement: DowntimeJudgement, endpoints: Iterable[MeasuredEndpoint], suffix: str
-) -> list[ChartOutage]:
-    """Return the labelled downtime bars for the chart, one for each endpoint, timed from the fault."""
-    bounds = []
-    for endpoint in endpoints:
-        name = endpoint.title if len(judgement.endpoints) > 1 else "down"
-        lower, upper = (
-            ChartInterval(start - endpoint.fault, end - endpoint.fault) for start, end in endpoint.downtime_periods
+    results = judgement.traffic.step_results
+    (_, certain_end), (start, possible_end) = worst.downtime_periods
+    if worst.since:
+        description = f"{judgement.counted_from}; the limit counts from here"
+        results.timeline_events.append(TimelineEvent(start, "other", "limit starts", description))
+    results.mark_limit(start, judgement.limit)
+    if not _describe_outage(judgement, worst).is_pause:
+        label = f"{'Recovery' if worst.since else 'Down'}: {worst.measurement.bounds}"
+        results.judged_downtimes.append(
+            DowntimeSpan(label, start, possible_end if isfinite(possible_end) else certain_end)
         )
-        bounds.append(ChartOutage(name + suffix, lower, upper, str(endpoint.measurement.bounds)))
-    return bounds

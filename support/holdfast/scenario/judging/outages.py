@@ -7,9 +7,11 @@ from dataclasses import replace
 from math import inf
 
 from holdfast.report.outages import PublishedOutage, attach_observed
+from holdfast.report.timeline.model import DowntimeSpan
 from holdfast.scenario.traffic import Traffic, Writers
 from holdfast.scenario.traffic.results import ReportedOutages
 from holdfast.verdicts.attempts import Attempt
+from holdfast.verdicts.downtime import format_downtime
 from holdfast.verdicts.gaps import (
     MIN_NOTICEABLE_S,
     ServiceInterruption,
@@ -32,6 +34,23 @@ def publish(traffic: Traffic, *, fault_injected: bool) -> None:
     outages = unreported_outages(traffic, reported)
     if fault_injected or any(outage.least for outage in outages):
         attach_observed(outages)
+    if outages:
+        _mark_judged_gap(traffic)
+
+
+def _mark_judged_gap(traffic: Traffic) -> None:
+    """Add the longest time without a success and its limit to the timeline, if a step has judged it."""
+    results = traffic.step_results
+    if results.gap_limit_s is None or results.gaps_judged_since is None:
+        return
+    worst = next(iter(longest_gaps(traffic, results.gaps_judged_since).values()), None)
+    if worst is None:
+        return
+    results.mark_limit(worst.start, results.gap_limit_s)
+    has_recovered = worst.upper < inf
+    label = f"Longest gap: {format_downtime(worst.lower, worst.upper if has_recovered else None)}"
+    end = worst.end if has_recovered else worst.start + worst.lower
+    results.judged_downtimes.append(DowntimeSpan(label, worst.start, end))
 
 
 def unreported_outages(traffic: Traffic, already_reported: Sequence[ReportedOutages] = ()) -> list[PublishedOutage]:

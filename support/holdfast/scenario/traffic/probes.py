@@ -80,6 +80,13 @@ class Probes:
                 attempts.extend(self._on_main_clock(run, run.journal.attempts(name)))
         return attempts
 
+    def recorded_attempts(self) -> list[Attempt]:
+        """Return the finished requests fetched so far, by their scheduled start. This fetches no more."""
+        attempts = (self.final_journal or self.main_run.journal).attempts()
+        for run in self.extra_runs:
+            attempts.extend(self._on_main_clock(run, run.journal.attempts()))
+        return sorted((attempt for attempt in attempts if attempt.finished), key=lambda attempt: attempt.planned)
+
     def guarded_attempts(self, other_runs: Sequence[ProbeRun]) -> list[Attempt]:
         """Return the finished requests since the warm-up that must have succeeded for a fault to be injected.
 

@@ -4,7 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
+from math import isfinite
 
+from holdfast.report.timeline.model import DowntimeSpan, TimelineEvent
 from holdfast.verdicts.attempts import Attempt
 from holdfast.verdicts.ledger import StoredRow
 
@@ -26,6 +28,17 @@ class TrafficResults:
     lost_writes: set[tuple[str, int]] = field(default_factory=set)  # probe and sequence number
     # A queue can be drained only once, so its messages are kept here, by place. None marks an interrupted drain.
     drained: dict[str, list[StoredRow] | None] = field(default_factory=dict)
+
+    # For the timeline. Times are on the observer's clock.
+    error_limit_percent: float | None = None
+    timeline_events: list[TimelineEvent] = field(default_factory=list)
+    judged_downtimes: list[DowntimeSpan] = field(default_factory=list)
+    primary_by_mark: dict[str, str] = field(default_factory=dict)  # a fault's mark -> the primary before that fault
+
+    def mark_limit(self, counted_from: float, limit_s: float) -> None:
+        """Mark the moment at which a limit on downtime runs out."""
+        if isfinite(limit_s):
+            self.timeline_events.append(TimelineEvent(counted_from + limit_s, "limit", f"limit {float(limit_s):g} s"))
 
     def fail_if_lost(self, attempt: Attempt) -> Attempt:
         """Return the attempt, as a failure if its write was confirmed and then lost."""

@@ -1,0 +1,55 @@
+"""Attaches a timeline to a scenario's result, as data for the first page and as a picture for Allure."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Mapping
+from dataclasses import asdict
+from pathlib import Path
+from typing import Any
+
+from holdfast.report.attach import Attachment, attach, attach_svg, read_attached, show_paragraph
+from holdfast.report.redaction import redact_tree
+from holdfast.report.timeline.model import DowntimeSpan, FaultTimeline, RequestBucket, RequestLane, TimelineEvent
+from holdfast.report.timeline.svg import draw_timeline
+
+PICTURE_ATTACHMENT = "Timeline"
+_DATA_ATTACHMENT = "Timeline data"
+_LEGACY_CHART_ATTACHMENT = "What customers got"
+
+
+def attach_timeline(timeline: FaultTimeline) -> None:
+    """Attach a timeline to the running scenario, and show it on the scenario's page."""
+    attach_svg(PICTURE_ATTACHMENT, draw_timeline(timeline, standalone=True))
+    show_paragraph(" · ".join(timeline.caption()))
+    attach(Attachment(_DATA_ATTACHMENT, json.dumps(redact_tree(asdict(timeline)), ensure_ascii=False), "json"))
+
+
+def timeline_of(raw_result: Mapping[str, Any], results: Path) -> FaultTimeline | None:
+    """Return the timeline of an Allure result, or None if it has none."""
+    fields = next(read_attached(raw_result, results, _DATA_ATTACHMENT), None)
+    if fields is None:
+        return None
+    lanes = []
+    for lane in fields["lanes"]:
+        buckets = [RequestBucket(*values) for values in lane["buckets"]]
+        lanes.append(RequestLane(lane["name"], lane["bucket_s"], buckets, lane["is_judged"]))
+    return FaultTimeline(
+        lanes,
+        [TimelineEvent(**event) for event in fields["events"]],
+        [DowntimeSpan(**span) for span in fields["downtimes"]],
+        fields["latency_limit_s"],
+        fields["notes"],
+    )
+
+
+def legacy_charts_of(raw_result: Mapping[str, Any], results: Path) -> list[Path]:
+    """Return the SVG files that earlier releases attached to a result's steps in place of a timeline."""
+    charts = []
+    for attachment in raw_result.get("attachments", ()):
+        file = results / attachment["source"]
+        if attachment["name"] == _LEGACY_CHART_ATTACHMENT and file.is_file():
+            charts.append(file)
+    for step in raw_result.get("steps", ()):
+        charts += legacy_charts_of(step, results)
+    return charts
