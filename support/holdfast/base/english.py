@@ -21,6 +21,12 @@ def counted(count: int, noun: str) -> str:
     return f"1 {noun}" if count == 1 else f"{count:,} {noun}s"
 
 
+def singular(phrase: str) -> str:
+    """Drop the plural "s" from the first word of a phrase: "records of a test" becomes "record of a test"."""
+    noun, space, rest = phrase.partition(" ")
+    return noun.removesuffix("s") + space + rest
+
+
 def format_value(value: object) -> str:
     """Format a value for a message, without Python's brackets and quotes: `["a", "b"]` becomes `a, b`."""
     if isinstance(value, Mapping):

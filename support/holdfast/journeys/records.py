@@ -10,6 +10,7 @@ from functools import cached_property
 from itertools import chain, islice, takewhile
 from typing import Any, Self
 
+from holdfast.base.english import counted
 from holdfast.base.errors import Broken, Unknown, explanation_of
 from holdfast.base.explanation import Detail, Explanation
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
@@ -340,8 +341,8 @@ class Records:
                 remaining += 1
         if remaining:
             attach_caveat(
-                f'Up to {remaining} records of "{self.write.sentence}" were not deleted, because the responses with '
-                f"their keys never arrived. Their {{id}} begins with {self.customer.shared.prefix}."
+                f'Up to {counted(remaining, "record")} of "{self.write.sentence}" could not be deleted, because no '
+                f"response with a key arrived. The {{id}} begins with {self.customer.shared.prefix}."
             )
         return resolved, remaining
 
@@ -462,9 +463,12 @@ def deletion_failure_headline(writes: Iterable[Mapping[str, Any]], prefix: str) 
     """Return the first line of the error for writes whose records could not be deleted."""
     confirmed, unknown = count_outcomes(writes)
     if not confirmed:
-        return f"up to {unknown} records of unconfirmed writes could not be deleted; their names begin with {prefix}"
-    uncertainty = f". Whether {unknown} more writes are stored is unknown" if unknown else ""
-    return f"{confirmed} written records could not be deleted; their names begin with {prefix}{uncertainty}"
+        records = counted(unknown, "record")
+        return f"up to {records} of unconfirmed writes could not be deleted; their names begin with {prefix}"
+    records = counted(confirmed, "written record")
+    writes_are = "write is" if unknown == 1 else "writes are"
+    uncertainty = f". Whether {unknown} more {writes_are} stored is unknown" if unknown else ""
+    return f"{records} could not be deleted; their names begin with {prefix}{uncertainty}"
 
 
 def _mark_shared_pages(undo: Sequence[Step]) -> list[Step]:

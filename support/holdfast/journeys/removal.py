@@ -13,6 +13,7 @@ from math import inf, nextafter
 from typing import Any
 
 from holdfast.base import interrupts
+from holdfast.base.english import counted
 from holdfast.base.errors import Broken, Unknown
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import SYSTEM_CLOCK, Deadline, eventually
@@ -227,9 +228,10 @@ class RecordRemoval:
         if unverified:
             first_key, last_key = self._reusable_keys[unverified[0]], self._reusable_keys[unverified[-1]]
             key_range = first_key if first_key == last_key else f"{first_key} to {last_key}"
+            verb = "was" if len(unverified) == 1 else "were"
             yield (
-                f'{len(unverified)} records of "{self.records.write.sentence}" were not deleted. A fault may have lost '
-                f"them, and a database can reuse a lost record's key, so their keys ({key_range}) may now belong to "
+                f'{counted(len(unverified), "record")} of "{self.records.write.sentence}" {verb} not deleted. A fault '
+                f"may lose a record, and a database can reuse its key, so the keys ({key_range}) may now belong to "
                 f"other users' records. {self._remedy()}"
             )
 

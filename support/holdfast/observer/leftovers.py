@@ -14,6 +14,7 @@ from collections.abc import Callable, Sequence
 from dataclasses import asdict, dataclass, field, fields
 from datetime import UTC, datetime
 
+from holdfast.base.english import singular
 from holdfast.base.waiting import SYSTEM_CLOCK
 from holdfast.kube import ApiError, Cluster, NotFound
 from holdfast.kube.errors import Conflict
@@ -243,10 +244,15 @@ def _format_notice(namespace: str, records: Sequence[LeftoverRecord]) -> str:
         count = f"about {least} " if least else f"up to {most} "
         uncertain_writes = f"{most - least} more writes" if least else "these writes"
         uncertainty = f"Whether {uncertain_writes} are stored is unknown. "
+        if most - least == 1:
+            uncertainty = f"Whether {'1 more' if least else 'this'} write is stored is unknown. "
     elif most > least:
         count = f"about {least} to {most} "
     elif most:
         count = f"about {most} "
+    what, names_begin = last.what, "names begin"
+    if count in ("about 1 ", "up to 1 "):
+        what, names_begin = singular(what), "name begins"
     timestamp = f"{datetime.fromtimestamp(last.at, UTC):%-d %B %Y, %H:%M} UTC"
     run_count = len({record.run for record in records})
     killed = "" if last.ended else "killed "
@@ -254,7 +260,7 @@ def _format_notice(namespace: str, records: Sequence[LeftoverRecord]) -> str:
     verb = "not removed by" if last.ended else "left by"
     forget_argument = prefixes[0] if len(prefixes) == 1 else ALL
     return (
-        f"Test data in {last.place} of the namespace {namespace}, {verb} {runs} ({timestamp}): {count}{last.what}, "
-        f"whose names begin with {', '.join(prefixes)}. {uncertainty}{last.remedy} "
+        f"Test data in {last.place} of the namespace {namespace}, {verb} {runs} ({timestamp}): {count}{what}, "
+        f"whose {names_begin} with {', '.join(prefixes)}. {uncertainty}{last.remedy} "
         f"`holdfast status --forget {forget_argument}` dismisses this notice."
     )

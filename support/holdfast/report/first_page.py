@@ -1,4 +1,4 @@
-"""Renders the report's first page, for product owners and auditors: which promises are kept, and what to fix.
+"""Renders the report's first page, for product owners and auditors: what has failed, why, and what to fix.
 
 The page overlays Allure's own pages in the same HTML file, and links to them. All its content comes from the results.
 """
@@ -9,6 +9,7 @@ import re
 from collections.abc import Callable, Iterator, Sequence
 from datetime import UTC, datetime
 
+from holdfast.base.terminal import format_elapsed
 from holdfast.report.changes import RunComparison
 from holdfast.report.issues import shortened, shown_issues
 from holdfast.report.metrics import LatencyStats, RunUsage
@@ -17,18 +18,17 @@ from holdfast.report.model import (
     PromiseReport,
     PromiseVerdict,
     RunReport,
-    are_all_promises_kept,
-    headline,
 )
 from holdfast.report.outages import format_outage_duration, format_utc_date
 from holdfast.report.page import fault_impact, measurements
-from holdfast.report.page.issue_cards import render_cards
+from holdfast.report.page.issue_cards import render_cards, render_overview
 from holdfast.report.page.markup import (
     bullets,
     code_block,
     css_class_of,
     escape_target_name,
     escape_text,
+    folded,
     link,
     render_message,
     render_promise_ids,
@@ -38,25 +38,29 @@ from holdfast.report.page.markup import (
     verdict_badge,
 )
 from holdfast.report.page.matrix import render_matrices
+from holdfast.report.page.scenarios import render_other_passes, render_survived_faults
 from holdfast.report.page.scripts import render_scripts
 from holdfast.report.page.style import STYLE
 
 # Allure changes the URL without a `hashchange` event, so only this page's links and going back show or hide the page.
 _SCRIPT = """
 const first=()=>document.documentElement.classList.toggle('first',!location.hash);addEventListener('hashchange',first);
-first()
+first();
+document.querySelectorAll('#first [data-card]').forEach(button=>
+button.onclick=()=>document.getElementById(button.dataset.card).scrollIntoView());
+addEventListener('beforeprint',()=>document.querySelectorAll('#first details').forEach(fold=>fold.open=true))
 """
 _LINKS = (
-    '<a href="#/">All results with their evidence</a>',
+    '<a href="#/">All results and evidence</a>',
     '<a href="#/charts">Earlier runs</a>',
-    '<a href="catalogue.html">Every promise, and how it is checked</a>',
+    '<a href="catalogue.html">Catalogue of promises</a>',
 )
 _NEAR_LIMIT_RATIO = 0.8  # an outage that exceeds this fraction of its limit gets a recommendation
 _FORMULA = re.compile(r" \([^()]* \+ [^()]*\)$")  # how a recovery time adds up; the attachments show it
 _NOT_RECORDED = "not recorded"
 _PARTIAL_RUN_NOTE = """Not every check was selected. A whole run adds those that fit this platform, skips the others,
 and breaks things on purpose."""
-_VERDICT_LEGEND = """<b>Kept</b>: every check of the promise passed. <b>Kept in part</b>: those that ran passed, and
+_VERDICT_LEGEND = """<b>Kept</b>: every check of the promise passed. <b>Partly checked</b>: those that ran passed;
 others did not run. <b>Broken</b>: a check showed that it does not hold. <b>Inconclusive</b>: a check could not tell.
 <b>Skipped</b> and <b>not run</b>: nothing was checked."""
 _DISCLAIMER = """This report records what was observed in one run, in this cluster, under these failures. It is no
@@ -74,23 +78,19 @@ def render(
     issues = shown_issues(run.verdict)
     parts = [
         _render_header(run),
-        section("What is broken, and what to change", render_cards(run, issues, "failed")),
-        section("What is inconclusive, and why", render_cards(run, issues, "broken")),
+        render_overview(run, issues),
+        *render_cards(run, issues, "failed"),
+        *render_cards(run, issues, "broken"),
         section("Keep in mind", [bullets(map(render_message, run.caveats))]),
         section("Test scripts", _render_per_target(run, lambda subject: render_scripts(run, subject))),
-        section(
-            "Promises against failures", _render_per_target(run, lambda subject: "".join(render_matrices(run, subject)))
-        ),
-        section("How long each failure kept customers waiting", _render_downtime(run, changes)),
+        section("What passed", [render_survived_faults(run), render_other_passes(run)]),
+        section("Downtime of each fault", _render_downtime(run, changes)),
         section("Restore of the backup: time and data loss", [measurements.render_restores(run)]),
         section("What has changed since the last run", [_render_changes(run, changes)]),
         section("Recommendations", _render_recommendations(run)),
         section("What was skipped, and why", _render_per_target(run, lambda subject: _render_skipped(run, subject))),
-        section(
-            "What was promised, and what is kept",
-            _render_per_target(run, lambda subject: _render_promises(run, subject)),
-        ),
-        section("How quickly customers were served", [measurements.render_latencies(latencies)]),
+        section("Coverage", _render_per_target(run, lambda subject: _render_coverage(run, subject))),
+        section("Response times", [measurements.render_latencies(latencies)]),
         section("What the system used", [measurements.render_usage(usage or RunUsage())]),
         section(
             "About this run",
@@ -109,41 +109,36 @@ def render_without_results(reason: str) -> str:
     return (
         '<!doctype html><html lang="en" class="first"><meta charset="utf-8"><title>Nothing was checked</title>'
         f'<meta name="viewport" content="width=device-width"><style>{STYLE}</style>'
-        f'<main id="first"><div><h1>No promise was checked</h1><p>{escape_text(reason)}</p></div></main></html>'
+        f'<main id="first"><div><h1>This run has no results</h1><p>{escape_text(reason)}</p></div></main></html>'
     )
 
 
 def _render_header(run: RunReport) -> str:
-    """Render the top of the page: the date, the overall verdict, the counts for each target, and the links."""
-    verdict = _overall_verdict(run)
-    byline = ["holdfast report"]
+    """Render the top of the page: the date, the links, the verdict on what was run, and below it the coverage."""
+    outcome = run.verdict.outcome
+    verdict: PromiseVerdict = "not run" if outcome == "not checked" else outcome
+    profiles = dict.fromkeys(subject.profile for subject in run.subjects.values())
+    byline = ["<b>holdfast</b>", escape_text(", ".join(profiles))]
     if run.started and run.ended:
-        minutes = round((run.ended - run.started).total_seconds() / 60)
-        byline += [format_utc_date(run.started), f"took {minutes} minutes" if minutes > 1 else "took a minute"]
-    counts = ""
-    for subject in run.subjects.values():
-        badges = "".join(verdict_badge(counted, count) for counted, count in run.counts(subject.id).items() if count)
-        note = small(run.inconclusive_checks_note(subject.id))
-        counts += f"<dt>{escape_target_name(subject.name)}</dt><dd>{badges}{note}</dd>"
+        byline += [format_utc_date(run.started), format_elapsed((run.ended - run.started).total_seconds())]
     notices = "".join(f"<p>{render_message(stop)}.</p>" for stop in run.verdict.stop_messages)
     if run.rerun_notice:
         notices += f"<p><b>{run.rerun_notice}</b></p>"
     return (
-        f'<p class="soft">{" · ".join(byline)}</p><h1 class="{css_class_of(verdict)}">'
-        f'<i aria-hidden="true">{VERDICT_SYMBOLS[verdict]}</i>{headline(run.verdict)}</h1>'
-        f'<dl class="counts">{counts}</dl>{notices}<nav>{"".join(_LINKS)}</nav>'
+        f'<div class="top"><p>{" · ".join(filter(None, byline))}</p><nav>{"".join(_LINKS)}</nav></div>'
+        f'<div class="verdict"><h1 class="{css_class_of(verdict)}"><i aria-hidden="true">{VERDICT_SYMBOLS[verdict]}</i>'
+        f"{run.verdict.headline}</h1>{small(run.verdict.coverage)}</div>{notices}"
     )
 
 
-def _overall_verdict(run: RunReport) -> PromiseVerdict:
-    """Return the verdict of the whole run. It is "kept" only if every promise is."""
-    if run.verdict.green:
-        return "kept" if are_all_promises_kept(run.verdict) else "kept in part"
-    if run.verdict.count("broken"):
-        return "broken"
-    if run.verdict.count("not known") or run.verdict.other_errors:
-        return "not known"
-    return "not run"
+def _render_coverage(run: RunReport, subject: str) -> str:
+    """Render how many of a target's promises have each verdict, with the tables of them folded away."""
+    badges = "".join(verdict_badge(verdict, count) for verdict, count in run.counts(subject).items() if count)
+    return (
+        f'<p class="counts"><span>Promises:</span>{badges}{small(run.inconclusive_checks_note(subject))}</p>'
+        + folded("Each promise with its limit and verdict", _render_promises(run, subject))
+        + folded("Promises against faults", "".join(render_matrices(run, subject)))
+    )
 
 
 def _render_per_target(run: RunReport, render_target: Callable[[str], str]) -> list[str]:

@@ -11,6 +11,7 @@ from holdfast.base.explanation import (
     CAUSE,
     KNOWN,
     MEANWHILE,
+    PROMISED,
     REMEDY,
     SEEN,
     WHY,
@@ -36,6 +37,9 @@ class Issue:
     reasons: Sequence[Detail]  # the most useful causes or observations, each shortened to a line
     results: Sequence[ScenarioResult]
     advice: Advice
+    # A card shows these two apart.
+    likely_causes: Sequence[str] = ()  # diagnosed causes, and the settings that the check has blamed
+    symptoms: Sequence[str] = ()  # what else it has observed
 
     @property
     def causes(self) -> list[str]:
@@ -93,7 +97,39 @@ def _build_issue(results: Sequence[ScenarioResult]) -> Issue:
         prove=" &&\n".join(command for command in commands if command),
         look_at=explanation.advice.look_at,
     )
-    return Issue(first.first_line or first.name, list(reasons), results, advice)
+    causes = _likely_causes(explanation, observations)
+    symptoms = _symptoms(explanation, [observation for observation in observations if observation not in causes])
+    return Issue(
+        first.first_line or first.name,
+        list(reasons),
+        results,
+        advice,
+        likely_causes=[shortened(cause) for cause in causes],
+        symptoms=[shortened(symptom) for symptom in symptoms],
+    )
+
+
+def _likely_causes(explanation: Explanation, observations: Sequence[str]) -> list[str]:
+    """Return the observations that blame a setting, and then the diagnosed causes."""
+    blamed = list(observations[:1]) if _blames_slow_settings(explanation) else []
+    for observation in observations:
+        # A long finding may have been split into several observations.
+        if any(
+            finding.text and (observation in finding.text or finding.text in observation)
+            for finding in explanation.findings
+        ):
+            blamed.append(observation)
+    return list(dict.fromkeys([*blamed[:_MAX_OBSERVATIONS], *explanation.texts(CAUSE)]))
+
+
+def _symptoms(explanation: Explanation, observations: Sequence[str]) -> list[str]:
+    """Return what adds to the headline: the request or error, the main observations, and later failures."""
+    context = explanation.context if explanation.texts(SEEN) else explanation.body()
+    symptoms = [entry.inline() for entry in context[:1] if entry.label not in (REMEDY, PROMISED, CAUSE)]
+    if new_observations := [text for text in observations if text not in explanation.headline]:
+        symptoms.append("; ".join(_pick_varied_observations(new_observations)))
+    symptoms += [note.inline() for note in explanation.notes if note.label == AFTERWARDS]
+    return list(dict.fromkeys(symptoms))
 
 
 def _reasons(explanation: Explanation, observations: Sequence[str]) -> list[Detail]:

@@ -16,6 +16,8 @@ from holdfast.report.inferences import Inference, read_inferences
 from holdfast.report.outages import FaultOutage, describe_faults, fault_outages_of, format_utc_date
 from holdfast.report.restores import RestoreMeasurement, restores_of
 from holdfast.report.subjects import ReportTarget
+from holdfast.report.timeline.model import FaultTimeline
+from holdfast.report.timeline.storage import legacy_charts_of, timeline_of
 from holdfast.report.verdict import (
     PromiseResults,
     RunVerdict,
@@ -56,6 +58,13 @@ class ScenarioReport:
     failed_attempts: Sequence[ScenarioResult] = ()  # earlier attempts in this run that did not pass, as with `--failed`
     restores: Sequence[RestoreMeasurement] = ()
     inferences: Sequence[Inference] = ()
+    timeline: FaultTimeline | None = None
+    legacy_charts: Sequence[Path] = ()  # what earlier releases have drawn in place of a timeline
+
+    @property
+    def has_timeline(self) -> bool:
+        """Whether there is a timeline or an earlier release's chart to show."""
+        return bool(self.timeline or self.legacy_charts)
 
     @property
     def verdict(self) -> PromiseVerdict:
@@ -170,9 +179,23 @@ class RunReport:
         uuids = {result.uuid for result in results if result.status == "failed"}
         return list(dict.fromkeys(check.fault for check in self.checks if check.fault and check.result.uuid in uuids))
 
+    def report_of(self, result: ScenarioResult) -> ScenarioReport:
+        """Return a result's scenario with its measurements. An error outside any scenario has none."""
+        matches = (check for check in self.checks if _result_key(check.result) == _result_key(result))
+        return next(matches, ScenarioReport(result))
+
     def target_name_of(self, result: ScenarioResult) -> str:
-        """Return the display name of a result's target, or "" for an error of the whole run."""
-        return self.subjects[result.subject].name if result.subject in self.subjects else ""
+        """Return the display name of a result's target, or "" for an error of the whole run.
+
+        A team's own scenario goes by the name of its feature, unless it tests one store or website.
+        """
+        target = self.subjects.get(result.subject)
+        if target is None:
+            return ""
+        if result.user_location and result.feature and not target.entry:
+            has_several_profiles = any(other.profile != target.profile for other in self.subjects.values())
+            return f"{result.feature} ({target.profile})" if has_several_profiles else result.feature
+        return target.name
 
 
 def promise_verdict(judged: PromiseResults) -> PromiseVerdict:
@@ -184,7 +207,7 @@ def promise_verdict(judged: PromiseResults) -> PromiseVerdict:
 
 
 def headline(verdict: RunVerdict) -> str:
-    """Return one sentence that sums up the run, such as "2 promises are broken"."""
+    """Return the headline of results.json, such as "2 promises are broken". People get `RunVerdict.headline`."""
     for state in ("broken", "not known"):
         if phrases := [judged.verdict_phrase for judged in verdict.judged if judged.state == state]:
             return f"{_STOPPED}; {tally(phrases)}" if verdict.stop_messages else tally(phrases)
@@ -246,6 +269,8 @@ def read_run(results: Path, verdict: RunVerdict) -> RunReport:
             failed_attempts=failed_attempts.get(result.history_id, ()),
             restores=restores_of(raw_result, results),
             inferences=read_inferences(raw_result, results),
+            timeline=timeline_of(raw_result, results),
+            legacy_charts=legacy_charts_of(raw_result, results),
         )
         checks.append(check)
     run = build_run_report(verdict, checks, read_environment(results), promises_in(results))

@@ -8,6 +8,8 @@ from dataclasses import dataclass, replace
 
 from holdfast.profiles.stores import KINDS
 
+_MAX_FEATURES = 3  # in the name of a target
+
 
 @dataclass(frozen=True, slots=True)
 class ReportTarget:
@@ -19,25 +21,38 @@ class ReportTarget:
     entry: str  # its key in the profile; empty for a system
     profile: str
     images: Sequence[str] = ()  # its container images when the run began; empty if they were not recorded
+    exported_name: str = ""  # the name in results.json, if it differs
 
 
-def name_targets(folders: Mapping[str, str]) -> dict[str, ReportTarget]:
+def name_targets(
+    folders: Mapping[str, str], own_features: Mapping[str, Sequence[str]] | None = None
+) -> dict[str, ReportTarget]:
     """Return the targets by id, each with an unambiguous display name.
 
     `folders` maps each target's id to a feature folder that was run against it, which determines its kind.
+    `own_features` has the names of the features of each target against which only a team's own were run.
     """
     targets = [_parse_target(target_id, folder) for target_id, folder in folders.items()]
     name_counts = Counter(target.name for target in targets)
     profiles_with_entries = {target.profile for target in targets if target.entry}
+    has_several_profiles = len({target.profile for target in targets}) > 1
     by_id = {}
     for target in targets:
         name = target.name
         if name_counts[name] > 1:
             name += f" of {target.profile}"
+        exported_name = ""
         if not target.entry and target.profile in profiles_with_entries:
-            name += " as a whole"
-        by_id[target.id] = replace(target, name=name)
+            exported_name = f"{name} as a whole"
+            if features := (own_features or {}).get(target.id):
+                name = _list_features(features) + (f" ({name})" if has_several_profiles else "")
+        by_id[target.id] = replace(target, name=name, exported_name=exported_name)
     return by_id
+
+
+def _list_features(names: Sequence[str]) -> str:
+    others = len(names) - _MAX_FEATURES
+    return ", ".join(names[:_MAX_FEATURES]) + (f" and {others} more" if others > 0 else "")
 
 
 def _parse_target(target_id: str, folder: str) -> ReportTarget:

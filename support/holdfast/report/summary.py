@@ -16,17 +16,17 @@ from holdfast.report.model import (
     VERDICT_SYMBOLS,
     RunReport,
     describe_lost_writes,
-    headline,
     restore_rows,
     verdict_with_symbol,
 )
 from holdfast.report.outages import describe_outage
 from holdfast.report.redaction import redact, replace_control_characters
 from holdfast.report.scripts import scripts_of_run
-from holdfast.report.verdict import ScenarioResult, verdict_label
+from holdfast.report.verdict import STATUS_LABELS, ScenarioResult
 
 _WEBHOOK_TIMEOUT_S = 10.0  # a slow chat service must not hold up the run
 _MAX_ISSUES = 20  # GitHub rejects a comment of more than 65,536 characters
+_MAX_SCENARIOS = 5  # for each issue
 # Markdown's special characters, an underscore that is not inside a word, and the start of a heading or a list.
 _MARKUP = re.compile(r"[\\`*\[\]~$]|(?<![^\W_])_|_(?![^\W_])|^[-+#](?=#* )|(?<=^\d)[.)](?= )")
 
@@ -45,12 +45,8 @@ def post_to_webhook(text: str, url: str) -> str:
 
 def summary(run: RunReport, changes: Sequence[ResultChange] = ()) -> str:
     """Return a run's summary in Markdown: the verdict, issues and fixes, measurements, skips and changes."""
-    blocks = [
-        [f"**{headline(run.verdict)}**"],
-        [f"- {escape_markdown(subject.name)}: {_format_counts(run, subject.id)}" for subject in run.subjects.values()],
-    ]
-    for stop in run.verdict.stop_messages:
-        blocks.append([f"{escape_markdown(stop)}."])
+    headline, *details = run.verdict.lines()
+    blocks = [[f"**{headline}**"], [f"- {escape_markdown(line)}." for line in details]]
     if run.rerun_notice:
         blocks.append([run.rerun_notice])
     blocks.append([f"- Note: {escape_markdown(caveat)}" for caveat in run.caveats])
@@ -62,9 +58,7 @@ def summary(run: RunReport, changes: Sequence[ResultChange] = ()) -> str:
         blocks.append([f"The report has {len(issues) - _MAX_ISSUES} more."])
 
     blocks += [
-        _table_lines(
-            ("Failure", "Customers waited", "Promised", "In time", "Confirmed writes"), list(_outage_rows(run))
-        ),
+        _table_lines(("Fault", "Downtime", "Limit", "In time", "Confirmed writes"), list(_outage_rows(run))),
         _table_lines(("Restore of the backup", "Result", "Promised", "Verdict"), restore_rows(run)),
         _table_lines(("Test script", "Verdict", "Results"), list(_script_rows(run))),
         _skipped_lines(run),
@@ -79,12 +73,6 @@ def disable_mentions(text: str) -> str:
     """Mask secrets, put the text on one line, and disable mentions (@name), references (#12) and Markdown links."""
     line = replace_control_characters(" ".join(redact(text).split()))
     return re.sub(r"[@#](?=\w)|\](?=\()", "\\g<0>\u200b", line)  # a zero-width space
-
-
-def _format_counts(run: RunReport, subject: str) -> str:
-    """Return how many of a target's promises have each verdict, such as "1 broken, 12 kept"."""
-    counts = ", ".join(f"{count} {verdict_label(verdict)}" for verdict, count in run.counts(subject).items() if count)
-    return "; ".join(filter(None, [counts, run.inconclusive_checks_note(subject)]))
 
 
 def _target_prefix(run: RunReport, result: ScenarioResult) -> str:
@@ -117,10 +105,18 @@ def _issue_blocks(issue: Issue, run: RunReport) -> Iterator[list[str]]:
     advice = issue.advice
     verdict = VERDICT_BY_STATUS[first.status]
     title = escape_markdown(_target_prefix(run, first) + issue.headline.removeprefix("Inconclusive: "))
-    yield [f"**{VERDICT_SYMBOLS[verdict]} {verdict_label(verdict).capitalize()}:** {title}"]
+    yield [f"**{VERDICT_SYMBOLS[verdict]} {STATUS_LABELS[first.status].capitalize()}:** {title}"]
     faults = [f"When: {fault}" for fault in run.faults_behind(issue.results)]
-    user_scenarios = [f"{result.name} ({result.user_location})" for result in issue.results if result.user_location]
-    yield [f"- {escape_markdown(line)}" for line in (*faults, *issue.causes, *user_scenarios)]
+    scenarios = []
+    for result in issue.results[:_MAX_SCENARIOS]:
+        if result.steps or result.user_location:
+            scenarios.append(
+                f"Scenario: {result.name}" + (f" ({result.user_location})" if result.user_location else "")
+            )
+    if len(issue.results) > _MAX_SCENARIOS:
+        scenarios.append(f"and {len(issue.results) - _MAX_SCENARIOS} more")
+    steps = [f"Step: {first.decisive_step.text}"] if first.decisive_step else []
+    yield [f"- {escape_markdown(line)}" for line in (*scenarios, *faults, *steps, *issue.causes)]
     for label, suggestions in ((CHANGE, advice.changes), (LOOK_AT, advice.look_at)):
         for suggestion in suggestions:
             yield [f"{label}: {escape_markdown(suggestion.text)}", *_code_block(suggestion.copy)]

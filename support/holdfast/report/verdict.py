@@ -16,14 +16,17 @@ from typing import Any, Literal
 
 from allure_commons.utils import md5
 
+from holdfast.base.english import counted
 from holdfast.base.explanation import Explanation
 from holdfast.base.plain_text import parse_message
+from holdfast.report.labels import RUN_ERROR_NAME
 from holdfast.report.stored_explanation import explanation_in, explanations_by_message
 from holdfast.report.subjects import ReportTarget, name_targets
 
 State = Literal["kept", "kept in part", "broken", "not known", "not checked"]
 NOT_RUN = "was not run"
 RED = ("failed", "broken")  # Allure's statuses for a broken promise and for an inconclusive result
+STATUS_LABELS = {"passed": "passed", "failed": "failed", "broken": "inconclusive", "skipped": "skipped"}
 # The phrases that complete "1 promise ...", in the order in which a summary lists them.
 VERDICT_PHRASES = (
     "is kept",
@@ -39,13 +42,23 @@ RERUN_COMMAND_LABEL = "again"  # the result label with the command that reruns a
 MAX_LINE_CHARS = 1000  # summaries cut a line after this many characters; the result has the full text
 _AGREED = re.compile(r"\*\*Agreed for this platform \((\S+)\): (.*?)\.\*\*")  # as runner/agreed_limits.py writes it
 _TOPOLOGY_TAG = re.compile(r"needs\.\w+\.(no_)?(leader|failover)")  # a store matches one tag of each pair
-_RECOVERY_STEP = "is complete again"  # the wait for all members, before their data is read
+# The wait for all members before their data is read, in its current and its earlier wording.
+_RECOVERY_STEP = re.compile("is (healthy|complete) again")
 _PLURAL_VERBS = {"is": "are", "was": "were", "has": "have"}
 
 
 def verdict_label(verdict: str) -> str:
-    """Return a verdict as it is shown to people. The value "not known", which exports use, reads "inconclusive"."""
-    return "inconclusive" if verdict == "not known" else verdict
+    """Return a verdict as it is shown to people. Two of the values that exports use are reworded."""
+    return {"not known": "inconclusive", "kept in part": "partly checked"}.get(verdict, verdict)
+
+
+@dataclass(frozen=True, slots=True)
+class ReportedStep:
+    """How one step of a scenario ended."""
+
+    text: str  # with its keyword
+    status: str  # one of `STATUS_LABELS`
+    message: str = ""
 
 
 @dataclass(frozen=True, slots=True)
@@ -74,6 +87,14 @@ class ScenarioResult:
     topologies: frozenset[str] = frozenset()  # the store topologies that the scenario requires, such as "no_leader"
     # The fields of `message` and of the messages in `outcomes_by_promise`. Earlier releases have not stored them.
     explanations: Mapping[str, Explanation] = field(default_factory=dict, compare=False, repr=False)
+    steps: Sequence[ReportedStep] = field(default=(), compare=False, repr=False)
+
+    @property
+    def decisive_step(self) -> ReportedStep | None:
+        """The step that made this result red, or None if no step did."""
+        red_steps = [step for step in self.steps if step.status in RED and step.status == self.status]
+        with_its_message = [step for step in red_steps if step.message == self.message]
+        return next(iter(with_its_message or red_steps), None)
 
     @property
     def has_stored_explanation(self) -> bool:
@@ -227,10 +248,16 @@ class RunVerdict:
     def targets_by_id(self) -> dict[str, ReportTarget]:
         """The targets under test with their display names, by id."""
         folders = {}
+        results_by_target: dict[str, list[ScenarioResult]] = {}
         for judged in reversed(self.judged):
             for result in judged.results:
                 folders[judged.subject] = result.folder
-        return name_targets({subject: folders.get(subject, "") for subject in self.subjects})
+                results_by_target.setdefault(judged.subject, []).append(result)
+        own_features = {}
+        for subject, results in results_by_target.items():
+            if all(result.user_location and result.feature for result in results):
+                own_features[subject] = sorted({result.feature for result in results})
+        return name_targets({subject: folders.get(subject, "") for subject in self.subjects}, own_features)
 
     @property
     def stop_messages(self) -> list[str]:
@@ -241,29 +268,77 @@ class RunVerdict:
                 summaries.append(stop.summary[:MAX_LINE_CHARS].removesuffix("."))
         return list(dict.fromkeys(summaries))
 
-    def lines(self) -> list[str]:
-        """Return the summary for the console and the report: a line for each target, then any reasons for a stop."""
-        if len(self.subjects) > 1:
-            lines = []
-            for subject_id, subject in self.targets_by_id.items():
-                target_verdict = RunVerdict([judged for judged in self.judged if judged.subject == subject_id])
-                lines.append(f"{subject.name}: {target_verdict.lines()[0]}")
-            return [*lines, *self.stop_messages]
+    @property
+    def outcome(self) -> State:
+        """The verdict on what was run. It is "kept" only if scenarios ran, all passed, and nothing else went wrong."""
+        statuses = {result.status for result in (*self.checks, *self.other_errors)}
+        if "failed" in statuses:
+            return "broken"
+        if statuses - {"passed"}:
+            return "not known"
+        return "kept" if statuses else "not checked"
 
-        checks = self.checks
-        phrases = [judged.verdict_phrase for judged in self.judged]
-        line = "no check was run"
-        if checks:
-            checks_are = "check is" if len(checks) == 1 else "checks are"
-            if all(result.is_smoke_test for result in checks):
-                checks_are = f"quick {checks_are}"
-                # Smoke tests cover few promises in full, so the number of kept ones says nothing about the platform.
-                phrases = [phrase for phrase in phrases if phrase != "is kept"]
-            passed = sum(result.status == "passed" for result in checks)
-            line = f"{passed} of {len(checks)} {checks_are} green"
-        if phrases:
-            line += f"; {tally(phrases)}"
-        return [line, *self.stop_messages]
+    @property
+    def headline(self) -> str:
+        """One sentence that judges what was run, such as "1 of 4 scenarios failed"."""
+        if self.stop_messages:
+            trouble = "A stop condition has stopped the run"
+        elif any(error.name == RUN_ERROR_NAME for error in self.other_errors):
+            trouble = "The run did not end normally"
+        elif self.other_errors:
+            trouble = f"The run had {counted(len(self.other_errors), 'error')}"
+        else:
+            sentence = _count_scenarios(self.checks)
+            return sentence[0].upper() + sentence[1:]
+        return f"{trouble}; {_count_scenarios(self.checks, is_complete=False)}"
+
+    @property
+    def coverage(self) -> str:
+        """How many of the shipped promises the run has checked, and how many scenarios could not run. May be empty."""
+        shipped = []
+        skipped = set()
+        for judged in self.judged:
+            skipped.update(id(result) for result in judged.results if result.status == "skipped")
+            if not any(result.user_location == judged.id for result in judged.results):
+                shipped.append(judged)
+        clauses = []
+        if shipped:
+            verdict = RunVerdict(shipped)
+            clause = f"{verdict.checked} of {counted(len(shipped), 'promise')} checked"
+            partly = verdict.count("kept in part")
+            clauses.append(f"{clause} ({partly} partly)" if partly else clause)
+        if skipped:
+            clauses.append(f"{counted(len(skipped), 'selected scenario')} could not run here")
+        return f"Coverage: {'; '.join(clauses)}" if clauses else ""
+
+    def lines(self) -> list[str]:
+        """Return the summary of a run: the headline, each of several targets, the coverage, and reasons for a stop."""
+        lines = [self.headline]
+        if len(self.subjects) > 1:
+            for subject_id, subject in self.targets_by_id.items():
+                checks = [result for result in self.checks if result.subject == subject_id]
+                lines.append(f"{subject.name}: {_count_scenarios(checks, is_complete=not self.other_errors)}")
+        if self.coverage:
+            lines.append(self.coverage)
+        return [*lines, *self.stop_messages]
+
+
+def _count_scenarios(results: Sequence[ScenarioResult], *, is_complete: bool = True) -> str:
+    """Say how these scenarios ended. "All" have passed only if the run `is_complete`."""
+    if not results:
+        return "no scenario was run"
+    total = counted(len(results), "scenario")
+    failed = sum(result.status == "failed" for result in results)
+    inconclusive = sum(result.status != "passed" for result in results) - failed
+    were_inconclusive = "was inconclusive" if inconclusive == 1 else "were inconclusive"
+    of_total = f"of {total}" if len(results) > 1 else "scenario"
+    if failed and inconclusive:
+        return f"{failed} {of_total} failed, and {inconclusive} {were_inconclusive}"
+    if failed:
+        return f"{failed} {of_total} failed"
+    if inconclusive:
+        return f"{inconclusive} {of_total} {were_inconclusive}"
+    return f"all {total} passed" if is_complete and len(results) > 1 else f"{total} passed"
 
 
 def tally(phrases: Sequence[str]) -> str:
@@ -426,7 +501,14 @@ def parse_result(raw_result: Mapping[str, Any]) -> ScenarioResult:
         rerun_command=str(label_values.get(RERUN_COMMAND_LABEL, "")),
         topologies=required_topologies(tag for name, tag in labels if name == "tag"),
         explanations=explanations_by_message(raw_result),
+        steps=[_parse_step(step) for step in raw_result.get("steps", ())],
     )
+
+
+def _parse_step(raw_step: Mapping[str, Any]) -> ReportedStep:
+    """Parse the JSON of a step. One that was interrupted has no status, and counts as inconclusive."""
+    status = raw_step["status"] if raw_step.get("status") in STATUS_LABELS else "broken"
+    return ReportedStep(str(raw_step.get("name", "")), status, raw_step.get("statusDetails", {}).get("message", ""))
 
 
 def promises_of_step(step: Mapping[str, Any]) -> list[str]:
@@ -464,7 +546,7 @@ def _is_unread_after_outage(promise_steps: Sequence[Mapping[str, Any]], steps: S
     failed = [step for step in promise_steps if step.get("status") == "failed"]
     if (
         len(failed) != 1
-        or _RECOVERY_STEP not in failed[0].get("name", "")
+        or not _RECOVERY_STEP.search(failed[0].get("name", ""))
         or promise_steps[-1].get("status") != "broken"
     ):
         return False

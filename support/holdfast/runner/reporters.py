@@ -19,6 +19,19 @@ class TimedSummary(SummaryReporter):  # type: ignore[misc]
     def __init__(self, config: Any) -> None:
         super().__init__(config)
         self._started_at = time.monotonic()
+        self._has_deselected = False
+
+    def on_scenario(self, scenario: Any) -> None:
+        """Note whether a scenario was not selected, in which case it is skipped without a reason."""
+        super().on_scenario(scenario)
+        if scenario.status.name == "skipped" and not scenario.skip_reason:
+            self._has_deselected = True
+
+    def print_duration(self, stream: Any = None) -> None:
+        """Explain why behave counts more skipped scenarios than the report, and then print the duration."""
+        if self._has_deselected:
+            (stream or self.stream).write('"Skipped" includes what was not selected.\n')
+        super().print_duration(stream)
 
     @property
     def duration(self) -> float:

@@ -31,7 +31,7 @@ def test_the_embedded_run_of_the_readme_ends_with_a_green_smoke_and_a_report(run
     began, folders = time.time(), EmbeddedProvider().folders
     ran = run("bash", "-c", first_report.embedded_run(), env=without_uv(tmp_path) | {"KUBECONFIG": None})
     assert ran.code == 0, ran.trouble
-    assert re.search(r"\b([1-9]\d*) of \1 quick checks are green", ran.text), ran.text
+    assert re.search(r"All \d+ scenarios passed", ran.text), ran.text
     assert (reports_dir() / "latest" / "index.html").stat().st_mtime > began
     assert "8 of 8 tests kept" in (reports_dir() / "latest" / "index.html").read_text()
     if EmbeddedProvider().route.name == "prebuilt":

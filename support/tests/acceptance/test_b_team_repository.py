@@ -26,7 +26,7 @@ def test_a_team_runs_its_own_and_the_shipped_features_from_the_wheel(run: Run, t
     env = without_uv(tmp_path) | {"PYTHONDONTWRITEBYTECODE": None, "HOLDFAST_PLATFORM": "embedded"}
     ran = run("bash", "-c", script, env=env)
     assert ran.code == 0, ran.trouble
-    assert re.search(r"\b([1-9]\d+) of \1 quick checks are green", ran.text), ran.trouble
+    assert re.search(r"All [1-9]\d+ scenarios passed", ran.text), ran.trouble
     promises = json.loads((team / "reports/latest/results.json").read_text(encoding="utf-8"))["promises"]
     assert {promise["id"]: promise["verdict"] for promise in promises}["features/example.feature:6"] == "kept"
     assert "features/example.feature:6" in (team / "reports/latest/index.html").read_text(encoding="utf-8")

@@ -62,7 +62,7 @@ def test_every_promise_is_kept_and_the_report_says_so(run: Run, selection: Seque
     messages = [f"{result['name']}: {result.get('statusDetails', {}).get('message')}" for result in red]
     assert whole.code == 0, "\n\n".join(messages) + whole.text[-1000:]  # characters: the summary
     assert {result["status"] for result in shop_results} == {"passed"}, messages
-    assert re.search(r"\b([1-9]\d*) of \1 checks are green; [1-9]\d* promises are kept", whole.text), whole.text[-1000:]
+    assert re.search(r"All \d+ scenarios passed", whole.text), whole.text[-1000:]
     assert "--seed" in whole.text, "the order can be repeated"
     assert (folders.reports_dir() / "latest" / "catalogue.html").stat().st_size > 10_000  # bytes: all promises
     page = folders.reports_dir() / "latest" / "index.html"

@@ -41,7 +41,7 @@ def test_it_keeps_its_promises(run, setup):
     assert "writes-reach-replicas" not in checked.text
     ran = run(HOLDFAST, "--profile", setup, "test", *NOT_KEPT.get(setup, []))
     assert ran.code == 0, ran.trouble
-    assert all(re.search(rf"\b({count}) of \1 checks are green", ran.text) for count in CHECKS[setup].split()), ran.text
+    assert all(re.search(rf"[Aa]ll {count} scenarios passed", ran.text) for count in CHECKS[setup].split()), ran.text
 
 
 SABOTAGED = {
@@ -101,7 +101,7 @@ def test_a_journey_on_an_application_of_others_is_green_and_leaves_nothing(run, 
         (["--tags", "@WB-107 or @WB-111 or @WB-115"], 6),
     ):
         ran = run(HOLDFAST, "--profile", setup, "test", *chosen)
-        assert (ran.code, f"{checks} of {checks} checks are green" in ran.text) == (0, True), ran.trouble
+        assert (ran.code, f"all {checks} scenarios passed" in ran.text.lower()) == (0, True), ran.trouble
     psql = ["psql", "-U", "postgres", "-h", "/run/postgresql", "django", "-Atc", "SELECT url FROM django_flatpage"]
     left = run(HOLDFAST, "kubectl", "-n", setup, "exec", "orders-db-0", "-c", "postgres", "--", *psql)
     assert [line for line in left.text.splitlines() if line.startswith("/")] == ["/welcome/"], left.trouble

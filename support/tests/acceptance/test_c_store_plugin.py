@@ -68,13 +68,13 @@ def test_shipped_checks_judge_the_fault_of_a_teams_step(run, tmp_path):
         (tmp_path / name).write_text(text)
     ran = run("bash", "-c", f"cd {tmp_path} && {HOLDFAST} test features")
     assert ran.code == 0, ran.trouble
-    assert "Customers waited" in (tmp_path / "reports/latest/summary.md").read_text()
+    assert "| Downtime |" in (tmp_path / "reports/latest/summary.md").read_text()
 
 
 def test_it_keeps_every_promise(run):
     ran = run(HOLDFAST, "test", env=ETCD)
     assert ran.code == 0, ran.trouble
-    assert "8 of 8 checks are green" in ran.text
+    assert "all 8 scenarios passed" in ran.text.lower()
 
 
 @pytest.mark.changes("registries/*")

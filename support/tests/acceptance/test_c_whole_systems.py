@@ -107,7 +107,7 @@ def test_the_quick_checks_of_all_systems_are_green_together(run: Run) -> None:
     smoke = run(HOLDFAST, "test", "--tags", "@smoke", "--jobs", "1")
     assert smoke.code == 0, smoke.trouble
     for name in systems.system_names():
-        pattern = rf"^{name}: ([1-9]\d*) of \1 quick checks are green"
+        pattern = rf"^{name}: (all \d+ scenarios|1 scenario) passed"
         assert re.search(pattern, smoke.text, re.MULTILINE), smoke.text
 
 

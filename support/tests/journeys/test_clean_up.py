@@ -75,7 +75,7 @@ def test_leftover_records_are_reported_with_their_prefix(lab: Lab) -> None:
     scenario.does("Ann", "orders 1 ring")
     lab.shop.pages["DELETE /api/orders/2"] = ShopResponse(409, "shipped")
     (error,) = scenario.run_clean_ups()
-    assert f"1 written records could not be deleted; their names begin with {left(lab)[1][:10]}\n" in error
+    assert f"1 written record could not be deleted; their names begin with {left(lab)[1][:10]}\n" in error
     assert error.endswith("status 409: shipped")
 
 
@@ -182,7 +182,7 @@ def test_a_wrong_path_does_not_count_as_removal(lab: Lab) -> None:
     scenario = signed_in(lab, with_action_keys(API, "cancels the order", delete="/api/order/{order}"))
     scenario.does("Ann", "orders 1 ring")
     (error,) = scenario.run_clean_ups()
-    assert (error.startswith("1 written records could not be deleted"), "status 404" in error) == (True, True), error
+    assert (error.startswith("1 written record could not be deleted"), "status 404" in error) == (True, True), error
 
 
 @pytest.mark.parametrize("keeps", [True, False])
@@ -196,4 +196,4 @@ def test_a_write_whose_response_was_lost_is_looked_up_and_removed_or_else_report
     with pytest.raises(Broken):
         scenario.does("Ann", "orders 1 ring")
     assert (scenario.run_clean_ups(), len(left(lab))) == ([], 1 if keeps else 2)
-    assert [caveat.partition(" of ")[0] for caveat in caveats] == ([] if keeps else ["Up to 1 records"])
+    assert [caveat.partition(" of ")[0] for caveat in caveats] == ([] if keeps else ["Up to 1 record"])

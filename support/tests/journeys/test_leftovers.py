@@ -41,8 +41,8 @@ def test_the_leftover_entry_exists_from_before_the_first_write_until_clean_up(la
     getattr(scenario, how)("Ann", "orders 1 ring")
     (notice,) = snapshots[0]
     assert re.sub(r"\(.*UTC\)", "(then)", notice) == (
-        'Test data in the website "shop" of the namespace x, left by the killed run r7 (then): about 1 records of '
-        f'"orders 1 ring", whose names begin with {(prefix := left(lab)[1][:10])}. Remove them with the requests of '
+        'Test data in the website "shop" of the namespace x, left by the killed run r7 (then): about 1 record of '
+        f'"orders 1 ring", whose name begins with {(prefix := left(lab)[1][:10])}. Remove them with the requests of '
         f'the action "cancels the order". `holdfast status --forget {prefix}` dismisses this notice.'
     )
     assert (scenario.run_clean_ups(), left(lab), notices(lab)) == ([], ["old"], [])

@@ -179,7 +179,7 @@ def test_a_paged_list_is_emptied_page_by_page(lab, order, caveats):
     scenario = struck(stopped(lab, LISTED, 10))
     of(lab, 5)[0]["reference"] = THEIRS
     assert (scenario.run_clean_ups(), left(lab)) == ([], [THEIRS])
-    assert caveats[0].startswith("1 records of")
+    assert caveats[0].startswith("1 record of")
 
 
 @pytest.mark.parametrize(("fault", "done", "stays"), [(False, False, 0), (False, True, 1), (True, False, 1)])

@@ -213,12 +213,12 @@ def test_own_tags_are_free_but_guards_are_checked(run: Command, team: Path, tag:
 
 def test_the_teams_features_alone_decide_a_run(run: Command, team: Path) -> None:
     code, text = run("holdfast test --tags @pricing --junit --junit-directory out prices", cwd="features")
-    assert (code, "1 of 1 check is green; 1 promise is kept" in text) == (ExitCode.OK, True), text
+    assert (code, "1 scenario passed\n" in text) == (ExitCode.OK, True), text
     assert "A ring has its price" in (team / "reports/latest/index.html").read_text()
-    assert (team / "reports/latest/summary.md").read_text().startswith("**Every check is green**")
+    assert (team / "reports/latest/summary.md").read_text().startswith("**1 scenario passed**")
     assert list((team / "features/out").glob("*.xml"))
     code, text = run("holdfast test features/prices", HOLDFAST_RUN_DIR="mine")
-    assert (code, "1 promise is kept, 1 is broken" in text) == (ExitCode.PROMISE_BROKEN, True), text
+    assert (code, "1 of 2 scenarios failed" in text) == (ExitCode.PROMISE_BROKEN, True), text
     assert ("\n  broken  A ring is on sale\n" in text, "site-packages" in text) == (True, False), text
     assert "A ring has another price" in (summary := (team / "mine/summary.md").read_text())
     assert "A ring is on sale (features/prices/prices.feature:6)" in summary
@@ -262,4 +262,4 @@ def test_init_keeps_a_behave_project_as_it_is(run: Command, tmp_path: Path) -> N
     assert {name: (tmp_path / name).read_text() for name in files} == files
     assert not [name for name in ("behave.ini", "environment.py", "steps") if (tmp_path / name).exists()]
     code, text = run("holdfast test --tags @pricing")
-    assert (code, "1 of 1 check is green" in text) == (ExitCode.OK, True), text
+    assert (code, "1 scenario passed\n" in text) == (ExitCode.OK, True), text

@@ -67,7 +67,7 @@ def test_a_promise_newly_broken_and_an_outage_that_grew_are_on_the_first_page_an
     page = first_page.render(told, found)
     assert "Newly broken (PG-102): Away for &lt;too&gt; long." in page
     assert "Compared with 4 October 2024" in page
-    assert "2 runs, 1 over the limit</small><small>before: 2.00 to 2.10 s" in page
+    assert "<small>before: 2.00 to 2.10 s" in page
     assert "- Longer outage when" in summary(told, found.differences)
     assert words(results) == [change.message for change in found.differences], (
         "a report that is built again says the same"

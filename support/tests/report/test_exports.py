@@ -55,7 +55,7 @@ def state(folder: Path) -> tuple[bool, bool]:
         document["finished"],
         document["green"],
     ]
-    assert (folder / "summary.md").read_text().startswith("**Every ") == document["green"]
+    assert (folder / "summary.md").read_text().startswith("**1 scenario passed**") == document["green"]
     return document["finished"], document["green"]
 
 
@@ -96,7 +96,8 @@ def test_exports_agree_with_summary_and_exit_code(play, tmp_path, code, told, ve
     ended = play(code, told)
     assert state(tmp_path / "latest") == (True, ended.code == 0)
     document, samples = exported(tmp_path / "latest")
-    assert (document["headline"] if told else document["notes"][0]) in ended.summary
+    assert document["headline"].startswith("Every check is green") == (ended.code == 0)
+    assert all(text in ended.summary for text in (*document["notes"], *(issue["text"] for issue in document["issues"])))
     assert [promise["verdict"] for promise in document["promises"] if promise["id"] == "WB-101"] == verdicts
     labels = [sample.labels for sample in samples.get("promise_verdict", ())]
     assert {(entry["promise"], entry["verdict"]) for entry in labels} == {

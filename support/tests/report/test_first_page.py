@@ -13,24 +13,23 @@ import pytest
 from holdfast.base.catalogue import Promise
 from holdfast.base.explanation import (
     AFTERWARDS,
-    CHANGE,
     MEANWHILE,
     PROMISED,
-    SEEN,
-    WHY,
     Advice,
+    Detail,
     Explanation,
     Suggestion,
 )
 from holdfast.report.environment import FULL_RUN_COMMAND_PROPERTY
 from holdfast.report.first_page import render, render_without_results
+from holdfast.report.labels import RUN_ERROR_NAME
 from holdfast.report.metrics import LatencyStats, RunUsage, WorkloadUsage
 from holdfast.report.model import RunReport, ScenarioReport, build_run_report
 from holdfast.report.outages import FaultOutage, PublishedOutage, read_fault_outages
 from holdfast.report.outcome import AllureOutcome, with_diagnosis
 from holdfast.report.page.matrix import render_matrices
 from holdfast.report.subjects import name_targets
-from holdfast.report.verdict import RunVerdict, ScenarioResult, judge
+from holdfast.report.verdict import ReportedStep, RunVerdict, ScenarioResult, judge
 from holdfast.report.writes import WriteCounts, writes_of
 from holdfast.verdicts.recovery_budget import budget
 
@@ -88,12 +87,11 @@ def words_of(rendered: str) -> str:
 def test_a_broken_promise_comes_first_with_its_cause_and_rerun_command() -> None:
     rendered = words_of(page(KEPT, LOST))
     for words in (
-        "1 promise is broken shop ✕ 1 broken ✓ 1 kept",
-        f"A ring is missing. {PROMISED} No <ring> is lost. JS-2 {WHY} nobody copies",
-        "Run again holdfast test --context staging --tags @JS-2 Evidence",
+        "1 of 2 scenarios failed Coverage: 2 of 2 promises checked Rings stay",
+        "Actual A ring is missing. 9 rings Cause nobody copies",
+        "Run again holdfast test --context staging --tags @JS-2 Promise No <ring> is lost. JS-2",
     ):
         assert words in rendered
-    assert "9 rings" not in rendered, "details are behind the link"
 
 
 def test_no_command_is_made_up_for_a_result_that_does_not_name_its_cluster() -> None:
@@ -108,19 +106,19 @@ def test_requests_of_which_none_was_answered_have_no_response_time() -> None:
 def test_the_fix_and_its_proof_can_be_copied_as_they_stand() -> None:
     rendered = page(result_with(replace(MISSING_RING, advice=FIX)))
     assert [html.unescape(block) for block in re.findall("<pre>(.*?)</pre>", rendered, re.S)[:2]] == [PATCH, FIX.prove]
-    assert f"{CHANGE} Turn copies on." in words_of(rendered)
+    assert "Fix Turn copies on." in words_of(rendered)
 
 
 def test_what_happened_meanwhile_is_shown_only_without_a_cause() -> None:
     lost = Explanation("Lost.", observations=["no copy"], meanwhile=["the disk is full"])
-    assert f"{SEEN} no copy {MEANWHILE} the disk is full" in words_of(page(result_with(lost)))
+    assert f"Lost. no copy {MEANWHILE} the disk is full" in words_of(page(result_with(lost)))
     assert "disk is full" not in page(result_with(replace(lost, causes=["nobody copies"])))
 
 
 def test_an_old_result_is_shown_without_the_entries_of_the_ledger() -> None:
     seen = "no copy; writes-000016 was answered; db-0: 9 confirmed, 0 phantom"
     rendered = words_of(page(replace(LOST, message=f"Lost.\nSeen:      {seen}\nMeanwhile: the disk is full")))
-    assert f"{SEEN} no copy {MEANWHILE} the disk is full" in rendered
+    assert f"Lost. no copy {MEANWHILE} the disk is full" in rendered
 
 
 @pytest.mark.parametrize(
@@ -128,7 +126,7 @@ def test_an_old_result_is_shown_without_the_entries_of_the_ledger() -> None:
     [
         (
             {"db of a": "postgres", "www of a": "web", "a": "own"},
-            ["the database db", "the website www", "a as a whole"],
+            ["the database db", "the website www", "a"],
         ),
         ({"db of a": "postgres", "db of b": "database"}, ["the database db of a", "the database db of b"]),
         ({"cache of a": "redis", "jobs of a": "queue", "b": "own"}, ["the cache", "the queue jobs", "b"]),
@@ -202,18 +200,24 @@ def test_slow_settings_are_listed_before_the_effects_of_the_fault() -> None:
 @pytest.mark.parametrize(
     ("results", "headline"),
     [
-        ([KEPT], "Every check is green, but 1 promise is not fully checked"),
-        ([KEPT, replace(KEPT, promises=["JS-2"])], "Every promise is kept"),
-        ([KEPT, replace(LOST, status="broken")], "1 promise is inconclusive"),
-        ([KEPT, replace(LOST, status="broken", promises=[])], "No promise is broken, but something else went wrong"),
-        ([replace(KEPT, status="skipped")], "No promise was checked"),
-        ([], "No promise was checked"),
+        ([KEPT], "1 scenario passed"),
+        ([KEPT, replace(KEPT, promises=["JS-2"])], "All 2 scenarios passed"),
+        ([KEPT, replace(LOST, status="broken")], "1 of 2 scenarios was inconclusive"),
+        ([KEPT, LOST, replace(LOST, status="broken")], "1 of 3 scenarios failed, and 1 was inconclusive"),
+        ([replace(LOST, promises=["JS-1", "JS-2"], outcomes_by_promise={"JS-1": ("passed", "")})], "1 scenario failed"),
+        ([KEPT, replace(LOST, status="broken", promises=[])], "The run had 1 error; 1 scenario passed"),
+        (
+            [KEPT, replace(KEPT), ScenarioResult(RUN_ERROR_NAME, "broken", ())],
+            "The run did not end normally; 2 scenarios passed",
+        ),
+        ([replace(KEPT, status="skipped")], "No scenario was run"),
+        ([], "No scenario was run"),
     ],
 )
 def test_the_headline_is_true_for_every_run(results: list[ScenarioResult], headline: str) -> None:
     rendered = page(*results)
     assert f"</i>{headline}</h1>" in rendered
-    assert ('<h1 class="kept">' in rendered) == (headline == "Every promise is kept")
+    assert ('<h1 class="kept">' in rendered) == (headline in ("1 scenario passed", "All 2 scenarios passed"))
 
 
 @pytest.mark.parametrize(
@@ -300,7 +304,7 @@ def test_identical_failures_share_a_card_and_a_fix_but_are_both_counted() -> Non
         "prove a",
         "prove b &&\nprove c",
     ]
-    assert (rendered.count("Refused."), rendered.count("[no-copy] The same as above.")) == (1, 1)
+    assert (rendered.count("<b>Refused."), rendered.count("[no-copy] The same as above.")) == (1, 1)
     assert "1 broken ○ 1 not run broken promises also have 2 inconclusive checks" in words_of(rendered)
 
 
@@ -310,7 +314,7 @@ def test_a_later_error_appears_once_and_does_not_hide_the_observations() -> None
     both = first.followed_by(Explanation("A restart.", observations=[restart]), AFTERWARDS)
     diagnosed = with_diagnosis(AllureOutcome("failed", both), [restart]).explanation
     assert str(diagnosed).count(restart) == 1
-    assert f"{SEEN} no preStop hook {WHY} {restart}" in words_of(page(result_with(diagnosed)))
+    assert f"no preStop hook Afterwards: A restart. Cause {restart}" in words_of(page(result_with(diagnosed)))
 
 
 @pytest.mark.parametrize(
@@ -352,3 +356,43 @@ def test_a_fault_is_described_by_its_when_steps(tmp_path: Path) -> None:
     (tmp_path / "1-result.json").write_text(json.dumps(rendered))
     (failure,) = read_fault_outages(tmp_path)
     assert (failure.description, failure.outage) == ("the database crashes, then a machine crashes", WAITED)
+
+
+def unfolded_words(rendered: str) -> str:
+    return words_of(re.sub("<details>.*?</details>", "", rendered, flags=re.S))
+
+
+@pytest.mark.parametrize(("details", "expected"), [([Detail(PROMISED, "200")], "200"), ([], "they get /news")])
+def test_a_card_marks_the_failing_step_and_compares_expected_with_actual(details, expected) -> None:
+    steps = [ReportedStep(f"Given page {number}", "passed") for number in range(20)]
+    steps += [ReportedStep("Then they get /news", "failed"), ReportedStep("And it is new", "skipped")]
+    result = result_with(Explanation("No page.", observations=["was 404"], details=details), steps=steps)
+    shown = unfolded_words(page(result))
+    assert "✓ Given page 19 ✕ Then they get /news failed \u2013 And it is new not run" in shown
+    assert f"Expected {expected} Actual No page. was 404" in shown
+    assert "Given page 0" not in shown
+
+
+def test_a_card_shows_the_downtime_with_its_limit() -> None:
+    assert "Downtime Down for 20.10 to 20.40 s (limit 30 s)" in unfolded_words(page(LOST, outage=WAITED))
+
+
+def test_a_long_command_is_folded_but_never_its_warning() -> None:
+    warning = "Add a volume. " * 50 + "THIS EMPTIES the cache."
+    shown = unfolded_words(page(result_with(replace(MISSING_RING, advice=Advice((Suggestion(warning, PATCH),))))))
+    assert (warning in shown, "kubectl apply" in shown) == (True, False)
+
+
+def test_several_failures_are_listed_with_their_causes_before_the_first_card() -> None:
+    rendered = page(LOST, result_with(Explanation("Slow.", observations=["9 s"]), name="Sales are quick", uuid="2"))
+    overview = words_of(rendered.partition("<article")[0])
+    assert overview.endswith("A ring is missing. Cause: nobody copies ✕ Sales are quick shop JS-2 Slow. 9 s")
+    assert re.findall('data-card="(.*?)"', rendered) == re.findall('<article [^>]* id="(.*?)"', rendered)
+
+
+def test_a_teams_features_go_by_their_names_except_in_the_exports() -> None:
+    own = replace(LOST, promises=[], folder="own", feature="Publishing", user_location="features/news.feature:4")
+    run = run_with(replace(KEPT, subject="www of shop"), own)
+    assert "Publishing: 1 scenario failed" in run.verdict.lines()
+    assert "as a whole" not in render(run)
+    assert run.subjects["shop"].exported_name == "shop as a whole"

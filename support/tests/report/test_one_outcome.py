@@ -61,7 +61,7 @@ def test(tmp_path: Path, monkeypatch: pytest.MonkeyPatch, chat: str) -> Test:  #
     monkeypatch.setattr(report, "preload_renderer", MagicMock())
     monkeypatch.setattr(conclusion, "scenarios_by_promise", lambda: {"WB-101": ["a"]})
     (latest := tmp_path / "latest").mkdir()
-    (latest / "summary.md").write_text("**Every check is green**")
+    (latest / "summary.md").write_text("**1 scenario passed**")
     (latest / "TESTS-holdfast.xml").write_text('<testsuites errors="0" failures="0"/>')
 
     def play(code: int, told: object = None, *words: str, meanwhile: Callable[[], object] = tuple) -> Told:
@@ -102,7 +102,7 @@ def test(tmp_path: Path, monkeypatch: pytest.MonkeyPatch, chat: str) -> Test:  #
 def test_all_outputs_agree_on_whether_the_run_passed(test: Test, code: int, told: object, ends_with: int) -> None:
     ended = test(code, told)
     assert ended.code == ends_with
-    green = ["Every check is green" in ended.summary, "Every check is green" in ended.chat[0], not ended.red_in_junit]
+    green = ["*1 scenario passed*" in ended.summary, "*1 scenario passed*" in ended.chat[0], not ended.red_in_junit]
     assert green == [ends_with == 0] * 3
 
 
@@ -132,16 +132,16 @@ def test_the_renderer_loads_beside_the_scenarios_and_the_verdict_does_not_wait_f
     before = []
     monkeypatch.setattr(conclusion, "build_report", lambda *_: before.append(capfd.readouterr().err) or tmp_path)
     test(1, result("failed"), meanwhile=lambda: report.preload_renderer.assert_called_once())
-    assert "1 promise is broken" in before[0]
+    assert "1 scenario failed" in before[0]
     after = capfd.readouterr().err
-    assert (f"report: {tmp_path}\n" in after, "promise is broken" in after) == (True, False)
+    assert (f"report: {tmp_path}\n" in after, "scenario failed" in after) == (True, False)
 
 
 def test_the_chat_has_the_verdict_also_without_a_report(test: Test, monkeypatch: pytest.MonkeyPatch) -> None:
     failing = MagicMock(side_effect=Refusal("Node is missing.", "Get it.", ExitCode.BUILD_FAILED))
     monkeypatch.setattr(conclusion, "build_report", failing)
     (message,) = test(1, result("failed")).chat
-    assert message.startswith("*1 promise is broken*")
+    assert message.startswith("*1 scenario failed*")
     assert message.endswith("There is no report. Node is missing. Get it.")
 
 
@@ -159,7 +159,7 @@ def test_the_chat_is_notified_once_when_faults_begin(test: Test, monkeypatch: py
 
     first, last = test(0, result("passed"), meanwhile=break_things).chat
     assert first.startswith('Faults begin: run r1 breaks things on purpose in the namespace "shop" of "staging".')
-    assert re.match(r"\*Every check is green, but \d+ promises are not fully checked\*", last)
+    assert re.match(r"\*1 scenario passed\*", last)
 
 
 def test_the_chat_gets_its_own_markup() -> None:
@@ -167,13 +167,13 @@ def test_the_chat_gets_its_own_markup() -> None:
         verdict(KEPT, LOST), [FaultOutage("the database | its machine crashes", KEPT, WAITED)]
     )
     assert message.splitlines() == [
-        "*1 promise is broken*",
-        "1 of 2 checks are green; 1 promise is kept, 1 is broken.",
+        "*1 of 2 scenarios failed*",
+        "Coverage: 2 of 2 promises checked.",
         "",
         "• A ring is missing.",
         f"    {WHY}: nobody copies",
         "",
-        "*Customers waited*",
+        "*Downtime*",
         "• the database | its machine crashes: 20.10 to 20.40 s (promised 30 s)",
     ]
 

@@ -98,7 +98,7 @@ def test_the_first_page_shows_the_verdict_and_links_to_the_scenarios(page_file: 
         page.open(page_file)
         text = page.text()
         for expected in (
-            "What is broken, and what to change",
+            "Downtime of each fault",
             "The machine of the database leader loses power",
             "promised 30 s",
             "to 36.60 s",
@@ -107,9 +107,9 @@ def test_the_first_page_shows_the_verdict_and_links_to_the_scenarios(page_file: 
         assert "Search tests" not in text, "the pages behind it are hidden"
         page.click(FAILED)
         page.wait_for("document.body.innerText.includes('Test body')")
-        assert "What is broken, and what to change" not in page.text()
+        assert "Downtime of each fault" not in page.text()
         page.click("First page")
-        page.wait_for("document.body.innerText.includes('What is broken, and what to change')")
+        page.wait_for("document.body.innerText.includes('Downtime of each fault')")
 
 
 def test_the_first_page_has_one_scroll_bar(page_file: Path) -> None:

@@ -69,7 +69,7 @@ def test_both_pages_list_the_18_tests_by_name_with_their_results():
 
 def test_a_test_that_ran_in_part_names_what_is_missing():
     page = visible_text(first_page.render(run_with({"JS-501": "passed", "JS-505": "skipped"})))
-    assert "kept in part 8. PostgreSQL Automatic Failover JS-502 not run; JS-505 skipped" in page
+    assert "partly checked 8. PostgreSQL Automatic Failover JS-502 not run; JS-505 skipped" in page
     assert "not run smoke-test-user-journey.sh" in page
 
 

@@ -28,13 +28,13 @@ def test_the_summary_has_the_verdict_each_cause_its_fix_and_what_the_failure_cos
     red = result_with(replace(MISSING_RING, advice=FIX), uuid="red")
     failures = [FaultOutage("the database | its machine crashes", KEPT, WAITED)]
     assert summary(run_with(KEPT, red, failures=failures, writes=WriteCounts(400, 0))).split("\n\n") == [
-        "**1 promise is broken**",
-        "- shop: 1 broken, 1 kept",
-        "**✕ Broken:** A ring is missing.",
+        "**1 of 2 scenarios failed**",
+        "- Coverage: 2 of 2 promises checked.",
+        "**✕ Failed:** A ring is missing.",
         f"- {WHY}: nobody copies",
         f"{CHANGE}: Turn copies on.\n````\n{PATCH}\n````",
         f"Prove it:\n```\n{FIX.prove}\n```",
-        "| Failure | Customers waited | Promised | In time | Confirmed writes |\n"
+        "| Fault | Downtime | Limit | In time | Confirmed writes |\n"
         "| --- | --- | --- | --- | --- |\n"
         "| the database &#124; its machine crashes | 20.10 to 20.40 s | 30 s | ✓ kept | none of 400 lost |\n",
     ]
@@ -100,7 +100,9 @@ def test_the_chat_is_notified_of_a_run_that_cannot_start(
     with pytest.raises(Refusal):
         run.test([], nodes=1, jobs=1, seed=None, notify=chat, failed=False, in_cluster=False)
     assert Chat.told == ["The tests could not begin: No cluster answers. Start one."]
-    assert "<h1>No promise was checked</h1><p>The tests could not begin" in (tmp_path / "latest/index.html").read_text()
+    assert (
+        "<h1>This run has no results</h1><p>The tests could not begin" in (tmp_path / "latest/index.html").read_text()
+    )
 
 
 def test_an_invalid_webhook_url_is_rejected_without_showing_it(capsys: pytest.CaptureFixture[str]) -> None:

@@ -6,7 +6,6 @@ import html
 import json
 from collections import Counter
 from collections.abc import Mapping
-from dataclasses import replace
 from pathlib import Path
 
 import pytest
@@ -50,30 +49,30 @@ def test_the_state_of_a_promise(statuses: list[str], written: int, state: str) -
 
 
 @pytest.mark.parametrize(
-    ("statuses", "told"),
+    ("statuses", "headline", "coverage"),
     [
-        (["passed", "passed"], "3 of 3 checks are green; 2 promises are kept"),
-        (["passed"], "2 of 2 checks are green; 1 promise is kept, 1 is kept in part"),
-        ([], "1 of 1 check is green; 1 promise is kept, 1 was not run"),
-        (["skipped", "skipped"], "1 of 1 check is green; 1 promise is kept, 1 was skipped"),
-        (["skipped"], "1 of 1 check is green; 1 promise is kept, 1 was skipped"),
-        (["passed", "skipped"], "1 promise is kept, 1 is kept in part"),
-        (["broken"], "1 of 2 checks are green; 1 promise is kept, 1 is inconclusive"),
-        (["failed", "passed"], "2 of 3 checks are green; 1 promise is kept, 1 is broken"),
+        (["passed", "passed"], "All 3 scenarios passed", "2 of 2 promises checked"),
+        (["passed"], "All 2 scenarios passed", "2 of 2 promises checked (1 partly)"),
+        ([], "1 scenario passed", "1 of 2 promises checked"),
+        (
+            ["skipped", "skipped"],
+            "1 scenario passed",
+            "1 of 2 promises checked; 2 selected scenarios could not run here",
+        ),
+        (["broken"], "1 of 2 scenarios was inconclusive", "1 of 2 promises checked"),
+        (["failed", "passed"], "1 of 3 scenarios failed", "2 of 2 promises checked"),
     ],
 )
-def test_the_line_says_what_was_checked_and_how_each_promise_stands(statuses: list[str], told: str) -> None:
-    (line,) = verdict(result("passed", "JS-1"), *(result(status, "JS-2") for status in statuses)).lines()
-    assert told in line
+def test_the_summary_judges_what_was_run_and_then_gives_the_coverage(statuses, headline, coverage) -> None:
+    lines = verdict(result("passed", "JS-1"), *(result(status, "JS-2") for status in statuses)).lines()
+    assert lines == [headline, f"Coverage: {coverage}"]
 
 
-def test_a_run_of_quick_checks_says_so() -> None:
-    quick = replace(result("passed", "JS-1", "JS-2"), is_smoke_test=True)
-    assert verdict(quick).lines() == ["1 of 1 quick check is green; 1 promise is kept in part"]
-
-
-def test_a_subject_without_a_check_is_not_called_green() -> None:
-    assert verdict(result("skipped", "JS-1")).lines() == ["no check was run; 1 promise was skipped, 1 was not run"]
+def test_a_skipped_scenario_counts_once_and_does_not_pass() -> None:
+    assert verdict(result("skipped", "JS-1", "JS-2")).lines() == [
+        "No scenario was run",
+        "Coverage: 0 of 2 promises checked; 1 selected scenario could not run here",
+    ]
 
 
 def test_a_run_passes_only_with_a_check_and_nothing_broken_or_inconclusive() -> None:
@@ -102,8 +101,10 @@ def test_a_promise_is_kept_when_it_is_kept_for_every_subject() -> None:
     told = [about("orders", "passed", "PG-1"), about("users", "failed", "PG-1"), about("users", "passed", "PG-2")]
     run_verdict = judge({"PG-1": "postgres", "PG-2": "postgres", "JS-1": "shop"}, {"PG-1": 1, "PG-2": 1}, told)
     assert run_verdict.lines() == [
-        "orders: 1 of 1 check is green; 1 promise is kept, 1 was not run",
-        "users: 1 of 2 checks are green; 1 promise is kept, 1 is broken",
+        "1 of 3 scenarios failed",
+        "orders: 1 scenario passed",
+        "users: 1 of 2 scenarios failed",
+        "Coverage: 3 of 4 promises checked",
     ]
     assert (run_verdict.for_promise("PG-1").state, run_verdict.for_promise("PG-2").state) == ("broken", "kept in part")
     assert run_verdict.failure_reasons == "PG-1 for users broken: Why."
@@ -112,7 +113,7 @@ def test_a_promise_is_kept_when_it_is_kept_for_every_subject() -> None:
 def test_a_system_that_is_not_deployed_does_not_count() -> None:
     absent = ScenarioResult("x", "skipped", ["JS-1"], "not delivered", folder="shop")
     run_verdict = judge({"PG-1": "postgres", "JS-1": "shop"}, {"PG-1": 1}, [absent, about("orders", "passed", "PG-1")])
-    assert run_verdict.lines() == ["1 of 1 check is green; 1 promise is kept"]
+    assert run_verdict.lines() == ["1 scenario passed", "Coverage: 1 of 1 promise checked"]
 
 
 def test_results_are_read_from_a_folder(tmp_path: Path) -> None:

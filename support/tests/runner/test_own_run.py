@@ -28,8 +28,8 @@ def sample(tmp_path_factory: pytest.TempPathFactory) -> NestedRun:
 def test_broken_inconclusive_and_unchecked_promises_never_count_as_kept(sample: NestedRun) -> None:
     assert sample.disagreements() == []
     assert sample.verdict.lines() == [
-        "3 of 5 checks are green; 1 promise is kept, 1 is broken, 1 is inconclusive, "
-        "1 is kept in part, 1 was skipped, 1 has no test yet"
+        "1 of 5 scenarios failed, and 1 was inconclusive",
+        "Coverage: 3 of 6 promises checked (1 partly); 2 selected scenarios could not run here",
     ]
     assert sample.code == ExitCode.PROMISE_BROKEN
     assert "JS-103 broken: A ring is missing." in sample.verdict.failure_reasons

@@ -8,7 +8,6 @@ from collections.abc import Sequence
 
 from holdfast.base.explanation import CHANGE, Detail
 from holdfast.report.issues import Issue, issues_with_status, shortened
-from holdfast.report.model import headline
 from holdfast.report.outages import FaultOutage, format_outage_duration, format_outage_limit
 from holdfast.report.summary import disable_mentions
 from holdfast.report.verdict import RunVerdict
@@ -27,11 +26,12 @@ def run_result_message(verdict: RunVerdict, fault_outages: Sequence[FaultOutage]
     for fault_outage in sorted(fault_outages, key=lambda fault_outage: -fault_outage.outage.least):
         fault, outage = escape_slack(fault_outage.description_with_endpoint), fault_outage.outage
         outage_items.append(f"• {fault}: {format_outage_duration(outage)} ({format_outage_limit(outage)})")
-    blocks = [[f"*{headline(verdict)}*", *(f"{escape_slack(line)}." for line in verdict.lines())]]
+    headline, *details = verdict.lines()
+    blocks = [[f"*{headline}*", *(f"{escape_slack(line)}." for line in details)]]
     if issue_items:
         blocks.append(_truncate_list(issue_items))
     if outage_items:
-        blocks.append(["*Customers waited*", *_truncate_list(outage_items)])
+        blocks.append(["*Downtime*", *_truncate_list(outage_items)])
     return "\n\n".join("\n".join(block) for block in blocks)
 
 

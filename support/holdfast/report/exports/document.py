@@ -33,7 +33,12 @@ def document_of(run: RunReport, changes: RunComparison, *, finished: bool) -> Js
         "started": _format_timestamp(run.started) if run.started else None,
         "time": _format_timestamp(run.ended or datetime.now(UTC)),
         "subjects": [
-            {"id": subject.id, "name": subject.name, "kind": subject.kind, "images": list(subject.images)}
+            {
+                "id": subject.id,
+                "name": subject.exported_name or subject.name,
+                "kind": subject.kind,
+                "images": list(subject.images),
+            }
             for subject in run.subjects.values()
         ],
         "promises": [_promise_to_json(promise_report) for promise_report in run.promises],

@@ -17,13 +17,12 @@ from holdfast.report.outages import (
 )
 from holdfast.report.page.markup import css_class_of, escape_capitalised, escape_text, link, small, table, verdict_badge
 
-_HEADINGS = ("Failure", "Customers waited", "Over the runs", "Confirmed writes")
+_HEADINGS = ("Fault", "Downtime", "Over the runs", "Confirmed writes")
 _LIMIT_POSITION_PERCENT = 60  # of a bar's full width
 _TREND_STEP_PX = 10  # the width of one run in a trend
 _TREND_HEIGHT_PX = 34  # the height of the largest value
-MEASUREMENT_NOTE = """An observer inside the cluster tried again and again through each failure. A wait lies between
-two bounds: the solid part of a bar is certain, the pale part is possible, and the line is the limit. Earlier runs stand
-to the left."""
+MEASUREMENT_NOTE = """Downtime is measured with requests from inside the cluster, and lies between two bounds. The solid
+part of a bar is certain, the pale part is possible, and the line is the limit."""
 
 
 def render_impact_table(run: RunReport, subject: str, changes: RunComparison) -> str:
@@ -44,7 +43,9 @@ def render_impact_table(run: RunReport, subject: str, changes: RunComparison) ->
             outage_cells.append((small("not measured"), ""))
         rows.append((title, *outage_cells[0], _render_lost_writes(check)))
         rows.extend(("", *cells, "") for cells in outage_cells[1:])
-    return table("costs", _HEADINGS, rows)
+    used = [column for column in range(len(_HEADINGS)) if any(row[column] for row in rows)]
+    rows = [[row[column] for column in used] for row in rows]
+    return table("costs", [_HEADINGS[column] for column in used], rows)
 
 
 def _fault_title(check: ScenarioReport) -> str:
@@ -88,8 +89,11 @@ def _render_bar(outage: PublishedOutage, css_class: str) -> str:
 def _render_trend(points: Sequence[TrendPoint], check: ScenarioReport) -> str:
     """Render an outage's history as a small SVG chart with a column for each run, and a caption."""
     if len(points) < 2:
-        return small("red in an earlier attempt" if check.failed_attempts else "first measurement")
+        return small("red in an earlier attempt" if check.failed_attempts else "")
     outages = [point.outage for point in points]
+    previous = f"before: {format_outage_duration(outages[-2])}"
+    if len(points) == 2:  # too few for a chart
+        return small(previous)
     largest_s = max(max(outage.least, outage.most or 0, outage.promised or 0) for outage in outages) or 1.0
     scale = _TREND_HEIGHT_PX / largest_s
     columns = "".join(_render_column(point, index * _TREND_STEP_PX, scale) for index, point in enumerate(points))
@@ -97,7 +101,6 @@ def _render_trend(points: Sequence[TrendPoint], check: ScenarioReport) -> str:
     caption = f"{len(points)} runs"
     if over_limit := sum(verdict_of_bounds(outage) == "broken" for outage in outages):
         caption += f", {over_limit} over the limit"
-    previous = f"before: {format_outage_duration(outages[-2])}"
     return f'<svg class="trend" {size} aria-hidden="true">{columns}</svg>{small(caption)}{small(previous)}'
 
 
@@ -117,8 +120,8 @@ def _render_column(point: TrendPoint, left: int, pixels_per_second: float) -> st
 
 
 def _render_lost_writes(check: ScenarioReport) -> str:
-    """Render how many confirmed writes were lost, in bold if any were."""
+    """Render how many confirmed writes were lost, in bold if any were. Return "" if none were read back."""
     if not check.writes:
-        return small("not counted")
+        return ""
     description = escape_text(describe_lost_writes(check.writes))
     return f"<b>{description}</b>" if check.writes.lost else description

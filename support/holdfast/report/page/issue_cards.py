@@ -1,60 +1,113 @@
-"""Renders a card for each issue: what happened, why, how to fix it, and the command that verifies the fix."""
+"""Renders a card for each issue: the scenario, what was expected and what happened, why, and how to fix it."""
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Sequence
 
-from holdfast.base.explanation import CHANGE, KNOWN, LOOK_AT, MEANWHILE, PROMISED, SEEN, WHY, Suggestion
-from holdfast.report.issues import Issue
-from holdfast.report.model import VERDICT_BY_STATUS, RunReport, describe_lost_writes
+from holdfast.base.explanation import CAUSE, KNOWN, LOOK_AT, MEANWHILE, PROMISED, Suggestion
+from holdfast.report.issues import Issue, shortened
+from holdfast.report.model import VERDICT_BY_STATUS, RunReport, ScenarioReport, describe_lost_writes
 from holdfast.report.page.markup import (
     code_block,
     css_class_of,
-    escape_capitalised,
-    escape_target_name,
     escape_text,
+    folded,
     link,
     render_message,
     render_promise_ids,
-    verdict_badge,
+    small,
+    status_symbol,
 )
+from holdfast.report.page.scenarios import render_downtime, render_origin, render_steps, render_timeline
+from holdfast.report.verdict import STATUS_LABELS, ScenarioResult
 
-_NO_ADVICE = "holdfast knows no fix for this. See the evidence below."
+_NO_ADVICE = "holdfast knows no fix for this. The scenario's page has the evidence."
+_MAX_UNFOLDED_CHARS = 60  # a command that fits on one line of a card
+_OVERVIEW_CHARS = 180
+
+
+def render_overview(run: RunReport, issues: Sequence[Issue]) -> str:
+    """Render a row for each issue, so that several fit on the first screen. Return "" unless there are several."""
+    if len(issues) < 2:
+        return ""
+    rows = ""
+    for issue in issues:
+        result = issue.results[0]
+        others = f" and {len(issue.results) - 1} more" if len(issue.results) > 1 else ""
+        reason = f"{CAUSE}: {issue.likely_causes[0]}" if issue.likely_causes else "; ".join(issue.symptoms)
+        # A button, because Allure takes every URL fragment for one of its own pages.
+        rows += (
+            f'<li class="{css_class_of(VERDICT_BY_STATUS[result.status])}">{status_symbol(result.status)}<div>'
+            f'<button data-card="{_card_id(issue)}">{escape_text(result.name)}</button>{others}'
+            f"{small(render_origin(run, result))}</div>"
+            f"<div>{render_message(shortened(issue.headline, _OVERVIEW_CHARS))}"
+            f"{small(render_message(shortened(reason, _OVERVIEW_CHARS)))}</div></li>"
+        )
+    return f'<ol class="overview">{rows}</ol>'
 
 
 def render_cards(run: RunReport, issues: Iterable[Issue], status: str) -> Iterator[str]:
     """Yield an HTML card for each issue that has this Allure status."""
-    verdict = VERDICT_BY_STATUS[status]
     for issue in issues:
-        if issue.results[0].status != status:
+        result, *alike = issue.results
+        if result.status != status:
             continue
-        target = f"<span>{escape_target_name(run.target_name_of(issue.results[0]))}</span>"
-        rows = "".join(f"<dt>{label}</dt><dd>{content}</dd>" for label, content in _card_rows(issue, run) if content)
+        check = run.report_of(result)
+        rows = "".join(f"<dt>{label}</dt><dd>{value}</dd>" for label, value in _card_rows(issue, check, run) if value)
+        others = "".join(_render_alike(run.report_of(other)) for other in alike)
         yield (
-            f'<article class="card {css_class_of(verdict)}"><header><p>{verdict_badge(verdict)}{target}</p>'
-            f"<h3>{render_message(issue.headline)}</h3></header><dl>{rows}</dl></article>"
+            f'<article class="card {css_class_of(VERDICT_BY_STATUS[status])}" id="{_card_id(issue)}"><header>'
+            f'<h3>{link(result, escape_text(result.name))}</h3><p><span class="mark">{status_symbol(status)} '
+            f"{STATUS_LABELS[status]}</span><span>{render_origin(run, result)}</span></p></header>"
+            f'<div class="scenario">{render_steps(result)}</div><dl>{rows}</dl>{render_timeline(check)}'
+            f"<footer>{others}</footer></article>"
         )
 
 
-def _card_rows(issue: Issue, run: RunReport) -> Iterator[tuple[str, str]]:
+def _card_id(issue: Issue) -> str:
+    """Return the id of an issue's card. One scenario has several cards if its promises fail in different ways."""
+    result = issue.results[0]
+    return escape_text("-".join(["card", result.page_id, *result.promises]))
+
+
+def _render_alike(check: ScenarioReport) -> str:
+    """Render a further scenario that has ended with the same explanation."""
+    result = check.result
+    evidence = f"<p>{link(result, 'Evidence')}</p>"
+    content = render_steps(result) + render_downtime(check) + render_timeline(check) + evidence
+    return folded(f"The same in: {escape_text(result.name)}", content)
+
+
+def _card_rows(issue: Issue, check: ScenarioReport, run: RunReport) -> Iterator[tuple[str, str]]:
     """Yield the label and the HTML content of each row of an issue's card. The content may be empty."""
-    uuids = {result.uuid for result in issue.results}
+    result = issue.results[0]
     advice = issue.advice
-    checks = [check for check in run.checks if check.result.uuid in uuids]
-    yield "When", "".join(f"<p>{escape_capitalised(fault)}.</p>" for fault in run.faults_behind(issue.results))
-    yield PROMISED, _render_promises(issue, run)
-    losses = [check.writes for check in checks if check.writes and check.writes.lost]
-    yield "Writes", "".join(f"<p>{describe_lost_writes(writes)}</p>" for writes in losses)
-    for reason in issue.reasons:
-        if reason.label in (WHY, KNOWN, SEEN, MEANWHILE):
-            yield reason.label, render_message(reason.text)
-        else:
-            yield SEEN, render_message(reason.inline())
-    has_no_fix = issue.results[0].status == "failed" and not advice.changes
-    yield CHANGE, _render_suggestions(advice.changes)
+    yield "Expected", render_message(shortened(_expectation(result)))
+    symptoms = "".join(small(render_message(symptom)) for symptom in issue.symptoms)
+    yield "Actual", f"<b>{render_message(issue.headline)}</b>{symptoms}"
+    yield "Downtime", render_downtime(check)
+    if check.writes and check.writes.lost:
+        yield "Writes", f"<b>{describe_lost_writes(check.writes)}</b>"
+    yield CAUSE, "".join(f"<p>{render_message(cause)}</p>" for cause in issue.likely_causes)
+    for label in (KNOWN, MEANWHILE):
+        yield (
+            label,
+            "".join(f"<p>{render_message(reason.text)}</p>" for reason in issue.reasons if reason.label == label),
+        )
+    has_no_fix = result.status == "failed" and not advice.changes
+    yield "Fix", _render_suggestions(advice.changes)
     yield LOOK_AT, _render_suggestions(advice.look_at) or (_NO_ADVICE if has_no_fix else "")
-    yield "Prove it" if advice.changes else "Run again", code_block(advice.prove)
-    yield "Evidence", "".join(f"<p>{link(result, escape_text(result.name))}</p>" for result in issue.results)
+    yield "Run again", _render_copy(advice.prove, "Show the command")
+    yield "Promise", _render_promises(issue, run)
+
+
+def _expectation(result: ScenarioResult) -> str:
+    """Return what the failed check has required, or else the words of its step. Return "" if no step has failed."""
+    for detail in result.explanation.details:
+        if detail.label == PROMISED:
+            return detail.text
+    step = result.decisive_step
+    return step.text.partition(" ")[2] if step else ""
 
 
 def _render_promises(issue: Issue, run: RunReport) -> str:
@@ -73,6 +126,14 @@ def _render_promises(issue: Issue, run: RunReport) -> str:
 
 
 def _render_suggestions(suggestions: tuple[Suggestion, ...]) -> str:
+    """Render advice. Its text is never folded or cut, because it may warn that the command loses data."""
     return "".join(
-        f"<p>{render_message(suggestion.text)}</p>{code_block(suggestion.copy)}" for suggestion in suggestions
+        f"<p>{render_message(suggestion.text)}</p>{_render_copy(suggestion.copy, 'Show what to copy')}"
+        for suggestion in suggestions
     )
+
+
+def _render_copy(text: str, summary: str) -> str:
+    """Render a command or YAML, folded away unless it is one short line."""
+    is_short = len(text) <= _MAX_UNFOLDED_CHARS and "\n" not in text
+    return code_block(text) if is_short else folded(summary, code_block(text))

@@ -6,9 +6,9 @@ import html
 import re
 from collections.abc import Iterable, Sequence
 
-from holdfast.report.model import VERDICT_SYMBOLS, PromiseVerdict
+from holdfast.report.model import VERDICT_BY_STATUS, VERDICT_SYMBOLS, PromiseVerdict
 from holdfast.report.redaction import redact, replace_control_characters
-from holdfast.report.verdict import ScenarioResult, verdict_label
+from holdfast.report.verdict import STATUS_LABELS, ScenarioResult, verdict_label
 
 
 def escape_text(raw: str) -> str:
@@ -63,6 +63,17 @@ def verdict_badge(verdict: PromiseVerdict, count: int | None = None) -> str:
         label = f"{count} {label}"
     symbol = f'<i aria-hidden="true">{VERDICT_SYMBOLS[verdict]}</i>'
     return f'<span class="mark {css_class_of(verdict)}">{symbol} {label}</span>'
+
+
+def status_symbol(status: str) -> str:
+    """Render the symbol for the Allure status of a scenario or a step."""
+    symbol = VERDICT_SYMBOLS[VERDICT_BY_STATUS[status]]
+    return f'<i class="symbol" role="img" aria-label="{STATUS_LABELS[status]}">{symbol}</i>'
+
+
+def folded(summary: str, content: str) -> str:
+    """Hide HTML behind a line that opens it, or return "" if it is empty."""
+    return f"<details><summary>{summary}</summary>{content}</details>" if content else ""
 
 
 def section(title: str, parts: Iterable[str]) -> str:

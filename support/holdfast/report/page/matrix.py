@@ -64,7 +64,7 @@ def _render_row_title(report: PromiseReport, row_results: Sequence[ScenarioResul
 
     A row of passes must not hide that another scenario has broken the promise.
     """
-    is_verdict_shown = report.verdict in {VERDICT_BY_STATUS[result.status] for result in row_results}
+    is_verdict_shown = report.verdict in {"kept in part", *(VERDICT_BY_STATUS[result.status] for result in row_results)}
     note = "" if is_verdict_shown else f"With its other checks: {verdict_badge(report.verdict)}"
     return escape_text(report.promise.title) + render_promise_ids([report.promise.id]) + small(note)
 

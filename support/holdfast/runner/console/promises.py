@@ -8,6 +8,7 @@ from typing import Any, TextIO
 from holdfast.base.terminal import is_interactive_terminal, write
 from holdfast.report.model import VERDICTS, PromiseReport, RunReport
 from holdfast.report.outages import describe_outage
+from holdfast.report.verdict import verdict_label
 from holdfast.runner.console.screen import colourize, fit_to_width, is_coloured, terminal_size_of
 
 _COLOURS = {"broken": "red", "not known": "yellow", "kept": "green", "kept in part": "green"}
@@ -30,7 +31,10 @@ def print_table(run: RunReport, stream: TextIO, config: Any) -> None:
         return
     width = terminal_size_of(stream).columns - 1 if is_interactive_terminal(stream) else _LOG_WIDTH
     coloured = is_coloured(stream, config)
-    cells = [(_verdict_label(report), _displayed_id(report), measurement) for report, measurement in shown]
+    cells = [
+        (_verdict_label(report), _displayed_id(report), _with_coverage(report, measurement))
+        for report, measurement in shown
+    ]
     widths = [max(map(len, column)) for column in zip(*cells, strict=True)]
     if width - sum(widths) < _MIN_TITLE_WIDTH:
         widths.pop()
@@ -51,13 +55,23 @@ def print_table(run: RunReport, stream: TextIO, config: Any) -> None:
             lines.append(line)
         if omitted:
             count = f"{omitted} more" if listed else str(omitted)
-            lines.append(f"  {count} kept, in whole or in part")
+            lines.append(f"  {count} passed")
     write(stream, "\n".join([*lines, "", ""]))
 
 
 def _verdict_label(report: PromiseReport) -> str:
-    """Return a promise's verdict as the console spells it."""
-    return "inconclusive" if report.verdict == "not known" else report.verdict
+    """Return a promise's verdict as the console spells it. "passed" says nothing of scenarios that did not run."""
+    return "passed" if report.verdict == "kept in part" else verdict_label(report.verdict)
+
+
+def _with_coverage(report: PromiseReport, measurement: str) -> str:
+    """Add to a promise's measurement how many of its scenarios ran, unless all did."""
+    if report.verdict != "kept in part":
+        return measurement
+    results = report.judged.results
+    ran = sum(result.status != "skipped" for result in results)
+    coverage = f"{ran} of its {max(report.judged.scenario_count, len(results))} scenarios ran"
+    return f"{measurement}; {coverage}" if measurement else coverage
 
 
 def _displayed_id(report: PromiseReport) -> str:

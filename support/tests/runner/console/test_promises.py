@@ -56,7 +56,7 @@ def test_a_restore_shows_its_own_measurements():
 
 def test_a_long_table_omits_only_kept_promises():
     lines = table({f"A-{number}": "failed" if number >= 50 else "passed" for number in range(75)})
-    assert (len(lines), lines[-1]) == (27, "50 more kept, in whole or in part")
+    assert (len(lines), lines[-1]) == (27, "50 more passed")
     assert table({"A-1": "skipped"}) == []
 
 

@@ -146,7 +146,7 @@ def test_a_stopped_scenario_is_inconclusive_and_no_further_fault_is_injected(sto
 def test_the_report_shows_the_stop_and_the_run_can_be_continued(stopped: tuple[Ran, Path], tmp_path: Path) -> None:
     results = shutil.copytree(stopped[1] / "results", tmp_path / "results")
     verdict = read_run_verdict(results)
-    page = first_page.render(read_run(results, verdict)).replace("&quot;", '"').replace("</dt><dd>", ": ")
+    page = first_page.render(read_run(results, verdict)).replace("&quot;", '"').replace("Cause</dt><dd><p>", f"{WHY}: ")
     for output in (page, summary(read_run(results, verdict)), messages.run_result_message(verdict, [])):
         assert "A stop condition has stopped the run" in output
         assert f"{WHY}: errors is 2" in output
