@@ -9,6 +9,7 @@ from typing import Any
 from holdfast.profiles import Profile
 from holdfast.profiles.limit_checks import then_steps, whole_words
 from holdfast.profiles.overrides import ChangedLimit
+from holdfast.runner.own_steps import meaning_of
 from holdfast.runner.reading.spelling import normalize_units
 
 
@@ -32,6 +33,8 @@ def _replace_limits(scenario: Any, new_by_old: Mapping[str, str]) -> list[str]:
         replacements[normalize_units(old)] = normalize_units(new)  # the units in steps are normalised in the same way
     replaced: list[str] = []
     for step in then_steps(scenario):
+        if not whole_words(replacements).search(step.name) and whole_words(replacements).search(meaning_of(step)):
+            step.name = meaning_of(step)  # its author wrote the limit in other words, such as "half a minute"
         replaced += whole_words(replacements).findall(step.name)
         step.name = whole_words(replacements).sub(lambda match: replacements[match[0]], step.name)
     return [f"{replacements[old]} instead of {old}" for old in dict.fromkeys(replaced)]

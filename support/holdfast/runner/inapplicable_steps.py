@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from functools import cache, partial
 from itertools import product
@@ -13,6 +13,7 @@ from typing import Any
 from behave.model import Step
 from behave.step_registry import StepRegistry
 
+from holdfast.base.paths import is_user_feature
 from holdfast.journeys import step_text, validation
 from holdfast.profiles import GENERAL_FOLDERS, Profile, known_profiles, profile_names
 from holdfast.profiles.limit_checks import whole_words
@@ -22,10 +23,12 @@ from holdfast.profiles.systems import SYSTEMS, systems_in
 from holdfast.report.labels import system_of
 from holdfast.runner import vocabulary
 from holdfast.runner.feature_targets import ANY_STORE, runs_for
-from holdfast.runner.own_steps import meaning_of, registry
+from holdfast.runner.own_steps import is_defined_without_new_wordings, meaning_of, readings_of, registry
 from holdfast.runner.step_faults import undeclared_fault_errors
 from holdfast.runner.tags import needs
 from holdfast.runner.vocabulary import StepScope
+from holdfast.runner.wording.reading import Reading
+from holdfast.runner.wording.words import preferred_spelling
 from holdfast.scenario.injection.disturbances import why_out_of_range
 from holdfast.scenario.injection.victim import Victim, fault_words_in
 
@@ -55,13 +58,24 @@ def find_inapplicable_steps(scenarios: Sequence[Any], step_registry: StepRegistr
     for scenario, targets in targeted:
         journey_errors += _find_journey_errors(scenario, targets, step_registry)
     errors += dict.fromkeys(journey_errors)
-    if undefined := [(step, targets) for step, targets, definition in definitions if not definition]:
+    if undefined := [(step, targets) for step, targets, _ in definitions if not readings_of(step, step_registry)]:
         with vocabulary.all_steps_loaded():  # they may belong to a system that this run has not loaded
             checker = _StepChecker(vocabulary.registered_scope())
             for step, targets in undefined:
                 if definition := registry.find_step_definition(step):
                     errors += checker.find_errors(step, definition, targets)
     return [*undeclared_fault_errors(step_registry), *errors]
+
+
+def applicability_in(file: str) -> Callable[[Reading], bool]:
+    """Return a function that tells whether a step would apply to every target of a feature file."""
+    targets = _find_targets(vocabulary.load_valid_profiles(profile_names()), file)
+    checker = _StepChecker(vocabulary.registered_scope())
+    return lambda reading: (
+        not any(
+            checker.why_inapplicable(reading, target) or _why_store_is_ambiguous(reading, target) for target in targets
+        )
+    )
 
 
 def _find_journey_errors(scenario: Any, targets: Sequence[_Target], step_registry: StepRegistry) -> Iterator[str]:
@@ -160,12 +174,18 @@ class _StepChecker:
 
     def find_errors(self, step: Any, definition: Any, targets: Sequence[_Target]) -> Iterator[str]:
         """Yield an error message for each target that the step does not apply to."""
+        reading = Reading(definition, meaning_of(step))
         for target in targets:
-            if reason := self._why_inapplicable(step, definition, target):
+            reason = self.why_inapplicable(reading, target)
+            if not reason and (ambiguity := _why_store_is_ambiguous(reading, target)):
+                is_released = is_defined_without_new_wordings(step, registry)
+                reason = ambiguity if is_user_feature(step.filename) and not is_released else ""
+            if reason:
                 yield f'{step.location}: "{step.name}" {reason}'
 
-    def _why_inapplicable(self, step: Any, definition: Any, target: _Target) -> str:
+    def why_inapplicable(self, reading: Reading, target: _Target) -> str:
         """Return why a step does not apply to a target, worded to follow the step's text, or "" if it applies."""
+        definition = reading.definition
         owners = vocabulary.owners_of(definition.location.filename)
         types = dict(_PARAMETER.findall(definition.pattern))
         candidates = [name for name in self._systems if target.systems is None or name in target.systems]
@@ -178,7 +198,7 @@ class _StepChecker:
             return f"is a step of {KINDS[key].title}, which {target.title} does not have. {_missing_part_hint(target)}"
         is_general = owners == []
         vocabulary.prefer_systems(systems_in(candidates))
-        arguments = definition.match(meaning_of(step)).arguments or ()
+        arguments = reading.arguments
         for argument in arguments:
             type_name, word = types.get(argument.name, ""), argument.original
             word_owners = [name for name, lists in self._words.items() if word in lists.get(type_name, ())]
@@ -196,9 +216,21 @@ class _StepChecker:
         values = {argument.name: argument.value for argument in arguments}
         if isinstance(values.get("victim"), Victim) and (reason := _why_fault_unsupported(values, target.profile)):
             return f"cannot be done: {reason}."
-        if is_general and (noun := target.find_missing_part(meaning_of(step))):
+        if is_general and (noun := target.find_missing_part(reading.text)):
             return f"refers to the {noun}, which {target.title} does not have. {_missing_part_hint(target)}"
         return ""
+
+
+def _why_store_is_ambiguous(reading: Reading, target: _Target) -> str:
+    """Return the readings of a fault in "the database" if the profile has several databases, and otherwise ""."""
+    victim = reading.values.get("victim")
+    if not (isinstance(victim, Victim) and target.profile):
+        return ""
+    lines = []
+    for store in target.profile.stores:
+        if (named := f'{victim.name} "{store}"') in target.words["Victim"]:
+            lines.append(f"    When {preferred_spelling(reading.text.replace(victim.name, named, 1))}\n")
+    return f"is ambiguous. Write the one that you mean:\n{''.join(lines)}" if len(lines) > 1 else ""
 
 
 def _why_fault_unsupported(arguments: Mapping[str, Any], profile: Profile | None) -> str:

@@ -37,15 +37,15 @@ from holdfast.runner import formatter_setup, outline_rows, shared_faults, team_h
 from holdfast.runner.console.formatter import ConsoleFormatter
 from holdfast.runner.feature_targets import may_run, target_of_feature
 from holdfast.runner.order import disruption_level_of, selected_scenarios
+from holdfast.runner.own_steps import readings_of
 from holdfast.runner.reading import allure_plan, mistakes, selection, topics
 from holdfast.runner.reading.spelling import normalize_undefined_steps
 from holdfast.runner.reporters import replace_reporters
 from holdfast.runner.rerun import deselect_finished
 from holdfast.runner.scenario_checks import (
     describe_undefined_steps,
+    find_step_mistakes,
     reject_faults_without_configuration,
-    reject_inapplicable_steps,
-    reject_untagged_faults,
 )
 
 # The environment.py of release 0.1 imports it from here.
@@ -268,11 +268,8 @@ class HoldfastRunner(Runner):  # type: ignore[misc]
         selectable = [
             feature for feature in applicable if selection.may_be_selected(Path(feature.filename), self.config)
         ]
-        mistakes.raise_if_any(mistakes.steps_in_descriptions(selectable, the_step_registry))
         normalize_undefined_steps(self._selected_scenarios(applicable), the_step_registry)
-        if self.uses_holdfast:
-            reject_untagged_faults(self.features, self.config, the_step_registry)
-            reject_inapplicable_steps(self.features, self.config, the_step_registry)
+        self._reject_mistakes(selectable)
         if self.config.dry_run:
             return self._dry_run()
         if "before_features" in self.hooks:
@@ -292,6 +289,23 @@ class HoldfastRunner(Runner):  # type: ignore[misc]
         finally:
             for folder in self._allure_folders:
                 result_files.export(results_dir(), folder)
+
+    def _reject_mistakes(self, features: list[Any]) -> None:
+        """Raise Refusal if a step would be left out or cannot be done, and then report the undefined steps too."""
+        errors = list(mistakes.steps_in_descriptions(features, the_step_registry))
+        if self.uses_holdfast:
+            errors += find_step_mistakes(self.features, self.config, the_step_registry)
+        if errors:
+            self._collect_undefined_steps(filter(_is_enabled, self._selected_scenarios(features)))
+            self._print_undefined_steps()
+        mistakes.raise_if_any(errors)
+
+    def _collect_undefined_steps(self, scenarios: Iterable[Any]) -> None:
+        """Add the undefined and the ambiguous steps of these scenarios to `undefined_steps`."""
+        for scenario in scenarios:
+            for step in scenario.all_steps:
+                if not the_step_registry.find_step_definition(step):
+                    self.undefined_steps.append(step)
 
     def _deselect_other_systems(self) -> None:
         """Keep the shipped features of systems that are not under test out of the report, unless a path names them."""
@@ -329,7 +343,9 @@ class HoldfastRunner(Runner):  # type: ignore[misc]
                 f"\n{suggestions}\n`holdfast steps` lists all steps, and `holdfast steps WORD` searches them.\n"
                 "`holdfast upgrade` rewrites the steps of an earlier release.\n"
             )
-            team_steps = [step for step in self.undefined_steps if is_user_feature(step.filename)]
+            team_steps = [
+                step for step in self.undefined_steps if is_user_feature(step.filename) and not readings_of(step)
+            ]
             print_undefined_step_snippets(team_steps, stream=sys.stdout, colored=False)
         self.config.show_snippets = False
 
@@ -377,13 +393,11 @@ class HoldfastRunner(Runner):  # type: ignore[misc]
                 for scenario in to_check
                 if disruption_level_of(scenario.effective_tags) or not is_user_feature(scenario.filename)
             ]
-        for scenario in to_check:
-            for step in scenario.all_steps:
-                if not the_step_registry.find_step_definition(step):
-                    self.undefined_steps.append(step)
+        self._collect_undefined_steps(to_check)
         if self.undefined_steps:
             self._print_undefined_steps()
-            problem = f"{self.undefined_steps[0].location}: a step is undefined."
+            first = self.undefined_steps[0]
+            problem = f"{first.location}: a step is {'ambiguous' if readings_of(first) else 'undefined'}."
             raise Refusal(problem, "No scenario was run.", ExitCode.USAGE)
 
 

@@ -2,78 +2,66 @@
 
 from __future__ import annotations
 
-import difflib
 import re
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Sequence
 from pathlib import Path
 from typing import Any
 
 from behave.step_registry import StepRegistry
 
 from holdfast.base.errors import ExitCode, Refusal
-from holdfast.base.feature_files import features_of
 from holdfast.base.paths import workspace_dir
 from holdfast.runner.grammar import is_disruptive
 from holdfast.runner.order import selected_scenarios
+from holdfast.runner.own_steps import is_defined_without_new_wordings, readings_of
 from holdfast.runner.reading import mistakes
 from holdfast.runner.workspace import configuration_files
 
 _DISABLING_TAG = re.compile(r"wip|quarantine\..*")  # tags of scenarios that are skipped whatever the selection says
-_MIN_SIMILARITY = 0.5  # low enough to match the same step in other words
 
 
 def describe_undefined_steps(
     undefined: Iterable[Any], step_registry: StepRegistry, folder: Path | None = None
 ) -> Iterator[str]:
-    """Yield a paragraph for each undefined step, with up to three similar steps from the features in `folder`."""
-    defined: dict[str, str] = {}  # a step's text -> the same with its keyword
-    for _, feature in features_of(folder):
-        for scenario in feature.walk_scenarios():
-            for step in scenario.all_steps:
-                if step_registry.find_step_definition(step):
-                    defined[step.name] = _with_keyword(step)
-    # Of the steps that differ only in their numbers, suggest just one.
-    candidates = {re.sub(r"\d+", "", name): name for name in defined}.values()
-    for step in {_with_keyword(step): step for step in undefined}.values():
-        similar = [defined[name] for name in difflib.get_close_matches(step.name, candidates, cutoff=_MIN_SIMILARITY)]
-        suggestions = [*_similar_journey_steps(step), *similar][:3]
-        lines = [f"{step.location}: this step is undefined: {_with_keyword(step)}"]
-        if suggestions:
-            lines.append("  Similar steps:")
-            lines.extend(f"    {suggestion}" for suggestion in suggestions)
-        yield "\n".join([*lines, ""])
-
-
-def _similar_journey_steps(step: Any) -> list[str]:
-    """Return similar steps from the profile's journey actions, which suit a team better than the shipped examples."""
-    from holdfast.journeys import step_text
-
+    """Yield a paragraph for each undefined or ambiguous step. Suggestions also come from the features in `folder`."""
     # Imported late, because it loads every check and would delay early errors.
-    from holdfast.runner.vocabulary import registered_scope
+    from holdfast.runner.suggestions import Suggester
 
-    repeated, names = "again and again" in step.name, step_text.all_action_names(registered_scope().profiles)
-    text = " ".join(step.name.replace("again and again", "").split())
-    close = difflib.get_close_matches(text, [f"the customer {name}" for name in names], cutoff=_MIN_SIMILARITY + 0.1)
-    prefix = "Given again and again" if repeated else step.step_type.title()
-    return [f"{prefix} {action}" for action in close]
+    by_location = {(str(step.location), step.name): step for step in undefined}  # a Background is in every scenario
+    yield from map(Suggester(step_registry, folder).describe, by_location.values())
+
+
+def find_step_mistakes(features: Sequence[Any], config: Any, step_registry: StepRegistry) -> Iterator[str]:
+    """Yield what each check of the defined steps rejects, so that one run can report all of it."""
+    for check in (reject_untagged_faults, reject_inapplicable_steps):
+        try:
+            check(features, config, step_registry)
+        except Refusal as refusal:
+            if refusal.exit_code != ExitCode.USAGE:
+                raise
+            yield refusal.sentence
 
 
 def reject_untagged_faults(features: Iterable[Any], config: Any, step_registry: StepRegistry) -> None:
-    """Raise Refusal if a selected scenario injects a fault, but is not tagged @disruptive or @destructive.
+    """Raise Refusal with every selected scenario that injects a fault, but is not tagged @disruptive or @destructive.
 
     It would run in parallel with others, and spoil their verdicts.
     """
+    errors = []
     for scenario in selected_scenarios(features, config):
         if {"disruptive", "destructive"} & set(map(str, scenario.effective_tags)):
             continue
+        is_disabled = any(map(_DISABLING_TAG.fullmatch, scenario.effective_tags))
         for step in scenario.all_steps:
-            definition = step_registry.find_step_definition(step) if step.step_type != "then" else None
-            if definition and is_disruptive(definition.func):
-                raise Refusal(
-                    f'{step.location}: "{step.name}" disturbs the system, and the scenario has no tag that says so.',
-                    "Write @disruptive above it, or @destructive if the whole system or a node is stopped.",
-                    ExitCode.USAGE,
+            if step.step_type == "then" or (is_disabled and not is_defined_without_new_wordings(step, step_registry)):
+                continue  # an unfinished scenario must not stop a run because holdfast has learnt its words
+            if any(is_disruptive(reading.definition.func) for reading in readings_of(step, step_registry)):
+                errors.append(
+                    f'{step.location}: "{step.name}" disturbs the system, and the scenario has no tag that says so. '
+                    "Write @disruptive above it, or @destructive if the whole system or a node is stopped."
                 )
+                break
+    mistakes.raise_if_any(errors)
 
 
 def reject_faults_without_configuration(scenarios: Iterable[Any]) -> None:
@@ -97,8 +85,3 @@ def reject_inapplicable_steps(features: Iterable[Any], config: Any, step_registr
             scenario for scenario in scenarios if not any(map(_DISABLING_TAG.fullmatch, scenario.effective_tags))
         ]
         mistakes.raise_if_any(find_inapplicable_steps(enabled, step_registry))
-
-
-def _with_keyword(step: Any) -> str:
-    """Return a step's text with Given, When or Then in front."""
-    return f"{step.step_type.title()} {step.name}"

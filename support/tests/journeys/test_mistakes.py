@@ -133,7 +133,7 @@ def test_a_misspelt_step_suggests_the_closest_action(made: Path) -> None:
     _, output = holdfast(made, "test", "--dry-run", "features/near.feature")
     (made / "features/near.feature").unlink()
     first = re.findall(r"Similar steps:\n +(.*)", output)
-    assert first == ["When the customer signs in", "Given again and again the customer orders {pieces} ring(s)"], output
+    assert first == ["When the customer signs in", "Given again and again the customer orders 1 rings"], output
 
 
 def test_the_actions_are_listed(made: Path) -> None:

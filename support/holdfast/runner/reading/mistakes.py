@@ -12,11 +12,11 @@ from behave.model import Step
 from behave.step_registry import StepRegistry
 
 from holdfast.base.errors import ExitCode, Refusal
-from holdfast.runner.own_steps import is_defined_without_new_wordings
+from holdfast.runner.own_steps import is_defined_without_new_wordings, readings_of
 from holdfast.runner.reading.spelling import normalize_units, spelling_variants
 
-_MAX_LISTED = 10  # mistakes in one refusal
 _MIN_SIMILARITY = 0.75  # one wrong letter in four: "Than"
+_ADD_SCENARIO = 'Write a line "Scenario: ..." above it.'
 _STEP_TYPES = ("given", "when", "then")
 _HEADINGS = ("scenario", "scenario_outline", "background")
 # Ordinary words that can start a description, although they look like a misspelt keyword.
@@ -24,12 +24,9 @@ _ORDINARY = re.compile(r"the|the[ym]|the[rs]e|thin|ten|hen|even|given?s?|driven|
 
 
 def raise_if_any(mistakes: Iterable[str]) -> None:
-    """Raise Refusal with the first ten of these error messages, if there are any."""
+    """Raise Refusal with these error messages, if there are any."""
     if distinct := list(dict.fromkeys(mistakes)):
-        lines = distinct[:_MAX_LISTED]
-        if len(distinct) > _MAX_LISTED:
-            lines.append(f"There are {len(distinct) - _MAX_LISTED} more.")
-        raise Refusal("\n".join(lines), "No scenario was run.", ExitCode.USAGE)
+        raise Refusal("\n".join(distinct), "No scenario was run.", ExitCode.USAGE)
 
 
 def find_structure_errors(features: Sequence[Any]) -> Iterator[str]:
@@ -44,6 +41,7 @@ def steps_in_descriptions(features: Iterable[Any], step_registry: StepRegistry) 
     """Yield an error for each line that behave reads as a description, although it matches a step definition."""
     for feature in features:
         keywords = {word.strip().lower() for word in _keywords(feature, (*_STEP_TYPES, "and", "but"))}
+        yield from _steps_without_scenario(feature, step_registry)
         for element, line, text in _description_lines(feature):
             first, _, rest = text.partition(" ")
             candidates = [
@@ -53,10 +51,24 @@ def steps_in_descriptions(features: Iterable[Any], step_registry: StepRegistry) 
                 bare = _strip_markup(text)
                 candidates += spelling_variants(bare) + spelling_variants(bare.partition(" ")[2])
             if first.lower() in keywords and _is_step(spelling_variants(rest)[-1], step_registry):
-                yield f'{_not_run_message(element, line, text)} Write a line "Scenario: ..." above it.'
+                yield f"{_not_run_message(element, line, text)} {_ADD_SCENARIO}"
             elif any(_is_step(candidate, step_registry) for candidate in candidates):
                 remedy = "Begin a step with Given, When or Then, or reword the line."
                 yield f"{_not_run_message(element, line, text)} {remedy}"
+
+
+def _steps_without_scenario(feature: Any, step_registry: StepRegistry) -> Iterator[str]:
+    """Yield an error for each of two description lines in a row that are whole steps, in any wording."""
+    errors_by_line = {}
+    keywords = _keywords(feature, (*_STEP_TYPES, "and", "but"))
+    for element, line, text in _description_lines(feature):
+        first, _, rest = text.partition(" ")
+        steps = (Step(feature.filename, line, first, kind, rest) for kind in _STEP_TYPES)
+        if first in keywords and any(readings_of(step, step_registry) for step in steps):
+            errors_by_line[line] = f"{_not_run_message(element, line, text)} {_ADD_SCENARIO}"
+    for line, error in errors_by_line.items():
+        if line - 1 in errors_by_line or line + 1 in errors_by_line:
+            yield error
 
 
 def _can_have_steps(element: Any) -> bool:

@@ -2,12 +2,17 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Collection, Mapping, Sequence
+from functools import cached_property
+from itertools import chain
 from typing import Any
 
 from holdfast.profiles import Profile
 from holdfast.runner.reading.spelling import spelling_variants
+from holdfast.runner.wording.names import profile_phrases
 from holdfast.runner.wording.reading import Reading
+from holdfast.runner.wording.sentences import ONLY_SUGGESTED, SentenceGrammar
+from holdfast.runner.wording.tokens import tokenize
 from holdfast.runner.wording.words import rewordings
 
 
@@ -22,31 +27,42 @@ class Translator:
             self.names.update(profile.entries, profile.stores, profile.web)
         self._cache: dict[tuple[str, str, bool], list[Reading]] = {}
 
+    @cached_property
+    def grammar(self) -> SentenceGrammar:
+        """The grammar of whole sentences, with the names in the profiles."""
+        return SentenceGrammar(profile_phrases(self.profiles))
+
     def readings(self, step_type: str, text: str, *, shipped: bool = False) -> list[Reading]:
         """Return the meanings of a step: none if it is undefined, and several if it is ambiguous.
 
-        The words of a `shipped` feature mean the same whatever names the profile uses.
+        A `shipped` feature must mean the same for every profile, so only its single words are replaced.
         """
         key = (step_type, text, shipped)
         if key not in self._cache:
-            self._cache[key] = self._replace_words(step_type, text, shipped=shipped)
+            self._cache[key] = self._replace_words(step_type, text) if shipped else self._read(step_type, text)
         return self._cache[key]
 
-    def _replace_words(self, step_type: str, text: str, *, shipped: bool) -> list[Reading]:
-        """Return the reading that needs the fewest words replaced, if there is one."""
+    def _read(self, step_type: str, text: str) -> list[Reading]:
+        """Return the meanings of a team's step, as a whole sentence or else word by word."""
+        meanings = self.grammar.meanings(step_type, tokenize(text))
+        meanings = [meaning for meaning in meanings if ONLY_SUGGESTED not in meaning]
+        readings: list[Reading] = []
+        for meaning in meanings:
+            readings += self._replace_words(step_type, meaning)
+        if len(meanings) > 1:
+            # Even if only one of the meanings can run, the author may have meant another.
+            return readings if len(readings) > 1 else []
+        if readings:
+            return readings
         for spelling in dict.fromkeys(spelling_variants(text)):
-            for texts in rewordings(spelling, () if shipped else self.names):
-                for reading in self.match(step_type, texts):
-                    if reading.is_supported():
-                        return [reading]
+            if readings := self._replace_words(step_type, spelling, self.names):
+                return readings
         return []
 
-    def match(self, step_type: str, texts: Iterable[str]) -> list[Reading]:
-        """Return a reading for each of these texts that a definition matches as it stands."""
-        readings = []
-        for text in texts:
+    def _replace_words(self, step_type: str, text: str, names: Collection[str] = ()) -> list[Reading]:
+        """Return the reading that can run with the fewest words replaced, if there is one. These names are kept."""
+        for rewording in chain([text], chain.from_iterable(rewordings(text, names))):
             for definition in self.definitions[step_type]:
-                if definition.match(text):
-                    readings.append(Reading(definition, text))
-                    break
-        return readings
+                if definition.match(rewording) and (reading := Reading(definition, rewording)).is_supported():
+                    return [reading]
+        return []

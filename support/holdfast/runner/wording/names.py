@@ -1,0 +1,86 @@
+"""The phrases that depend on the profile: what a step may call its websites, workloads and stores."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator, Sequence
+from dataclasses import dataclass, field
+
+from holdfast.profiles import Profile
+from holdfast.profiles.stores import member_of
+from holdfast.runner.wording.table import read_table
+from holdfast.runner.wording.tokens import Tokens, tokenize
+
+_WEBSITE = "website"
+
+
+@dataclass(slots=True)
+class ProfilePhrase:
+    """The wordings of a phrase, each with its meaning. `implied` is what a step may mean if it leaves it out."""
+
+    wordings: list[tuple[Tokens, str]] = field(default_factory=list)
+    implied: list[str] = field(default_factory=list)
+
+    def add(self, meaning: str, wordings: Iterable[str], *, implied: bool = False) -> None:
+        """Add wordings that all have one meaning."""
+        self.wordings.extend((tokens, meaning) for tokens in map(tokenize, wordings) if tokens)
+        if implied and meaning not in self.implied:
+            self.implied.append(meaning)
+
+
+def profile_phrases(profiles: Sequence[Profile]) -> dict[str, ProfilePhrase]:
+    """Return the phrases for the names in these profiles, by the name that the table of synonyms uses for them."""
+    phrases = {name: ProfilePhrase() for name in (_WEBSITE, "service", "workload", "store", "server")}
+    entries: set[str] = set()
+    sites: set[str] = set()
+    for profile in profiles:
+        entries.update(profile.entries, profile.stores)
+        sites.update(profile.web)
+    website_words = [_WEBSITE, *_general_words(_WEBSITE, entries | sites)]
+    phrases[_WEBSITE].add(_WEBSITE, website_words, implied=True)
+    phrases["service"].add(_WEBSITE, website_words)
+    for profile in profiles:
+        for name in profile.workloads:
+            phrases["workload"].add(name, _name_wordings(name), implied=True)
+        if len(sites) == 1:  # otherwise "the website" may be another than the one that the author names
+            for name, site in profile.web.items():
+                phrases["service"].add(_WEBSITE, _name_wordings(name, website_words))
+                if name not in entries:
+                    phrases[_WEBSITE].add(_WEBSITE, _name_wordings(name, website_words))
+                if len(site.workloads) == 1:
+                    phrases["service"].add(_WEBSITE, _name_wordings(site.workloads[0], website_words))
+    for noun, name, wordings in _store_wordings(profiles, entries | sites):
+        suffix = f' "{name}"' if name else ""
+        with_cluster = [*wordings, *(f"{wording} cluster" for wording in wordings)]
+        phrases["store"].add(noun + suffix, with_cluster, implied=not name)
+        phrases["server"].add(member_of(noun) + suffix, with_cluster, implied=not name)
+    return phrases
+
+
+def _store_wordings(profiles: Sequence[Profile], taken: set[str]) -> Iterator[tuple[str, str, list[str]]]:
+    """Yield a store's noun, its name if the noun alone does not identify it, and what a step may call it."""
+    stores_by_noun: dict[str, dict[tuple[str, str], None]] = {}  # ordered sets of a name and its technology
+    for profile in profiles:
+        for name, store in profile.stores.items():
+            stores_by_noun.setdefault(store.noun, {})[name, profile.kind_of(name)] = None
+    for noun, stores in stores_by_noun.items():
+        yield noun, "", _general_words(noun, taken)
+        nouns = _general_words(noun, set())
+        for name, technology in stores:
+            wordings = _name_wordings(name, [*nouns, member_of(noun), *_general_words(technology, set())])
+            for product in _general_words(technology, taken):
+                wordings += [product, *(f"{product} {word}" for word in nouns)]
+            yield noun, "" if len(stores) == 1 or name == noun else name, wordings
+
+
+def _general_words(key: str, taken: set[str]) -> list[str]:
+    """Return the table's words for a noun or a technology, except those that a profile has taken as names."""
+    taken = {name.lower() for name in taken}
+    return [word for word in read_table("synonyms")["names"].get(key, [key]) if word not in taken]
+
+
+def _name_wordings(name: str, nouns: Iterable[str] = ()) -> list[str]:
+    """Return the ways to write a name: alone, in quotes, and before or after one of these nouns."""
+    wordings = [name, f'"{name}"']
+    for noun in nouns:
+        wordings += [f"{name} {noun}", f'"{name}" {noun}', f"{noun} {name}", f'{noun} "{name}"']
+    return wordings

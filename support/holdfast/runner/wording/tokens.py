@@ -1,0 +1,54 @@
+"""Splits a step into words, in the plain forms that the table of synonyms is written in."""
+
+from __future__ import annotations
+
+import re
+from functools import cache
+
+from holdfast.runner.reading.spelling import normalize_units, spelling_variants
+from holdfast.runner.wording.table import read_table
+
+Tokens = tuple[str, ...]
+
+_TOKEN = re.compile(r""""[^"]*"|'s\b|[<>]=?|(?:[\w.-]|(?<=\d),(?=\d))+|\S""")
+_WORD_BEFORE_UNIT = re.compile(r"(?<!\S)[a-z]+(?= (?:(?:millisecond|second|minute|hour)s?|percent)\b)")
+
+
+def tokenize(text: str) -> Tokens:
+    """Return a step's words: "Users shouldn't wait 2s" has users, not, wait, 2 and seconds. A quote is one word."""
+    pieces = re.split(r'("[^"]*")', spelling_variants(text)[-1])
+    pieces[::2] = map(_spell_out, pieces[::2])
+    remaining = tuple(_TOKEN.findall("".join(pieces)))
+    tokens: list[str] = []
+    while remaining:
+        written = plain = remaining[:1]
+        for form, plain_form in _forms():
+            if remaining[: len(form)] == form:
+                written, plain = form, plain_form
+                break
+        tokens += plain
+        remaining = remaining[len(written) :]
+    return tuple(tokens)
+
+
+@cache
+def stem(word: str) -> str:
+    """Return what the regular forms of a word have in common: "stops", "stopped" and "stop" all give "stop"."""
+    word = re.sub(r"(?<=\w\w)(?:ing|(?<!e)ed|es|(?<!s)s|e)$", "", word)
+    return re.sub(r"(.)\1$", r"\1", word)
+
+
+def _spell_out(text: str) -> str:
+    """Write "n't" as a word of its own, and the number before a unit in digits."""
+    numbers = read_table("synonyms")["numbers"]
+    text = text.replace("won't", "will not").replace("can't", "cannot").replace("n't", " not")
+    return normalize_units(_WORD_BEFORE_UNIT.sub(lambda match: numbers.get(match[0], match[0]), text))
+
+
+@cache
+def _forms() -> list[tuple[Tokens, Tokens]]:
+    """Return each form with its plain form, such as "has been" with "is". The longest come first."""
+    pairs: list[tuple[Tokens, Tokens]] = []
+    for plain, forms in read_table("synonyms")["forms"].items():
+        pairs.extend((tuple(form.split()), tuple(plain.split())) for form in forms)
+    return sorted(pairs, key=lambda pair: -len(pair[0]))
