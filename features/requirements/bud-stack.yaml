@@ -7,7 +7,7 @@
 #   operator    a member of staff who administers the platform
 #   deployment  one running model that customers can query; the API calls it an endpoint
 #   question    an inference request
-#   workflow    a task with several steps, such as deploying a model; the features call it "the work"
+#   workflow    a task with several steps, such as deploying a model
 #
 # Keys:
 #   source    the section of the product owner's document; `beyond` = not in it, but users would expect it
@@ -266,7 +266,7 @@ requirements:
   harm: none
 - id: BS-265
   capability: Deploying models
-  title: Invalid names, settings or cluster credentials are rejected before any work starts.
+  title: Invalid names, settings or cluster credentials are rejected before a workflow starts.
   source: "document, Creating Test Data; Directory Structure (data/kubeconfigs)"
   priority: P1
   evidence:
@@ -362,7 +362,7 @@ requirements:
 # ------------------------------------------------------------------ Services working together
 - id: BS-341
   capability: Services working together
-  title: Deploying a model or adding a cluster starts only once, even if the operator presses the button twice.
+  title: Deploying a model or adding a cluster starts only once, even if the operator submits the form twice.
   source: "document, Integration Tests (test_budapp_budcluster.py)"
   priority: P1
   evidence:
@@ -429,7 +429,7 @@ requirements:
     - inference and profile requests run 20 times a second while a gateway pod, then an application pod, is shut down
       and then killed
     - a long in-flight response completes before its pod exits; downtime is measured as a lower and an upper bound
-  limit: shut down 0 failed; crashed 5 s; all instances are back within 30 s
+  limit: shut down 0 failed; crashed 5 s; all pods are back within 30 s
   refusal: too few requests before, during or after the fault make the result inconclusive
   harm: disruptive
 - id: BS-404
@@ -479,7 +479,7 @@ requirements:
     - the cache is down for 20 s, under 20 inference requests a second and a log-in every two seconds; afterwards each
       request is recorded once
     - after the cache is flushed, every API key and model works again without manual intervention
-  limit: 0 failed while it is away; 15 s after it came back empty
+  limit: 0 failed while it is down; 15 s after it came back empty
   refusal: ended sessions, revoked keys and unknown keys never grant access
   harm: disruptive
 

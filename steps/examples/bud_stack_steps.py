@@ -10,7 +10,7 @@ from hamcrest import less_than_or_equal_to
 
 from holdfast import Context, Duration, expect, given, then, when
 from holdfast.plugin.checks import HttpResponses
-from holdfast_examples.bud_stack.binding import checks, customers, health
+from holdfast_examples.bud_stack.binding import checks, customers, health, sidecars
 from holdfast_examples.bud_stack.binding.accounts import passwords, rate_limits, secrecy, sessions, signing_up
 from holdfast_examples.bud_stack.binding.checks import has_no_problems
 from holdfast_examples.bud_stack.binding.platform import Platform, platform_of
@@ -29,6 +29,7 @@ from holdfast_examples.bud_stack.binding.work import (
 from holdfast_examples.bud_stack.binding.work.operating import PlatformAction
 from holdfast_examples.common.binding import shared_faults
 from holdfast_examples.common.binding.capabilities import require_capabilities
+from holdfast_examples.common.binding.inspections import assert_no_differences
 from holdfast_examples.common.binding.rejections import is_rejected_because
 
 
@@ -49,7 +50,7 @@ def customer_keeps_asking(context: Context) -> None:
 @when("a stranger {does:OfStranger}")
 @when("the operator {does:OfOperator}")
 def person_acts(context: Context, does: PlatformAction) -> None:
-    """Perform the named user action and keep its result. If it starts a workflow, later steps call it "the work"."""
+    """Perform the named user action and keep its result. Later steps check the workflow that it may start."""
     does(platform_of(context.world))
 
 
@@ -108,7 +109,10 @@ def only_customer_gets_mail(context: Context) -> None:
     )
 
 
-@then("access and session end at the agreed times, give or take {slack:Duration}")
+@then(
+    "access token and session expire at the times that the profile lists, plus or minus {slack:Duration}",
+    formerly="access and session end at the agreed times, give or take {slack:Duration}",
+)
 def sessions_end_in_time(context: Context, slack: Duration) -> None:
     """Login tokens work until `slack` before expiry and fail `slack` after it. "Remember me" sessions stay valid."""
     problems = sessions.check_lifetimes(
@@ -121,7 +125,10 @@ def sessions_end_in_time(context: Context, slack: Duration) -> None:
     )
 
 
-@then("the last attempt is refused, with a time to come back")
+@then(
+    "the last attempt is refused, and the answer gives the waiting time",
+    formerly="the last attempt is refused, with a time to come back",
+)
 def last_attempt_is_refused(context: Context) -> None:
     """The rate limiter allows the agreed number of attempts, then rejects the next and says when to retry."""
     expect(
@@ -138,7 +145,9 @@ def no_secret_is_kept(context: Context) -> None:
     expect(search_result, secrecy.has_no_leaks(), "A secret is exposed in messages, stored data or responses")
 
 
-@then("every good question is answered by the right model")
+@then(
+    "every valid question is answered by the right model", formerly="every good question is answered by the right model"
+)
 def questions_are_answered(context: Context) -> None:
     """Each valid inference request was served by the AI model it addressed. Unused models get a test request first."""
     questions = inference_requests.collect_valid_inferences(platform_of(context.world))
@@ -155,7 +164,7 @@ def usage_is_complete(context: Context, limit: Duration) -> None:
     usage.assert_recorded(context.world, limit)
 
 
-@then("the totals are the sums of the single records")
+@then("the usage totals are the sums of the single records", formerly="the totals are the sums of the single records")
 def totals_are_right(context: Context) -> None:
     """The totals for request count, success rate and length match the individual usage records."""
     problems = usage.check_totals(platform_of(context.world))
@@ -167,8 +176,11 @@ def totals_are_right(context: Context) -> None:
 
 
 @then(
-    "the model for more users has more instances, and answers at least {share:Percent} more questions",
-    formerly="the one for more users has more instances, and answers at least {share:Percent} more questions",
+    "the model for more users has more pods, and answers at least {share:Percent} more questions",
+    formerly=[
+        "the model for more users has more instances, and answers at least {share:Percent} more questions",
+        "the one for more users has more instances, and answers at least {share:Percent} more questions",
+    ],
 )
 def more_users_get_more(context: Context, share: Decimal) -> None:
     """Load each model to its capacity in turn. The larger deployment must have this much more throughput."""
@@ -190,8 +202,11 @@ def invalid_credentials_stay_rejected(context: Context) -> None:
 
 
 @then(
-    "every customer who was not served was told within {limit:Duration} that the database is away",
-    formerly="whoever was not served was told within {limit:Duration} that the database is away",
+    "every customer who was not served was told within {limit:Duration} that the database is down",
+    formerly=[
+        "every customer who was not served was told within {limit:Duration} that the database is away",
+        "whoever was not served was told within {limit:Duration} that the database is away",
+    ],
 )
 def unserved_were_told(context: Context, limit: Duration) -> None:
     """Each failed request got a timely error saying that the database is down, or that the outcome is unknown."""
@@ -202,6 +217,24 @@ def unserved_were_told(context: Context, limit: Duration) -> None:
         customers.got_clear_database_errors(limit),
         "Requests that failed during the database outage did not get a clear error in time",
     )
+
+
+@when("the operator stores a value through one sidecar, and checks every sidecar")
+def operator_checks_sidecars(context: Context) -> None:
+    """Store a test value through one Dapr sidecar, and query all of them for it, their health and their metadata."""
+    context.world.things.put(sidecars.inspect_sidecars(context.world))
+
+
+@then("the sidecars are healthy, share the value, and have the components and topics that the profile lists")
+def sidecars_work(context: Context) -> None:
+    """Each Dapr sidecar is healthy and can read the test value. Components and topics are those of `own.dapr`."""
+    assert_no_differences(context.world.things.get(sidecars.Sidecars))
+
+
+@when("the operator runs the health check of the platform")
+def operator_checks_health(context: Context) -> None:
+    """Run a real operation on each component, and keep the report."""
+    context.world.things.put(health.check_health(context.world))
 
 
 @then(
@@ -266,7 +299,7 @@ def services_are_at_rest(context: Context) -> None:
     disruptions.prepare_fault(context.world)
 
 
-@when("the work has come as far as {reached:Milestone}")
+@when("the workflow reaches {reached:Milestone}", formerly="the work has come as far as {reached:Milestone}")
 def work_has_come_far(context: Context, reached: Callable[[WorkflowState], bool]) -> None:
     """Poll the workflow's progress until it reaches this milestone."""
     progress.await_milestone(context.world, reached)
@@ -278,13 +311,17 @@ def application_gets_messages(context: Context, deliver: PlatformAction) -> None
     deliver(platform_of(context.world))
 
 
-@when("the operator asks which clusters are fit for {wish:Wish}")
+@when(
+    "the operator asks which clusters are suitable for {wish:Wish}",
+    formerly="the operator asks which clusters are fit for {wish:Wish}",
+)
 def operator_asks_for_clusters(context: Context, wish: suggestions.Requirements) -> None:
     """Request the cluster recommendations that an operator sees before choosing a cluster."""
     context.world.things.put(suggestions.request_suggestions(platform_of(context.world), wish))
 
 
-@then("the work is completed within {limit:Duration}")
+@then("every workflow is completed within {limit:Duration}")
+@then("the workflow is completed within {limit:Duration}", formerly="the work is completed within {limit:Duration}")
 def work_is_completed(context: Context, limit: Duration) -> None:
     """The platform reports the workflow as completed in time, counted from when it was submitted."""
     progress.assert_completed(context.world, limit)
@@ -297,8 +334,11 @@ def operator_is_told(context: Context, limit: Duration, cause: progress.Expected
 
 
 @then(
-    "the steps of the work were reported in order, and the progress never went back",
-    formerly="its steps were reported in order, and nothing went back",
+    "the steps of the workflow were reported in order, and the progress never went back",
+    formerly=[
+        "the steps of the work were reported in order, and the progress never went back",
+        "its steps were reported in order, and nothing went back",
+    ],
 )
 def steps_were_in_order(context: Context) -> None:
     """At every poll, the workflow's progress only moved forward and its remaining time never grew."""
@@ -338,14 +378,17 @@ def created_resource_exists_once(context: Context) -> None:
 
 @then("nothing of the failed model is left after {limit:Duration}")
 @then("nothing of the new cluster is left after {limit:Duration}")
-@then("nothing of the cancelled work is left after {limit:Duration}")
+@then(
+    "nothing of the cancelled workflow is left after {limit:Duration}",
+    formerly="nothing of the cancelled work is left after {limit:Duration}",
+)
 @then("nothing of the model is left after {limit:Duration}", formerly="nothing of it is left after {limit:Duration}")
 def nothing_of_it_is_left(context: Context, limit: Duration) -> None:
     """No row, Kubernetes object, route or name remains. Time counts from the submission or the cancellation."""
     verification.assert_nothing_left(context.world, limit)
 
 
-@then("the work was started exactly once")
+@then("the workflow was started exactly once", formerly="the work was started exactly once")
 def work_was_started_once(context: Context) -> None:
     """The cluster service has exactly one workflow for the request, and has run each of its steps once."""
     verification.assert_started_once(context.world)
@@ -368,7 +411,10 @@ def right_clusters_are_suggested(context: Context, limit: Duration) -> None:
     )
 
 
-@then("the work goes on within {limit:Duration}, and no finished step is repeated")
+@then(
+    "the workflow continues within {limit:Duration}, and no finished step is repeated",
+    formerly="the work goes on within {limit:Duration}, and no finished step is repeated",
+)
 def work_goes_on(context: Context, limit: Duration) -> None:
     """The log of the pod that took over shows that it resumed, and repeated no finished step of any workflow."""
     disruptions.assert_resumed(context.world, limit)
@@ -389,19 +435,28 @@ def form_is_not_lost(context: Context) -> None:
     )
 
 
-@then("the operator can go on within {limit:Duration} after the failure has ended")
+@then(
+    "the operator can continue within {limit:Duration} after the failure has ended",
+    formerly="the operator can go on within {limit:Duration} after the failure has ended",
+)
 def operator_can_go_on(context: Context, limit: Duration) -> None:
     """After the fault, the operator's request is accepted in time and its workflow completes."""
     disruptions.assert_retry_succeeds(context.world, limit)
 
 
-@then("every step is reported within {limit:Duration} after the failure has ended")
+@then(
+    "every step of the workflow is reported within {limit:Duration} after the failure has ended",
+    formerly="every step is reported within {limit:Duration} after the failure has ended",
+)
 def every_step_is_reported(context: Context, limit: Duration) -> None:
     """The application has received the start and end of each workflow step, and shows the workflow as completed."""
     messages.assert_all_arrived(context.world, limit)
 
 
-@then("both messages are set aside within {limit:Duration}", formerly="both are set aside within {limit:Duration}")
+@then(
+    "both messages are moved to the dead-letter queue within {limit:Duration}",
+    formerly=["both messages are set aside within {limit:Duration}", "both are set aside within {limit:Duration}"],
+)
 def messages_are_set_aside(context: Context, limit: Duration) -> None:
     """The unreadable messages are in the dead-letter topic."""
     messages.assert_dead_lettered(context.world, limit)

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable
 
 from holdfast import Context, Duration, World, then, when
+from holdfast_examples.common.binding.inspections import assert_no_differences
 from holdfast_examples.common.binding.rejections import InvalidRequests
 from holdfast_examples.persys_cloud.binding.access import certificates, decoys, github, rejected_requests, signatures
 from holdfast_examples.persys_cloud.binding.cloud import cloud_of
@@ -20,6 +21,18 @@ def caller_sends(context: Context, message: Callable[[World], InvalidRequests]) 
 def person_signs_in(context: Context) -> None:
     """Follow the GitHub OAuth flow, from the gateway's sign-in link until the platform issues a token."""
     context.world.things.put(github.sign_in(cloud_of(context.world)))
+
+
+@when("a client checks the certificate of every gateway and scheduler")
+def client_checks_certificates(context: Context) -> None:
+    """Connect to each pod three times, expecting the gateway's name, the scheduler's name and an unknown one."""
+    context.world.things.put(certificates.check_server_certificates(context.world))
+
+
+@then("each certificate is valid for its owner's name, and for no other name")
+def certificates_have_own_names(context: Context) -> None:
+    """Each pod's certificate was accepted for its own host name, and rejected for the two others."""
+    assert_no_differences(context.world.things.get(certificates.CertificateChecks))
 
 
 @then("a correct request of the same kind is accepted", formerly="the correct request beside it is accepted")
@@ -58,13 +71,16 @@ def repositories_are_listed(context: Context) -> None:
     github.assert_repositories_match(context.world)
 
 
-@then("GitHub was asked once for each step")
+@then("GitHub was called once for each step of the sign-in", formerly="GitHub was asked once for each step")
 def github_was_asked_once(context: Context) -> None:
     """GitHub received one authorisation request, one token exchange and one user lookup."""
     github.assert_github_called_once(context.world)
 
 
-@then("no answer holds a secret of the platform or of GitHub")
+@then(
+    "no answer contains a secret of the platform or of GitHub",
+    formerly="no answer holds a secret of the platform or of GitHub",
+)
 def answers_hold_no_secret(context: Context) -> None:
     """No secret appears, in any encoding, in the scenario's responses or on the status pages."""
     github.assert_no_secret_in_responses(context.world)

@@ -5,6 +5,7 @@ from __future__ import annotations
 from decimal import Decimal
 
 from holdfast import Context, Duration, given, then, when
+from holdfast_examples.common.binding.inspections import assert_no_differences
 from holdfast_examples.persys_cloud.binding.operating import (
     component_health,
     leader_election,
@@ -56,6 +57,30 @@ def customers_ask_every_page(context: Context, number: int) -> None:
 def workloads_come_and_go(context: Context, number: int) -> None:
     """After a warm-up, run and remove workloads 25 at a time, while measuring the platform's resource usage."""
     context.world.things.put(leaks.run_leak_test(context.world, number))
+
+
+@when("the operator sends test requests to every part of the cloud")
+def operator_probes_components(context: Context) -> None:
+    """Call the health check of every pod, and send real requests to the gateways, schedulers, database and DNS."""
+    context.world.things.put(component_health.probe_components(context.world))
+
+
+@when("the operator asks the gateway for the list of servers")
+def operator_lists_servers(context: Context) -> None:
+    """Read the platform's server list, and the real settings and DNS address of each agent."""
+    context.world.things.put(servers.read_server_listing(context.world))
+
+
+@then("no part of the cloud has a deliberate defect switched on")
+def no_sabotage_is_active(context: Context) -> None:
+    """No component's metrics report an active sabotage. Only the example has sabotages."""
+    assert_no_differences(context.world.things.get(component_health.ComponentResponses))
+
+
+@then("each server is listed once as active, with its real address, processors, memory and labels")
+def servers_are_listed(context: Context) -> None:
+    """The list matches each agent's settings and DNS address, has recent heartbeats, and no other active server."""
+    assert_no_differences(context.world.things.get(servers.ServerListing))
 
 
 @then("only {who:Unable} is not ready, and it names what is missing")
@@ -172,7 +197,10 @@ def accepted_orders_run(context: Context, limit: Duration) -> None:
     order_consistency.assert_running_after_fault(context.world, limit)
 
 
-@then("no order is lost, doubled, or carried out although it was refused")
+@then(
+    "no order is lost, duplicated, or carried out although it was refused",
+    formerly="no order is lost, doubled, or carried out although it was refused",
+)
 def orders_match_responses(context: Context) -> None:
     """The database records and the containers match the responses that customers got to their orders."""
     order_consistency.assert_orders_match_responses(context.world)
@@ -192,7 +220,10 @@ def orders_were_refused(context: Context) -> None:
     order_consistency.assert_rejected_with_reason(context.world)
 
 
-@then("more than {share:Percent} of each kind run within {limit:Duration}")
+@then(
+    "more than {share:Percent} of the workloads of each kind run within {limit:Duration}",
+    formerly="more than {share:Percent} of each kind run within {limit:Duration}",
+)
 def most_of_each_kind_run(context: Context, share: Decimal, limit: Duration) -> None:
     """More than this share of each kind of workload runs and responds within the limit after the last order."""
     performance.assert_share_running(context.world, float(share), limit)

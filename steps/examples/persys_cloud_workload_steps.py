@@ -199,7 +199,10 @@ def repairs_are_counted(context: Context) -> None:
     container_repairs.assert_repairs_counted(context.world)
 
 
-@then("for {span:Duration} the other workloads are left alone")
+@then(
+    "for {span:Duration} the other workloads are not disturbed",
+    formerly="for {span:Duration} the other workloads are left alone",
+)
 def others_are_left_alone(context: Context, span: Duration) -> None:
     """The platform does not repair, replace or disrupt unaffected workloads, or containers that it did not start."""
     bystanders.assert_undisturbed(context.world, span)

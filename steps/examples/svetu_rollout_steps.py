@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from holdfast import Context, Duration, expect, given, then, when
+from holdfast_examples.common.binding.inspections import assert_no_differences
 from holdfast_examples.svetu.binding import rollout
 
 
@@ -14,7 +15,8 @@ def roll_out_is_set(context: Context, stage: tuple[str, str]) -> None:
 
 
 @given(
-    "the monolith is set to leave a failing listings service alone for {pause:Duration}",
+    "the circuit breaker of the monolith is set to stay open for {pause:Duration}",
+    formerly="the monolith is set to leave a failing listings service alone for {pause:Duration}",
     hits=rollout.SETTINGS_CHANGE_HITS,
 )
 def pause_is_set(context: Context, pause: Duration) -> None:
@@ -32,6 +34,12 @@ def customers_come_after_changes(context: Context, number: int, people: str) -> 
     context.world.things.put(rollout.apply_rollout_changes(context.world, people, number, context.table))
 
 
+@then("every pod of the monolith uses the roll-out settings that the operator chose")
+def chosen_settings_are_used(context: Context) -> None:
+    """Each pod reports the configured feature flag, percentage and number of invited customers."""
+    assert_no_differences(rollout.inspect_rollout_settings(context.world))
+
+
 @then("the monolith serves everybody each time")
 def monolith_serves_everybody(context: Context) -> None:
     """The listings service has received no request and served no customer."""
@@ -42,7 +50,10 @@ def monolith_serves_everybody(context: Context) -> None:
     )
 
 
-@then("the log of the monolith names each mistyped share", formerly="its log names each mistyped share")
+@then(
+    "the log of the monolith names each mistyped percentage",
+    formerly=["the log of the monolith names each mistyped share", "its log names each mistyped share"],
+)
 def log_names_mistaken_shares(context: Context) -> None:
     """The monolith has logged each invalid rollout percentage, so that the operator can correct it."""
     expect(
@@ -53,8 +64,11 @@ def log_names_mistaken_shares(context: Context) -> None:
 
 
 @then(
-    "the announced share of customers is served by the listings service each time",
-    formerly="the announced share of them is moved each time",
+    "the listings service serves the chosen percentage of customers each time",
+    formerly=[
+        "the announced share of customers is served by the listings service each time",
+        "the announced share of them is moved each time",
+    ],
 )
 def announced_share_is_moved(context: Context) -> None:
     """The listings service serves about the set share of customers (exactly at 0% and 100%), and no shop listings."""
@@ -66,7 +80,10 @@ def announced_share_is_moved(context: Context) -> None:
     )
 
 
-@then("no customer goes back and forth between the two sides")
+@then(
+    "no customer goes back and forth between monolith and listings service",
+    formerly="no customer goes back and forth between the two sides",
+)
 def moved_customers_stay(context: Context) -> None:
     """A customer's requests always go to the same backend, until a higher percentage moves that customer."""
     matcher = rollout.have_sticky_routing()

@@ -4,6 +4,8 @@ from __future__ import annotations
 
 from holdfast import Context, Duration, expect, then, when
 from holdfast.plugin.traffic import Incident
+from holdfast_examples.common.binding import stores
+from holdfast_examples.common.binding.inspections import assert_no_differences
 from holdfast_examples.svetu.binding import (
     access_checks,
     breaker,
@@ -51,22 +53,44 @@ def seller_publishes_offers(context: Context) -> None:
 
 
 @then(
-    "both sides find these listings by word, category and price within {limit:Duration}",
-    formerly="both sides find them by word, category and price within {limit:Duration}",
+    "monolith and listings service find these listings by word, category and price within {limit:Duration}",
+    formerly=[
+        "both sides find these listings by word, category and price within {limit:Duration}",
+        "both sides find them by word, category and price within {limit:Duration}",
+    ],
 )
 def both_sides_find_them(context: Context, limit: Duration) -> None:
     """In both the monolith and the listings service, each search returns exactly the matching listings."""
     searches.assert_searches_correct(context.world, limit)
 
 
-@then("all checks pass within {limit:Duration}")
+@when("the operator runs the nine readiness checks of the marketplace")
+def operator_checks_marketplace(context: Context) -> None:
+    """Run all smoke checks, and keep their results and durations."""
+    context.world.things.put(readiness.run_smoke_checks(context.world))
+
+
+@when("the operator checks the health of the listings service")
+def operator_checks_listings_service(context: Context) -> None:
+    """Run the health check of each pod of the listings service, and make a first call to it."""
+    context.world.things.put(readiness.run_smoke_checks(context.world, readiness.HEALTH_CHECKS))
+
+
+@then("the listings service passes every check within {limit:Duration}")
+@then("the marketplace passes every check within {limit:Duration}", formerly="all checks pass within {limit:Duration}")
 def checks_pass(context: Context, limit: Duration) -> None:
-    """All of the marketplace's smoke checks pass. The limit applies to their total duration."""
+    """All smoke checks that were run have passed. The limit applies to their total duration."""
     expect(
         context.world.things.get(readiness.SmokeCheckResults),
         readiness.pass_within(limit),
         "The marketplace's smoke checks failed or took too long",
     )
+
+
+@then("every picture and attribute belongs to a listing, in the tables that the profile lists")
+def no_row_is_orphaned(context: Context) -> None:
+    """The databases have the profile's tables and foreign keys, and no row lacks its parent row."""
+    assert_no_differences(stores.inspect_tables(context.world.installation))
 
 
 @then("the search index has answered")
@@ -141,13 +165,19 @@ def everybody_gets_the_right_listing(context: Context) -> None:
     )
 
 
-@then("the log tells who answered each request, and why")
+@then(
+    "the log shows which program answered each request, and why",
+    formerly="the log tells who answered each request, and why",
+)
 def logs_say_who_answered(context: Context) -> None:
     """For each request, the log names the backend that really served it and the routing rule that applied."""
     routing_logs.assert_routing_logged(context.world)
 
 
-@then("the listings service knows the customer by the customer's own sign-in")
+@then(
+    "the listings service has received the customer's own sign-in",
+    formerly="the listings service knows the customer by the customer's own sign-in",
+)
 def sign_in_arrives(context: Context) -> None:
     """The monolith forwards the customer's credentials to the listings service unchanged."""
     access_checks.assert_tokens_forwarded(context.world)

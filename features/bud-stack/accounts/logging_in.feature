@@ -1,6 +1,6 @@
 Feature: Logging in
 
-  A customer who logs in gets a session: access for a short time, and a code that renews the access.
+  A customer who logs in gets a session: a short-lived access token, and a refresh token that renews it.
   A session opens the customer's models and bills, so it must work for no stranger, and must end on time.
 
   Background:
@@ -16,7 +16,7 @@ Feature: Logging in
         | an unknown address                                 |
         | a deleted account                                  |
         | a customer's account at the administrators' log-in |
-      Then each of these requests is refused because the address or the password is wrong
+      Then each of these requests is refused because the email address or the password is wrong
       And every attempt gets the same answer
       But the customer can log in within 1 second
 
@@ -35,20 +35,20 @@ Feature: Logging in
       But the same request is accepted with a genuine session
 
   Rule: Customers stay logged in for the promised time, and no longer
-
+    The shipped profile lists 1 minute for an access token, 3 for a session, and 30 for a remembered session.
     @BS-124 @slow
-    Scenario: Access and session last as long as was announced
+    Scenario: Access token and session expire on time
       When the customer logs in twice, and asks once to be remembered
-      Then access and session end at the agreed times, give or take 2 seconds
+      Then access token and session expire at the times that the profile lists, plus or minus 2 seconds
 
     @BS-124
-    Scenario: A renewal code works only once
-      When the customer renews the session ten times with one code at the same moment
+    Scenario: A refresh token works only once
+      When the customer uses one refresh token ten times at the same moment
       Then exactly one of these requests succeeds
 
     @BS-124
-    Scenario: A false renewal code renews nothing
-      When a stranger sends a false renewal code once for each of these mistakes:
+    Scenario: A false refresh token renews nothing
+      When a stranger sends a false refresh token once for each of these mistakes:
         | mistake            |
         | nothing at all     |
         | random text        |
@@ -57,49 +57,51 @@ Feature: Logging in
       But the same request is accepted with a genuine session
 
     @BS-126 @critical
-    Scenario Outline: A session ends everywhere when the customer <leaves>
+    Scenario Outline: A session ends everywhere when the customer <ends the session>
       The request is for the customer's profile. The old session is tried again at the end,
       because a new log-in must not bring it back.
 
-      When the customer <leaves>
+      When the customer <ends the session>
       Then the old session is refused everywhere within 1 second because nobody is logged in
       But the same request is accepted in another session
       And the old session is refused everywhere within 1 second because nobody is logged in
 
       Examples: Ways to log out
-        | leaves                                     |
-        | logs out                                   |
-        | logs out with nothing but the renewal code |
+        | ends the session                     |
+        | logs out                             |
+        | logs out with only the refresh token |
 
     @BS-126
     Scenario: A session ends everywhere when its account is deleted
       When the operator deletes the account of the customer
       Then the old session is refused everywhere within 1 second because nobody is logged in
 
-  Rule: Whoever guesses is slowed down, and other customers notice nothing
-
+  Rule: Repeated attempts are slowed down, and other customers notice nothing
+    The shipped profile allows 10 log-ins or 20 renewals in 10 seconds, and 3 sign-ups in 20 seconds.
     @BS-141
-    Scenario Outline: Whoever <tries> too often from one address must come back later
-      When a stranger <tries> once more than the limit allows from one network address
-      Then the last attempt is refused, with a time to come back
+    Scenario Outline: A stranger who <repeats an action> too often from one network address must try again later
+      When a stranger <repeats an action> once more than the limit allows from one network address
+      Then the last attempt is refused, and the answer gives the waiting time
       But the same request is accepted from other customers
-      And the same request is accepted after the agreed time
+      And the same request is accepted after the waiting time
 
       Examples: What is counted
-        | tries            |
-        | logs in          |
-        | signs up         |
-        | renews a session |
+        | repeats an action |
+        | logs in           |
+        | signs up          |
+        | renews a session  |
 
     @BS-141
-    Scenario: A forged sender address gives no further attempts
+    Scenario: A forged network address gives no further attempts
       When a stranger logs in once more than the limit allows, with a forged network address each time
-      Then the last attempt is refused, with a time to come back
+      Then the last attempt is refused, and the answer gives the waiting time
 
     @BS-141
     Scenario: An account is locked for a while after five wrong passwords
+      The shipped profile lists a waiting time of 8 seconds.
+
       When a stranger tries a wrong password from five network addresses, and then the right password
-      Then each of these requests is refused because the address or the password is wrong
+      Then each of these requests is refused because the email address or the password is wrong
       And every attempt gets the same answer
       But the same request is accepted from other customers
-      And the same request is accepted after the agreed time
+      And the same request is accepted after the waiting time

@@ -1,32 +1,32 @@
-Feature: Privacy and rights
+Feature: Privacy and permissions
 
-  Competitors have their models on the same platform, and operators trust it with the access files
-  of their clusters. One customer who sees what belongs to another, or one secret in a log, ends that trust.
+  Competitors have their models on the same platform, and operators trust it with the kubeconfigs, the files that give
+  access to their clusters. One customer who sees what belongs to another, or one secret in a log, ends that trust.
 
-  Rule: Customers have what is theirs, and nothing else
+  Rule: Customers have access only to what is theirs
 
     @BS-161 @critical
     Scenario: A stranger can neither see nor change what belongs to a customer
-      A customer has projects, work in progress, deployed models, access keys and usage.
+      A customer has projects, workflows, deployed models, API keys and usage.
 
       Given the operator has deployed a model
       When a stranger tries to see, change, join and delete everything of the customer
-      Then each of these requests is refused because it belongs to somebody else
+      Then each of these requests is refused because only the owner may do it
       And nothing stored has changed
       But the same request is accepted from the owner
 
     @BS-163 @critical
-    Scenario Outline: A visitor who <claims> stays an ordinary customer
+    Scenario Outline: A visitor who <asks to be an administrator> stays an ordinary customer
       Only administrators may see the list of users, add a cluster, and remove a model from the catalogue.
 
-      When a visitor <claims>, and tries what only administrators may do
-      Then it is refused because only administrators may do it
+      When a visitor <asks to be an administrator>, and tries what only administrators may do
+      Then each of these requests is refused because only administrators may do it
       And the database has the account exactly as confirmed
       And the customer can log in within 1 second
       But the same request is accepted from an administrator
 
       Examples: Ways to ask for it
-        | claims                                            |
+        | asks to be an administrator                       |
         | asks for the administrator role when signing up   |
         | signs up and then asks for the administrator role |
 
@@ -41,17 +41,17 @@ Feature: Privacy and rights
       But the same request is accepted from one of these services
 
     @BS-343
-    Scenario: A forged message of progress changes nothing
+    Scenario: A forged progress message changes nothing
       Given the operator has deployed a model
       When a stranger sends forged messages about the model
-      Then it is refused because only the platform's own services may do it
+      Then each of these requests is refused because only the platform's own services may do it
       And nothing stored has changed
       But the same request is accepted from one of these services
 
   Rule: No secret can be read afterwards
 
     @BS-147
-    Scenario: Passwords, access keys and access files are found nowhere
+    Scenario: Passwords, API keys and kubeconfigs cannot be read anywhere
       Given a customer has an account
       When the customer logs in, renews the session, and uses a new key while a cluster is added
       Then no password and no other secret can be read in the logs

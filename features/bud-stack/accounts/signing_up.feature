@@ -1,9 +1,9 @@
 Feature: Customer accounts
 
-  A visitor who wants to use a model signs up first. One who is turned away without a reason, or
+  A visitor who wants to use a model signs up first. One who is refused without a reason, or
   cannot get back in after forgetting the password, goes to a competitor tomorrow.
 
-  Rule: Whoever signs up has one account, and can use it at once
+  Rule: A visitor who signs up has one account, and can use it at once
 
     @journey @BS-101 @smoke @critical
     Scenario: A new customer can log in at once
@@ -12,15 +12,15 @@ Feature: Customer accounts
       And the database has the account exactly as confirmed
 
     @BS-101
-    Scenario: An address cannot be used for a second account
+    Scenario: An email address cannot be used for a second account
       Given a customer has an account
-      When a visitor signs up with the same address, also in capitals
-      Then it is refused because the name is taken
+      When a visitor signs up with the same email address, also in capital letters
+      Then each of these requests is refused because the name is taken
       And nothing stored has changed
       And the customer can log in within 1 second
 
     @BS-101
-    Scenario: Ten sign-ups with one address make one account
+    Scenario: Ten sign-ups with one email address make one account
       When a visitor sends the same sign-up ten times at the same moment
       Then exactly one of these requests succeeds
       And the database has the account exactly as confirmed
@@ -56,8 +56,8 @@ Feature: Customer accounts
       Given a customer has an account
 
     @BS-144
-    Scenario: Nobody learns who has an account by asking for a code
-      When a stranger asks for codes for the customer, an unknown address and a deleted account
+    Scenario: Nobody learns who has an account by asking for a reset code
+      When a stranger asks for reset codes for the customer, an unknown address and a deleted account
       Then every attempt gets the same answer
       But only the customer gets a mail
 
@@ -67,11 +67,11 @@ Feature: Customer accounts
 
       When the customer replaces the password with a mailed code
       Then the old session is refused everywhere within 1 second because nobody is logged in
-      And the last request is refused because the address or the password is wrong
+      And the last request is refused because the email address or the password is wrong
       But the customer can log in within 1 second
 
     @BS-144
-    Scenario: A code works once, for a short time, and only for a good password
+    Scenario: A reset code works once, for a short time, and only for a strong password
       When a customer replaces the password once for each of these mistakes:
         | mistake                                 |
         | a code that was used                    |
@@ -83,7 +83,7 @@ Feature: Customer accounts
       But the same request is accepted without the mistake
 
     @BS-144
-    Scenario: No account gets a sixth mail
-      When the customer asks for six codes
+    Scenario: A sixth request for a reset code is refused
+      When the customer asks for six reset codes
       Then the last request is refused because there were too many attempts
       And nothing stored has changed

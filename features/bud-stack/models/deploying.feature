@@ -1,29 +1,29 @@
 Feature: Deploying models
 
   To deploy a model is to make it run on a cluster, for one customer. It
-  takes several steps, called "the work", and the operator follows them. A
+  takes several steps, called a workflow, and the operator follows them. A
   model that is shown as running must answer. A model that has failed must
-  say why, and leave nothing behind: forgotten instances still cost money.
+  say why, and leave nothing behind: forgotten pods still cost money.
 
   Rule: A model is shown as running when it really answers
 
     @journey @BS-261 @critical
     Scenario: A deployed model answers its first question within a minute
       When the operator deploys a model for eight users
-      Then the work is completed within 60 seconds
-      And every good question is answered by the right model
+      Then the workflow is completed within 60 seconds
+      And every valid question is answered by the right model
       And the model runs exactly once, with the settings that were entered
-      And the steps of the work were reported in order, and the progress never went back
+      And the steps of the workflow were reported in order, and the progress never went back
       And the model was not offered to customers before the last step
 
     @BS-262 @critical
-    Scenario Outline: The operator is told when <cause>, and the model beside it goes on
+    Scenario Outline: The operator is told when <cause>, and another model keeps answering
       Given the operator has deployed a model
       And the customer keeps asking the model questions
       When the operator deploys <model>
       Then the operator is told within 20 seconds that <cause>
       And nothing of the failed model is left after 60 seconds
-      And every good question is answered by the right model
+      And every valid question is answered by the right model
 
       Examples: Models that cannot work
         | model                                 | cause                              |
@@ -33,7 +33,7 @@ Feature: Deploying models
         | a model that only answers with errors | the model only answers with errors |
 
     @BS-265 @needs.fault_proxy
-    Scenario: A wrong name or setting is refused before any work starts
+    Scenario: A wrong name or setting is refused before a workflow starts
       Given the operator has deployed a model
       When the operator sends the form for a model once for each of these mistakes:
         | mistake                                               |
@@ -53,39 +53,39 @@ Feature: Deploying models
       And the cluster service was not called for any request
       But the same request is accepted without the mistake
 
-  Rule: Work that is cancelled stops, and leaves nothing behind
+  Rule: A cancelled workflow stops, and leaves nothing behind
 
     @BS-264
-    Scenario Outline: The operator <orders>, and cancels it at <milestone>
-      When the operator <orders>
-      And the work has come as far as <milestone>
-      And the operator cancels the work
-      Then the operator is told within 20 seconds that the work was cancelled
-      And nothing of the cancelled work is left after 20 seconds
-      When the application gets a late message that the work has succeeded
+    Scenario Outline: The workflow for <a cluster or model> can be cancelled at <a stage>
+      When the operator <adds or deploys> <a cluster or model>
+      And the workflow reaches <a stage>
+      And the operator cancels the workflow
+      Then the operator is told within 20 seconds that the workflow was cancelled
+      And nothing of the cancelled workflow is left after 20 seconds
+      When the application gets a late message that the workflow has succeeded
       Then nothing stored has changed
 
       Examples: Early and late
-        | orders                             | milestone              |
-        | adds a cluster                     | its first step         |
-        | deploys a model                    | its first step         |
-        | deploys a model that starts slowly | the start of the model |
+        | adds or deploys | a cluster or model         | a stage                |
+        | adds            | a cluster                  | its first step         |
+        | deploys         | a model                    | its first step         |
+        | deploys         | a model that starts slowly | the start of the model |
 
     @BS-264
-    Scenario: Only whoever has ordered the work can cancel it, and only once
+    Scenario: Only the person who started a workflow can cancel it, and only once
       When the operator deploys a model that starts slowly
-      And a stranger cancels the work
-      Then the last request is refused because it belongs to somebody else
-      When the operator cancels the work
-      And the operator cancels the work
-      Then the last request is refused because it cannot be cancelled any more
-      And the operator is told within 20 seconds that the work was cancelled
+      And a stranger cancels the workflow
+      Then the last request is refused because only the owner may do it
+      When the operator cancels the workflow
+      And the operator cancels the workflow
+      Then the last request is refused because the workflow can no longer be cancelled
+      And the operator is told within 20 seconds that the workflow was cancelled
 
     @BS-264
-    Scenario: Finished work cannot be cancelled
+    Scenario: A finished workflow cannot be cancelled
       Given the operator has added a cluster
-      When the operator cancels the work
-      Then it is refused because it cannot be cancelled any more
+      When the operator cancels the workflow
+      Then the request is refused because the workflow can no longer be cancelled
       And nothing stored has changed
 
   Rule: A model that is removed is gone, and what is in use stays
@@ -100,27 +100,27 @@ Feature: Deploying models
       And nothing of the model is left after 30 seconds
       And the usage shows every question exactly once within 15 seconds
       When the operator removes the model again
-      Then it is refused because it was removed before
+      Then the request is refused because the model was already removed
       And nothing stored has changed
 
     @BS-266
     Scenario: Nothing can be removed that a running model needs
       Given the operator has deployed a model that nobody else uses
       When the operator tries to remove the model's cluster, project and entry in the catalogue
-      Then each of these requests is refused because it is still in use
+      Then each of these requests is refused because the item is still in use
       And nothing stored has changed
       But the same request is accepted once the model is removed
 
-  Rule: Progress only moves forward, and finished work never changes
+  Rule: Progress only moves forward, and a finished workflow never changes
 
     @BS-267
     Scenario: Messages that come again or late change nothing
       When the operator deploys a model that starts slowly
-      And the work has come as far as the start of the model
+      And the workflow reaches the start of the model
       And the application gets all earlier progress messages again, the newest first
-      Then the work is completed within 60 seconds
-      And the steps of the work were reported in order, and the progress never went back
-      When the application gets all earlier progress messages again, and then a message that the work has failed
+      Then the workflow is completed within 60 seconds
+      And the steps of the workflow were reported in order, and the progress never went back
+      When the application gets all earlier progress messages again, and then a failure message
       Then nothing stored has changed
 
     @BS-267 @smoke
@@ -128,19 +128,19 @@ Feature: Deploying models
       When the operator sends the form for a model once for each of these mistakes:
         | mistake                            |
         | a step that the form does not have |
-      Then it is refused because it contains a mistake
+      Then the request is refused because it contains a mistake
       And nothing stored has changed
       But the same request is accepted without the mistake
 
     @BS-267
-    Scenario: Nobody can go on with the form of somebody else
+    Scenario: Nobody can continue the form of somebody else
       When a stranger sends the next step of the customer's form
-      Then it is refused because it belongs to somebody else
+      Then the request is refused because only the owner may do it
       And nothing stored has changed
       But the same request is accepted from the owner
 
     @BS-344
-    Scenario: Everybody knows the same models after a removal, a success and a failure
+    Scenario: All parts list the same models after a removal, a success and a failure
       Given the operator has deployed a model
       When the operator removes the model
       And the operator deploys a model

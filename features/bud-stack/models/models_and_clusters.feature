@@ -1,15 +1,15 @@
 Feature: Cloud models and clusters
 
-  Operators add models that run in a provider's cloud, and clusters
-  on which the platform can run models itself. Everything later
-  builds on them: what is listed must be there, with its real size.
+  Operators add models that run in a provider's cloud, and clusters on which the platform can run
+  models itself. A cluster is added with its kubeconfig, the file that gives access to it.
+  Everything else builds on these: what is listed must be there, with its real size.
 
   Rule: A cloud model is in the catalogue when the platform says so
 
     @journey @BS-201 @smoke
     Scenario: A cloud model is added exactly once
       When the operator adds a cloud model
-      Then the work is completed within 10 seconds
+      Then the workflow is completed within 10 seconds
       And the cloud model is listed exactly once, with the settings that were entered
 
     @BS-201
@@ -23,9 +23,9 @@ Feature: Cloud models and clusters
     @journey @BS-221 @critical
     Scenario: A new cluster is available within a minute, with its real size
       When the operator adds a cluster
-      Then the work is completed within 60 seconds
+      Then the workflow is completed within 60 seconds
       And the cluster is listed exactly once, with its real size
-      And the steps of the work were reported in order, and the progress never went back
+      And the steps of the workflow were reported in order, and the progress never went back
       And the cluster was not listed before the last step
 
     @BS-262
@@ -35,21 +35,21 @@ Feature: Cloud models and clusters
       And nothing of the new cluster is left after 60 seconds
 
       Examples: Clusters that cannot be added
-        | cluster                              | cause                               |
-        | a cluster that cannot be reached     | the cluster cannot be reached       |
-        | a cluster with a wrong credential    | the cluster refuses the access file |
-        | a cluster that grants too few rights | a right is missing                  |
-        | a cluster for the second time        | the cluster was added before        |
+        | cluster                                   | cause                              |
+        | a cluster that cannot be reached          | the cluster cannot be reached      |
+        | a cluster with a wrong credential         | the cluster refuses the kubeconfig |
+        | a cluster that grants too few permissions | a permission is missing            |
+        | a cluster for the second time             | the cluster was added before       |
 
     @BS-265 @needs.fault_proxy
-    Scenario: A wrong access file is refused before any work starts
+    Scenario: A wrong kubeconfig is refused before a workflow starts
       When the operator sends the form for a cluster once for each of these mistakes:
-        | mistake                              |
-        | an access file that cannot be read   |
-        | an empty access file                 |
-        | an access file that names no cluster |
-        | an access file that names no user    |
-        | a file of another kind               |
+        | mistake                            |
+        | a kubeconfig that cannot be read   |
+        | an empty kubeconfig                |
+        | a kubeconfig that names no cluster |
+        | a kubeconfig that names no user    |
+        | a file of another kind             |
       Then each of these requests is refused because it contains a mistake
       And nothing stored has changed
       And the cluster service was not called for any request
@@ -58,13 +58,13 @@ Feature: Cloud models and clusters
   Rule: The platform suggests only clusters that have room
 
     @BS-241
-    Scenario Outline: The right clusters are suggested for <wish>
+    Scenario Outline: The right clusters are suggested for <a need>
       Given there are a small, cheap cluster and a large, expensive cluster
-      When the operator asks which clusters are fit for <wish>
+      When the operator asks which clusters are suitable for <a need>
       Then exactly the clusters with enough room are suggested within 10 seconds, the cheapest first
 
-      Examples: Both clusters fit the first wish, the large one the second, and none the last two
-        | wish                                           |
+      Examples: Both clusters fit the first need, the large one the second, and none the last two
+        | a need                                         |
         | as many users as the small cluster can serve   |
         | one user more than the small cluster can serve |
         | a model that is too large                      |
@@ -74,6 +74,6 @@ Feature: Cloud models and clusters
     Scenario: A cluster cannot be chosen for more users than it can still serve
       Given the operator has deployed a model
       When the operator chooses the cluster for one user more than it has room for
-      Then it is refused because the cluster has too little room
+      Then the request is refused because the cluster has too little room
       And nothing stored has changed
       But the same request is accepted for one user fewer

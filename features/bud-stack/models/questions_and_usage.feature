@@ -1,6 +1,6 @@
 Feature: Questions and usage
 
-  A customer's journey ends with questions to a model, asked through the gateway with an access key. Each question
+  A customer's journey ends with questions to a model, asked through the gateway with an API key. Each question
   is recorded, and the bill follows from these records: none may be missing, and none may be there twice.
 
   Rule: A new customer gets answers from the right model
@@ -10,7 +10,7 @@ Feature: Questions and usage
       When a visitor signs up
       And the operator deploys a model
       And the customer asks a question
-      Then every good question is answered by the right model
+      Then every valid question is answered by the right model
       And the usage shows every question exactly once within 15 seconds
       And the whole scenario took at most 120 seconds
 
@@ -21,12 +21,12 @@ Feature: Questions and usage
       Given the operator has deployed a model
       And another customer has another model on another cluster
       When the customer asks a question
-      Then every good question is answered by the right model
+      Then every valid question is answered by the right model
       And the model runs exactly once, with the settings that were entered
       And the usage shows every question exactly once within 15 seconds
       And the whole scenario took at most 120 seconds
 
-  Rule: Only a valid access key opens the models of a project
+  Rule: Only a valid API key opens the models of a project
 
     @BS-301 @BS-303 @smoke
     Scenario: Nobody gets an answer before a model is deployed
@@ -34,7 +34,7 @@ Feature: Questions and usage
         | mistake                            |
         | no key                             |
         | a key of a project without a model |
-      Then each of these requests is refused because no key opens that model
+      Then each of these requests is refused because the caller has no valid key for the model
 
     @BS-301 @BS-303 @BS-321 @critical
     Scenario: A question without the right key neither reaches the model nor is recorded
@@ -45,14 +45,14 @@ Feature: Questions and usage
         | an invented key             |
         | the session of the customer |
         | the key of another project  |
-      Then each of these requests is refused because no key opens that model
+      Then each of these requests is refused because the caller has no valid key for the model
       But the same request is accepted without the mistake
       And the usage shows every question exactly once within 15 seconds
 
     @BS-303
     Scenario: A revoked key stops working within five seconds
       Given the operator has deployed a model
-      When the customer revokes an access key
+      When the customer revokes an API key
       Then the old key is refused everywhere within 5 seconds because the key is not valid
       But the same request is accepted with another key
       And the usage shows every question exactly once within 15 seconds
@@ -60,7 +60,7 @@ Feature: Questions and usage
     @BS-303
     Scenario: An expired key stops working within five seconds
       Given the operator has deployed a model
-      When the customer lets an access key expire
+      When the customer lets an API key expire
       Then the old key is refused everywhere within 5 seconds because the key is not valid
       But the same request is accepted with another key
       And the usage shows every question exactly once within 15 seconds
@@ -69,7 +69,7 @@ Feature: Questions and usage
 
     @BS-307
     Scenario: A question that cannot be answered gets a clear error in time
-      A good question is asked right after each question with a mistake.
+      A valid question is asked right after each question with a mistake.
 
       Given the operator has deployed a model
       When the customer asks one question for each of these mistakes:
@@ -83,7 +83,7 @@ Feature: Questions and usage
       Then each of these requests is refused because the question cannot be answered
       And the message is clear and has no technical details
       And every answer comes within 7 seconds
-      But every good question is answered by the right model
+      But every valid question is answered by the right model
 
     @BS-321 @critical
     Scenario: The usage has exactly the customer's own questions, and its totals are right
@@ -93,4 +93,4 @@ Feature: Questions and usage
       And another customer has another model on another cluster
       When the customer asks twenty questions, and the model fails on some
       Then the usage shows every question exactly once within 15 seconds
-      And the totals are the sums of the single records
+      And the usage totals are the sums of the single records

@@ -1,40 +1,40 @@
 Feature: Many models and many questions
 
-  Before a release the platform must show that it stands
-  a busy day: several operators order at the same moment,
+  Before a release the platform must show that it can handle
+  a busy day: several operators deploy at the same moment,
   and the customers' programs ask without a pause. A
   customer who pays for more users must get more answers.
 
-  Rule: Orders at the same moment do not get in each other's way
+  Rule: Workflows that run at the same moment do not disturb each other
 
     @BS-501 @serial
     Scenario: Five models are deployed at the same moment
       When the operator deploys five models at the same moment
-      Then the work is completed within 180 seconds
+      Then every workflow is completed within 180 seconds
       And each model runs exactly once, with the settings that were entered
       And application, database, gateway and cluster agree within 10 seconds which models run
 
     @BS-501
-    Scenario: Of two models with one name exactly one is deployed
+    Scenario: Only one of two models with the same name is deployed
       When the operator deploys two models under one name at the same moment
       Then exactly one of these requests succeeds
-      And the work is completed within 60 seconds
+      And the workflow is completed within 60 seconds
       And the model runs exactly once, with the settings that were entered
       And application, database, gateway and cluster agree within 10 seconds which models run
 
     @BS-501 @smoke
-    Scenario: Of two cloud models with one name exactly one is added
+    Scenario: Only one of two cloud models with the same name is added
       When the operator adds two cloud models under one name at the same moment
       Then exactly one of these requests succeeds
       And the cloud model is listed exactly once, with the settings that were entered
 
-  Rule: Answers stay quick, and more users get more of them
+  Rule: Answers stay quick, and a model for more users answers more questions
 
     @BS-502 @disruptive
     Scenario: Almost all of twenty questions a second are answered within half a second
       Given the operator has deployed a model for eight users
       When customers are asking questions for 60 seconds
-      Then at most 0.1 % of customers were turned away
+      Then at most 0.1 % of requests fail
       And 95 % of the served customers waited at most 500 milliseconds
       And 99 % of the served customers waited at most 1 second
       And the usage shows every question exactly once within 15 seconds
@@ -42,5 +42,5 @@ Feature: Many models and many questions
     @BS-505 @disruptive
     Scenario: A model for twice as many users answers clearly more questions
       When the operator deploys a slow model twice, for one user and for two users
-      Then the work is completed within 60 seconds
-      And the model for more users has more instances, and answers at least 50 % more questions
+      Then every workflow is completed within 60 seconds
+      And the model for more users has more pods, and answers at least 50 % more questions

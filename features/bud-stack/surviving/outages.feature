@@ -7,23 +7,23 @@ Feature: Outages of database and cache
 
     @self-healing @BS-405 @critical @destructive
     Scenario: Every confirmed project is there after a crash of the database
-      The customers go on in the sessions that they had before.
+      The customers stay logged in with the sessions that they had before the crash.
 
       Given customers are creating projects
       When the database crashes
       Then customers are served again within 30 seconds
-      And every customer who was not served was told within 5 seconds that the database is away
-      And everything that was confirmed to them is there exactly once
+      And every customer who was not served was told within 5 seconds that the database is down
+      And everything that was confirmed to customers is stored exactly once
       When every service is restarted
-      Then everything that was confirmed to them is there exactly once
+      Then everything that was confirmed to customers is stored exactly once
 
     @self-healing @BS-405 @destructive
     Scenario: A model is deployed although the database crashes meanwhile
       Given no service is starting or stopping
       When the operator deploys a model that starts slowly
       And the database crashes
-      Then the work is completed within 90 seconds
-      And the work was started exactly once
+      Then the workflow is completed within 90 seconds
+      And the workflow was started exactly once
       And the model runs exactly once, with the settings that were entered
 
   Rule: Customers get their answers without the cache
@@ -33,9 +33,9 @@ Feature: Outages of database and cache
       And customers are asking questions and logging in
 
     @BS-406 @disruptive
-    Scenario: Nobody is turned away while the cache is away
-      When every instance of the cache is stopped for 20 seconds
-      Then no customer was turned away
+    Scenario: No request fails while the cache is down
+      When every pod of the cache is stopped for 20 seconds
+      Then no requests fail
       But ended sessions, revoked keys and unknown keys were never accepted
       And the usage shows every question exactly once within 30 seconds
 

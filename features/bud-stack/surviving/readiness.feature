@@ -6,23 +6,26 @@ Feature: Readiness of the platform for models
   Rule: One check says whether every part really works
 
     @BS-602 @smoke @critical
-    Scenario: Every part of the platform does a piece of its real work
-      When the health of the platform is looked up
+    Scenario: Every part of the platform answers a real request
+      When the operator runs the health check of the platform
       Then the health check shows within 60 seconds that every part works
 
     @BS-602 @disruptive @needs.fault_proxy
-    Scenario: Two parts that do no work are both named
+    Scenario: The health check names both of two failing parts
       The status pages of both parts stay green meanwhile.
 
       When the simulator fails for up to 30 seconds
       And the usage service fails for up to 30 seconds
-      And the health of the platform is looked up
+      And the operator runs the health check of the platform
       Then the health check names the simulator and the usage service, and nothing else
 
-  Rule: Where services have sidecars, each of them is complete
+  Rule: The Dapr sidecars of the services work
 
     @BS-346
     Scenario: Every sidecar is healthy, has its components, and shares stored values
-      When the sidecars are looked up
-      Then they are exactly as agreed
+      A sidecar is a helper beside a service. It passes on messages and stores values.
+      The shipped profile lists the components "messages" and "state", and the topic "budAppMessages".
+
+      When the operator stores a value through one sidecar, and checks every sidecar
+      Then the sidecars are healthy, share the value, and have the components and topics that the profile lists
       And every answer comes within 3 seconds

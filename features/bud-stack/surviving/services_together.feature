@@ -1,93 +1,93 @@
 Feature: Services working together
 
-  The application gives orders to other services, and hears of their
-  progress by messages. Answers get lost, and services are away at
-  times. Nothing may be done twice for that, and nothing forgotten.
+  The application starts workflows in other services, and learns of their
+  progress by messages. Answers get lost, and services are down at
+  times. Even then, nothing may be done twice or forgotten.
 
-  Rule: Work is started exactly once
+  Rule: A workflow is started exactly once
 
     @BS-341
-    Scenario Outline: The button for <order> is pressed twice, and the work is done once
-      Given the operator has filled in the form for <order>
-      When the operator presses the button twice
-      Then the work was started exactly once
-      And the work is completed within 60 seconds
+    Scenario Outline: Submitting the form for <a cluster or model> twice starts only one workflow
+      Given the operator has filled in the form for <a cluster or model>
+      When the operator submits the form twice
+      Then the workflow was started exactly once
+      And the workflow is completed within 60 seconds
       And the new cluster or model exists exactly once, with the settings that were entered
 
-      Examples: Orders
-        | order     |
-        | a cluster |
-        | a model   |
+      Examples: Forms
+        | a cluster or model |
+        | a cluster          |
+        | a model            |
 
     @BS-341 @disruptive @needs.fault_proxy
-    Scenario Outline: The answer to the order for <order> is lost, and the work is done once
-      Given the operator has filled in the form for <order>
+    Scenario Outline: The workflow for <a cluster or model> runs once although an answer of the cluster service is lost
+      Given the operator has filled in the form for <a cluster or model>
       When the next answer of the cluster service is lost
-      And the operator presses the button
-      Then the work was started exactly once
-      And the work is completed within 60 seconds
+      And the operator submits the form
+      Then the workflow was started exactly once
+      And the workflow is completed within 60 seconds
       And the new cluster or model exists exactly once, with the settings that were entered
 
-      Examples: Orders
-        | order     |
-        | a cluster |
-        | a model   |
+      Examples: Forms
+        | a cluster or model |
+        | a cluster          |
+        | a model            |
 
-  Rule: People are told when a service is away, and lose nothing
+  Rule: People are told when a service is down, and lose nothing
 
     @self-healing @BS-342 @disruptive
-    Scenario Outline: The operator can go on when the <service> is back
-      Given the operator has filled in the form for <order>
-      When every instance of the <service> is stopped for up to 30 seconds
-      And the operator <goes on>
-      Then it is refused because the <service> is away
+    Scenario Outline: The operator can continue when the <service> is back
+      Given the operator has filled in the form for <a cluster or model>
+      When every pod of the <service> is stopped for up to 30 seconds
+      And the operator <takes the next step>
+      Then the request is refused because the <service> is down
       And every answer comes within 10 seconds
       And the form is still at the same step, or shows why it has failed
-      And the operator can go on within 30 seconds after the failure has ended
+      And the operator can continue within 30 seconds after the failure has ended
 
       Examples: Services
-        | service         | order         | goes on                   |
-        | cluster service | a model       | presses the button        |
-        | simulator       | a model       | chooses the cluster again |
-        | model service   | a cloud model | presses the button        |
+        | service         | a cluster or model | takes the next step       |
+        | cluster service | a model            | submits the form          |
+        | simulator       | a model            | chooses the cluster again |
+        | model service   | a cloud model      | submits the form          |
 
     @self-healing @BS-342 @disruptive
-    Scenario Outline: Questions are answered, and recorded later, when <failure>
-      Only the request for the usage is refused. Every question is answered.
+    Scenario Outline: Questions are answered, and recorded later, when <a service or table> is <stopped or locked>
+      Only the request for the usage is refused. "No requests fail" is about the questions.
 
       Given the operator has deployed a model
       And customers are asking questions
-      When <failure> for 15 seconds
+      When <a service or table> is <stopped or locked> for 15 seconds
       And the customer looks at the usage
-      Then the last request is refused because the usage service is away
-      And no customer was turned away
+      Then the last request is refused because the usage service is down
+      And no requests fail
       And the usage shows every question exactly once within 30 seconds
 
       Examples: Failures
-        | failure                                        |
-        | every instance of the usage service is stopped |
-        | the table of usage is locked                   |
+        | a service or table             | stopped or locked |
+        | every pod of the usage service | stopped           |
+        | the usage table                | locked            |
 
-  Rule: Every message of progress arrives
+  Rule: Every progress message arrives
 
     @self-healing @BS-345 @disruptive
-    Scenario Outline: No step is lost when <failure>
+    Scenario Outline: No progress message is lost when <the application or its record> is <stopped or locked>
       Given no service is starting or stopping
       When the operator deploys a model that starts slowly
-      And <failure> for up to 15 seconds
-      Then every step is reported within 30 seconds after the failure has ended
+      And <the application or its record> is <stopped or locked> for up to 15 seconds
+      Then every step of the workflow is reported within 30 seconds after the failure has ended
       And the model runs exactly once, with the settings that were entered
 
-      Examples: The application is away, or cannot write
-        | failure                                      |
-        | every instance of the application is stopped |
-        | the record of the work is locked             |
+      Examples: The application is down, or cannot write
+        | the application or its record | stopped or locked |
+        | every pod of the application  | stopped           |
+        | the record of the workflow    | locked            |
 
     @BS-345 @smoke
     Scenario: Unreadable messages are set aside, and change nothing
       Given the operator has added a cloud model
       When the application gets two unreadable messages
-      Then both messages are set aside within 30 seconds
+      Then both messages are moved to the dead-letter queue within 30 seconds
       And nothing stored has changed
 
     @BS-345
@@ -95,4 +95,4 @@ Feature: Services working together
       Given the operator has added a cloud model
       When the application gets two unreadable messages
       And the operator adds a cluster
-      Then the work is completed within 30 seconds
+      Then the workflow is completed within 30 seconds

@@ -4,7 +4,7 @@ Feature: Monitoring and logs of the cloud
   Metrics that are wrong hide an outage, a request that cannot be followed cannot be explained,
   and a key in a log belongs to everybody who may read logs.
 
-  Rule: The figures show what has really happened
+  Rule: The metrics show what has really happened
 
     @PC-801 @serial
     Scenario: Requests, workloads and repairs are counted exactly
@@ -19,17 +19,17 @@ Feature: Monitoring and logs of the cloud
   Rule: Support can follow every order through the logs
 
     @PC-802 @serial
-    Scenario: Accepted, refused and repaired orders are found under their numbers
+    Scenario: Accepted, refused and repaired orders are found by their request IDs
       When a customer has one order accepted, one refused and one repaired
       Then every request can be followed through the logs
       And the logs show the repaired order step by step within 5 seconds, and no error
-      And every line in the logs says when, where and what
+      And every log line says what happened, when and where
 
     @PC-802 @smoke
-    Scenario: The gateway replaces a request number that nobody can use
-      When a customer asks for the workloads with an invalid request number
-      Then every answer has a new number
-      And the old number is in no log
+    Scenario: The gateway replaces an invalid request ID
+      When a customer asks for the workloads with an invalid request ID
+      Then every answer has a new request ID
+      And no log contains the invalid request ID
 
   Rule: No secret is in a log or in an answer
 
@@ -37,4 +37,4 @@ Feature: Monitoring and logs of the cloud
     Scenario: The keys of the platform and of its customers stay secret while they are used
       When a customer orders a workload with a secret and signs in, while strangers send forged requests
       Then no password and no other secret can be read in the logs
-      And no answer holds a secret of the platform or of GitHub
+      And no answer contains a secret of the platform or of GitHub

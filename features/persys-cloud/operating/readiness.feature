@@ -7,15 +7,15 @@ Feature: Readiness of the cloud
   Rule: Every part is there and really answers
 
     @PC-101 @smoke @critical
-    Scenario: Every part of the cloud answers a real question
-      When the answers of all parts are looked up
-      Then they are exactly as agreed
+    Scenario: Every part of the cloud answers a real request
+      When the operator sends test requests to every part of the cloud
+      Then no part of the cloud has a deliberate defect switched on
       And every answer comes within 5 seconds
 
     @PC-101
     Scenario: Every part of the cloud has run since it was installed
-      When the parts of the system are looked up
-      And the restarts of all parts are looked up
+      The parts include the gateway, the schedulers, the agent on each server, the database and the DNS server.
+
       Then every part was running within 3 minutes after the installation
       And no part has crashed since the installation
 
@@ -23,15 +23,15 @@ Feature: Readiness of the cloud
 
     @PC-101 @disruptive
     Scenario: A scheduler that starts without the database is not ready
-      When every instance of the database is stopped for up to 50 seconds
+      When every pod of the database is stopped for up to 50 seconds
       And one scheduler is replaced
       Then only the new scheduler is not ready, and it names what is missing
       And every part is ready again within 15 seconds after the failure has ended
 
     @PC-101 @disruptive
-    Scenario: An agent without its engine is not ready
+    Scenario: An agent without its container engine is not ready
       Given a web server is running
-      When the engine of this server freezes for up to 40 seconds
+      When the container engine of this server hangs for up to 40 seconds
       Then only the agent of this server is not ready, and it names what is missing
       And every part is ready again within 15 seconds after the failure has ended
 
@@ -39,11 +39,11 @@ Feature: Readiness of the cloud
 
     @PC-105 @smoke
     Scenario: Each server is listed with its real size and labels
-      When the servers are looked up
-      Then they are exactly as agreed
+      When the operator asks the gateway for the list of servers
+      Then each server is listed once as active, with its real address, processors, memory and labels
 
     @PC-105
-    Scenario: A server that does not say what it is cannot register
+    Scenario: A server cannot register without its address and size
       When a server registers once for each of these mistakes:
         | mistake       |
         | no address    |
@@ -54,8 +54,8 @@ Feature: Readiness of the cloud
       And a correct request of the same kind is accepted
 
     @PC-105
-    Scenario: A heartbeat does not make a server known
+    Scenario: A heartbeat from an unknown server is refused
       When a caller sends the heartbeat of a server that has never registered
-      Then it is refused because there is no such server
+      Then the request is refused because there is no such server
       And nothing stored has changed
       And a correct request of the same kind is accepted

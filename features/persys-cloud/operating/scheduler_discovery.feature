@@ -7,20 +7,20 @@ Feature: Finding the schedulers
   Rule: Service discovery names the schedulers that work
 
     @PC-302 @PC-303 @smoke
-    Scenario: The gateways use exactly the schedulers that are announced
+    Scenario: The gateways use exactly the schedulers that service discovery names
       When a customer orders a web server
       Then service discovery names exactly the schedulers that work within 7 seconds
-      And every gateway uses the announced schedulers within 7 seconds
+      And every gateway uses the schedulers from service discovery within 7 seconds
 
     @self-healing @PC-302 @disruptive
-    Scenario Outline: The list is right again soon after <something happens>
-      When <something happens>
+    Scenario Outline: Service discovery is correct again soon after the leading scheduler <stops or loses its entry>
+      When the leading scheduler <stops or loses its entry>
       Then service discovery names exactly the schedulers that work within <limit>
 
       Examples: Changes
-        | something happens                                     | limit     |
-        | the leading scheduler is shut down                    | 3 seconds |
-        | the entry of a scheduler is deleted from the database | 8 seconds |
+        | stops or loses its entry        | limit     |
+        | is shut down                    | 3 seconds |
+        | loses its entry in the database | 8 seconds |
 
   Rule: Customers can order while schedulers come and go
 
@@ -29,19 +29,19 @@ Feature: Finding the schedulers
       Given customers are ordering workloads
       When the leading scheduler crashes
       Then every order that was accepted so far runs within 20 seconds after the failure has ended
-      And the scheduler is complete again within 60 seconds
+      And the scheduler is healthy again within 60 seconds
       And customers are served again within 5 seconds
-      And no customer was turned away
-      And no order is lost, doubled, or carried out although it was refused
+      And no requests fail
+      And no order is lost, duplicated, or carried out although it was refused
 
     @failover @PC-304 @PC-303 @disruptive
-    Scenario: Customers go on ordering while all schedulers are replaced
+    Scenario: Customers keep ordering while all schedulers are replaced
       Given customers are ordering workloads
       When every scheduler is replaced, one after the other
-      Then every gateway uses the announced schedulers within 7 seconds
+      Then every gateway uses the schedulers from service discovery within 7 seconds
       And customers are served again within 5 seconds
-      And no customer was turned away
-      And no order is lost, doubled, or carried out although it was refused
+      And no requests fail
+      And no order is lost, duplicated, or carried out although it was refused
 
   Rule: Only one scheduler repairs at a time
 
@@ -52,10 +52,10 @@ Feature: Finding the schedulers
 
     @failover @PC-305 @PC-302 @critical @disruptive
     Scenario: A leader that wakes up again does not repair what its successor has repaired
-      The web server is stopped while the leader is frozen.
+      The web server is stopped while the leading scheduler hangs.
 
       Given a web server is running
-      When the leading scheduler freezes for up to 10 seconds
+      When the leading scheduler hangs for up to 10 seconds
       And the web server is stopped on its server
       Then another scheduler leads within 6 seconds
       And service discovery names exactly the schedulers that work within 8 seconds
@@ -65,31 +65,31 @@ Feature: Finding the schedulers
   Rule: Without service discovery the gateway uses the configured address
 
     @failover @PC-306 @critical @disruptive
-    Scenario: Customers go on ordering at new schedulers while the DNS server is away
+    Scenario: Customers keep ordering at new schedulers while the DNS server is down
       Given customers are ordering workloads
       When the DNS server is stopped
       And every scheduler is replaced, one after the other
       Then every gateway uses the configured address within 7 seconds
-      When the DNS server is as before
-      Then every gateway uses the announced schedulers within 7 seconds
+      When the DNS server works again
+      Then every gateway uses the schedulers from service discovery within 7 seconds
       And customers are served again within 5 seconds
-      And no order is lost, doubled, or carried out although it was refused
+      And no order is lost, duplicated, or carried out although it was refused
 
     @failover @PC-306 @disruptive
-    Scenario: Customers go on ordering while the DNS server answers and knows nothing
+    Scenario: Customers keep ordering while the DNS server answers but knows no names
       Given customers are ordering workloads
       When the DNS server forgets every name
       Then every gateway uses the configured address within 25 seconds
-      When the DNS server is as before
-      Then every gateway uses the announced schedulers within 7 seconds
+      When the DNS server works again
+      Then every gateway uses the schedulers from service discovery within 7 seconds
       And customers are served again within 5 seconds
-      And no order is lost, doubled, or carried out although it was refused
+      And no order is lost, duplicated, or carried out although it was refused
 
     @PC-306 @disruptive
     Scenario: A gateway that knows no scheduler at all says so and stays up
       Given customers are ordering workloads
       When the gateway loses its configured address
-      And every instance of the DNS server is stopped for 8 seconds
+      And every pod of the DNS server is stopped for 8 seconds
       Then orders during the failure were refused with the reason
       And every order had an answer within 5 seconds
-      And no instance of the gateway has restarted
+      And no pod of the gateway has restarted

@@ -9,13 +9,13 @@ Feature: Trusted connections
     @PC-201 @PC-111 @PC-213 @critical
     Scenario Outline: The gateway does not answer somebody with <credentials>
       When a stranger orders at the gateway with <credentials>
-      Then it is refused because the certificate is not valid
+      Then the request is refused because the certificate is not valid
       And each refusal is counted and logged with its reason within 2 seconds
       And every answer comes within 2 seconds
       And nothing stored has changed
       And a correct request of the same kind is accepted
 
-      Examples: What is shown
+      Examples: Missing or invalid certificates
         | credentials                        |
         | no certificate                     |
         | a self-signed certificate          |
@@ -28,8 +28,8 @@ Feature: Trusted connections
 
     @PC-202 @smoke
     Scenario: Gateways and schedulers can prove their own names, and no other
-      When the certificates of gateways and schedulers are looked up
-      Then they are exactly as agreed
+      When a client checks the certificate of every gateway and scheduler
+      Then each certificate is valid for its owner's name, and for no other name
 
     @PC-202 @critical @disruptive
     Scenario Outline: No order reaches a false scheduler with <certificate>
@@ -44,12 +44,12 @@ Feature: Trusted connections
         | a certificate of another authority |
         | a certificate for another name     |
 
-  Rule: Customers cannot go past the gateway
+  Rule: Customers cannot bypass the gateway
 
     @PC-203 @PC-213
-    Scenario Outline: A scheduler takes no order of somebody with <credentials>
+    Scenario Outline: A scheduler takes no order from somebody with <credentials>
       When a stranger orders directly at a scheduler with <credentials>
-      Then it is refused because <reason>
+      Then the request is refused because <reason>
       And each refusal is counted and logged with its reason within 2 seconds
       And every answer comes within 2 seconds
       And nothing stored has changed
@@ -65,7 +65,7 @@ Feature: Trusted connections
     @PC-203
     Scenario: The port for agents takes no orders
       When a stranger orders at the open port of a scheduler with no encryption
-      Then it is refused because this port takes no orders
+      Then the request is refused because this port takes no orders
       And nothing stored has changed
       And a correct request of the same kind is accepted
 
@@ -74,7 +74,7 @@ Feature: Trusted connections
       When a customer orders under a false name
       Then the scheduler logs the order under the customer's real name
 
-  Rule: Schedulers and agents believe only what is signed
+  Rule: Schedulers and agents accept only signed messages
 
     @PC-205 @PC-213 @critical
     Scenario Outline: Nobody can forge a <message> to <addressee>
@@ -103,7 +103,7 @@ Feature: Trusted connections
       When a caller sends one <message> to a scheduler for each of these mistakes:
         | mistake                    |
         | the name of another server |
-      Then it is refused because a server speaks only for itself
+      Then the request is refused because a server may use only its own name
       And nothing stored has changed
       And a correct request of the same kind is accepted
 
@@ -122,7 +122,7 @@ Feature: Trusted connections
     @PC-206
     Scenario Outline: An agent does not obey <command>
       When a caller sends <command>
-      Then it is refused because the command was used before, or was not signed just now
+      Then the request is refused because the command was used before, or was not signed just now
       And nothing stored has changed
       And a correct request of the same kind is accepted
 
@@ -133,10 +133,10 @@ Feature: Trusted connections
         | a command that was signed more than 10 seconds ahead |
 
     @PC-206 @disruptive
-    Scenario: An agent that has restarted does not obey what it may have forgotten
+    Scenario: An agent that has restarted does not obey a command from before the restart
       Given a web server is running
       When the agent of this server crashes
       And a caller sends a command that was signed before the restart
-      Then it is refused because the command was used before, or was not signed just now
+      Then the request is refused because the command was used before, or was not signed just now
       And nothing stored has changed
       And a correct request of the same kind is accepted

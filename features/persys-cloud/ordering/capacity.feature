@@ -8,21 +8,21 @@ Feature: Room on the servers
   Rule: A workload runs only on a server that offers what it needs
 
     @PC-651
-    Scenario Outline: A workload for <need> is placed there
-      When a customer orders a workload for <need>
+    Scenario Outline: A workload that needs <a label or port> runs on that server
+      When a customer orders a workload that needs <a label or port>
       Then every answer comes within 2 seconds
       And the workload is placed on the only server that fits
       And every workload runs exactly once within 10 seconds
 
       Examples: Needs
-        | need                                   |
+        | a label or port                        |
         | a label that only one server has       |
         | a port that is free on only one server |
 
     @PC-651 @smoke
-    Scenario: What no server offers is refused with the reason for each
-      When a customer orders a workload for a label that no server has
-      Then it is refused because no server offers what it needs
+    Scenario: A workload that fits no server is refused, with a reason for each server
+      When a customer orders a workload that needs a label that no server has
+      Then the request is refused because no server has what the workload needs
       And the refusal says for each server what is missing
       And every answer comes within 2 seconds
       And nothing stored has changed
@@ -30,14 +30,14 @@ Feature: Room on the servers
   Rule: No server takes more than it has room for
 
     @PC-652 @critical @serial
-    Scenario: Of many large orders at once only those are accepted that fit
+    Scenario: When many large orders arrive at once, only those that fit are accepted
       The large orders go straight to the schedulers, with an operator's certificate.
-      The refusals below are those of the orders that do not fit.
+      Below, "these requests" are the orders that do not fit.
 
       When a customer sends 20 large orders at once to all schedulers, and each server has room for four
       Then no server was overbooked at any moment
       And each server has got exactly as many workloads as it has room for
-      And it is refused because no server offers what it needs
+      And each of these requests is refused because no server has what the workload needs
       And the refusal says for each server what is missing
       When a customer orders a web server
       Then every workload runs exactly once within 30 seconds
@@ -58,4 +58,4 @@ Feature: Room on the servers
       When a new server joins
       Then the new server is registered with its size and labels within 10 seconds after its start
       And the new server runs a workload within 15 seconds after its start
-      And no order is lost, doubled, or carried out although it was refused
+      And no order is lost, duplicated, or carried out although it was refused

@@ -10,14 +10,14 @@ Feature: Signing in with GitHub
     Scenario: A person signs in and sees the repositories that GitHub has
       When a person signs in with GitHub
       Then every answer comes within 5 seconds
-      And GitHub was asked once for each step
+      And GitHub was called once for each step of the sign-in
       And the person sees exactly the repositories that GitHub has
-      And no answer holds a secret of the platform or of GitHub
+      And no answer contains a secret of the platform or of GitHub
 
   Rule: Forged, expired and reused sign-ins are refused
 
     @PC-222 @PC-213 @critical @slow
-    Scenario: Nobody finishes a sign-in that was not begun, or is over
+    Scenario: Nobody can finish a sign-in without a valid ticket and code
       The gateway gives each sign-in a ticket that works once. GitHub sends the person back with this ticket and a code.
 
       When a person tries to finish the sign-in once for each of these mistakes:
@@ -36,7 +36,7 @@ Feature: Signing in with GitHub
     @PC-221 @PC-222
     Scenario Outline: The list of repositories stays closed to somebody with <credentials>
       When a stranger asks for the repositories with <credentials>
-      Then it is refused because nobody is signed in
+      Then the request is refused because nobody is signed in
       And every answer comes within 2 seconds
       And nothing stored has changed
       And a correct request of the same kind is accepted

@@ -20,20 +20,20 @@ Feature: Ordering workloads
       And the workload has exactly the settings that were ordered
 
     @PC-112
-    Scenario: A job that takes more memory than was ordered is ended alone
+    Scenario: A job that takes more memory than was ordered fails, and disturbs no other workload
       Given workloads are running on every server
       When a customer orders a job that takes more memory than was ordered
       Then the workload is shown as failed within 30 seconds
-      And for 2 seconds the other workloads are left alone
+      And for 2 seconds the other workloads are not disturbed
 
     @journey @PC-119 @PC-114
-    Scenario Outline: A customer can run <something>
-      When a customer orders <something>
+    Scenario Outline: A customer can run <a kind of workload>
+      When a customer orders <a kind of workload>
       Then every workload runs exactly once within 60 seconds
       And the status showed every change on the server within 4 seconds, and never too early
 
       Examples: Kinds of workloads
-        | something                       |
+        | a kind of workload              |
         | the services of a compose file  |
         | the main branch of a repository |
         | another branch of a repository  |
@@ -56,11 +56,11 @@ Feature: Ordering workloads
     Scenario: Another order under the same id does not replace the first
       Given a web server is running
       When a customer sends a different order with the same id
-      Then it is refused because another order has this id
+      Then the request is refused because another order has this id
       And nothing stored has changed
-      And for 2 seconds the other workloads are left alone
+      And for 2 seconds the other workloads are not disturbed
 
-  Rule: Customers decide when a workload runs, and when it goes
+  Rule: Customers decide when a workload runs, and when it is removed
 
     @journey @PC-118 @PC-114
     Scenario: A stopped workload serves on the same port when it is started again
@@ -72,7 +72,7 @@ Feature: Ordering workloads
       And the status showed every change on the server within 4 seconds, and never too early
 
     @journey @PC-118 @PC-652
-    Scenario: The port and the room of a removed workload can be ordered again
+    Scenario: The port and the capacity of a removed workload can be ordered again
       Given a web server that takes most of a server is running
       When the customer removes the web server
       Then nothing of the removed workload is left within 15 seconds
@@ -80,11 +80,11 @@ Feature: Ordering workloads
       Then every workload runs exactly once within 15 seconds
 
     @PC-118 @PC-114
-    Scenario: A removed workload is as unknown as one that never was
+    Scenario: A removed workload is treated like one that never existed
       Given a web server is running
       When the customer removes the web server
       Then nothing of the removed workload is left within 15 seconds
       And the status showed every change on the server within 4 seconds, and never too early
       When a customer tries to see, start and remove workloads that are not there
-      Then it is refused because there is no such workload
+      Then each of these requests is refused because there is no such workload
       And nothing stored has changed

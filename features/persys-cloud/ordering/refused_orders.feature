@@ -8,19 +8,19 @@ Feature: Refused orders
   Rule: A faulty order changes nothing and disturbs nobody
 
     @PC-601 @PC-702 @smoke @critical
-    Scenario: Each mistake in an order is refused with the field that has it
+    Scenario: An order with a mistake is refused, and the answer names the wrong field
       When a customer sends one order for each of these mistakes:
-        | mistake                          |
-        | no name                          |
-        | no image                         |
-        | an unknown kind                  |
-        | an unknown field                 |
-        | a port that the agent needs      |
-        | a text that ends in the middle   |
-        | an impossible size               |
-        | a folder of the server as volume |
-        | services that demand all rights  |
-        | a text that is too long          |
+        | mistake                                |
+        | no name                                |
+        | no image                               |
+        | an unknown kind                        |
+        | an unknown field                       |
+        | a port that the agent needs            |
+        | an order that is cut off in the middle |
+        | a memory size below zero               |
+        | a folder of the server as volume       |
+        | a privileged container                 |
+        | an order that is too long              |
       Then each of these requests is refused because it contains a mistake
       And nothing stored has changed
       And the message is clear and has no technical details
@@ -37,5 +37,5 @@ Feature: Refused orders
 
     @PC-602 @critical
     Scenario: Commands that are hidden in an order are not executed on a server
-      When a customer hides commands in every text of an order
+      When a customer hides commands in every text field of an order
       Then none of these commands was run on the platform's own servers

@@ -8,7 +8,7 @@ Feature: Status and output of workloads
   Rule: The status is what has really happened on the server
 
     @journey @PC-114 @PC-404
-    Scenario Outline: Status and output tell the end of <job>
+    Scenario Outline: Status and output show the result of <job>
       When a customer orders <job>
       And another customer orders <other job>
       Then the first order is shown as <status> within 15 seconds
@@ -16,14 +16,14 @@ Feature: Status and output of workloads
       And the status showed every change on the server within 4 seconds, and never too early
 
       @smoke
-      Examples: A good end
-        | job                  | status    | other job                     |
-        | a job that ends well | completed | a job that ends with an error |
+      Examples: A successful job
+        | job                 | status    | other job                     |
+        | a job that succeeds | completed | a job that ends with an error |
 
-      Examples: Other ends
-        | job                           | status    | other job            |
-        | a job that ends with an error | failed    | a job that ends well |
-        | a job that prints 5 MB        | completed | a job that ends well |
+      Examples: Other results
+        | job                           | status    | other job           |
+        | a job that ends with an error | failed    | a job that succeeds |
+        | a job that prints 5 MB        | completed | a job that succeeds |
 
     @PC-114
     Scenario: The status shows what somebody has done on the server
@@ -36,7 +36,10 @@ Feature: Status and output of workloads
 
     @PC-401 @critical @slow @serial
     Scenario: Slow workloads are accepted at once, and their progress is shown
-      When customers order 20 web servers, jobs of a minute and repositories that take half a minute one after the other
+      Of the 20 workloads, 10 are web servers and 5 are jobs that run for a minute.
+      The other 5 come from a repository that takes 30 seconds to download.
+
+      When customers order 20 quick and slow workloads one after the other
       Then every answer comes within 2 seconds
       And every workload runs exactly once within 60 seconds
       And the jobs are shown as completed within 90 seconds

@@ -1,6 +1,6 @@
 Feature: Outages and updates of the cloud
 
-  Servers fall silent, networks fail, the database is lost, and
+  Servers stop answering, networks fail, the database is lost, and
   new versions come every week. Whatever happens, a customer
   who was told "accepted" gets the workload exactly once, and
   one who was told "no" does not find it on the bill.
@@ -8,9 +8,9 @@ Feature: Outages and updates of the cloud
   Rule: The workloads of a lost server move, and none runs twice afterwards
 
     @failover @PC-509 @PC-654 @PC-401 @critical @disruptive
-    Scenario: A silent server loses its workloads, gets no new ones, and keeps no duplicate
-      One workload of the silent server fits no other server, so it cannot move.
-      The silent server is connected again just before the last check.
+    Scenario: An unreachable server loses its workloads, gets no new ones, and keeps no duplicate
+      One workload of this server fits no other server, so it cannot move.
+      The server is connected again just before the last check.
 
       Given workloads are running on every server
       When one of the servers is cut off from the schedulers
@@ -18,68 +18,68 @@ Feature: Outages and updates of the cloud
       And the workloads of this server run on other servers within 26 seconds
       When customers order 4 web servers one after the other
       And a customer orders a workload for this server
-      Then the last request is refused because no server offers what it needs
+      Then the last request is refused because no server has what the workload needs
       And the refusal says for each server what is missing
       But the web servers are shown as running within 10 seconds
       And every workload runs exactly once within 15 seconds after the failure has ended
 
     @failover @PC-509 @disruptive
-    Scenario: A short silence of a server moves nothing
+    Scenario: No workload moves when a server is unreachable for a moment
       Given workloads are running on every server
       When one of the servers is cut off from the schedulers for 3 seconds
-      Then for 10 seconds the other workloads are left alone
+      Then for 10 seconds the other workloads are not disturbed
 
   Rule: In a network failure every customer has an answer in time
 
     @self-healing @PC-621 @critical @disruptive
-    Scenario Outline: No order is lost or doubled while <something fails>
+    Scenario Outline: No order is lost or duplicated while <a scheduler or connection> <hangs or is cut>
       Given a web server is running
       And customers are ordering workloads
-      When <something fails> for <time>
+      When <a scheduler or connection> <hangs or is cut> for <time>
       Then every order that was accepted so far runs within 20 seconds after the failure has ended
       And customers are served again within 10 seconds after the failure has ended
       And every order had an answer within 5 seconds
-      And no order is lost, doubled, or carried out although it was refused
+      And no order is lost, duplicated, or carried out although it was refused
 
       Examples: Failures
-        | something fails               | time       |
-        | the leading scheduler freezes | 10 seconds |
-        | the way to this server is cut | 20 seconds |
+        | a scheduler or connection     | hangs or is cut | time       |
+        | the leading scheduler         | hangs           | 10 seconds |
+        | the connection to this server | is cut          | 20 seconds |
 
-  Rule: Workloads and accepted orders outlive the database
+  Rule: Workloads and accepted orders survive an outage of the database
 
     @self-healing @PC-623 @PC-509 @critical @disruptive
-    Scenario: Workloads go on while the database is away, and no order is lost
+    Scenario: Workloads keep running while the database is down, and no order is lost
       Given workloads are running on every server
       And customers are ordering workloads
-      When every instance of the database is stopped for 20 seconds
-      Then for 10 seconds the other workloads are left alone
+      When every pod of the database is stopped for 20 seconds
+      Then for 10 seconds the other workloads are not disturbed
       And every order that was accepted so far runs within 35 seconds after the failure has ended
       And customers are served again within 15 seconds after the failure has ended
       And orders during the failure were refused with the reason
       And every order had an answer within 5 seconds
       When every scheduler is replaced at once
-      Then no order is lost, doubled, or carried out although it was refused
+      Then no order is lost, duplicated, or carried out although it was refused
 
     @self-healing @PC-623 @PC-509 @disruptive
     Scenario: No accepted order is lost when the database is killed
       Given workloads are running on every server
       And customers are ordering workloads
-      When an instance of the database is killed without warning
+      When a pod of the database is killed without warning
       Then customers are served again within 15 seconds
       And every order had an answer within 5 seconds
-      And no order is lost, doubled, or carried out although it was refused
-      And for 2 seconds the other workloads are left alone
+      And no order is lost, duplicated, or carried out although it was refused
+      And for 2 seconds the other workloads are not disturbed
 
   Rule: Customers do not notice a new version
 
     @PC-710 @disruptive
-    Scenario: New versions of gateway and scheduler are released without one failed request
-      Some customers connect anew for each request, some keep their connection open, and some send their orders slowly.
+    Scenario: New versions of gateway and scheduler are deployed without one failed request
+      Some customers reconnect for each request, some keep their connection open, and some send their orders slowly.
 
       Given customers are reading and ordering workloads, some over long-lived or slow connections
-      When a new version of the gateway is released
-      Then the release is complete within 2 minutes
-      When a new version of the scheduler is released
-      Then the release is complete within 2 minutes
-      And no customer was turned away
+      When a new version of the gateway is deployed
+      Then the deployment is complete within 2 minutes
+      When a new version of the scheduler is deployed
+      Then the deployment is complete within 2 minutes
+      And no requests fail

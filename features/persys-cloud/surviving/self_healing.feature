@@ -1,16 +1,16 @@
 @self-healing
 Feature: Self-healing workloads
 
-  Programs end, and people remove the wrong one on a server. Customers pay for a workload
+  Programs crash, and people remove the wrong one on a server. Customers pay for a workload
   that runs, so the platform brings it back by itself within seconds. It must be as careful
   as it is quick: a repair of what is not broken is an outage of its own.
 
   Rule: A lost workload comes back as it was
 
     @PC-501 @PC-112 @critical
-    Scenario Outline: A workload that was <lost> on its server runs again
+    Scenario Outline: A workload that was <stopped, killed or deleted> on its server runs again
       Given a web server with settings of every kind is running
-      When the web server is <lost> on its server
+      When the web server is <stopped, killed or deleted> on its server
       Then every workload runs exactly once within 13 seconds
       And the port of the web server has answered again within 13 seconds
       And the platform has repaired the web server exactly once
@@ -18,16 +18,16 @@ Feature: Self-healing workloads
 
       @smoke
       Examples: The usual loss
-        | lost    |
-        | stopped |
+        | stopped, killed or deleted |
+        | stopped                    |
 
       Examples: Other losses
-        | lost    |
-        | killed  |
-        | deleted |
+        | stopped, killed or deleted |
+        | killed                     |
+        | deleted                    |
 
     @PC-501 @PC-112
-    Scenario: The files of a workload outlive its repair
+    Scenario: The files of a workload survive its repair
       Given a web server with settings of every kind is running
       And the web server has written a file into its volume
       When the web server is deleted on its server
@@ -42,18 +42,18 @@ Feature: Self-healing workloads
       And the repair statistics have risen by exactly these repairs
 
     @PC-508 @critical @disruptive
-    Scenario Outline: All workloads of a busy server run after <something happens>
+    Scenario Outline: All workloads of a busy server run again after <the server or its part> <crashes or is replaced>
       Given workloads are running on every server
       And this server runs three more workloads, and is fetching eleven from a slow repository
-      When <something happens>
+      When <the server or its part> <crashes or is replaced>
       Then every workload runs exactly once within 60 seconds
-      And for 2 seconds the other workloads are left alone
+      And for 2 seconds the other workloads are not disturbed
 
       Examples: Restarts
-        | something happens                 |
-        | the agent of this server crashes  |
-        | the engine of this server crashes |
-        | this server is replaced           |
+        | the server or its part              | crashes or is replaced |
+        | the agent of this server            | crashes                |
+        | the container engine of this server | crashes                |
+        | this server                         | is replaced            |
 
   Rule: What needs no repair is left alone
 
@@ -63,39 +63,39 @@ Feature: Self-healing workloads
       And this server also has a healthy, a stopped and a finished workload
       And this server runs a program with a similar name that the platform did not start
       When the web server is killed on its server
-      Then for 10 seconds the other workloads are left alone
+      Then for 10 seconds the other workloads are not disturbed
       And every workload runs exactly once within 13 seconds
 
     @PC-503 @disruptive
-    Scenario: Neither a removal nor a new agent touches the neighbours
+    Scenario: Removing a workload or restarting the agent disturbs no other workload
       Given a web server is running
       And this server also has a healthy, a stopped and a finished workload
       And this server runs a program with a similar name that the platform did not start
       When the customer removes the web server
       Then nothing of the removed workload is left within 15 seconds
       When the agent of this server crashes
-      Then for 10 seconds the other workloads are left alone
+      Then for 10 seconds the other workloads are not disturbed
 
-  Rule: What cannot run is given up, with the reason
+  Rule: The platform gives up on a workload that cannot run, and says why
 
     @PC-505 @slow
-    Scenario Outline: The platform gives up on <something>
+    Scenario Outline: The platform gives up on <a missing image or branch>
       The platform tries three times to fetch an image. Any other workload gets a first attempt and five repairs.
 
-      When a customer orders <something>
+      When a customer orders <a missing image or branch>
       And another customer orders a web server
       Then the web server runs exactly once within 10 seconds
       And the first order is shown as failed within 60 seconds
       And the failed workload was tried <attempts> times, with growing pauses
 
       Examples: What cannot be fetched
-        | something                    | attempts |
+        | a missing image or branch    | attempts |
         | an image that does not exist | 3        |
         | a branch that does not exist | 6        |
 
     @PC-505 @slow
-    Scenario: A program that always ends is tried again only when its customer asks
-      When a customer orders a program that ends at once
+    Scenario: A program that always crashes is tried again only when its customer asks
+      When a customer orders a program that crashes at once
       Then the workload is shown as failed within 60 seconds
       And the failed workload was tried 6 times, with growing pauses
       And for 20 seconds the failed workload is not tried again

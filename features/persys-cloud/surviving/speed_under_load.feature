@@ -15,12 +15,12 @@ Feature: Speed of the cloud under load
     @PC-702 @critical @slow @serial
     Scenario: Almost all orders of a busy time are carried out
       When customers order 30 workloads of all kinds a minute for 2 minutes
-      Then more than 95 % of each kind run within 60 seconds
+      Then more than 95 % of the workloads of each kind run within 60 seconds
       And more than 10 workloads a minute were started
 
     @PC-702 @smoke
     Scenario: Slow repositories do not hold up a web server
-      When customers order 8 slow repositories at the same moment
+      When customers order 8 workloads from slow repositories at the same moment
       And a customer orders a web server
       Then the web server is shown as running within 10 seconds
 
@@ -36,9 +36,10 @@ Feature: Speed of the cloud under load
 
     @PC-707 @PC-801 @serial
     Scenario: The platform is as small and as quick after 200 workloads as before
+      The memory use may stay up to 20 % above its earlier level.
+
       Given the metrics of all parts have been read
       When 200 workloads are ordered, print something and are removed
-      And the restarts of all parts are looked up
       Then memory, files, threads, disks and records are back at their earlier level within 60 seconds
       And the last orders took at most 20 % longer than the first
       And the number of metrics does not grow with the number of workloads

@@ -1,10 +1,10 @@
 Feature: Data consistency
 
   Monolith and listings service each have a database of their own, and what is published
-  in one is copied to the other. If the two differ, a customer sees an old price or a
-  listing that was sold long ago, depending on which of the two answers.
+  in one is copied to the other by the sync service. If the two differ, a customer sees an old
+  price or a listing that was sold long ago, depending on which of the two answers.
 
-  Rule: As long as the roll-out is switched on, both sides hold the same listings
+  Rule: As long as the roll-out is switched on, both databases hold the same listings
 
     @SV-402 @smoke @critical
     Scenario: What is published with the monolith is in the listings service, too
@@ -32,29 +32,29 @@ Feature: Data consistency
       And monolith and listings service hold the same listings within 5 seconds
 
     @SV-403
-    Scenario Outline: The <side> shows the pictures of a listing in the order in which they are stored
+    Scenario Outline: The <program> shows the pictures of a listing in the order in which they are stored
       When 15 <people> open a listing with pictures one after the other
       Then everybody gets the right listing
-      And everybody is served by the <side>
+      And everybody is served by the <program>
       And monolith and listings service hold the same listings within 5 seconds
 
-      Examples: Both sides
-        | people             | side             |
+      Examples: Both programs
+        | people             | program          |
         | ordinary customers | monolith         |
         | invited customers  | listings service |
 
     @SV-405
-    Scenario: No picture and no attribute is there without its listing
-      The agreement: every picture and attribute belongs to a listing, and both databases refuse any other.
+    Scenario: No picture and no attribute exists without its listing
+      The databases must enforce this with foreign keys. For both databases, the shipped profile
+      lists the tables listing_images and listing_attributes.
 
-      When the databases are looked up
-      Then they are exactly as agreed
+      Then every picture and attribute belongs to a listing, in the tables that the profile lists
 
   Rule: Changes made during an outage are copied afterwards, each exactly once
 
     @self-healing @SV-411 @disruptive
-    Scenario Outline: Nothing that is changed while the <part> is away is lost
-      When every instance of the <part> is stopped for up to 60 seconds
+    Scenario Outline: No change is lost while the <part> is down
+      When every pod of the <part> is stopped for up to 60 seconds
       And meanwhile 5 ordinary customers publish, open, search for, change and remove a listing one after the other
       And meanwhile 5 ordinary customers publish a listing one after the other
       Then everybody gets the right listing
@@ -62,5 +62,5 @@ Feature: Data consistency
 
       Examples: What is stopped
         | part              |
-        | copier            |
+        | sync service      |
         | listings database |

@@ -6,26 +6,26 @@ Feature: Gradual roll-out
   and forth, may miss a listing, and the seller misses a sale.
 
   Rule: Nobody is moved before the operator wants it
+    A roll-out of 0 % moves only invited customers and staff. All other customers are called ordinary.
 
-   
-    Scenario Outline: At a roll-out of 0 %, <people> are served by the <side>
+    Scenario Outline: At a roll-out of 0 %, <people> are served by the <program>
       When <number> <people> publish, open, search for, change and remove a listing one after the other
-      Then everybody is served by the <side>
+      Then everybody is served by the <program>
 
       @journey @SV-302 @smoke @critical
       Examples: Who is moved first
-        | number | people            | side             |
+        | number | people            | program          |
         | 3      | invited customers | listings service |
         | 3      | members of staff  | listings service |
 
       @journey @SV-302
       Examples: Not invited, but with a similar customer number, such as 142 for the invited 42
-        | number | people                         | side     |
+        | number | people                         | program  |
         | 3      | customers with similar numbers | monolith |
 
       @journey @SV-301 @critical
       Examples: Everybody else
-        | number | people             | side     |
+        | number | people             | program  |
         | 100    | ordinary customers | monolith |
 
     @journey @SV-301 @critical
@@ -35,52 +35,52 @@ Feature: Gradual roll-out
 
     @SV-303 @critical @disruptive
     Scenario: A roll-out that is switched off moves nobody, not even invited customers and staff
-      Only the word "true" switches it on.
+      A feature flag switches the roll-out on, with the exact value "true". A mistyped flag counts as off.
 
       When 60 people of every kind use the marketplace after each of these roll-out changes:
-        | switch | share |
-        | false  | 100   |
-        | 1      | 100   |
-        | yes    | 100   |
-        | TRUE   | 100   |
+        | feature flag       | percentage |
+        | off                | 100        |
+        | mistyped as "1"    | 100        |
+        | mistyped as "yes"  | 100        |
+        | mistyped as "TRUE" | 100        |
       Then the monolith serves everybody each time
 
     @SV-311 @disruptive
-    Scenario: A mistyped share moves nobody
+    Scenario: A mistyped percentage moves nobody
       When 100 ordinary customers use the marketplace after each of these roll-out changes:
-        | switch | share   |
-        | true   | invalid |
-        | true   | -10     |
-        | true   | 150     |
-        | true   | 12.5    |
-        | true   |         |
+        | feature flag | percentage            |
+        | on           | mistyped as "invalid" |
+        | on           | mistyped as "-10"     |
+        | on           | mistyped as "150"     |
+        | on           | mistyped as "12.5"    |
+        | on           | left empty            |
       Then the monolith serves everybody each time
-      And the log of the monolith names each mistyped share
+      And the log of the monolith names each mistyped percentage
 
-  Rule: Each step moves the announced share of customers, and they stay where they are
+  Rule: Each step moves the chosen percentage of customers, and they stay where they are
 
     @SV-304 @SV-306 @disruptive
     Scenario: The share of moved customers grows from nobody to everybody
-      The monolith is restarted at each change, also where the share stays the same.
+      The monolith is restarted at each change, even when the percentage stays the same.
 
       When 1000 ordinary customers use the marketplace after each of these roll-out changes:
-        | switch | share |
-        | true   | 0     |
-        | true   | 10    |
-        | true   | 25    |
-        | true   | 50    |
-        | true   | 50    |
-        | true   | 75    |
-        | true   | 100   |
-      Then no customer goes back and forth between the two sides
-      And the announced share of customers is served by the listings service each time
+        | feature flag | percentage |
+        | on           | 0          |
+        | on           | 10         |
+        | on           | 25         |
+        | on           | 50         |
+        | on           | 50         |
+        | on           | 75         |
+        | on           | 100        |
+      Then no customer goes back and forth between monolith and listings service
+      And the listings service serves the chosen percentage of customers each time
 
-  Rule: Counters and logs say who answered, and why
+  Rule: Metrics and logs show which program answered, and why
 
     @SV-309 @disruptive @needs.fault_proxy
-    Scenario: People of every kind are counted and logged as they were served
+    Scenario: Every request is counted and logged with the program that answered it
       Given calls to the listings service can be disturbed
       When the next four calls to the listings service fail
       And people of every kind open listings
-      Then the log tells who answered each request, and why
-      And all of this is counted exactly once
+      Then the log shows which program answered each request, and why
+      And the metrics count every request exactly once

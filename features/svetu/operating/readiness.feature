@@ -10,34 +10,34 @@ Feature: Marketplace readiness
 
     @SV-110 @smoke @critical
     Scenario: Nine quick checks take at most ten seconds
-      Four check the listings service: its health, its address, a first answer and its search index.
-      The others check the two databases, a call from the monolith, the roll-out, and ten readers at once.
+      Four check the listings service: its health, its port, a first call and its search index.
+      Five check the two databases, a call through the monolith, the roll-out settings, and ten readers at once.
 
-      When the readiness of the marketplace is looked up
-      Then all checks pass within 10 seconds
+      When the operator runs the nine readiness checks of the marketplace
+      Then the marketplace passes every check within 10 seconds
 
     @SV-109
     Scenario: The marketplace runs with the roll-out that the operator chose
-      When the settings of the roll-out are looked up
-      Then they are exactly as agreed
+      The operator chooses the feature flag, the percentage and the invited customers: on, 0 % and three in the example.
+      Then every pod of the monolith uses the roll-out settings that the operator chose
 
     @SV-103
     Scenario: Both databases have every table that the marketplace needs
-      When the databases are looked up
-      Then they are exactly as agreed
+      The shipped profile lists 6 tables for the monolith, and 8 for the listings service.
+      Then every database has the tables and foreign keys that the profile lists
       And every answer comes within 3 seconds
 
   Rule: The listings service can be reached, and really answers
 
     @SV-101 @critical
-    Scenario: The listings service says truthfully that it is ready
-      When the health of the listings service is looked up
-      Then all checks pass within 3 seconds
+    Scenario: The listings service reports that it is ready, and answers a call
+      When the operator checks the health of the listings service
+      Then the listings service passes every check within 3 seconds
 
     @SV-102
-    Scenario: Each internal address of the marketplace leads to instances that work
-      When the internal addresses are looked up
-      Then each address leads to exactly the instances that work
+    Scenario: Each internal address of the marketplace leads to pods that are ready
+      The programs call each other and their databases at these addresses.
+      Then each internal address leads to all of its ready pods, and to no others
       And every answer comes within 3 seconds
 
     @SV-102

@@ -1,7 +1,7 @@
 Feature: Publishing and finding listings
 
   A seller's journey begins with publishing a lamp. Buyers must find it at once,
-  whichever side answers them. A listing that nobody finds is not sold, and one
+  whichever program answers them. A listing that nobody finds is not sold, and one
   that was removed and is still found costs the seller a refund. A direct caller
   is a program that calls the listings service without the monolith.
 
@@ -18,7 +18,7 @@ Feature: Publishing and finding listings
     @SV-201
     Scenario Outline: When <somebody> asks for an unknown listing, the answer is that it does not exist
       When <somebody> opens an unknown listing
-      Then it is refused because there is no such listing
+      Then the request is refused because there is no such listing
 
       Examples: People
         | somebody             |
@@ -33,9 +33,9 @@ Feature: Publishing and finding listings
       And the listings service has at most 10 connections to its database
 
     @journey @SV-404
-    Scenario: Both sides find the same listings by word, category and price
+    Scenario: Monolith and listings service find the same listings by word, category and price
       When a seller publishes listings in several categories and at several prices
-      Then both sides find these listings by word, category and price within 5 seconds
+      Then monolith and listings service find these listings by word, category and price within 5 seconds
 
     @journey @SV-404
     Scenario: Search finds every listing that is for sale, and none that was removed
@@ -47,34 +47,34 @@ Feature: Publishing and finding listings
   Rule: A new, changed or removed listing looks the same everywhere within five seconds
 
     @SV-406 @critical
-    Scenario Outline: A listing that <somebody> <does> is the same everywhere
-      When <somebody> <does> a listing
+    Scenario Outline: A listing that <somebody> <publishes, changes or removes> is the same everywhere
+      When <somebody> <publishes, changes or removes> a listing
       Then the database has the listing exactly as confirmed
       And monolith and listings service hold the same listings within 5 seconds
 
       @journey @smoke
       Examples: New listings
-        | somebody            | does      |
-        | an invited customer | publishes |
+        | somebody            | publishes, changes or removes |
+        | an invited customer | publishes                     |
 
       @journey
       Examples: Other changes
-        | somebody             | does      |
-        | an ordinary customer | publishes |
-        | an ordinary customer | changes   |
-        | an ordinary customer | removes   |
-        | an invited customer  | changes   |
-        | an invited customer  | removes   |
+        | somebody             | publishes, changes or removes |
+        | an ordinary customer | publishes                     |
+        | an ordinary customer | changes                       |
+        | an ordinary customer | removes                       |
+        | an invited customer  | changes                       |
+        | an invited customer  | removes                       |
 
       @SV-201
       Examples: Without the monolith
-        | somebody        | does      |
-        | a direct caller | publishes |
-        | a direct caller | changes   |
-        | a direct caller | removes   |
+        | somebody        | publishes, changes or removes |
+        | a direct caller | publishes                     |
+        | a direct caller | changes                       |
+        | a direct caller | removes                       |
 
     @SV-201 @SV-406
-    Scenario: A listing with a mistake is refused on both sides, and nothing of it is stored
+    Scenario: A listing with a mistake is refused by both programs, and is not stored
       When a seller publishes one listing for each of these mistakes:
         | mistake               |
         | no title              |

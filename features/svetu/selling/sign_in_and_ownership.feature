@@ -1,6 +1,6 @@
 Feature: Sign-in and ownership
 
-  Only the seller may change a listing, whichever side answers. A stranger who can set the
+  Only the seller may change a listing, whichever program answers. A stranger who can set the
   price of somebody else's car to one dinar costs the marketplace its good name.
 
   Rule: Customers change only their own listings
@@ -9,31 +9,31 @@ Feature: Sign-in and ownership
     Scenario: The listings service knows which customer is signed in
       Given calls to the listings service can be disturbed
       When an invited customer publishes a listing
-      Then the listings service knows the customer by the customer's own sign-in
+      Then the listings service has received the customer's own sign-in
       And the database has the listing exactly as confirmed
 
     @SV-203 @smoke @critical
     Scenario: Nobody can change a listing with the sign-in of another customer
       When a stranger tries to change the listing of a seller with the sign-in of another customer
-      Then it is refused because only the seller may change it
+      Then the request is refused because only the seller may change the listing
       And nothing stored has changed
 
   Rule: Without a genuine sign-in nothing can be changed
 
     @critical
-    Scenario Outline: Nobody can change a listing with <something>
-      When a stranger tries to change the listing of a seller with <something>
-      Then it is refused because nobody is signed in
+    Scenario Outline: Nobody can change a listing with <a missing or false sign-in>
+      When a stranger tries to change the listing of a seller with <a missing or false sign-in>
+      Then the request is refused because nobody is signed in
       And nothing stored has changed
 
       @SV-203
       Examples: Not signed in
-        | something  |
-        | no sign-in |
+        | a missing or false sign-in |
+        | no sign-in                 |
 
       @SV-204
       Examples: No genuine sign-in
-        | something                     |
+        | a missing or false sign-in    |
         | a forged sign-in              |
         | a sign-in without a signature |
         | an altered sign-in            |

@@ -1,4 +1,4 @@
-Feature: A failing listings service is left alone
+Feature: Circuit breaker for the listings service
 
   A service that fails does not recover while everybody calls it.
   After five failures in a row the monolith stops calling it for
@@ -8,7 +8,7 @@ Feature: A failing listings service is left alone
   Rule: Only five failures in a row stop the calls
 
     @failover @self-healing @SV-604 @SV-605 @critical @disruptive @needs.fault_proxy
-    Scenario: Five failures stop the calls, and two successful trials bring them back
+    Scenario: Five failures stop the calls, and two successful trial calls bring them back
       Given calls to the listings service can be disturbed
       When the next five calls to the listings service fail
       And 25 invited customers open a listing one after the other
@@ -29,24 +29,24 @@ Feature: A failing listings service is left alone
       Then the listings service was called once for each request
 
     @SV-607 @SV-608 @disruptive
-    Scenario Outline: It is no failure when customers <do>
-      When 20 invited customers <do> one after the other
+    Scenario Outline: The circuit breaker stays closed when customers <make a wrong request>
+      When 20 invited customers <make a wrong request> one after the other
       Then the listings service was asked once for each request, and the monolith passed on its answer
       And each of these requests is refused because <reason>
 
       Examples: Requests that must be refused
-        | do                                | reason                        |
-        | open an unknown listing           | there is no such listing      |
-        | publish a listing without a price | it contains a mistake         |
-        | change a listing of somebody else | only the seller may change it |
+        | make a wrong request              | reason                                 |
+        | open an unknown listing           | there is no such listing               |
+        | publish a listing without a price | it contains a mistake                  |
+        | change a listing of somebody else | only the seller may change the listing |
 
-  Rule: When the listings service works again its customers are back without anybody's help
+  Rule: Customers return to the listings service automatically when it works again
 
     @self-healing @SV-605 @disruptive @needs.fault_proxy
     Scenario: A failing listings service is tried again every 30 seconds
       Given calls to the listings service can be disturbed
-      And the monolith is set to leave a failing listings service alone for 30 seconds
+      And the circuit breaker of the monolith is set to stay open for 30 seconds
       And customers are using the marketplace
       When the listings service fails for 40 seconds
       Then the listings service is tried again every 30 seconds until it works
-      And no instance of the monolith has restarted
+      And no pod of the monolith has restarted

@@ -4,24 +4,24 @@ Feature: Failure of the listings service
   So customers need not notice: the monolith answers instead, and soon enough. A customer
   who sees an error, or an empty page, buys elsewhere.
 
-  Rule: The monolith answers for a listings service that cannot
+  Rule: The monolith answers when the listings service cannot
 
     @failover @self-healing @SV-603 @SV-605 @SV-411 @critical @disruptive
-    Scenario: Nobody is turned away while the listings service is down, and it is used again when it is back
+    Scenario: No request fails while the listings service is down, and it is used again when it is back
       Given customers are using the marketplace
-      When every instance of the listings service is stopped for 30 seconds
-      Then customers are served by both sides again within 30 seconds after the failure has ended
-      And no customer was turned away
+      When every pod of the listings service is stopped for 30 seconds
+      Then customers are served by monolith and listings service again within 30 seconds after the failure has ended
+      And no requests fail
       And 100 % of the invited customers waited at most 750 milliseconds
-      And everything that was confirmed to them is there exactly once
+      And everything that was confirmed to customers is stored exactly once
       And monolith and listings service hold the same listings within 5 seconds
 
     @failover @SV-601 @critical @disruptive @needs.fault_proxy
-    Scenario: While the listings service hangs, its customers lose less than a second, and all others nothing
+    Scenario: While the listings service hangs, its customers are delayed by less than a second, and no others
       Given calls to the listings service can be disturbed
       And customers are using the marketplace
       When the listings service hangs for 30 seconds
-      Then no customer was turned away
+      Then no requests fail
       And 100 % of the invited customers waited at most 750 milliseconds
       And 99 % of the ordinary customers waited at most 200 milliseconds
 
@@ -35,19 +35,19 @@ Feature: Failure of the listings service
 
     @failover @SV-613 @disruptive
     Scenario: An outage never looks like a missing listing or an empty search
-      When every instance of the listings database is stopped for up to 60 seconds
+      When every pod of the listings database is stopped for up to 60 seconds
       And meanwhile 5 invited customers open and search for a listing one after the other
       Then everybody gets the right listing
       And every answer comes within 750 milliseconds
       When an invited customer opens an unknown listing
-      Then the last request is refused because the listing cannot be looked up at the moment
+      Then the last request is refused because the listing is unavailable at the moment
 
     @SV-613 @disruptive
-    Scenario: While both databases are away customers are told to try again
-      When every instance of the listings database is stopped for up to 60 seconds
-      And every instance of the monolith database is stopped for up to 60 seconds
+    Scenario: While both databases are down, customers are told to try again
+      When every pod of the listings database is stopped for up to 60 seconds
+      And every pod of the monolith database is stopped for up to 60 seconds
       And an invited customer opens an unknown listing
-      Then the last request is refused because the listing cannot be looked up at the moment
+      Then the last request is refused because the listing is unavailable at the moment
       And every answer comes within 750 milliseconds
 
   Rule: Reading is tried up to three times, and publishing never creates a second listing
@@ -56,7 +56,7 @@ Feature: Failure of the listings service
       Given calls to the listings service can be disturbed
 
     @SV-608 @disruptive @needs.fault_proxy
-    Scenario: A read that fails is tried three times, and all that within half a second
+    Scenario: A read that fails is tried three times within half a second
       A call that fails on the way never reaches the listings service, and is repeated.
       A call that the listings service answers with an error is not repeated.
 
@@ -78,12 +78,12 @@ Feature: Failure of the listings service
       Then the listings service was called once for each request
 
     @SV-609 @critical @disruptive @needs.fault_proxy
-    Scenario: A seller who was not told whether a listing was published tries again, and it is there once
-      The listing is stored, and only the answer is lost. In the end each side must find the listing exactly once.
+    Scenario: A seller who was not told whether a listing was published tries again, and only one listing exists
+      The listing is stored, and only the answer is lost. In the end each program must find the listing exactly once.
 
       When the next answer of the listings service is lost
       And an invited customer publishes a listing
-      Then it is refused because the monolith does not know whether the listing was published
+      Then the request is refused because the monolith does not know whether the listing was published
       When the same person tries again
       Then everybody gets the right listing
       And monolith and listings service hold the same listings within 5 seconds

@@ -1,16 +1,16 @@
 Feature: Speed and endurance
 
-  Nobody looks through a slow marketplace. Both sides must be fast for almost everybody, and
+  Nobody stays in a slow marketplace. Both programs must be fast for almost everybody, and
   stay so: a program that needs a little more memory with every request stops in the end.
   Half of the customers here are served by the listings service, and each half is judged alone.
-  A customer of the listings service who is served by the monolith instead counts as turned away.
+  A request for the listings service counts as failed when the monolith answers it instead.
 
-  Rule: Both sides are fast and reliable, and stay so
+  Rule: Monolith and listings service are fast and reliable, and stay so
 
     @SV-502 @SV-503 @SV-507 @critical @disruptive
-    Scenario Outline: For <time> under load almost everybody has a quick answer, and no memory is lost
-      When customers are using both sides of the marketplace for <time>
-      Then at most 0.1 % of customers were turned away
+    Scenario Outline: For <time> under load, almost every answer is quick and memory use does not keep growing
+      When customers are using both the monolith and the listings service for <time>
+      Then at most 0.1 % of requests fail
       And 95 % of the served customers waited at most 100 milliseconds
       And 99 % of the served customers waited at most 200 milliseconds
       And no part needs more and more memory or connections

@@ -2,9 +2,11 @@
 
 from __future__ import annotations
 
+from holdfast.stores.postgres.tables import TableCheck
 from holdfast_examples.svetu.binding.breaker import BreakerTrialCalls
 from holdfast_examples.svetu.binding.market import BREAKER_STATE_METRIC
 from holdfast_examples.svetu.binding.readiness import SmokeCheckResults
+from holdfast_examples.svetu.binding.rollout import RolloutSettings
 from holdfast_examples.svetu.binding.searches import SearchableListings
 from holdfast_examples.svetu.tests.test_market_promises import (
     APART,
@@ -35,6 +37,11 @@ def _logged(times: int) -> object:
     return fake(log_events=lambda *_: [{"request_id": "r1"}] * times)
 
 
+def _settings_in_use(percentage: int) -> RolloutSettings:
+    chosen = {"the feature flag": 1, "the rollout percentage": 0, "the number of invited customers": 3}
+    return RolloutSettings(chosen, [chosen | {"the rollout percentage": percentage}], 0)
+
+
 CONTROLS: dict[str, Control] = {
     "side that serves": thing(RIGHT, BY_MONOLITH, **{"request_ids.assert_ids_logged": None}),
     "listing that was meant": thing(RIGHT, OTHERS),
@@ -63,6 +70,12 @@ CONTROLS: dict[str, Control] = {
         **{"searches.market_of": None},
     ),
     "quick checks": thing(SmokeCheckResults({"one": ([], 0.1)}), SmokeCheckResults({"one": (["nobody listens"], 0.1)})),
+    "roll-out settings in use": looked_at(
+        "rollout.inspect_rollout_settings", _settings_in_use(0), _settings_in_use(10)
+    ),
+    "pictures without a listing": looked_at(
+        "tables.check_required_tables", TableCheck([], 0.1), TableCheck(["2 rows have no parent row"], 0.1)
+    ),
     "source of a search": thing(searched("index"), searched("table")),
     "connections of the listings service": looked_at("readiness.count_database_connections", {"a": 10}, {"a": 11}),
     "refusals of the listings service": thing(RIGHT, HELPED, **{"visits.market_of": _logged(1)}),

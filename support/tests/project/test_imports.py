@@ -62,6 +62,7 @@ _MAY_USE_INTERNALS = (
     "holdfast_examples/bud_stack/binding/lock.py",
     "holdfast_examples/bud_stack/binding/work/targets.py",
     "holdfast_examples/common/binding/capabilities.py",
+    "holdfast_examples/common/binding/inspections.py",
     "holdfast_examples/common/binding/log_checks.py",
     "holdfast_examples/common/binding/overrides.py",
     "holdfast_examples/common/binding/shared_faults.py",

@@ -18,7 +18,7 @@ ProblemCheck = Callable[[], Sequence[str]]  # runs a check, and returns the prob
 # The conditions of the step "the same request is accepted ...".
 CORRECTED, GENUINE, OWNER = "without the mistake", "with a genuine session", "from the owner"
 ADMINISTRATOR, SERVICE, OTHER_KEY = "from an administrator", "from one of these services", "with another key"
-OTHER_SESSION, OTHERS, LATER = "in another session", "from other customers", "after the agreed time"
+OTHER_SESSION, OTHERS, LATER = "in another session", "from other customers", "after the waiting time"
 UNUSED, FEWER = "once the model is removed", "for one user fewer"
 CONDITIONS = (CORRECTED, GENUINE, OWNER, ADMINISTRATOR, SERVICE, OTHER_KEY, OTHER_SESSION, OTHERS, LATER, UNUSED, FEWER)
 fast_polling = poll_every(0.25)  # for waits in which the exact time of a change matters

@@ -71,7 +71,7 @@ class Platform(OnPostgresAndRedis):
         self.account_ids: set[str] = set()  # kept for the clean-up, because the API does not list deleted accounts
         self.targets: list[TargetCluster] = []
         self.submitted_workflows: list[Workflow] = []  # all submitted workflows, the oldest first
-        self.current_workflows: Sequence[Workflow] = ()  # the workflows that steps call "the work"
+        self.current_workflows: Sequence[Workflow] = ()  # what steps call "the workflow"
         self.workflow_ids: set[str] = set()  # the ids of all workflows, submitted or not
         self.inferences: list[Inference] = []
         self.poll_callbacks: list[Callable[[], object]] = []  # called each time that the workflows' progress is polled

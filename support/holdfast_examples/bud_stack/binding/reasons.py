@@ -28,17 +28,19 @@ _ALL_REASONS = (
     NO_SESSION,
     TOO_MANY,
     _reason("it contains a mistake", invalid_request=422, name_taken=400, cluster_unavailable=400, reset_refused=400),
-    _reason("the address or the password is wrong", login_refused=400),
-    _reason("it belongs to somebody else", forbidden=403, not_your_workflow=400),
+    _reason("the email address or the password is wrong", login_refused=400),
+    _reason("only the owner may do it", forbidden=403, not_your_workflow=400),
     _reason("only administrators may do it", forbidden=403),
     _reason("only the platform's own services may do it", not_a_service=403),
-    _reason("it is still in use", in_use=400),
-    _reason("it was removed before", being_deleted=400, not_found=404),
-    _reason("it cannot be cancelled any more", not_cancellable=400),
+    _reason("the item is still in use", in_use=400),
+    _reason("the model was already removed", being_deleted=400, not_found=404),
+    _reason("the workflow can no longer be cancelled", not_cancellable=400),
     _reason("the cluster has too little room", cluster_not_suggested=400),
     _reason("there is no such model", model_not_found=404),
     _reason("the key is not valid", invalid_key=401),
-    _reason("no key opens that model", no_key=401, invalid_key=401, model_not_found=404, not_found=404),
+    _reason(
+        "the caller has no valid key for the model", no_key=401, invalid_key=401, model_not_found=404, not_found=404
+    ),
     _reason(
         "the question cannot be answered",
         model_not_found=404,
@@ -47,6 +49,6 @@ _ALL_REASONS = (
         model_error=502,
         model_timeout=504,
     ),
-    *(_reason(f"the {part} is away", **{f"{name}_unavailable": 503}) for part, name in _INTERNAL_SERVICES.items()),
+    *(_reason(f"the {part} is down", **{f"{name}_unavailable": 503}) for part, name in _INTERNAL_SERVICES.items()),
 )
 REASONS: Mapping[str, RejectionReason] = {reason.text: reason for reason in _ALL_REASONS}

@@ -36,7 +36,7 @@ WORDS: Mapping[str, Mapping[str, object] | Iterable[str]] = {
         "a customer replaces the password once": passwords.send_invalid_resets,
         "a stranger tries to log in once": sessions.send_invalid_logins,
         "a stranger opens three protected pages with a false session, once": sessions.send_invalid_access_tokens,
-        "a stranger sends a false renewal code once": sessions.send_invalid_refresh_tokens,
+        "a stranger sends a false refresh token once": sessions.send_invalid_refresh_tokens,
         "the operator sends the form for a model once": mistakes.send_invalid_model_forms,
         "the operator sends the form for a cluster once": mistakes.send_invalid_cluster_forms,
         "a caller tries every address of the gateway once": invalid_inferences.send_with_wrong_keys,
@@ -56,7 +56,7 @@ WORDS: Mapping[str, Mapping[str, object] | Iterable[str]] = {
         **rate_limits.ACTIONS,
         **passwords.STRANGER_ACTIONS,
         **authorization.STRANGER_ACTIONS,
-        "cancels the work": lambda system: operating.cancel(system, system.new_customer()),
+        "cancels the workflow": lambda system: operating.cancel(system, system.new_customer()),
         "sends the next step of the customer's form": mistakes.continue_as_stranger,
     },
     "OfOperator": {
@@ -73,17 +73,21 @@ WORDS: Mapping[str, Mapping[str, object] | Iterable[str]] = {
     "Truth": disruptions.STATES,
 }
 
-# Parameter type -> wording of release 15a9604 -> today's. The former still parses, and is not listed.
+# Parameter type -> former wording -> current wording. A former wording still parses, but is not listed.
 FORMERLY: Mapping[str, Mapping[str, str]] = {
     "Trial": {
+        "a stranger sends a false renewal code once": "a stranger sends a false refresh token once",
         "somebody logs in once": "a stranger tries to log in once",
         "somebody shows a session at three protected pages once": (
             "a stranger opens three protected pages with a false session, once"
         ),
-        "somebody shows a renewal code once": "a stranger sends a false renewal code once",
+        "somebody shows a renewal code once": "a stranger sends a false refresh token once",
         "somebody tries every address of the gateway once": "a caller tries every address of the gateway once",
     },
     "OfVisitor": {
+        "signs up with the same address, also in capitals": (
+            "signs up with the same email address, also in capital letters"
+        ),
         "signs up as an administrator, and tries what only administrators may do": (
             "asks for the administrator role when signing up, and tries what only administrators may do"
         ),
@@ -92,6 +96,10 @@ FORMERLY: Mapping[str, Mapping[str, str]] = {
         ),
     },
     "OfStranger": {
+        "asks for codes for the customer, an unknown address and a deleted account": (
+            "asks for reset codes for the customer, an unknown address and a deleted account"
+        ),
+        "cancels the work": "cancels the workflow",
         "logs in once more than agreed from one address": (
             "logs in once more than the limit allows from one network address"
         ),
@@ -109,18 +117,56 @@ FORMERLY: Mapping[str, Mapping[str, str]] = {
         ),
     },
     "Messages": {
+        "a late message that the work has succeeded": "a late message that the workflow has succeeded",
+        "all earlier progress messages again, and then a message that the work has failed": (
+            "all earlier progress messages again, and then a failure message"
+        ),
         "every earlier message again, the newest first": "all earlier progress messages again, the newest first",
-        "a late message of success": "a late message that the work has succeeded",
+        "a late message of success": "a late message that the workflow has succeeded",
         "every earlier message again, and a late one of failure": (
-            "all earlier progress messages again, and then a message that the work has failed"
+            "all earlier progress messages again, and then a failure message"
         ),
     },
     "Order": {
+        "a cluster that grants too few rights": "a cluster that grants too few permissions",
         "a slow model for one user, and the same for two": "a slow model twice, for one user and for two users",
     },
     "OfOperator": {
+        "cancels the work": "cancels the workflow",
+        "presses the button twice": "submits the form twice",
+        "presses the button": "submits the form",
+        "adds a cluster that grants too few rights": "adds a cluster that grants too few permissions",
         "deploys a slow model for one user, and the same for two": (
             "deploys a slow model twice, for one user and for two users"
         ),
+    },
+    "Cause": {
+        "the work was cancelled": "the workflow was cancelled",
+        "the cluster refuses the access file": "the cluster refuses the kubeconfig",
+        "a right is missing": "a permission is missing",
+    },
+    "OfCustomer": {
+        "renews the session ten times with one code at the same moment": (
+            "uses one refresh token ten times at the same moment"
+        ),
+        "logs out with nothing but the renewal code": "logs out with only the refresh token",
+        "revokes an access key": "revokes an API key",
+        "lets an access key expire": "lets an API key expire",
+        "asks for six codes": "asks for six reset codes",
+    },
+    "Proviso": {
+        "after the agreed time": "after the waiting time",
+    },
+    "Reason": {
+        "the address or the password is wrong": "the email address or the password is wrong",
+        "it belongs to somebody else": "only the owner may do it",
+        "it is still in use": "the item is still in use",
+        "it was removed before": "the model was already removed",
+        "it cannot be cancelled any more": "the workflow can no longer be cancelled",
+        "no key opens that model": "the caller has no valid key for the model",
+        "the cluster service is away": "the cluster service is down",
+        "the simulator is away": "the simulator is down",
+        "the model service is away": "the model service is down",
+        "the usage service is away": "the usage service is down",
     },
 }

@@ -12,12 +12,12 @@ from holdfast.checks.served import FailedWrites
 from holdfast.checks.workloads.replacement import Deletion
 from holdfast.clients.http import HttpRequest, HttpResponse
 from holdfast.verdicts.attempts import Attempt
-from holdfast_examples.bud_stack.binding import checks, customers, health, reasons
+from holdfast_examples.bud_stack.binding import checks, customers, health, reasons, sidecars
 from holdfast_examples.bud_stack.binding.accounts import passwords, rate_limits, secrecy, sessions, signing_up
 from holdfast_examples.bud_stack.binding.questions import inference_requests, usage
 from holdfast_examples.bud_stack.binding.questions.inference_requests import Capacity
 from holdfast_examples.bud_stack.binding.records import Person, Workflow
-from holdfast_examples.bud_stack.binding.settings import Rate
+from holdfast_examples.bud_stack.binding.settings import Dapr, Rate
 from holdfast_examples.bud_stack.binding.work import disruptions, forms, messages, mistakes, suggestions, verification
 from holdfast_examples.bud_stack.tests import fake_platform as fakes
 from holdfast_examples.bud_stack.tests.fake_platform import (
@@ -43,6 +43,14 @@ _EVENTS = [
 ]
 _FORM = {"status": "in_progress", "workflow_steps": {}}
 _CLUSTER_CLOCK = fake(now=lambda: datetime.now(UTC))
+
+
+def _sidecars(*, shares_state: bool) -> sidecars.Sidecars:
+    """Return the responses of one healthy sidecar that is configured as expected."""
+    expected = Dapr(workloads=["application"], components={"state": "state.redis"}, topics=["progress"])
+    metadata = {"components": [{"name": "state", "type": "state.redis"}], "subscriptions": [{"topic": "progress"}]}
+    sidecar = sidecars.Sidecar(fake(status=204), fake(json=lambda: metadata), shares_state)
+    return sidecars.Sidecars(expected, {"budapp-1": sidecar})
 
 
 def _patch_target(function: Callable[..., object]) -> str:
@@ -271,6 +279,7 @@ _WORKFLOW_CONTROLS = {
     "return of a model": looked_at(
         _patch_target(disruptions.check_model_recovered), [], ["502"], _ANY_PLATFORM, disruptions.ClusterDisruption(0.0)
     ),
+    "sidecars of the services": thing(_sidecars(shares_state=True), _sidecars(shares_state=False)),
     "time to the first answer": _platform_control(lambda seconds: FakePlatform(elapsed_s=seconds), 1, 121),
 }
 CONTROLS: dict[str, Control] = _CUSTOMER_CONTROLS | _WORKFLOW_CONTROLS

@@ -42,14 +42,14 @@ CANCELLED = "Cancelled by user"
 @pytest.mark.parametrize(
     ("cause", "actual", "expected"),
     [
-        ("the work was cancelled", COMPLETED, "the workflow continued after the cancellation"),
+        ("the workflow was cancelled", COMPLETED, "the workflow continued after the cancellation"),
         (
-            "the work was cancelled",
+            "the workflow was cancelled",
             make_workflow(workflow_state(1, "failed", "TERMINATED", "STARTED", reason=CANCELLED)),
             "was started",
         ),
         (
-            "the work was cancelled",
+            "the workflow was cancelled",
             make_workflow(workflow_state(1, "failed", "COMPLETED", reason=CANCELLED)),
             "no step is shown",
         ),
@@ -128,7 +128,7 @@ def test_usage_that_differs_from_the_requests_is_explained(actual: list[usage.Us
 
 
 def test_error_must_name_the_invalid_field_and_list_must_hide_foreign_data() -> None:
-    mistake, foreign = (reasons.REASONS[text] for text in ("it contains a mistake", "it belongs to somebody else"))
+    mistake, foreign = (reasons.REASONS[text] for text in ("it contains a mistake", "only the owner may do it"))
     unnamed = checks.InvalidInput("no name", error_response(422, "invalid_request"), expected_text="password")
     assert "does not mention password" in mismatch(is_rejected_because(mistake), InvalidRequests("It", [unnamed]))
     assert checks.FilteredListRequest("a list", json_response([]), "shown", "p1").complaints(foreign) == []

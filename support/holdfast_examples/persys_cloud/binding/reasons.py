@@ -18,7 +18,7 @@ _ALL = (
     _reason("only the gateway may call", (403, "caller_not_allowed")),
     _reason("this port takes no orders", (404, "not_found")),
     _reason("the signature is not valid", (401, "auth_missing"), (401, "auth_signature")),
-    _reason("a server speaks only for itself", (401, "auth_sender")),
+    _reason("a server may use only its own name", (401, "auth_sender")),
     _reason("the command was used before, or was not signed just now", (401, "auth_stale"), (401, "auth_replayed")),
     _reason("the sign-in cannot be finished", (401, "bad_state"), (400, "bad_code")),
     _reason("nobody is signed in", (401, "bad_token")),
@@ -26,6 +26,6 @@ _ALL = (
     _reason("there is no such workload", (404, "not_found")),
     _reason("there is no such server", (404, "unknown_node")),
     _reason("another order has this id", (409, "conflicting_order")),
-    _reason("no server offers what it needs", (409, "no_suitable_node")),
+    _reason("no server has what the workload needs", (409, "no_suitable_node")),
 )
 REASONS: Mapping[str, RejectionReason] = {reason.text: reason for reason in _ALL}

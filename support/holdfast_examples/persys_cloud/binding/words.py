@@ -50,25 +50,25 @@ WORDS: Mapping[str, Mapping[str, object] | Iterable[str]] = {
     "Unable": component_health.MISSING_DEPENDENCIES,
     "Errand": {
         **ordering.CUSTOMER_ACTIONS,
-        "orders a workload for a label that only one server has": placement.order_by_label,
-        "orders a workload for a port that is free on only one server": placement.order_taken_port,
-        "orders a workload for a label that no server has": placement.order_unknown_label,
+        "orders a workload that needs a label that only one server has": placement.order_by_label,
+        "orders a workload that needs a port that is free on only one server": placement.order_taken_port,
+        "orders a workload that needs a label that no server has": placement.order_unknown_label,
         "orders a workload for this server": placement.order_for_this_server,
         "orders a workload for a test server that records its commands": signatures.order_on_decoy_server,
         "sends 20 large orders at once to all schedulers, and each server has room for four": (
             placement.order_beyond_capacity
         ),
         "orders under a false name": certificates.order_with_spoofed_name,
-        "hides commands in every text of an order": command_injection.send_injection_orders,
+        "hides commands in every text field of an order": command_injection.send_injection_orders,
         "has one order accepted, one refused and one repaired": order_logs.place_logged_orders,
-        "asks for the workloads with an invalid request number": order_logs.request_with_invalid_id,
+        "asks for the workloads with an invalid request ID": order_logs.request_with_invalid_id,
         "orders a workload with a secret and signs in, while strangers send forged requests": (
             order_logs.use_every_secret
         ),
     },
 }
 
-# Parameter type -> wording in release 15a9604 -> current wording. The old wording still parses, but is not listed.
+# Parameter type -> former wording -> current wording. A former wording still parses, but is not listed.
 FORMERLY: Mapping[str, Mapping[str, str]] = {
     "Unable": {
         "its agent": "the agent of this server",
@@ -79,6 +79,8 @@ FORMERLY: Mapping[str, Mapping[str, str]] = {
         ),
     },
     "Reason": {
+        "no server offers what it needs": "no server has what the workload needs",
+        "a server speaks only for itself": "a server may use only its own name",
         "the command is not fresh": "the command was used before, or was not signed just now",
         "no workloads are taken there": "this port takes no orders",
     },
@@ -89,8 +91,17 @@ FORMERLY: Mapping[str, Mapping[str, str]] = {
         "somebody sends one heartbeat to a scheduler": "a caller sends one heartbeat to a scheduler",
     },
     "Errand": {
+        "orders a workload for a label that only one server has": (
+            "orders a workload that needs a label that only one server has"
+        ),
+        "orders a workload for a port that is free on only one server": (
+            "orders a workload that needs a port that is free on only one server"
+        ),
+        "orders a workload for a label that no server has": "orders a workload that needs a label that no server has",
+        "asks for the workloads with an invalid request number": "asks for the workloads with an invalid request ID",
+        "hides commands in every text of an order": "hides commands in every text field of an order",
         "asks for the workloads under a request number that nobody can use": (
-            "asks for the workloads with an invalid request number"
+            "asks for the workloads with an invalid request ID"
         ),
         "orders with a secret and signs in, while others are refused in every way": (
             "orders a workload with a secret and signs in, while strangers send forged requests"
@@ -100,5 +111,16 @@ FORMERLY: Mapping[str, Mapping[str, str]] = {
         "orders a workload for a server that belongs to the test": (
             "orders a workload for a test server that records its commands"
         ),
+    },
+    "Source": {
+        "the announced schedulers": "the schedulers from service discovery",
+    },
+    "Ordered": {
+        "a job that ends well": "a job that succeeds",
+        "a program that ends at once": "a program that crashes at once",
+    },
+    "Several": {
+        "web servers, jobs of a minute and repositories that take half a minute": "quick and slow workloads",
+        "slow repositories": "workloads from slow repositories",
     },
 }

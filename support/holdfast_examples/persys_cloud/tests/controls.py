@@ -120,6 +120,14 @@ def _without_database(*, ready: bool) -> PodReadiness:
     return PodReadiness([(pod("s3", ready=ready), make_response(503, reason="no database"))], [pod("s1", ready=True)])
 
 
+def _server_listing(listed_cpu: int) -> servers.ServerListing:
+    """Return a list that shows this many processors for a server that has four."""
+    real = {"status": "active", "ipAddress": "10.0.0.1", "totalCpu": 4}
+    heartbeat = "2026-01-01T00:00:00Z"
+    listed = real | {"nodeId": "a", "totalCpu": listed_cpu, "lastHeartbeat": heartbeat}
+    return servers.ServerListing([listed], {"a": real}, {"a": "10.0.0.1"}, checks.parse_timestamp(heartbeat))
+
+
 def _load_result(running: int) -> StartResults:
     """Return the result of a two-minute load test in which `running` workloads started and one did not."""
     return StartResults({"single": [""] * running + ["it does not run"]}, 2)
@@ -303,6 +311,15 @@ CONTROLS: dict[str, Control] = {
     "last orders": thing(
         LeakMeasurements(make_usage(), [], [1.0] * 50 + [1.1] * 50),
         LeakMeasurements(make_usage(), [], [1.0] * 50 + [1.3] * 50),
+    ),
+    "deliberate defects of the cloud": thing(
+        component_health.ComponentResponses([], 0.1, ["s1"], []),
+        component_health.ComponentResponses([], 0.1, ["s1"], ["sign-body-only in the agent"]),
+    ),
+    "real size of a server": thing(_server_listing(4), _server_listing(8)),
+    "names in the certificates": thing(
+        certificates.CertificateChecks([("g1", "api-gateway", True, make_response())]),
+        certificates.CertificateChecks([("g1", "prow-scheduler", False, make_response())]),
     ),
     "figures of the cloud": looked_at(_target(metric_checks.compare_metrics), comparison(), comparison(counted=4)),
     "series of the cloud": looked_at(_target(metric_checks.compare_metrics), comparison(), comparison("hf-1")),

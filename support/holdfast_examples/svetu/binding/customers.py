@@ -49,7 +49,7 @@ _PROBE_TITLES = {
     _SERVICE_PROBE: "pages from the listings service",
     _MONOLITH_PROBE: "pages from the monolith",
 }
-_STRICT_ACTIVITY = "using both sides of the marketplace"
+_STRICT_ACTIVITY = "using both the monolith and the listings service"
 # Requests per second, by activity, customer group and operation. The totals are those that the promises name:
 # 50 during a fault, and 40 in a load test.
 RATES_BY_ACTIVITY: Mapping[str, Mapping[str, Mapping[str, float]]] = {

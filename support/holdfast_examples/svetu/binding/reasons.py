@@ -18,8 +18,8 @@ _REJECTIONS = (
     _rejection("it contains a mistake", 400, "invalid_request", "INVALID_ARGUMENT"),
     _rejection("there is no such listing", 404, "listing_not_found", "NOT_FOUND"),
     _rejection("nobody is signed in", 401, "unauthorized", "UNAUTHENTICATED"),
-    _rejection("only the seller may change it", 403, "permission_denied", "PERMISSION_DENIED"),
+    _rejection("only the seller may change the listing", 403, "permission_denied", "PERMISSION_DENIED"),
     _rejection(OUTCOME_UNKNOWN, 503, "outcome_unknown"),
-    _rejection("the listing cannot be looked up at the moment", 503, "temporarily_unavailable", "UNAVAILABLE"),
+    _rejection("the listing is unavailable at the moment", 503, "temporarily_unavailable", "UNAVAILABLE"),
 )
 REASONS: Mapping[str, RejectionReason] = {reason.text: reason for reason in _REJECTIONS}

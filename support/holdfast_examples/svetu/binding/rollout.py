@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import contextlib
+import re
 from collections.abc import Callable, Collection, Mapping, Sequence
 from dataclasses import dataclass
 from itertools import pairwise
@@ -31,6 +32,9 @@ STAGES: Mapping[str, tuple[str, str]] = {
     "switched off": ("false", "0"),
     **{f"switched on at {share} %": ("true", f"{share}") for share in (0, 100)},
 }
+# Table cell -> the value that the setting gets.
+_FLAG_VALUES = {"on": "true", "off": "false"}
+_PERCENTAGE_VALUES = {str(percentage): str(percentage) for percentage in range(101)}
 _TOLERANCE = 0.1  # the number of moved customers may differ from the expected number by this fraction
 _LOG_TIMEOUT_S = 10.0  # a line usually appears in the pod's log in well under a second
 _CONCURRENCY = 8
@@ -94,19 +98,43 @@ class RolloutResults:
     steps: Sequence[RolloutResult]
 
 
+def read_rollout_changes(table: Any) -> list[tuple[str, str]]:
+    """Return the (feature flag, percentage) for each row of a step's table. Raises Unknown for a bad table."""
+    headings = set(table.headings) if table is not None else set()
+    if headings == {"switch", "share"}:  # the former columns, whose cells are the values themselves
+        return [(row["switch"], row["share"]) for row in table]
+    if headings != {"feature flag", "percentage"}:
+        raise Unknown('this step needs a table with the columns "feature flag" and "percentage"')
+    changes = []
+    for row in table:
+        flag = _setting_value(row["feature flag"], _FLAG_VALUES, "on, off")
+        percentage = _setting_value(row["percentage"], _PERCENTAGE_VALUES, "a whole number from 0 to 100")
+        changes.append((flag, percentage))
+    return changes
+
+
+def _setting_value(cell: str, valid_values: Mapping[str, str], advice: str) -> str:
+    """Return the value that a table cell stands for. `advice` describes the valid cells, for the error message."""
+    if cell in valid_values:
+        return valid_values[cell]
+    if cell == "left empty":
+        return ""
+    if mistyped := re.fullmatch(r'mistyped as "(.*)"', cell):
+        return mistyped[1]
+    raise Unknown(f'the table has the unknown value "{cell}". Write one of: {advice}, left empty, mistyped as "{cell}"')
+
+
 def apply_rollout_changes(world: World, user_kind: str, user_count: int, table: Any) -> RolloutResults:
     """Apply each rollout change in the table, have the users open a listing, and record which backend served them.
 
     Only the monolith is reconfigured, because replication does not matter here.
     Raises Broken if a user does not get the requested listing.
     """
-    if table is None or set(table.headings) != {"switch", "share"}:
-        raise Unknown('this step needs a table with the columns "switch" and "share"')
+    changes = read_rollout_changes(table)
     system = market_of(world)
     require_capabilities(system.profile, "side_headers", "market_telemetry", "copier")
     steps: list[RolloutResult] = []
-    for row in table:
-        switch, share = row["switch"], row["share"]
+    for switch, share in changes:
         system.pinned_pod_index = 0
         description = f"feature flag {switch}, rollout at {share} %"
         override_environment(

@@ -31,7 +31,7 @@ WORDS: Mapping[str, Mapping[str, object] | Iterable[str]] = {
         "the readiness of the marketplace": readiness.run_smoke_checks,
         "the health of the listings service": partial(readiness.run_smoke_checks, names=readiness.HEALTH_CHECKS),
     },
-    "Back": {"are served by both sides": "were not served by both sides"},
+    "Back": {"are served by monolith and listings service": "were not served by monolith and listings service"},
     "Subjects": {"the settings of the roll-out": rollout.inspect_rollout_settings},
     "Doing": list(customers.RATES_BY_ACTIVITY),
     "Group": [market.ORDINARY, market.INVITED],
@@ -47,10 +47,18 @@ WORDS: Mapping[str, Mapping[str, object] | Iterable[str]] = {
     "Stage": rollout.STAGES,
 }
 
-# For each parameter type, the phrases of release 15a9604 and their replacements. Old ones parse, but are not listed.
+# Parameter type -> former wording -> current wording. A former wording still parses, but is not listed.
 FORMERLY: Mapping[str, Mapping[str, str]] = {
     "Reason": {
-        "nobody can tell at the moment": "the listing cannot be looked up at the moment",
+        "only the seller may change it": "only the seller may change the listing",
+        "the listing cannot be looked up at the moment": "the listing is unavailable at the moment",
+        "nobody can tell at the moment": "the listing is unavailable at the moment",
         "nobody knows whether it was published": "the monolith does not know whether the listing was published",
+    },
+    "Doing": {
+        "using both sides of the marketplace": "using both the monolith and the listings service",
+    },
+    "Back": {
+        "are served by both sides": "are served by monolith and listings service",
     },
 }

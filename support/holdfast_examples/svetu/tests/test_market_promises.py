@@ -108,7 +108,7 @@ def test_the_response_headers_identify_the_backend() -> None:
     [
         ("there is no such listing", (404, "listing_not_found"), (404, "NOT_FOUND")),
         ("nobody is signed in", (401, "unauthorized"), (401, "UNAUTHENTICATED")),
-        ("the listing cannot be looked up at the moment", (503, "temporarily_unavailable"), (503, "UNAVAILABLE")),
+        ("the listing is unavailable at the moment", (503, "temporarily_unavailable"), (503, "UNAVAILABLE")),
     ],
 )
 def test_a_rejection_reason_matches_the_error_codes_of_both_backends(

@@ -61,7 +61,7 @@ Feature: Sentences about the platform for models can fail
 
   Scenario Outline: The length of a session
     Given a shop whose "length of a session" is "<state>"
-    Then access and session end at the agreed times, give or take 2 seconds
+    Then access token and session expire at the times that the profile lists, plus or minus 2 seconds
 
     Examples:
       | state  |
@@ -70,7 +70,7 @@ Feature: Sentences about the platform for models can fail
 
   Scenario Outline: The limit on attempts
     Given a shop whose "limit on attempts" is "<state>"
-    Then the last attempt is refused, with a time to come back
+    Then the last attempt is refused, and the answer gives the waiting time
 
     Examples:
       | state  |
@@ -88,7 +88,7 @@ Feature: Sentences about the platform for models can fail
 
   Scenario Outline: The answer of a model
     Given a shop whose "answer of a model" is "<state>"
-    Then every good question is answered by the right model
+    Then every valid question is answered by the right model
 
     Examples:
       | state  |
@@ -106,7 +106,7 @@ Feature: Sentences about the platform for models can fail
 
   Scenario Outline: The total of the usage
     Given a shop whose "total of the usage" is "<state>"
-    Then the totals are the sums of the single records
+    Then the usage totals are the sums of the single records
 
     Examples:
       | state  |
@@ -115,7 +115,7 @@ Feature: Sentences about the platform for models can fail
 
   Scenario Outline: The capacity for more users
     Given a shop whose "capacity for more users" is "<state>"
-    Then the model for more users has more instances, and answers at least 50 % more questions
+    Then the model for more users has more pods, and answers at least 50 % more questions
 
     Examples:
       | state  |
@@ -133,7 +133,7 @@ Feature: Sentences about the platform for models can fail
 
   Scenario Outline: The refusal without the database
     Given a shop whose "refusal without the database" is "<state>"
-    Then every customer who was not served was told within 5 seconds that the database is away
+    Then every customer who was not served was told within 5 seconds that the database is down
 
     Examples:
       | state  |
@@ -160,7 +160,8 @@ Feature: Sentences about the platform for models can fail
 
   Scenario Outline: The completion of the work
     Given a shop whose "completion of the work" is "<state>"
-    Then the work is completed within 60 seconds
+    Then the workflow is completed within 60 seconds
+    And every workflow is completed within 60 seconds
 
     Examples:
       | state  |
@@ -178,7 +179,7 @@ Feature: Sentences about the platform for models can fail
 
   Scenario Outline: The order of the steps
     Given a shop whose "order of the steps" is "<state>"
-    Then the steps of the work were reported in order, and the progress never went back
+    Then the steps of the workflow were reported in order, and the progress never went back
 
     Examples:
       | state  |
@@ -213,7 +214,7 @@ Feature: Sentences about the platform for models can fail
     Then nothing of the model is left after 10 seconds
     And nothing of the failed model is left after 10 seconds
     And nothing of the new cluster is left after 10 seconds
-    And nothing of the cancelled work is left after 10 seconds
+    And nothing of the cancelled workflow is left after 10 seconds
 
     Examples:
       | state  |
@@ -222,7 +223,7 @@ Feature: Sentences about the platform for models can fail
 
   Scenario Outline: The single start
     Given a shop whose "single start" is "<state>"
-    Then the work was started exactly once
+    Then the workflow was started exactly once
 
     Examples:
       | state  |
@@ -249,7 +250,7 @@ Feature: Sentences about the platform for models can fail
 
   Scenario Outline: The work after a crash
     Given a shop whose "work after a crash" is "<state>"
-    Then the work goes on within 30 seconds, and no finished step is repeated
+    Then the workflow continues within 30 seconds, and no finished step is repeated
 
     Examples:
       | state  |
@@ -267,7 +268,7 @@ Feature: Sentences about the platform for models can fail
 
   Scenario Outline: The form after the failure
     Given a shop whose "form after the failure" is "<state>"
-    Then the operator can go on within 30 seconds after the failure has ended
+    Then the operator can continue within 30 seconds after the failure has ended
 
     Examples:
       | state  |
@@ -276,7 +277,7 @@ Feature: Sentences about the platform for models can fail
 
   Scenario Outline: The message of each step
     Given a shop whose "message of each step" is "<state>"
-    Then every step is reported within 30 seconds after the failure has ended
+    Then every step of the workflow is reported within 30 seconds after the failure has ended
 
     Examples:
       | state  |
@@ -285,7 +286,7 @@ Feature: Sentences about the platform for models can fail
 
   Scenario Outline: The unreadable message
     Given a shop whose "unreadable message" is "<state>"
-    Then both messages are set aside within 30 seconds
+    Then both messages are moved to the dead-letter queue within 30 seconds
 
     Examples:
       | state  |
@@ -332,6 +333,15 @@ Feature: Sentences about the platform for models can fail
     Given a shop whose "refusal of several requests" is "<state>"
     Then each of these requests is refused because nobody is logged in
     And the last request is refused because nobody is logged in
+
+    Examples:
+      | state  |
+      | well   |
+      | broken |
+
+  Scenario Outline: The sidecars of the services
+    Given a shop whose "sidecars of the services" is "<state>"
+    Then the sidecars are healthy, share the value, and have the components and topics that the profile lists
 
     Examples:
       | state  |

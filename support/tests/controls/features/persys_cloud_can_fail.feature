@@ -143,7 +143,7 @@ Feature: Sentences about the cloud can fail
 
   Scenario Outline: The other workloads
     Given a shop whose "other workloads" is "<state>"
-    Then for 50 milliseconds the other workloads are left alone
+    Then for 50 milliseconds the other workloads are not disturbed
 
     Examples:
       | state  |
@@ -260,7 +260,7 @@ Feature: Sentences about the cloud can fail
 
   Scenario Outline: The calls at GitHub
     Given a shop whose "calls at GitHub" is "<state>"
-    Then GitHub was asked once for each step
+    Then GitHub was called once for each step of the sign-in
 
     Examples:
       | state  |
@@ -269,7 +269,7 @@ Feature: Sentences about the cloud can fail
 
   Scenario Outline: The secrets in answers
     Given a shop whose "secrets in answers" is "<state>"
-    Then no answer holds a secret of the platform or of GitHub
+    Then no answer contains a secret of the platform or of GitHub
 
     Examples:
       | state  |
@@ -305,7 +305,7 @@ Feature: Sentences about the cloud can fail
 
   Scenario Outline: The source of a gateway
     Given a shop whose "source of a gateway" is "<state>"
-    Then every gateway uses the announced schedulers within 7 seconds
+    Then every gateway uses the schedulers from service discovery within 7 seconds
 
     Examples:
       | state  |
@@ -314,7 +314,7 @@ Feature: Sentences about the cloud can fail
 
   Scenario Outline: The source that is gone
     Given a shop whose "source that is gone" is "<state>"
-    Then every gateway uses the announced schedulers within 7 seconds
+    Then every gateway uses the schedulers from service discovery within 7 seconds
 
     Examples:
       | state  |
@@ -431,7 +431,7 @@ Feature: Sentences about the cloud can fail
 
   Scenario Outline: The orders as they were told
     Given a shop whose "orders as they were told" is "<state>"
-    Then no order is lost, doubled, or carried out although it was refused
+    Then no order is lost, duplicated, or carried out although it was refused
 
     Examples:
       | state  |
@@ -458,7 +458,7 @@ Feature: Sentences about the cloud can fail
 
   Scenario Outline: The success of each kind
     Given a shop whose "success of each kind" is "<state>"
-    Then more than 95 % of each kind run within 60 seconds
+    Then more than 95 % of the workloads of each kind run within 60 seconds
 
     Examples:
       | state  |
@@ -522,6 +522,33 @@ Feature: Sentences about the cloud can fail
   Scenario Outline: The course of an order
     Given a shop whose "course of an order" is "<state>"
     Then the logs show the repaired order step by step within 5 seconds, and no error
+
+    Examples:
+      | state  |
+      | well   |
+      | broken |
+
+  Scenario Outline: The deliberate defects of the cloud
+    Given a shop whose "deliberate defects of the cloud" is "<state>"
+    Then no part of the cloud has a deliberate defect switched on
+
+    Examples:
+      | state  |
+      | well   |
+      | broken |
+
+  Scenario Outline: The real size of a server
+    Given a shop whose "real size of a server" is "<state>"
+    Then each server is listed once as active, with its real address, processors, memory and labels
+
+    Examples:
+      | state  |
+      | well   |
+      | broken |
+
+  Scenario Outline: The names in the certificates
+    Given a shop whose "names in the certificates" is "<state>"
+    Then each certificate is valid for its owner's name, and for no other name
 
     Examples:
       | state  |

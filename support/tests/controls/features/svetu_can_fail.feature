@@ -23,7 +23,7 @@ Feature: Sentences about the marketplace can fail
 
   Scenario Outline: The log of each request
     Given a shop whose "log of each request" is "<state>"
-    Then the log tells who answered each request, and why
+    Then the log shows which program answered each request, and why
 
     Examples:
       | state  |
@@ -32,7 +32,7 @@ Feature: Sentences about the marketplace can fail
 
   Scenario Outline: The sign-in on its way
     Given a shop whose "sign-in on its way" is "<state>"
-    Then the listings service knows the customer by the customer's own sign-in
+    Then the listings service has received the customer's own sign-in
 
     Examples:
       | state  |
@@ -77,7 +77,7 @@ Feature: Sentences about the marketplace can fail
 
   Scenario Outline: The mistyped shares in the log
     Given a shop whose "mistyped shares in the log" is "<state>"
-    Then the log of the monolith names each mistyped share
+    Then the log of the monolith names each mistyped percentage
 
     Examples:
       | state  |
@@ -86,7 +86,7 @@ Feature: Sentences about the marketplace can fail
 
   Scenario Outline: The growing roll-out
     Given a shop whose "growing roll-out" is "<state>"
-    Then the announced share of customers is served by the listings service each time
+    Then the listings service serves the chosen percentage of customers each time
 
     Examples:
       | state  |
@@ -95,7 +95,7 @@ Feature: Sentences about the marketplace can fail
 
   Scenario Outline: The customers who were moved
     Given a shop whose "customers who were moved" is "<state>"
-    Then no customer goes back and forth between the two sides
+    Then no customer goes back and forth between monolith and listings service
 
     Examples:
       | state  |
@@ -104,7 +104,7 @@ Feature: Sentences about the marketplace can fail
 
   Scenario Outline: The searches on both sides
     Given a shop whose "searches on both sides" is "<state>"
-    Then both sides find these listings by word, category and price within 5 seconds
+    Then monolith and listings service find these listings by word, category and price within 5 seconds
 
     Examples:
       | state  |
@@ -176,7 +176,26 @@ Feature: Sentences about the marketplace can fail
 
   Scenario Outline: The quick checks
     Given a shop whose "quick checks" is "<state>"
-    Then all checks pass within 10 seconds
+    Then the marketplace passes every check within 10 seconds
+    And the listings service passes every check within 10 seconds
+
+    Examples:
+      | state  |
+      | well   |
+      | broken |
+
+  Scenario Outline: The roll-out settings in use
+    Given a shop whose "roll-out settings in use" is "<state>"
+    Then every pod of the monolith uses the roll-out settings that the operator chose
+
+    Examples:
+      | state  |
+      | well   |
+      | broken |
+
+  Scenario Outline: The pictures without a listing
+    Given a shop whose "pictures without a listing" is "<state>"
+    Then every picture and attribute belongs to a listing, in the tables that the profile lists
 
     Examples:
       | state  |

@@ -120,11 +120,13 @@ def _request_too_many_codes(system: Platform) -> None:
 
 
 STRANGER_ACTIONS = {
-    "asks for codes for the customer, an unknown address and a deleted account": _request_codes_for_three_addresses
+    "asks for reset codes for the customer, an unknown address and a deleted account": (
+        _request_codes_for_three_addresses
+    ),
 }
 CUSTOMER_ACTIONS = {
     "replaces the password with a mailed code": _reset_password,
-    "asks for six codes": _request_too_many_codes,
+    "asks for six reset codes": _request_too_many_codes,
 }
 
 

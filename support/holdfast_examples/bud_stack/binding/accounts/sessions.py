@@ -281,7 +281,7 @@ def check_lifetimes(system: Platform, logins: SessionPair, slack: float) -> list
 
 ACTIONS: Mapping[str, Callable[[Platform], None]] = {
     "logs in twice, and asks once to be remembered": _log_in_twice,
-    "renews the session ten times with one code at the same moment": _refresh_concurrently,
+    "uses one refresh token ten times at the same moment": _refresh_concurrently,
     "logs out": _log_out,
-    "logs out with nothing but the renewal code": lambda system: _log_out(system, with_access=False),
+    "logs out with only the refresh token": lambda system: _log_out(system, with_access=False),
 }

@@ -114,7 +114,7 @@ def _sign_up_concurrently(system: Platform) -> None:
 
 ACTIONS = {
     "signs up": sign_up,
-    "signs up with the same address, also in capitals": _sign_up_again,
+    "signs up with the same email address, also in capital letters": _sign_up_again,
     "sends the same sign-up ten times at the same moment": _sign_up_concurrently,
 }
 

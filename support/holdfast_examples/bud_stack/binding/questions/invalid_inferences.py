@@ -170,6 +170,6 @@ def _expire_key(system: Platform, key_id: str) -> float:
 
 
 ACTIONS = {
-    "revokes an access key": partial(_invalidate_new_key, _revoke_key),
-    "lets an access key expire": partial(_invalidate_new_key, _expire_key),
+    "revokes an API key": partial(_invalidate_new_key, _revoke_key),
+    "lets an API key expire": partial(_invalidate_new_key, _expire_key),
 }

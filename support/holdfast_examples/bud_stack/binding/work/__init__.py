@@ -1,1 +1,1 @@
-"""Checks of the workflows that add clusters and cloud models and deploy models. The features call them "the work"."""
+"""Checks of the workflows that add clusters and cloud models and deploy models."""

@@ -181,7 +181,7 @@ def prepare_removal(system: Platform, deployment: Workflow) -> Workflow:
 
 
 def submit(system: Platform, workflows: Sequence[Workflow], times: int = 1) -> list[HttpResponse]:
-    """Submit the workflows' forms concurrently, each `times` times. Later steps refer to them as "the work"."""
+    """Submit the workflows' forms concurrently, each `times` times. Later steps check these workflows."""
     submitted_at = time.monotonic()
     requests = []
     for workflow in workflows:

@@ -122,10 +122,10 @@ def _publish_malformed(system: Platform) -> None:
 
 MESSAGES: Mapping[str, Callable[[Platform], None]] = {
     "all earlier progress messages again, the newest first": _delivery_action(_build_replays),
-    "a late message that the work has succeeded": _delivery_action(
+    "a late message that the workflow has succeeded": _delivery_action(
         lambda _, workflow: [final_message(workflow.id, progress.COMPLETED)]
     ),
-    "all earlier progress messages again, and then a message that the work has failed": _delivery_action(
+    "all earlier progress messages again, and then a failure message": _delivery_action(
         lambda system, workflow: [*_build_replays(system, workflow), final_message(workflow.id, progress.FAILED)]
     ),
     "two unreadable messages": _publish_malformed,

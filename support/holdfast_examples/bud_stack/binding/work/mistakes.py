@@ -66,7 +66,7 @@ _MODEL_MISTAKES: Mapping[str, Mistake] = {
         "step_number",
     ),
 }
-# Table cell of release 15a9604 -> today's.
+# Former table cell -> current one.
 _FORMERLY = {
     "answers that are too long": "an expected answer length over the limit",
     "questions of a negative length": "an expected question length below zero",
@@ -74,6 +74,10 @@ _FORMERLY = {
     "more than 1000 words a second": "a speed target of over 1000 words a second",
     "an answer after more than ten minutes": "a speed target of over ten minutes for a whole answer",
     "a cluster that is away": "a cluster that is not available",
+    "an access file that cannot be read": "a kubeconfig that cannot be read",
+    "an empty access file": "an empty kubeconfig",
+    "an access file that names no cluster": "a kubeconfig that names no cluster",
+    "an access file that names no user": "a kubeconfig that names no user",
 }
 
 
@@ -98,10 +102,10 @@ def _invalid_kubeconfig(
 
 
 _CLUSTER_MISTAKES: Mapping[str, Mistake] = {
-    "an access file that cannot be read": _invalid_kubeconfig("cannot be read", "{ not: [closed"),
-    "an empty access file": _invalid_kubeconfig("is empty", ""),
-    "an access file that names no cluster": _invalid_kubeconfig("names no cluster", without="clusters"),
-    "an access file that names no user": _invalid_kubeconfig("names no user", without="users"),
+    "a kubeconfig that cannot be read": _invalid_kubeconfig("cannot be read", "{ not: [closed"),
+    "an empty kubeconfig": _invalid_kubeconfig("is empty", ""),
+    "a kubeconfig that names no cluster": _invalid_kubeconfig("names no cluster", without="clusters"),
+    "a kubeconfig that names no user": _invalid_kubeconfig("names no user", without="users"),
     "a file of another kind": _invalid_kubeconfig("another ending", name="cluster.pdf"),
 }
 

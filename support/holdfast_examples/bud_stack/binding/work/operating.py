@@ -148,10 +148,10 @@ ACTIONS: Mapping[str, PlatformAction] = {
     "adds two cloud models under one name at the same moment": partial(
         _race_for_name, lambda system, name: forms.fill_cloud_model_form(system, name=name)
     ),
-    "presses the button": partial(_submit_current_forms, 1),
-    "presses the button twice": partial(_submit_current_forms, 2),
+    "submits the form": partial(_submit_current_forms, 1),
+    "submits the form twice": partial(_submit_current_forms, 2),
     "chooses the cluster again": _select_cluster_again,
-    "cancels the work": cancel,
+    "cancels the workflow": cancel,
     "removes the model": _remove_model,
     "removes the model again": _remove_model_again,
     "tries to remove the model's cluster, project and entry in the catalogue": _remove_resources_in_use,

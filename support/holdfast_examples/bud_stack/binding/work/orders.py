@@ -119,6 +119,6 @@ CLUSTERS_AND_CLOUD_MODELS: Mapping[str, FormFiller] = {
     "a cluster": _cluster_form(),
     "a cluster that cannot be reached": _cluster_form(lambda target: target.kubeconfig(server=_UNREACHABLE_SERVER)),
     "a cluster with a wrong credential": _cluster_form(lambda target: target.kubeconfig(token=secrets.token_hex(16))),
-    "a cluster that grants too few rights": _fill_restricted_cluster_form,
+    "a cluster that grants too few permissions": _fill_restricted_cluster_form,
     "a cluster for the second time": lambda system: [forms.fill_cluster_form(system, ensure_cluster(system).target)],
 }

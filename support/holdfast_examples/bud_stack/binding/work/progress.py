@@ -57,11 +57,11 @@ CAUSES = {
     "the model does not get ready": ExpectedFailure("not become ready", "verify_deployment_status"),
     "the model only answers with errors": ExpectedFailure("errors", "run_performance_benchmark"),
     "the cluster cannot be reached": ExpectedFailure("not reachable", "determine_cluster_platform"),
-    "the cluster refuses the access file": ExpectedFailure("not authorized", "determine_cluster_platform"),
+    "the cluster refuses the kubeconfig": ExpectedFailure("not authorized", "determine_cluster_platform"),
     "the cluster was added before": ExpectedFailure("already onboarded", "check_duplicate_config"),
-    "a right is missing": ExpectedFailure("missing permission: delete deployments", "verify_cluster_connection"),
+    "a permission is missing": ExpectedFailure("missing permission: delete deployments", "verify_cluster_connection"),
     "the origin of the model is unknown": ExpectedFailure("unknown origin", None),
-    "the work was cancelled": ExpectedFailure("Cancelled by user", final_status=TERMINATED),
+    "the workflow was cancelled": ExpectedFailure("Cancelled by user", final_status=TERMINATED),
 }
 
 

@@ -17,7 +17,7 @@ from holdfast_examples.persys_cloud.binding.settings import DNS, GATEWAY, SCHEDU
 from holdfast_examples.persys_cloud.binding.workloads import kinds
 
 DISCOVERED, CONFIGURED = "discovery", "fallback"  # values of `source` on a gateway's status page
-SOURCES = {"the announced schedulers": DISCOVERED, "the configured address": CONFIGURED}
+SOURCES = {"the schedulers from service discovery": DISCOVERED, "the configured address": CONFIGURED}
 _TIMEOUT_S = 2.0  # for a response from the DNS server or a scheduler
 _LISTED = CloudCheck("exactly the healthy schedulers in DNS", "Service discovery does not list the right schedulers")
 

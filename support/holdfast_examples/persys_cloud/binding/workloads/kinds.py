@@ -136,7 +136,7 @@ KINDS: Mapping[str, OrderFactory] = {
     "a web server": web_server,
     "a web server with settings of every kind": with_every_setting,
     "a web server that takes most of a server": _large_web_server,
-    "a job that ends well": partial(job, PRINT_LINES=20, RUN_SECONDS=2),
+    "a job that succeeds": partial(job, PRINT_LINES=20, RUN_SECONDS=2),
     "a job that ends with an error": partial(job, code=_ERROR_EXIT_CODE, PRINT_LINES=7, RUN_SECONDS=2),
     "a job that prints 5 MB": partial(job, PRINT_BYTES=_LARGE_OUTPUT_BYTES, PRINT_LINES=5),
     "a job that takes more memory than was ordered": _out_of_memory_job,
@@ -146,15 +146,15 @@ KINDS: Mapping[str, OrderFactory] = {
     "another branch of a repository": partial(repository, branch="blue"),
     "a branch that does not exist": partial(repository, branch="no-such-branch"),
     "an image that does not exist": _unknown_image,
-    "a program that ends at once": _crash_looping_job,
+    "a program that crashes at once": _crash_looping_job,
 }
 EVERY_KIND: tuple[OrderFactory, ...] = (web_server, compose_folder, repository)
 # Step text -> the kinds of workload that a batch of orders cycles through.
 BATCH_KINDS: Mapping[str, tuple[OrderFactory, ...]] = {
     "web servers": (web_server,),
     "workloads of all kinds": EVERY_KIND,
-    "slow repositories": (partial(repository, seconds=20),),
-    "web servers, jobs of a minute and repositories that take half a minute": (
+    "workloads from slow repositories": (partial(repository, seconds=20),),
+    "quick and slow workloads": (
         web_server,
         partial(job, RUN_SECONDS=60),
         web_server,
