@@ -28,7 +28,7 @@ from holdfast.scenario.injection.injector import injector, unexplained_restarts
 from holdfast.scenario.judging.judgement import ExplainedVerdict
 from holdfast.scenario.platform.installation import Installation
 from holdfast.scenario.platform.workloads import PodLoss
-from holdfast.scenario.traffic import OUTSIDE, Traffic
+from holdfast.scenario.traffic import OUTSIDE, Traffic, streams
 from holdfast.scenario.traffic.traffic_guard import guard_of
 from holdfast.scenario.traffic.watch import FULL_RECOVERY_S
 from holdfast.scenario.world import World
@@ -111,6 +111,10 @@ def _start_store_writer(world: World, noun: str, event: str = "crashed") -> None
     `event` is the fault's name in later messages, such as "failed over".
     """
     injector(world)  # raises if faults are not allowed, before anything is written
+    if noun in streams.others(world):
+        with streams.selecting(world, noun):
+            world.things.put(Dependency(noun, world.traffic, event))
+        return
     store = find_any_store(world.installation, noun)
     if (traffic := world.find_traffic()) and (traffic.run.read().is_slow or traffic.run.journal.is_ramping):
         guard_of(world).warm_up()  # first, because it may take longer than the writer runs

@@ -20,8 +20,8 @@ from holdfast.profiles.stores import CACHE
 from holdfast.scenario.incident import Incident
 from holdfast.scenario.judging.outages import longest_gaps
 from holdfast.scenario.platform.workloads import Pod
-from holdfast.scenario.traffic import INSTANCES, Traffic
-from holdfast.scenario.world import World
+from holdfast.scenario.traffic import INSTANCES, Traffic, Writers
+from holdfast.scenario.world import AboutTraffic, World
 from holdfast.verdicts.attempts import Attempt, Journal
 from holdfast.verdicts.downtime import format_downtime
 from holdfast.verdicts.gaps import SuccessGap
@@ -45,7 +45,7 @@ _KNOWN_PERCENTILE = 95  # the only one that the observer computes itself
 
 
 @dataclass(frozen=True, slots=True)
-class RequestStatistics:
+class RequestStatistics(AboutTraffic):
     """Statistics of the requests since a fault or change. Times are in seconds."""
 
     requests: int
@@ -148,10 +148,12 @@ def _fault_statistics(incident: Incident) -> RequestStatistics:
             sample.await_requests(incident.world, SampleStart(incident.fault_started_at, needed), dense_count=False)
     journal = traffic.stop()
     attempts = _attempts_of_all_groups(traffic, journal) or journal.attempts(traffic.leading)
+    if isinstance(traffic, Writers):  # a pooler may fail while the Service works
+        attempts = traffic.attempts(*traffic.endpoint_probes)
     if journal.interrupted:
         raise Unknown(f"the test traffic was interrupted: {journal.end_reason}")
     causes: Sequence[str] = ()
-    if isinstance(incident, Failover) and incident.noun == CACHE:
+    if isinstance(incident, Failover) and incident.noun == CACHE and _has_application(incident):
         causes = find_pods_out_of_service(incident).complaints()
     steady = [attempt for attempt in attempts if attempt.extra != "dense"]
 
@@ -161,6 +163,11 @@ def _fault_statistics(incident: Incident) -> RequestStatistics:
         return replace(with_gaps(statistics, traffic, incident.fault_started_at), with_dense=with_dense, recount=count)
 
     return count()
+
+
+def _has_application(incident: Incident) -> bool:
+    profile = incident.system.profile
+    return bool(profile.web and profile.site.workloads)
 
 
 def _pod_replacement_statistics(

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from functools import partial
 from pathlib import Path
 from typing import Any
 
@@ -13,6 +14,7 @@ from holdfast.runner import (
     lifecycle,
     needs,
     outline_rows,
+    planned_steps,
     rerun,
     shared_faults,
     step_faults,
@@ -76,6 +78,7 @@ def before_scenario(context: Any, scenario: Any) -> None:
         return
     world = lifecycle.begin_scenario(suite, tags, target.entry)
     context_state.store(context, "world", world)
+    context.holdfast_around_step = partial(planned_steps.run_step, world, scenario)
     advising.accept_pass_if_fixed(world, scenario)
     maintenance.avoid_drained_observers(world, step_faults.faults_named_in(scenario.all_steps, world))
 

@@ -26,6 +26,7 @@ from holdfast.runner.feature_targets import ANY_STORE, runs_for
 from holdfast.runner.own_steps import is_defined_without_new_wordings, meaning_of, readings_of, registry
 from holdfast.runner.step_faults import undeclared_fault_errors
 from holdfast.runner.tags import needs
+from holdfast.runner.traffic_plan import find_missing_steps
 from holdfast.runner.vocabulary import StepScope
 from holdfast.runner.wording.reading import Reading
 from holdfast.runner.wording.words import preferred_spelling
@@ -54,10 +55,12 @@ def find_inapplicable_steps(scenarios: Sequence[Any], step_registry: StepRegistr
     for step, targets, definition in definitions:
         if definition:
             errors += checker.find_errors(step, definition, targets)
-    journey_errors: list[str] = []
+    scenario_errors: list[str] = []
     for scenario, targets in targeted:
-        journey_errors += _find_journey_errors(scenario, targets, step_registry)
-    errors += dict.fromkeys(journey_errors)
+        scenario_errors += _find_journey_errors(scenario, targets, step_registry)
+        for profile in filter(None, (target.profile for target in targets)):
+            scenario_errors += find_missing_steps(scenario, profile)
+    errors += dict.fromkeys(scenario_errors)
     if undefined := [(step, targets) for step, targets, _ in definitions if not readings_of(step, step_registry)]:
         with vocabulary.all_steps_loaded():  # they may belong to a system that this run has not loaded
             checker = _StepChecker(vocabulary.registered_scope())

@@ -151,7 +151,7 @@ class _OwnStepsFirst(StepRegistry):  # type: ignore[misc]
             return None
         match = readings[0].match_for(step.name)
         if getattr(match.func, "holdfast_step", False):  # declared with holdfast's decorators
-            match.run = partial(_run_with_holdfast_values, match.run)
+            match.run = partial(_run_with_holdfast_values, match.run, step)
         return match
 
 
@@ -205,10 +205,14 @@ def _replaces(definition: Any, shipped: Any) -> bool:
     return hasattr(definition, "replaces")
 
 
-def _run_with_holdfast_values(run: Callable[[Any], None], context: Any) -> None:
+def _run_with_holdfast_values(run: Callable[[Any], None], step: Any, context: Any) -> None:
     """Run a step while `context.world` and the like have holdfast's values, even if the team uses those names."""
+    around_step = getattr(context, "holdfast_around_step", None)  # set by the hook `before_scenario`
     with holdfast_values(context):
-        run(context)
+        if around_step is None:
+            run(context)
+        else:
+            around_step(step, partial(run, context))
 
 
 def prefer_own_steps() -> None:

@@ -37,6 +37,12 @@ Kind = TypeVar("Kind", bound=Component)
 RETRIED_ERRORS = (ApiError, ObserverError, SqlError, Unknown)
 
 
+class AboutTraffic:
+    """Marks a class in `world.things` that describes `world.traffic`, and so is exchanged along with it."""
+
+    __slots__ = ()
+
+
 class Things:
     """The objects that steps leave for later steps, by class and optionally by name."""
 
@@ -75,6 +81,11 @@ class Things:
         """Return the object of exactly this class that a step stored last, or None if there is none."""
         return cast(T | None, self._known.get((kind, "")))
 
+    def take(self, kind: type[T]) -> list[T]:
+        """Remove and return the objects of this class and its subclasses."""
+        keys = [key for key, thing in self._known.items() if isinstance(thing, kind)]
+        return [self._known.pop(key) for key in keys]
+
 
 class IncidentView(Protocol):
     """The part of `Incident` that this module can name without importing it. `incident_of` returns the full type."""
@@ -94,6 +105,15 @@ class IncidentView(Protocol):
 
     def stop_all(self) -> None:
         """Wait until requests succeed steadily again after the fault, and then stop all test traffic."""
+
+
+@dataclass(frozen=True, slots=True)
+class TrafficState:
+    """One stream of traffic, with all that the scenario knows about it."""
+
+    traffic: Traffic | None = None
+    incident: IncidentView | None = None
+    things: Sequence[AboutTraffic] = ()
 
 
 @dataclass(slots=True)
@@ -135,7 +155,9 @@ class World:
     def traffic(self) -> Traffic:
         """The scenario's traffic. Raises Unknown when no step has started any."""
         if self._traffic is None:
-            raise Unknown("this step needs traffic: add a Given step that starts it")
+            raise Unknown(
+                'this step needs traffic: add a Given step that starts it, such as "customers are using the website"'
+            )
         return self._traffic
 
     @traffic.setter
@@ -182,6 +204,15 @@ class World:
     def find_traffic(self) -> Traffic | None:
         """Return the scenario's traffic, or None."""
         return self._traffic
+
+    def swap_traffic(self, state: TrafficState) -> TrafficState:
+        """Make another stream the scenario's traffic, and return the one that it replaces."""
+        replaced = TrafficState(self._traffic, self._incident, self.things.take(AboutTraffic))
+        self._traffic = state.traffic
+        self._incident = state.incident
+        for thing in state.things:
+            self.things.put(thing)
+        return replaced
 
     def eventually(
         self,

@@ -153,6 +153,7 @@ TRAFFIC_KINDS: Mapping[str, tuple[Callable[[SiteInstallation, float], Traffic], 
     "using the website": (_start_usual_traffic, repeated.RATE),
     PATIENT: (_start_patient_traffic, 5.0),
 }
+JOURNEY_KINDS = ("writing", "using the website", PATIENT)  # the kinds that repeat the profile's journey
 
 
 def start_website_traffic(system: SiteInstallation, traffic_kind: str) -> Traffic:

@@ -22,7 +22,7 @@ from holdfast.scenario.judging.blame import record_causes
 from holdfast.scenario.platform.installation import Installation
 from holdfast.scenario.platform.workloads import Pod, PodLoss, Workload, WorkloadState
 from holdfast.scenario.traffic.spec import MIN_REQUESTS_IN_RELEASE
-from holdfast.scenario.world import World
+from holdfast.scenario.world import AboutTraffic, World
 
 _REPLACEMENT_TIMEOUT_S = 90.0  # seconds until one deleted pod is replaced, before the next one is taken
 _STORE_RECOVERY_TIMEOUT_S = 90.0  # until a store has all its replicas again
@@ -48,7 +48,7 @@ class BusyPod:
 
 
 @dataclass(frozen=True, slots=True)
-class SampleStart:
+class SampleStart(AboutTraffic):
     """Marks the moment from which requests count, such as the first pod deletion."""
 
     since: float  # on the observer's clock

@@ -63,6 +63,7 @@ class Release:
     version: str  # that the pods must report; empty when none is set, and for a defective release
     part: str = ""  # the workload; empty: the application
     works: bool = True  # False: it never completes, and is in effect until it is rolled back
+    unfinished_for_s: float = 0.0  # how long after its start a wait has last seen it incomplete
 
 
 @dataclass(frozen=True, slots=True)
@@ -227,6 +228,9 @@ def assert_rollout_complete(world: World, limit: float) -> None:
     """Raise Broken unless Kubernetes reports the rollout as complete within `limit` seconds of its start."""
     current = world.things.get(Release)
     reason = f"A release was not complete within {limit:g} s"
+    if current.unfinished_for_s > limit:  # an earlier step has waited for it
+        observation = f"it was still under way after {current.unfinished_for_s:.0f} s"
+        raise Broken(Explanation(f"{reason}.", observations=[observation]))
 
     def complaints(state: Rollout) -> list[str]:
         if state.reason == _COMPLETE and rolled_out(state.body):
@@ -366,7 +370,12 @@ def released_workloads(world: World) -> Sequence[str]:
 
 def unfinished_rollouts(world: World) -> list[str]:
     """Return a message for each of the scenario's rollouts or rollbacks that is not complete yet."""
+    read_at = SYSTEM_CLOCK.now()
     states = {workload: read_rollout(world.installation, workload) for workload in released_workloads(world)}
+    current = world.things.find(Release)
+    is_unfinished = not all(rolled_out(state.body) for state in states.values())
+    if current and is_unfinished and current.injection in open_releases(world):
+        current.unfinished_for_s = read_at - current.at
     return [
         f"{the(workload)} is being rolled out: {state}"
         for workload, state in states.items()

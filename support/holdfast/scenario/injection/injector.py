@@ -41,6 +41,7 @@ from holdfast.scenario.guards import preconditions, safety
 from holdfast.scenario.injection.hits import get_declared_hits
 from holdfast.scenario.platform.installation import Installation
 from holdfast.scenario.platform.workloads import Pod
+from holdfast.scenario.traffic import streams
 from holdfast.scenario.traffic.traffic_guard import guard_of
 from holdfast.scenario.traffic.watch import FULL_RECOVERY_S
 from holdfast.scenario.world import World
@@ -132,7 +133,7 @@ class Injector:
         """
         get_declared_hits(self.world).require_covers(fault, self.system)
         safety.require_safe_fault(self.world, fault, hit, not_injected_clause(self.world))
-        runs = guard_of(self.world).admit_fault(runs)
+        runs = [*_admit_in_other_streams(self.world), *guard_of(self.world).admit_fault(runs)]
 
         self._prepare_recovery(fault, hit, calm)
         history.log_fault(self.system.cluster, fault.target, fault.seconds, self.world.suite.run)
@@ -178,6 +179,9 @@ class Injector:
 
         `runs` is the test traffic that records the time of its end.
         """
+        for name in streams.others(self.world) if runs else ():
+            with streams.selecting(self.world, name):
+                runs = [*runs, self.world.traffic.run]
         self.runner.end(injection, runs, within=self.world.suite.limits.fault_effect)
         self.active_injections.remove(injection)
         for record in self.injected:
@@ -294,6 +298,15 @@ class Injector:
         return f"{reason} ({promise_id})" if promise_id else reason
 
 
+def _admit_in_other_streams(world: World) -> list[Marker]:
+    """Raise Refusal if the scenario's other traffic already fails. Return the hooks that mark a fault in it."""
+    markers: list[Marker] = []
+    for name in streams.others(world):
+        with streams.selecting(world, name):
+            markers.extend(guard_of(world).admit_fault(world.traffic.running_probes.own_runs))
+    return markers
+
+
 def _mention_traces(error: Refusal | Skipped, fault: Fault) -> None:
     """Add notes to a rejected fault's error about anything that its preparation has left in the cluster."""
     if not isinstance(fault, LeavesTraces):
@@ -327,6 +340,9 @@ def warm_up(world: World) -> None:
     would invalidate the measurement.
     """
     fault_injector = injector(world)
+    for stream in streams.others(world):
+        with streams.selecting(world, stream):
+            guard_of(world).warm_up()
     guard_of(world).warm_up()
     if fault_injector.replicas_before and not fault_injector.has_injected:
         # An autoscaler may have reacted to the warm-up, or to the previous scenario.

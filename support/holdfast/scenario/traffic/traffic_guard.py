@@ -26,7 +26,7 @@ from holdfast.report.redaction import redact
 from holdfast.scenario.traffic import Traffic
 from holdfast.scenario.traffic.response_times import attach_response_times
 from holdfast.scenario.traffic.slow_traffic import describe_low_rate
-from holdfast.scenario.world import World
+from holdfast.scenario.world import AboutTraffic, World
 from holdfast.verdicts.attempts import Attempt, EmergencyStop, Journal
 
 _MIN_SUCCESSES = 3  # enough to show that traffic without a warm-up works
@@ -70,7 +70,7 @@ class TrafficFails(Refusal):
 
 
 @dataclass(slots=True)
-class TrafficGuard:
+class TrafficGuard(AboutTraffic):
     """Guards a scenario's traffic until the first fault under it. From then on, attempts are expected to fail."""
 
     world: World

@@ -1,0 +1,58 @@
+"""Several kinds of traffic in one scenario, such as the website's customers and writers to its database.
+
+Checks read `world.traffic` and `world.incident`. So one stream at a time is selected into those, and the others wait
+here. All of them keep running, and every fault is marked in all their journals.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from contextlib import contextmanager
+from dataclasses import dataclass, field
+
+from holdfast.scenario.world import TrafficState, World
+
+CUSTOMERS = "customers"  # the name of the website's stream; a store's stream is named by its noun
+
+
+@dataclass(slots=True)
+class _Streams:
+    selected: str
+    waiting: dict[str, TrafficState] = field(default_factory=dict)
+
+
+def select(world: World, name: str) -> None:
+    """Make `world.traffic` and `world.incident` those of the named stream. A new stream has neither yet."""
+    streams = world.things.find(_Streams)
+    if streams is None:
+        world.things.put(_Streams(name))
+    elif name != streams.selected:
+        streams.waiting[streams.selected] = world.swap_traffic(streams.waiting.pop(name, TrafficState()))
+        streams.selected = name
+
+
+@contextmanager
+def selecting(world: World, name: str) -> Iterator[None]:
+    """Select another stream for a `with` block."""
+    previous = selected(world)
+    select(world, name)
+    try:
+        yield
+    finally:
+        select(world, previous)
+
+
+def selected(world: World) -> str:
+    """Return the name of the selected stream, or an empty string if the scenario has no named streams."""
+    streams = world.things.find(_Streams)
+    return streams.selected if streams else ""
+
+
+def others(world: World, *, only_running: bool = True) -> list[str]:
+    """Return the names of the streams that have traffic and are not selected."""
+    streams = world.things.find(_Streams)
+    names = []
+    for name, state in streams.waiting.items() if streams else ():
+        if state.traffic and not (only_running and state.traffic.running_probes.stopped):
+            names.append(name)
+    return names

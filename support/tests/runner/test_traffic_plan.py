@@ -1,0 +1,147 @@
+"""A team may combine steps freely: each judges the right traffic, or the scenario is rejected with a remedy."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from dataclasses import replace
+from typing import Any
+from unittest import mock
+
+import pytest
+from behave.parser import parse_feature
+
+from holdfast.base.errors import Broken, Unknown
+from holdfast.checks import outcomes, shared_incidents
+from holdfast.checks.web.visitors import PageTraffic
+from holdfast.checks.workloads.replacement import SampleStart
+from holdfast.commands.profile_check.fault_plan.listing import scope_of
+from holdfast.profiles import Profile
+from holdfast.runner import planned_steps, vocabulary
+from holdfast.runner.own_steps import registry
+from holdfast.runner.traffic_plan import STEPS, find_missing_steps, plan_of
+from holdfast.scenario.incident import WorkloadIncident, incident_of
+from holdfast.scenario.traffic import Traffic, streams
+from support.tests.controls.customers import FAULT, SALES, attempts, ended, failover
+from support.tests.discovery.test_check import DATABASE
+from support.tests.fakes.api_fake import FakeApi
+from support.tests.runner.test_hits import PROFILE, world_of
+
+BROWSING = "Given customers are using the website"
+WRITING = "Given data is being saved in the database all the time"
+CRASH = "When the primary database crashes"
+DEPLOY = "When a new version is deployed"
+BACK = "Then customers are served again within 30 seconds"
+ACCEPTS = "Then the database accepts writes again within 30 seconds"
+ELECTED = "Then a new primary database is elected within 30 seconds"
+NO_LOSS = "Then no data is lost"
+NO_ERRORS = "Then no requests fail"
+TWO_DATABASES = Profile.model_validate(
+    {
+        "promises": ["postgres"],
+        "cluster": {"namespace": "shop"},
+        "postgres": {"orders": DATABASE, "stock": DATABASE | {"statefulset": "stock"}},
+    }
+)
+
+
+@pytest.fixture(scope="module", autouse=True)
+def _steps() -> Iterator[None]:
+    with vocabulary.temporary_scope(replace(scope_of(PROFILE), profiles=[PROFILE, TWO_DATABASES])):
+        yield
+
+
+def scenario_of(*steps: str) -> Any:
+    return parse_feature("\n".join(["Feature: Mine", "Scenario: Mine", *steps]), filename="/team/my.feature").scenarios[
+        0
+    ]
+
+
+def test_the_table_names_only_step_functions_that_exist() -> None:
+    functions = {definition.func.__name__ for definitions in registry.steps.values() for definition in definitions}
+    assert set(STEPS) <= functions
+
+
+@pytest.mark.parametrize(
+    ("steps", "added", "judged"),
+    [
+        ([BROWSING, CRASH, BACK], [], ["customers"]),
+        ([BROWSING, CRASH, ACCEPTS], ["database"], ["database"]),
+        ([BROWSING, CRASH, ELECTED], [], ["customers"]),
+        ([BROWSING, CRASH, BACK, ELECTED], ["database"], ["database"]),
+        ([BROWSING, CRASH, NO_LOSS], ["database"], ["customers", "database"]),
+        ([BROWSING, CRASH, ACCEPTS, NO_ERRORS], ["database"], ["customers"]),
+        ([BROWSING, WRITING, CRASH, BACK], [], ["customers"]),
+        ([WRITING, BROWSING, CRASH, ACCEPTS], [], ["database"]),
+        ([BROWSING, WRITING, DEPLOY, NO_ERRORS], [], ["customers", "database"]),
+        ([CRASH, NO_ERRORS], ["database"], ["database"]),
+        ([CRASH, "Then the database is healthy again within 60 seconds"], ["database"], ["database"]),
+    ],
+)
+def test_the_last_step_judges_the_traffic_that_it_names(steps: list[str], added: list[str], judged: list[str]) -> None:
+    scenario = scenario_of(*steps)
+    plan = plan_of(scenario, PROFILE)
+    assert list(find_missing_steps(scenario, PROFILE)) == []
+    assert plan.is_usable
+    assert (plan.added_streams, plan.streams_of(plan.steps[-1])) == (added, judged)
+
+
+@pytest.mark.parametrize(
+    ("steps", "remedy"),
+    [
+        ([BROWSING, NO_ERRORS], "Add a When step"),
+        ([CRASH, BACK], "Given customers are using the website"),
+        ([DEPLOY, NO_ERRORS], "Given customers are using the website"),
+        ([BROWSING, DEPLOY, NO_LOSS], "nothing is written"),
+        ([BROWSING, DEPLOY, ELECTED], "needs a fault in the primary"),
+        ([BROWSING, DEPLOY, NO_ERRORS, CRASH, NO_ERRORS], "a scenario for each fault"),
+    ],
+)
+def test_a_step_with_nothing_to_judge_is_rejected(steps: list[str], remedy: str) -> None:
+    (error,) = find_missing_steps(scenario_of(*steps), PROFILE)
+    assert remedy in error
+
+
+def test_a_step_that_holdfast_does_not_know_may_supply_what_is_missing() -> None:
+    assert list(find_missing_steps(scenario_of("When our own tool runs", NO_ERRORS), PROFILE)) == []
+
+
+def test_one_of_several_databases_must_be_named_and_is_then_meant_by_earlier_steps() -> None:
+    (error,) = find_missing_steps(scenario_of(WRITING, CRASH), TWO_DATABASES)
+    assert 'database "orders" or database "stock"' in error
+    scenario = scenario_of(WRITING, 'When the leading database "stock" crashes')
+    world = world_of(FakeApi(), TWO_DATABASES, "")
+    planned_steps.run_step(world, scenario, scenario.steps[0], mock.Mock())
+    assert world.installation.database.name == "stock"
+
+
+def test_each_stream_keeps_its_own_state_and_gets_the_incident() -> None:
+    world = world_of(FakeApi(), PROFILE, "")
+    for name in ("customers", "cache", "database"):
+        streams.select(world, name)
+        world.traffic = Traffic(ended([]), name, "probe")
+    source = failover([])
+    source.world, source.traffic = world, world.traffic
+    world.incident = source
+    world.things.put(SampleStart(FAULT))
+    shared_incidents.share(world)
+    for name, kind in [("customers", type(source)), ("cache", WorkloadIncident)]:
+        with streams.selecting(world, name):
+            incident = incident_of(world)
+            assert (type(incident), incident.traffic.ledger, incident.injection) == (kind, name, source.injection)
+            assert world.things.find(SampleStart) is None
+    assert world.incident is source
+    assert world.things.find(SampleStart)
+
+
+def test_traffic_that_only_reads_cannot_show_that_no_data_is_lost() -> None:
+    world = world_of(FakeApi(), PROFILE, "")
+    world.traffic = PageTraffic(ended([]), "", "looks")
+    with pytest.raises(Unknown, match="Nothing was written"):
+        outcomes.assert_no_data_lost(world)
+
+
+def test_an_election_that_is_checked_late_is_timed_by_the_writes() -> None:
+    incident = failover([replace(write, answered_by="successor") for write in attempts(SALES, away=40.0)])
+    outcomes.assert_took_over_within(incident, 45.0)
+    with pytest.raises(Broken, match="The limit is 30 s"):
+        outcomes.assert_took_over_within(incident, 30.0)
