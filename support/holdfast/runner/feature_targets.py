@@ -14,7 +14,7 @@ from itertools import chain
 from pathlib import Path
 from typing import Any
 
-from behave.model import Tag
+from behave.model import Step, Tag
 
 from holdfast.base.paths import PROFILE_FILE, is_user_feature
 from holdfast.profiles import GENERAL_FOLDERS, Profile
@@ -22,6 +22,7 @@ from holdfast.profiles.stores import KINDS, QUEUE
 from holdfast.profiles.systems import SYSTEMS
 from holdfast.report.labels import NO_SYSTEM, system_of
 from holdfast.runner.agreed_limits import apply_limits
+from holdfast.runner.own_steps import meaning_of
 
 _PER_STORE_TAG = "needs.web.uses"  # the tag of a feature that runs for each store of its website
 ANY_STORE = "the database or cache that it uses"
@@ -145,6 +146,8 @@ def substitute_store(target: FeatureTarget, profile: Profile, step_name: str) ->
     """Return a step's text with "the database or cache that it uses" replaced by the target's store, if it has one."""
     if not target.store:
         return step_name
+    if ANY_STORE not in step_name and ANY_STORE in (meaning := meaning_of(Step("", 0, "When", "when", step_name))):
+        step_name = meaning
     store = profile.stores[target.store]
     if not store.has_pods:  # nobody can crash it
         step_name = step_name.replace(f"{ANY_STORE} crashes", f"{ANY_STORE} is failed over by its provider")

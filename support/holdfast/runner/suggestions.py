@@ -20,6 +20,7 @@ from holdfast.runner.inapplicable_steps import applicability_in
 from holdfast.runner.own_steps import readings_of
 from holdfast.runner.step_examples import unchecked_examples, with_sample_values
 from holdfast.runner.wording import similarity
+from holdfast.runner.wording.names import find_missing_store
 from holdfast.runner.wording.sentences import ONLY_SUGGESTED
 from holdfast.runner.wording.tokens import Tokens, tokenize
 from holdfast.runner.wording.translator import Translator
@@ -54,6 +55,8 @@ class Suggester:
         for step_type in _STEP_TYPES:
             if problem == "undefined" and self._meaning_if_valid(step, step_type, step.name):
                 lines.append(f"  It exists as a {step_type.title()} step: {step_type.title()} {step.name}")
+        if self._translator and (missing := find_missing_store(tokenize(step.name), self._translator.profiles)):
+            lines.append(f'  The profile has no store of the kind "{missing}".')
         if texts:
             lines += [f"  {heading}", *(f"    {keyword} {text}" for text in texts)]
         return "\n".join([*lines, ""])

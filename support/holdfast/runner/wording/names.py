@@ -29,7 +29,7 @@ class ProfilePhrase:
 
 def profile_phrases(profiles: Sequence[Profile]) -> dict[str, ProfilePhrase]:
     """Return the phrases for the names in these profiles, by the name that the table of synonyms uses for them."""
-    phrases = {name: ProfilePhrase() for name in (_WEBSITE, "service", "workload", "store", "server")}
+    phrases = {name: ProfilePhrase() for name in (_WEBSITE, "service", "workload", "store", "external store", "server")}
     entries: set[str] = set()
     sites: set[str] = set()
     for profile in profiles:
@@ -53,7 +53,19 @@ def profile_phrases(profiles: Sequence[Profile]) -> dict[str, ProfilePhrase]:
         with_cluster = [*wordings, *(f"{wording} cluster" for wording in wordings)]
         phrases["store"].add(noun + suffix, with_cluster, implied=not name)
         phrases["server"].add(member_of(noun) + suffix, with_cluster, implied=not name)
+        if any(profile.section(noun).keys() & profile.external_stores for profile in profiles):
+            phrases["external store"].add(noun + suffix, wordings)
     return phrases
+
+
+def find_missing_store(tokens: Tokens, profiles: Sequence[Profile]) -> str:
+    """Return a kind of store, such as "cache", that a step mentions and none of the profiles has, or ""."""
+    names = {name for profile in profiles for name in profile.entries}
+    for key in read_table("synonyms")["names"]:
+        is_mentioned = key != _WEBSITE and not set(tokens).isdisjoint(_general_words(key, names))
+        if is_mentioned and not any(profile.section(key) for profile in profiles):
+            return str(key)
+    return ""
 
 
 def _store_wordings(profiles: Sequence[Profile], taken: set[str]) -> Iterator[tuple[str, str, list[str]]]:

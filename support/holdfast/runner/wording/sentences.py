@@ -38,6 +38,8 @@ class SentenceGrammar:
 
     def meanings(self, step_type: str, tokens: Tokens) -> list[str]:
         """Return the step texts that these words may mean, in the table's order."""
+        if tokens[:1] == ("within",):  # the table has "within 30 seconds" at the end
+            tokens = tokens[3:] + tokens[:3]
         found = _Parser(self.profile_phrases, tokens).match_entries(read_table("synonyms").get(step_type, {}), 0)
         return list(dict.fromkeys(meaning for end, meaning in found if end == len(tokens)))
 

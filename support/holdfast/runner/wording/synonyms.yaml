@@ -87,7 +87,8 @@ numbers: {
 }
 
 # The profile adds its own names to these, and they take precedence. Together they make the phrases <website>,
-# <workload>, <service> (a website or its only workload), <store>, and <server> (a store, as in "one cache server").
+# <workload>, <service> (a website or its only workload), <store>, <external store> (one that a provider runs), and
+# <server> (a store, as in "one cache server").
 names:
   website: [website, site, web site, app, web app, application, web application, service, shop]
   database: [database, db]
@@ -97,6 +98,7 @@ names:
   redis: [redis, valkey]
   mysql: [mysql, mariadb]
   mongodb: [mongodb, mongo]
+  kafka: [kafka]
   rabbitmq: [rabbitmq, rabbit]
 
 phrases:
@@ -135,7 +137,7 @@ phrases:
     (is | come~ | came) back [up | online] [again]
     [has] recover~ [automatically | by itself]
     (is | become~) (up [and running] | available | reachable | online) [again]
-    [is] work~/respond~/answer~ [again]
+    [is] work~/respond~/answer~ again
     [is] serve~ [<users> | requests | traffic | pages] again
   is healthy: (is | become~) [fully] healthy/ready [again] | [has | is] fully recover~
   data: "[the] [confirmed | committed | acknowledged | saved] data/write~/record~/transaction~"
@@ -215,6 +217,7 @@ phrases:
       <is> [gracefully] (deleted | shut down) [gracefully] | shuts down [gracefully]
       <is> (gracefully terminated/stopped | terminated/stopped gracefully)
       <goes down> | <is> terminated
+    crashes?: run~ out of memory | <is> oom-killed/oomkilled
     is shut down?: <is> stopped/evicted/removed/replaced | stops
     is restarted: "[<is> | has] [gracefully] restart~ [gracefully]"
     hangs: <hangs>
@@ -239,7 +242,7 @@ phrases:
     is stopped: stop~
     is cut off from the network: isolate~ | partition~ | disconnect~ | cut~ off
   deploy: deploy~ | release~ | ship~ | roll~ out
-  rolling update: a (rolling update/deployment | deploy/deployment/rollout)
+  rolling update: a (rolling update/deployment/restart | deploy/deployment/rollout)
   happens: happen~ | run~ | occur~ | is performed/started/triggered/done
   failover:
     <server>: <the> [<primary>] <server> [<primary>] [<is> | has] fail~ over | <the> <primary> fail~ over
@@ -261,6 +264,7 @@ given:
     [there is] [steady | constant | continuous | normal] [<users>] traffic [is flowing/running] [on/to <the> <service>]
     (<users> | <we>) [is | keep~] send~/make~ requests/traffic [to <the> <service>] [<always>]
     requests/traffic is [<always>] sent to <the> <service> [<always>]
+  several customers have signed in: "[some | several] <users> is/has signed/logged in"
   customers are using the website?: |
     <the> <service> is (up | running | up and running | healthy | available)
     [<word>] <users> is <word> [<word>] [<word>]
@@ -270,7 +274,9 @@ given:
     <the> <store> [is] [<always>] (receive~/get~/take~/handle~ writes | written to | under write load) [<always>]
     (<we> | [a] client~) [is | keep~] [<always>] write~/save~ [data] to/in/into <the> <store> [<always>]
     writes is [<always>] going/sent/flowing to <the> <store>
-  data is being saved in the <store> all the time?: <the> <service> [is] write~ [data] to <the> <store>
+  data is being saved in the <store> all the time?: |
+    <the> <service> [is] write~ [data] to <the> <store>
+    <the> <store> is (up | running | up and running | healthy | available)
   messages are being sent to the <store> all the time: |
     messages is [<always>] sent/published to <the> <store> [<always>]
     (<we> | [a] producer~) [is | keep~] send~/publish~ messages to <the> <store> [<always>]
@@ -298,6 +304,11 @@ when:
     a new <part> version/release <is> <deploy>
     <we> [start~ | perform~ | run~] <rolling update> of <the> <part>
     <the> <part> [<is>] restart~ | <we> restart~ <the> <part>
+  a version with a program that cannot be downloaded is deployed?: |
+    <we> <deploy> a broken/bad/faulty version/release | a broken/bad/faulty version/release <is> <deploy>
+  every pod of the <part> is stopped <for>?: (<we> scale~ <the> <part> | <the> <part> is scaled) [down] to 0/zero <for>
+  every pod of the <part> is cut off from the <store> <for>: |
+    the network/connection between <the> <part> and <the> <store> (<is> cut/partitioned | <goes down>) <for>
   the release is withdrawn: |
     the (release | deployment | new version) <is> rolled back
     <we> roll~ back [the (release | deployment | new version)]
@@ -308,9 +319,10 @@ when:
   the primary <failover> is killed without warning: <failover>
   the primary <failover> hands over to a replica: <failover>
   the primary <failover> crashes: <failover>
-  the <store> is failed over by its provider?: <the> <store> [<is>] fail~ over
+  the <external store> is failed over by its provider?: <the> <external store> [<primary>] [<is>] fail~ over
   DNS does not respond <for>: "[the] dns (<hangs> | <goes down> | [is] not respond~/answer~) <for>"
   a rush of customers comes for <duration>: (there is a load/traffic spike | [the] load/traffic spike~) for <duration>
+  a rush of customers comes for <duration>?: "[the] load/traffic double~/triple~/increase~/grow~ for <duration>"
 
 then:
   customers are served again <within>: |
@@ -330,6 +342,11 @@ then:
     <we> can write to <the> <store> again <within>
   a new primary <election> is elected: <election>
   a new primary <election> is elected <within>: <election> <within>
+  a new primary <server> is elected within <duration>: |
+    [the] [<server>] failover take~/took (<below> | <at most>) <duration>
+  the <store> has exactly one primary: (there is | <the> <store> has) only/exactly one <primary>
+  the <store> is healthy again <within>?: |
+    (the old/former <primary> | the <replica>) (rejoin~ | <is back>) [the cluster | as a <replica>] <within>
   there was never more than one primary <server>: |
     there is (no (split brain | split-brain) | never (more than one <primary> [<server>] | two primaries))
   no data is lost: |
@@ -350,7 +367,13 @@ then:
     <the> <service> (stay~/remain~ up/available/online | has no downtime | is never down) <meanwhile>
     <the> <service> keep~ (working | serving [requests | traffic | <users>]) <meanwhile>
     <error rate> <stays> [at] (zero | 0 [%])
-  no requests fail?: <the> <service> (is still up/available | still work~) | <users> not notice [anything]
+  no requests fail?: |
+    <the> <service> (is still up/available | still work~) | <users> not notice [anything]
+    <users> can still <word> [<word>] [<word>]
+  at most 1 % of requests fail?: (<at most> | <below>) <word> <requests> <fail>
+  everything that was confirmed to customers is stored exactly once?: |
+    <all> [<word>] <word> is saved/stored [exactly once] | no <word> is (duplicated | saved/stored twice)
+  the <store> delivers every accepted message at least once?: no message~ <is> lost
   the error rate stays below <percent>: |
     (<error rate> | errors) <stays> <below> <percent> <meanwhile>
     <below> <percent> of [all] <requests> <fail> <meanwhile>
@@ -376,6 +399,7 @@ then:
   <percent> of the served customers waited at most <duration>?: |
     [at least] <percent> of <requests> (<succeed> | complete~ | finish~ | is answered) within/in [<below>] <duration>
   95 % of the served customers waited at most <duration>?: |
+    (<the> <service> respond~/answer~ | pages load) within/in [<below>] <duration>
     [the] [average | mean] <latency> (<stays> <below> | <stays at most>) <duration>
   no customer waited longer than <duration> for an answer: |
     no (<requests> take~/took | <users> wait~) <above> <duration>

@@ -1,0 +1,319 @@
+"""Steps in people's own words: what they mean, what is rejected, and what is suggested."""
+
+from __future__ import annotations
+
+import json
+import os
+import re
+import sys
+from collections.abc import Iterator
+from contextlib import contextmanager
+from pathlib import Path
+from typing import Any
+
+import behave
+import pytest
+from behave.model import Step
+from behave.parser import parse_feature
+
+from holdfast.base.errors import ExitCode
+from holdfast.base.feature_files import read
+from holdfast.base.paths import project_dir, shipped_dir
+from holdfast.profiles import Profile
+from holdfast.profiles.overrides import ChangedLimit
+from holdfast.runner import vocabulary
+from holdfast.runner.agreed_limits import apply_limits
+from holdfast.runner.inapplicable_steps import find_inapplicable_steps
+from holdfast.runner.own_steps import meaning_of, readings_of, registry
+from holdfast.runner.reading.mistakes import steps_in_descriptions
+from holdfast.runner.step_examples import example_steps
+from holdfast.runner.suggestions import Suggester
+from holdfast.runner.wording.notation import PHRASE_NAME
+from holdfast.runner.wording.table import read_table
+from support.tests import forked
+
+DATABASE = {
+    "statefulset": "db",
+    "service": "db",
+    "replicas": 3,
+    "patroni": {},
+    "account": {"secret": "db/password", "user": "shop", "database": "shop"},
+}
+PROFILE: dict[str, Any] = {
+    "promises": ["web", "postgres"],
+    "cluster": {"namespace": "shop"},
+    "observer": {"image": "docker.io/holdfast/observer:1"},
+    "workloads": {"checkout": {"deployment": "checkout", "replicas": 2, "port": 8080}},
+    "postgres": {"orders": DATABASE},
+    "web": {"market": {"url": "https://shop.example.org", "workloads": ["checkout"], "uses": ["orders"]}},
+}
+
+MEANINGS = """
+Given users are browsing the website => customers are looking at pages
+Given the app is receiving traffic => customers are using the website
+Given we keep writing to Postgres => data is being saved in the database all the time
+When the primary crashes => the leading database crashes
+When The database's master has been killed. => the leading database is killed without warning
+When we kill the leader of "orders" => the leading database is killed without warning
+When the Postgres primary pod gets deleted => the leading database is shut down
+When the leading database hangs for 30 seconds => the leading database freezes for 30 seconds
+When we pause the db leader for up to a minute => the leading database freezes for up to 1 minute
+When a standby is restarted => one copy of the database is restarted
+When one checkout pod is killed => an instance of the checkout is killed without warning
+When one of the site's pods freezes for 10s => an instance of the website stops answering for 10 seconds
+When a replica of the market is deleted => an instance of the website is shut down
+When all checkout pods crash at once => every instance of the checkout crashes
+When we deploy a new version => a new version is deployed
+When I roll out a new version of checkout => a new version of the checkout is deployed
+When the node of the primary is drained => the machine of the leading database is emptied for maintenance
+When we drain a node running a checkout pod => a machine with an instance of the website is emptied for maintenance
+When we trigger a switchover => the leading database hands over to a copy
+When DNS is down for ten seconds => the name service is silent for 10 seconds
+Then the site should be back in under a minute => customers are served again within 1 minute
+Then checkout recovers within 30s => customers are served again within 30 seconds
+Then Postgres is healthy again in 2 min => the database is healthy again within 2 minutes
+Then the db fails over within 30 seconds => a new primary database is elected within 30 seconds
+Then within 30s, the site responds again => customers are served again within 30 seconds
+Then a replica is promoted => a new primary database is elected
+Then we don't lose any confirmed writes => no data is lost
+Then visitors shouldn't see any errors => no requests fail
+Then fewer than 1% of requests failed => the error rate stays below 1 %
+Then the error rate does not exceed 1% => at most 1 % of requests fail
+Then at least 99.9% of the requests succeed => at most 0.1 % of requests fail
+Then availability stays above 99% => the error rate stays below 1 %
+Then downtime is under 10s => the downtime is less than 10 seconds
+Then the site is down for no more than 5s => the downtime is at most 5 seconds
+Then the p99 latency stays below 500ms => 99 % of the served customers waited at most 500 milliseconds
+"""
+
+UNDEFINED = """
+When the primary does not crash
+When the primary crashes twice
+When the old primary is killed
+When the replicas are killed
+When the "primary" crashes
+When the MySQL primary crashes
+When one check pod is killed
+Then requests fail
+Then data is lost
+Then not all requests succeed
+Then the error rate stays above 1%
+Then the website isn't back within 30 seconds
+Then the website is back within twenty five seconds
+Then the website is back within 1,5 seconds
+Then the website is back within a minute and a half
+Then the website responds within 2 seconds
+Then the replica answers within 5 seconds
+"""
+
+AMBIGUOUS = """
+When the primary goes down
+When a checkout pod fails
+When the primary is down for 10 seconds
+When the database fails over
+When the website is restarted
+When the node of the primary dies
+"""
+
+FIRST_SUGGESTIONS = """
+Given the website is up => customers are using the website
+When the primray crashs => the primary database crashes
+When the primary hangs => the primary database hangs for 30 seconds
+When two checkout pods are killed => a pod of the checkout is killed without warning
+When a node is drained => a node with a pod of the website is drained
+When we deploy a bad version => a version with a program that cannot be downloaded is deployed
+Then no orders are lost => no data is lost
+Then the website recovers => customers are served again within 30 seconds
+Then the error rate of the basket stays below 2.5% => the error rate stays below 2.5 %
+Then the average latency is below 300ms => 95 % of the served customers waited at most 300 milliseconds
+Then the certificate is valid for at least 14 days => browsers trust the website for at least 14 days
+"""
+
+
+@contextmanager
+def steps_for(**sections: Any) -> Iterator[None]:
+    """Load the steps for the profile above, with these sections replaced."""
+    profile = Profile.model_validate(PROFILE | sections)
+    with pytest.MonkeyPatch.context() as patch:
+        patch.setattr(vocabulary, "load_valid_profiles", lambda _: {"ours": profile})
+        with vocabulary.temporary_scope(vocabulary.scope_of([])):
+            yield
+
+
+@pytest.fixture(scope="module", autouse=True)
+def _steps() -> Iterator[None]:
+    with steps_for():
+        yield
+
+
+def step(line: str, file: str = "/shop/features/my.feature") -> Step:
+    keyword, text = line.split(" ", 1)
+    return Step(file, 1, keyword, keyword.lower(), text)
+
+
+def meanings(line: str) -> list[str]:
+    return [reading.text for reading in readings_of(step(line))]
+
+
+def rows(table: str) -> list[list[str]]:
+    return [line.split(" => ") for line in table.strip().splitlines()]
+
+
+def of_team(*_: object, **__: object) -> None:
+    """Stands for a team's step."""
+
+
+@pytest.mark.parametrize(("line", "meaning"), rows(MEANINGS))
+def test_a_step_means_what_it_says(line: str, meaning: str) -> None:
+    assert meanings(line) == [meaning]
+    assert readings_of(step(line))[0].is_supported()
+
+
+@pytest.mark.parametrize("line", UNDEFINED.strip().splitlines())
+def test_no_negation_number_or_qualifier_is_overlooked(line: str) -> None:
+    assert meanings(line) == []
+
+
+@pytest.mark.parametrize("line", AMBIGUOUS.strip().splitlines())
+def test_an_ambiguous_step_has_no_match_and_its_readings_can_be_pasted(line: str) -> None:
+    assert registry.find_match(step(line)) is None
+    problem, _, *readings = Suggester(registry).describe(step(line)).splitlines()
+    assert "is ambiguous" in problem
+    assert len(readings) > 1
+    assert all(registry.find_match(step(reading.strip())) for reading in readings)
+
+
+@pytest.mark.parametrize(("line", "suggestion"), rows(FIRST_SUGGESTIONS))
+def test_the_first_suggestion_is_what_the_author_meant(line: str, suggestion: str, tmp_path: Path) -> None:
+    assert meanings(line) == []
+    assert Suggester(registry, tmp_path).similar_steps(step(line))[:1] == [suggestion]
+
+
+def test_neither_the_opposite_nor_a_missing_part_is_suggested(tmp_path: Path) -> None:
+    similar = Suggester(registry, tmp_path).similar_steps
+    assert "no requests fail" not in similar(step("Then some requests fail"))
+    assert similar(step("When the primary database never crashes")) == []
+    assert "cache" not in str(similar(step("When the primary cache server explodes")))
+    assert "shop" not in str(similar(step("Then no request ever reaches a shop")))
+
+
+def test_a_step_under_the_wrong_keyword_is_pointed_out(tmp_path: Path) -> None:
+    assert "exists as a When step" in Suggester(registry, tmp_path).describe(step("Given the primary crashes"))
+
+
+def test_a_store_that_the_profile_lacks_is_pointed_out(tmp_path: Path) -> None:
+    assert 'no store of the kind "redis"' in Suggester(registry, tmp_path).describe(step("When Valkey crashes"))
+
+
+def test_the_primary_is_not_guessed_among_several_stores() -> None:
+    cache = {"statefulset": "redis", "service": "redis"}
+    with steps_for(redis={"sessions": cache}):
+        assert len(meanings("When the primary crashes")) == 2
+        assert meanings("When the Redis master crashes") == ["the leading cache server crashes"]
+    with steps_for(postgres={"orders": DATABASE, "db": DATABASE | {"statefulset": "other"}}):
+        text = "Feature: A\nScenario: B\nGiven users browse\nWhen the primary crashes\nAnd the leading database crashes"
+        (error,) = find_inapplicable_steps(parse_feature(text, filename="/shop/my.feature").scenarios, registry)
+        assert 'When the primary database "orders" crashes' in error
+        assert len(meanings("When the Postgres primary crashes")) == 2
+        assert meanings("When the db primary crashes") == ['the leading database "db" crashes']
+
+
+def test_the_names_in_a_profile_are_not_synonyms() -> None:
+    workloads = {name: {"deployment": name, "port": 80} for name in ("checkout", "app", "proxy", "front", "node")}
+    with steps_for(workloads=workloads):
+        for name in workloads:
+            assert meanings(f"When a pod of the {name} is deleted") == [f"an instance of the {name} is shut down"]
+
+
+def test_a_teams_step_wins_over_every_new_wording_and_over_no_released_one() -> None:
+    new = ["When the primary crashes", "When a new version is deployed", "When an instance of the website crashes"]
+    released = ["When the leading database crashes", "When an instance of the checkout is shut down"]
+    with steps_for():
+        behave.step("{anything}")(of_team)
+        assert [line for line in new + released if registry.find_match(step(line)).func is of_team] == new
+        shipped = step("When the primary database crashes", str(shipped_dir() / "features/postgres/a.feature"))
+        assert registry.find_match(shipped).func is not of_team
+
+
+def test_a_journey_action_wins_over_a_new_wording() -> None:
+    actions = {"recovers": {"get": "/"}, "is healthy again": {"get": "/"}}
+    with steps_for(web={"market": PROFILE["web"]["market"] | {"actions": actions}}):
+        for action in actions:
+            assert readings_of(step(f"Then the website {action} within 5 seconds"))[0].values["action"] == action
+
+
+def test_every_example_is_read_as_what_it_was_made_from() -> None:
+    examples = example_steps()
+    assert "the primary database hangs for 30 seconds" in [example.text for example in examples]
+    for example in examples:
+        assert meanings(f"{example.step_type} {example.text}") == [example.meaning]
+
+
+def test_the_steps_in_the_guide_are_understood() -> None:
+    guide = (project_dir() / "support/docs/scenarios.md").read_text()
+    lines = re.findall(r"(?m)^    ((?:Given|When|Then) .*)", guide)
+    for keyword in ("Given", "Then"):
+        section = guide.split(f"## {keyword}:")[1].split("##")[0]
+        lines += [f"{keyword} {text}" for text in re.findall(r"(?m)^\| `(.*?)`", section)]
+    assert len(lines) > 15
+    assert [line for line in lines if len(meanings(line)) != 1] == []
+
+
+def test_the_table_has_balanced_brackets_and_only_known_phrases() -> None:
+    table = read_table("synonyms")
+    text = str([table[section] for section in ("phrases", "given", "when", "then")])
+    supplied = {*registry.translator.grammar.profile_phrases, "duration", "percent", "rest", "percentile", "word"}
+    assert set(PHRASE_NAME.findall(text)) == {*table["phrases"], *supplied}
+    assert (text.count("("), text.count("[")) == (text.count(")"), text.count("]"))
+
+
+def test_a_profiles_limit_applies_to_a_step_in_other_words() -> None:
+    feature = parse_feature("Feature: A\n@WB-101\nScenario: B\nThen the site is back in half a minute\n")
+    apply_limits(feature, {"WB-101": ChangedLimit(words={"30 seconds": "9 seconds"}, reason="Our contract says so.")})
+    assert meaning_of(feature.scenarios[0].steps[0]) == "customers are served again within 9 seconds"
+
+
+@pytest.mark.parametrize(
+    ("lines", "errors"), [("no requests fail", 0), ("When the primary crashes\nThen no requests fail", 2)]
+)
+def test_a_description_may_use_the_new_words_unless_it_is_a_scenario(lines: str, errors: int, tmp_path: Path) -> None:
+    (tmp_path / "my.feature").write_text(f"Feature: A\n{lines}\n")
+    assert len(list(steps_in_descriptions([read(tmp_path / "my.feature")], registry))) == errors
+
+
+def dry_run(folder: Path, scenarios: str, *options: str) -> Any:
+    """Run plain behave in a new workspace."""
+    for name in ("features", "steps"):
+        (folder / name).mkdir()
+    (folder / "holdfast.yaml").write_text(json.dumps(PROFILE))
+    (folder / "environment.py").write_text("from holdfast.runner.hooks import *")
+    (folder / "features/my.feature").write_text(f"Feature: Mine\n{scenarios}")
+    variables = {name: value for name, value in os.environ.items() if not name.startswith("HOLDFAST_")}
+    command = [sys.executable, "-m", "behave", "--dry-run", *options, "features/my.feature"]
+    return forked.run(command, cwd=folder, env=variables)
+
+
+@pytest.mark.process
+def test_behaves_formatters_show_the_authors_words(tmp_path: Path) -> None:
+    lines = ["Given users browse the site", "When we kill the db master", "Then the app is back in 30 seconds"]
+    formats = ["pretty", "json", "steps.usage"]
+    options = " ".join(f"-f {name} -o {name}.txt" for name in formats).split()
+    ended = dry_run(tmp_path, "\n".join(["@disruptive", "Scenario: One", *lines]), *options)
+    assert ended.returncode == ExitCode.OK, ended.stdout + ended.stderr
+    for name in formats:
+        assert all(step(line).name in (tmp_path / f"{name}.txt").read_text() for line in lines), name
+
+
+@pytest.mark.process
+def test_one_run_reports_every_kind_of_mistake(tmp_path: Path) -> None:
+    scenario = """Scenario: No tag
+        Given users browse the site
+        When we kill the primary
+        And the primary goes down
+        And the leading cache server crashes
+        Then pigs fly
+    """
+    ended = dry_run(tmp_path, scenario)
+    output = ended.stdout + ended.stderr
+    assert ended.returncode == ExitCode.USAGE, output
+    assert set(re.findall(r"my\.feature:(\d+): ", output)) == {"4", "5", "6", "7"}, output
