@@ -48,7 +48,6 @@ accounts/privacy_and_rights.feature:
   steps:
     each of these requests is refused because only the owner may do it: each of these requests is refused because it belongs to somebody else
     each of these requests is refused because only administrators may do it: it is refused because only administrators may do it
-    each of these requests is refused because only the platform's own services may do it: it is refused because only the platform's own services may do it
   scenarios:
     A visitor who asks for the administrator role when signing up stays an ordinary customer -- @1.1:
       row:
@@ -58,6 +57,8 @@ accounts/privacy_and_rights.feature:
         claims: signs up and then asks for the administrator role
     A forged progress message changes nothing:
       name: A forged message of progress changes nothing
+      steps:
+        each of these requests is refused because only the platform's own services may do it: it is refused because only the platform's own services may do it
     Passwords, API keys and kubeconfigs cannot be read anywhere:
       name: Passwords, access keys and access files are found nowhere
 accounts/signing_up.feature:

@@ -1,78 +1,78 @@
 @needs.database.failover
 Feature: Automatic failover of any database
 
-  When the leading database is lost, one of its copies takes over by itself, and
-  programs can soon save data again. Nothing that was confirmed is lost, and at no time
-  do two databases accept changes. These promises are for products without features of
-  their own, such as etcd. In every minute without the database nobody can work.
+  When the primary database fails, a replica takes over automatically, and applications
+  can soon save data again. No confirmed data is lost, and there are never two primaries
+  at the same time. In a multi-primary database every server accepts writes, so the others
+  simply continue. These promises are for products such as MySQL, MongoDB and etcd.
 
   Background:
     Given data is being saved in the database all the time
 
-  Rule: Data can be saved again soon after the loss of the leader, and nothing confirmed is lost
+  Rule: Data can be saved again soon after the loss of the primary, and no confirmed data is lost
 
     @failover @DB-102 @DB-104 @critical @disruptive @needs.database.leader
-    Scenario Outline: Data can be saved again soon after the leading database <loss>
-      When the leading database <loss>
-      Then the database accepts new data again within 30 seconds
-      And the database is complete again within 120 seconds
+    Scenario Outline: Data can be saved again soon after the primary database <loss>
+      When the primary database <loss>
+      Then the database accepts writes again within 30 seconds
+      And the database is healthy again within 120 seconds
       And the data that the database has confirmed is still there
 
-      Examples: Ways to lose the leader
+      Examples: Ways to lose the primary
         | loss                      |
         | crashes                   |
         | is killed without warning |
 
     @failover @DB-103 @DB-104 @DB-105 @critical @disruptive @needs.database.leader @needs.freezing
-    Scenario: Another database takes over when the leader hangs, and only one leads
-      When the leading database freezes for up to 60 seconds
-      Then the database accepts new data again within 30 seconds
-      And another database leads
-      And the database is complete again within 120 seconds
+    Scenario: A replica takes over when the primary database hangs, and there are never two primaries
+      When the primary database hangs for up to 60 seconds
+      Then the database accepts writes again within 30 seconds
+      And a new primary database is elected
+      And the database is healthy again within 120 seconds
       And the data that the database has confirmed is still there
-      And there was never more than one leading database
+      And there was never more than one primary database
 
     @self-healing @DB-104 @critical @disruptive @needs.destructive
-    Scenario: Nothing is missing after every database was killed at the same moment
-      When every database is killed without warning
-      Then the database accepts new data again within 180 seconds
-      And the database is complete again within 180 seconds
+    Scenario: Nothing is missing after every database server was killed at the same moment
+      When every database server is killed without warning
+      Then the database accepts writes again within 180 seconds
+      And the database is healthy again within 180 seconds
       And the data that the database has confirmed is still there
 
-  Rule: A planned change or a lost copy interrupts nobody for more than a few seconds
+  Rule: A planned change of primary or a lost replica interrupts writes for only a few seconds
 
     @failover @DB-106 @disruptive @needs.database.leader @needs.database.switchover
-    Scenario: Data can be saved again within five seconds after a planned change of leader
-      When the leading database hands over to a copy
-      Then the database accepts new data again within 5 seconds
-      And another database leads
-      And the database is complete again within 120 seconds
+    Scenario: Data can be saved again within five seconds after a planned change of primary
+      When the primary database hands over to a replica
+      Then the database accepts writes again within 5 seconds
+      And a new primary database is elected
+      And the database is healthy again within 120 seconds
       And the data that the database has confirmed is still there
 
     @failover @DB-107 @disruptive @needs.database.leader @needs.freezing
-    Scenario: Data can be saved again within ten seconds after a copy hangs
-      When the first copy of the database freezes for up to 40 seconds
-      Then the database accepts new data again within 10 seconds
-      And the database is complete again within 120 seconds
+    Scenario: Data can be saved again within ten seconds after a replica hangs
+      When the first replica of the database hangs for up to 40 seconds
+      Then the database accepts writes again within 10 seconds
+      And the database is healthy again within 120 seconds
       And the data that the database has confirmed is still there
 
-  Rule: Where no database leads, the others carry on when one is lost, and nothing confirmed is lost
+  Rule: In a multi-primary database the other servers continue when one fails, and no confirmed data is lost
 
     @failover @DB-111 @critical @disruptive @needs.database.no_leader
-    Scenario Outline: Data can be saved again soon after one of several equal databases <loss>
-      When one database <loss>
-      Then the database accepts new data again within 30 seconds
-      And the database is complete again within 120 seconds
+    Scenario Outline: Data can be saved again soon after one server of a multi-primary database <loss>
+      When one database server <loss>
+      Then the database accepts writes again within 30 seconds
+      And the database is healthy again within 120 seconds
       And the data that the database has confirmed is still there
 
-      Examples: Ways to lose one of them
+      Examples: Ways to lose the server
         | loss                      |
         | crashes                   |
         | is killed without warning |
 
     @failover @DB-111 @critical @disruptive @needs.database.no_leader @needs.freezing
-    Scenario: Data can be saved again soon after one of several equal databases hangs
-      When one database freezes for up to 60 seconds
-      Then the database accepts new data again within 30 seconds
-      And the database is complete again within 120 seconds
+    Scenario: Data can be saved again soon after one server of a multi-primary database hangs
+      When one database server hangs for up to 60 seconds
+      Then the database accepts writes again within 30 seconds
+      And the database is healthy again within 120 seconds
       And the data that the database has confirmed is still there

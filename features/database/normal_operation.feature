@@ -1,21 +1,20 @@
 @failover
-Feature: Any database is ready for the loss of its leader
+Feature: Any database is ready for the loss of its primary
 
-  One database, the leader, accepts changes. The others are its copies, and one of them takes
-  over when the leader is lost. These promises hold whatever product the database is. Without
-  them the first failure costs hours of work, or data that somebody was told is safe.
+  One database server, the primary, accepts writes. The others are its replicas,
+  and one of them takes over when the primary fails. Unless the replicas are
+  ready for that, the first failure costs hours of work, or confirmed data.
 
-  Rule: In normal operation one database leads, and the others can take over at any time
+  Rule: In normal operation the database has one primary, and a replica can take over at any time
 
     @DB-101 @smoke @critical @needs.database.failover @needs.database.leader
-    Scenario: Every database names the same leader and copies it
-      When the leader of the database is looked up
-      Then there is exactly one leader
-      And all others copy it
+    Scenario: All database servers agree on the primary and follow it
+      Then the database has exactly one primary
+      And every replica of the database follows the primary
 
     @DB-104 @smoke @critical @needs.database.failover @needs.database.leader
-    Scenario: No confirmed write would be lost with the leading database
-      Where this is red, nothing of the database is stopped on purpose: that could cost data.
+    Scenario: No confirmed write would be lost in a failure of the primary database
+      This scenario changes nothing. When it finds an unsafe setting, holdfast does not
+      run the tests that could lose real data.
 
-      When the leader of the database is looked up
-      Then its loss would cost no confirmed data
+      Then the database is configured to keep all confirmed data when its primary fails

@@ -1,31 +1,30 @@
 @needs.database.external @needs.database.all_promises
-Feature: Any database that somebody else runs
+Feature: Any database that a provider runs
 
   Many teams rent their database from a cloud provider, and know only its address.
-  That address must lead to a server that accepts changes and keeps what it confirms.
-  Now and then the provider replaces that server, and programs must soon go on.
+  That address must lead to the primary, which is the server that accepts writes. When
+  the provider replaces that server, work must soon continue, with all confirmed data.
 
-  Rule: The address leads to the leading database, and that keeps what it confirms
+  Rule: The address leads to the primary database, which keeps all confirmed data
 
     @DB-112 @smoke @critical
-    Scenario: The address of the database leads to its leader
-      When the leader of the database is looked up
-      Then its address always leads to a server that takes changes
+    Scenario: The address of the database leads to its primary
+      Then the address of the database always leads to its primary
 
     @DB-112 @smoke @critical
     Scenario: No setting of the database puts confirmed data at risk
-      How the provider copies the data cannot be seen from here. Only a failover shows that.
+      holdfast can read the settings, but cannot see how the provider replicates the data.
+      Only a failover tests that.
 
-      When the leader of the database is looked up
-      Then its loss would cost no confirmed data
+      Then the database is configured to keep all confirmed data when its primary fails
 
-  Rule: After the provider's failover, data can be saved again in time, and nothing confirmed is lost
+  Rule: After the provider's failover, data can be saved again in time, and no confirmed data is lost
 
     @failover @DB-113 @critical @disruptive @needs.database.fail_over
-    Scenario: Saving goes on and nothing is lost when the provider fails the database over
-      The owner names the promised time. A failover cannot be taken back.
+    Scenario: Writes resume and nothing is lost when the provider fails the database over
+      The profile sets the time limit. The failover is real, and cannot be undone.
 
       Given data is being saved in the database all the time
       When the database is failed over by its provider
-      Then the database accepts new data again in the promised time
+      Then the database accepts writes again within the time that the profile allows
       And the data that the database has confirmed is still there

@@ -1,20 +1,19 @@
 @failover @needs.database.failover @needs.database.no_leader @needs.database.all_promises
-Feature: Several equal databases are ready for the loss of one
+Feature: A multi-primary database is ready for the loss of a server
 
-  Where no database leads, each of them accepts changes and passes them on to the
-  others. That protects the data only while all of them take part, and while none
-  confirms a change before it is safe.
+  In a multi-primary database, every server accepts writes and passes them
+  on to the others. That protects the data only while all servers are
+  running, and while no server confirms a write before it is safely stored.
 
-  Rule: In normal operation all databases take part, and any of them may be lost
+  Rule: In normal operation all servers are running, and any one of them may fail
 
     @DB-101 @smoke @critical
-    Scenario: Each of several equal databases is there and up to date
-      When the servers of the database are looked up
-      Then all of them are there and up to date
+    Scenario: Every server of a multi-primary database is running and up to date
+      Then every server of the database is running and up to date
 
     @DB-104 @smoke @critical
-    Scenario: No confirmed write would be lost with one of several equal databases
-      Where this is red, nothing of the database is stopped on purpose: that could cost data.
+    Scenario: No confirmed write would be lost when one server of a multi-primary database fails
+      This scenario changes nothing. When it finds an unsafe setting, holdfast does not
+      run the tests that could lose real data.
 
-      When the servers of the database are looked up
-      Then the loss of one of them would cost no confirmed data
+      Then the database is configured to keep all confirmed data when one server fails

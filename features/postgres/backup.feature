@@ -1,15 +1,15 @@
 @needs.postgres.restore @needs.network_policies
-Feature: A backup that brings the database back
+Feature: Restoring a database from its backup
 
-  A backup is worth only what a restore makes of it. So the backup is restored beside
-  the live database, exactly as it is at one moment, as if everything else were lost
-  then. The live database and the backup stay as they are, and the copy is removed.
+  Only a restore proves that a backup works. The backup is restored into a temporary database,
+  as it would be after a total loss. The live database and the backup stay as they are. The
+  profile sets how long the restore may take, and how much recent data may be missing.
 
-  Rule: The backup is restored in the agreed time, and loses no more than agreed
+  Rule: A restore stays within the profile's limits for time and data loss
 
     @PG-116 @critical @disruptive
-    Scenario: The backup brings the database back
-      Given data has been saved in the database for one round of its backup
-      When the backup as it is now is restored beside the live database
-      Then the copy answers within the agreed time
-      And the copy lacks no more than the agreed loss
+    Scenario: The database can be restored from its backup
+      Given data has been written to the database for one backup interval
+      When the latest backup is restored next to the live database
+      Then the restored database accepts writes within the time that the profile allows
+      And the restored database has lost no more data than the profile allows

@@ -1,29 +1,29 @@
 @failover @needs.postgres.failover
-Feature: A database whose leader is cut off or has to move
+Feature: A database whose primary is cut off or has to move
 
-  A leader that no longer reaches its copies may not know that another one has taken
-  over. Whatever it confirms from then on is lost. And at every upgrade the leader's
-  machine is emptied: that must neither stop the work nor block the upgrade.
+  A primary that cannot reach its replicas may not know that one of them has taken over.
+  Every write that it confirms after that is lost. The primary also has to move at every
+  upgrade, when its node is drained. That must not stop the work or block the upgrade.
 
   Background:
     Given data is being saved in the database all the time
 
-  Rule: A leader that is cut off from the others stops confirming data, and nothing is lost
+  Rule: A primary that is cut off from the others stops confirming writes, and nothing is lost
 
     @PG-113 @critical @disruptive @needs.node_agent
-    Scenario: Nothing confirmed is lost when the leading database is cut off from the others
-      Given a program keeps its connection to the leading database
-      When the leading database is cut off from the others for up to 90 seconds
-      Then the database that is cut off stops confirming data within 45 seconds
-      And the database is complete again within 120 seconds
+    Scenario: No confirmed data is lost when the primary database is cut off from the others
+      Given a client stays connected to the primary database
+      When the primary database is cut off from the others for up to 90 seconds
+      Then the database server that is cut off stops confirming writes within 45 seconds
+      And the database is healthy again within 120 seconds
       And the data that the database has confirmed is still there
 
-  Rule: Maintenance of the leader's machine is not blocked, and interrupts saving only briefly
+  Rule: Maintenance of the primary's node is not blocked, and interrupts writes only briefly
 
     @PG-114 @critical @disruptive @needs.nodes.2 @needs.drain
-    Scenario: Saving goes on when the machine of the leading database is emptied for maintenance
-      When the machine of the leading database is emptied for maintenance
-      Then the machine is empty within 5 minutes
-      And the database accepts new data again within 30 seconds
-      And the database is complete again within 120 seconds
+    Scenario: Writes resume when the node of the primary database is drained for maintenance
+      When the node of the primary database is drained
+      Then the node is empty within 5 minutes
+      And the database accepts writes again within 30 seconds
+      And the database is healthy again within 120 seconds
       And the data that the database has confirmed is still there

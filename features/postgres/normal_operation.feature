@@ -1,45 +1,42 @@
-Feature: A database that is ready for the loss of its leader
+Feature: A database that is ready for the loss of its primary
 
-  One database, the leader, accepts changes. The others are its copies, and one of
-  them takes over when the leader is lost. That goes well only if everybody agrees
-  who leads, and if the copies are fresh. Otherwise the first failure costs hours of
-  work, or data that somebody was told is safe.
+  One database server, the primary, accepts writes. The others are its
+  replicas, and one of them takes over when the primary fails. For that,
+  all servers must agree on the primary, and the replicas must be up to
+  date. Otherwise the first failure costs hours of work, or confirmed data.
 
-  Rule: In normal operation one database leads, and the others can take over at any time
+  Rule: In normal operation the database has one primary, and a replica can take over at any time
 
     @failover @PG-101 @smoke @critical @needs.postgres.replication
-    Scenario: Every database names the same leader and copies it
-      When the leader of the database is looked up
-      Then there is exactly one leader
-      And all others copy it
+    Scenario: All database servers agree on the primary and follow it
+      Then the database has exactly one primary
+      And every replica of the database follows the primary
 
     @failover @PG-104 @smoke @critical @needs.postgres.failover
-    Scenario: No confirmed write would be lost with the leading database
-      Where this is red, nothing of the database is stopped on purpose: that could cost data.
+    Scenario: No confirmed write would be lost in a failure of the primary database
+      This scenario changes nothing. When it finds an unsafe setting, holdfast does not
+      run the tests that could lose real data.
 
-      When the leader of the database is looked up
-      Then its loss would cost no confirmed data
+      Then the database is configured to keep all confirmed data when its primary fails
 
     @failover @PG-110 @serial @needs.postgres.copies
-    Scenario: Every copy has a new write within ten seconds
+    Scenario: Every replica has a new write within ten seconds
       Given data is being saved in the database all the time
-      Then every copy has the new data within 10 seconds
+      Then every replica has the new data within 10 seconds
 
-  Rule: The data outlives every failure of the databases themselves
+  Rule: The data is safe on disks and in a backup
 
     @PG-109 @needs.postgres.pods
-    Scenario: Every database has a disk that outlives it
-      When the disks are looked up
+    Scenario: Every database server keeps its data on a persistent disk
       Then every database and cache server keeps its data on a disk of its own
 
     @PG-112
-    Scenario: A copy that stays away cannot fill the disk of the leading database
-      The leader keeps every change until each copy has fetched it. A full disk stops everything.
+    Scenario: A replica that stays down cannot fill the disk of the primary database
+      The primary keeps every change until each replica has fetched it.
+      A full disk stops the database.
 
-      When the leader of the database is looked up
-      Then a copy that stays away cannot fill the disk of the leader
+      Then a replica that stays down cannot fill the disk of the primary
 
     @PG-110 @needs.postgres.backup
-    Scenario: The latest backup is as fresh as agreed
-      When the backups are looked up
-      Then they are exactly as agreed
+    Scenario: The latest backup is recent enough
+      Then the latest backup is not older than the profile allows

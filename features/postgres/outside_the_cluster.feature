@@ -1,20 +1,19 @@
 @needs.postgres.external
-Feature: A database that somebody else runs
+Feature: A database that a provider runs
 
   Many teams rent their database from a cloud provider, and know only its address.
-  That address must lead to the database that accepts changes, and not to a copy.
-  And the provider's promises help little if a setting confirms data before it is safe.
+  That address must lead to the primary, which is the server that accepts writes.
+  A wrong setting can lose confirmed data, whatever the provider promises.
 
-  Rule: The address leads to the leading database, and that keeps what it confirms
+  Rule: The address leads to the primary database, which keeps all confirmed data
 
     @PG-117 @smoke @critical
-    Scenario: The address of the database leads to its leader
-      When the leader of the database is looked up
-      Then its address always leads to a server that takes changes
+    Scenario: The address of the database leads to its primary
+      Then the address of the database always leads to its primary
 
     @PG-117 @smoke @critical
     Scenario: No setting of the database puts confirmed data at risk
-      How the provider copies the data cannot be seen from here. Only a failover shows that.
+      holdfast can read the settings, but cannot see how the provider replicates the data.
+      Only a failover tests that.
 
-      When the leader of the database is looked up
-      Then its loss would cost no confirmed data
+      Then the database is configured to keep all confirmed data when its primary fails

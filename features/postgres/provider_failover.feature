@@ -1,17 +1,17 @@
 @failover @needs.postgres.fail_over
-Feature: A database that its provider fails over
+Feature: Failover of a database by its provider
 
-  A provider that runs the database replaces its server now and then, for
-  maintenance or after a defect. Programs keep the same address. They must soon
-  be able to save data there again, and find everything that was confirmed.
+  A provider sometimes replaces the database server, for maintenance or
+  after a defect. Applications keep the same address, and must soon be
+  able to save data there again. All confirmed data must still be there.
 
-  Rule: After the provider's failover, data can be saved again in time, and nothing confirmed is lost
+  Rule: After the provider's failover, data can be saved again in time, and no confirmed data is lost
 
     @PG-115 @critical @disruptive
-    Scenario: Saving goes on and nothing is lost when the provider fails the database over
-      The owner names the promised time. A failover cannot be taken back.
+    Scenario: Writes resume and nothing is lost when the provider fails the database over
+      The profile sets the time limit. The failover is real, and cannot be undone.
 
       Given data is being saved in the database all the time
       When the database is failed over by its provider
-      Then the database accepts new data again in the promised time
+      Then the database accepts writes again within the time that the profile allows
       And the data that the database has confirmed is still there

@@ -1,28 +1,28 @@
 @self-healing @needs.postgres.no_failover
-Feature: A database that nothing takes over from
+Feature: A database without failover
 
-  Often a database runs alone, or has copies that only serve readers. When it
-  crashes, nobody can save anything until it has started again. That must happen
-  by itself and soon, and everything that it had confirmed must still be there.
+  Many databases have only one server, or replicas that cannot take over. After
+  a crash, nobody can save data until the server has started again. The database
+  must restart quickly without help, and must still have all confirmed data.
 
-  Rule: After a crash the database soon comes back with everything that it has confirmed
+  Rule: After a crash the database soon comes back with all confirmed data
 
     @PG-111 @smoke @critical
     Scenario: No confirmed data would be lost in a crash of the database
-      Where this is red, the database is not stopped on purpose: that could cost data.
+      This scenario changes nothing. When it finds an unsafe setting, holdfast does not
+      run the tests that could lose real data.
 
-      When the leader of the database is looked up
-      Then its loss would cost no confirmed data
+      Then the database is configured to keep all confirmed data when its primary fails
 
     @PG-111 @critical @disruptive
     Scenario Outline: The database is back soon, with all its data, after it <loss>
       Given data is being saved in the database all the time
-      When the leading database <loss>
-      Then the database accepts new data again within 60 seconds
-      And the database is complete again within 120 seconds
+      When the primary database <loss>
+      Then the database accepts writes again within 60 seconds
+      And the database is healthy again within 120 seconds
       And the data that the database has confirmed is still there
 
-      Examples: Ways to lose it
+      Examples: Ways to lose the server
         | loss                      |
         | crashes                   |
         | is killed without warning |

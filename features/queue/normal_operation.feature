@@ -1,20 +1,19 @@
 @needs.queue.all_promises
 Feature: A queue is ready for the loss of a server
 
-  A queue holds messages, such as orders to ship or mails to send, until somebody reads
-  them. A sender who was told that its message is accepted will never send it again.
-  So that message must not depend on a single server, or on that server's memory.
+  A queue holds messages, such as orders to ship or emails to send, until a
+  consumer reads them. Once the queue has accepted a message, nobody sends
+  it again. So the message must survive the failure of any one server.
 
-  Rule: In normal operation all servers are there, and any of them may be lost
+  Rule: In normal operation all servers are running, and any one of them may fail
 
     @QU-101 @smoke @critical
-    Scenario: Every queue server is there and up to date
-      When the servers of the queue are looked up
-      Then all of them are there and up to date
+    Scenario: Every queue server is running and up to date
+      Then every server of the queue is running and up to date
 
     @QU-101 @QU-103 @smoke @critical
-    Scenario: No accepted message would be lost with one queue server
-      Where this is red, no queue server is stopped on purpose: that could cost messages.
+    Scenario: No accepted message would be lost in a failure of one queue server
+      This scenario changes nothing. When it finds an unsafe setting, holdfast does not
+      run the tests that could lose real data.
 
-      When the servers of the queue are looked up
-      Then the loss of one of them would cost no confirmed data
+      Then the queue is configured to keep all confirmed data when one server fails

@@ -1,27 +1,25 @@
-Feature: A cache that is ready for the loss of its leader
+Feature: A cache that is ready for the loss of its primary
 
-  A cache keeps what must be found quickly, such as sign-ins. One cache server, the
-  leader, accepts changes, and the others copy it. Watchers are programs that make
-  another server the leader when it is lost. If they do not agree, nobody takes over,
-  and everybody has to sign in again. Where the data is divided among several groups
-  of servers, each group has its own leader.
+  A cache keeps data that is needed quickly, such as sign-ins. One cache
+  server, the primary, accepts writes, and the others are its replicas.
+  Sentinels are the programs that elect a new primary after a failure. When
+  they disagree, no replica takes over, and everybody has to sign in again.
+  Where the data is split into shards, each shard has its own primary.
 
-  Rule: In normal operation one cache server leads, and the others can take over at any time
+  Rule: In normal operation the cache has one primary, and a replica can take over at any time
 
     @failover @RD-101 @smoke @critical @needs.redis.replication
-    Scenario: All cache servers and watchers name the same leader
-      When the leader of the cache is looked up
-      Then there is exactly one leader
-      And all others copy it
+    Scenario: All cache servers and Sentinels agree on the primary
+      Then the cache has exactly one primary
+      And every replica of the cache follows the primary
 
     @failover @RD-104 @RD-105 @smoke @critical @needs.redis.failover
-    Scenario: No confirmed data would be lost with the leading cache server
-      Where this is red, nothing of the cache is stopped on purpose: that could cost data.
+    Scenario: No confirmed data would be lost in a failure of the primary cache server
+      This scenario changes nothing. When it finds an unsafe setting, holdfast does not
+      run the tests that could lose real data.
 
-      When the leader of the cache is looked up
-      Then its loss would cost no confirmed data
+      Then the cache is configured to keep all confirmed data when its primary fails
 
     @RD-107
-    Scenario: The cache has room for everything that it is given
-      When the leader of the cache is looked up
-      Then no cache server has thrown anything away for want of memory
+    Scenario: The cache has enough memory for all its data
+      Then no cache server has dropped data because its memory was full

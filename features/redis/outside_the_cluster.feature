@@ -1,20 +1,19 @@
 @needs.redis.external
-Feature: A cache that somebody else runs
+Feature: A cache that a provider runs
 
   Many teams rent their cache from a cloud provider, and know only its address.
-  That address must lead to the server that accepts changes, and not to a copy.
-  And if that server alone has the data, everybody is signed out when it is lost.
+  That address must lead to the primary, which is the server that accepts writes.
+  When the data is only in that server's memory, a failure signs everybody out.
 
-  Rule: The address leads to the leading cache server, and the data is in a second place
-
-    @RD-113 @smoke @critical
-    Scenario: The address of the cache leads to its leader
-      When the leader of the cache is looked up
-      Then its address always leads to a server that takes changes
+  Rule: The address leads to the primary cache server, and the data is stored in a second place
 
     @RD-113 @smoke @critical
-    Scenario: The data of the cache would outlive its leading server
-      A copy is a moment behind. Only a failover shows how much that costs.
+    Scenario: The address of the cache leads to its primary
+      Then the address of the cache always leads to its primary
 
-      When the leader of the cache is looked up
-      Then another server or a disk has a copy of its data
+    @RD-113 @smoke @critical
+    Scenario: The data of the cache would survive a failure of its primary
+      A replica is always slightly behind the primary.
+      Only a failover shows how many writes are lost because of that.
+
+      Then the data of the cache is also on a replica or on a disk

@@ -16,7 +16,7 @@ requirements:
   evidence: clients inside the cluster look up the primary before each write
   limit: 30 s, seen by the writers as a lower and an upper bound
   harm: disruptive
-  judged_by: [accepts new data again]
+  judged_by: [accepts writes again, accepts new data again]
 - id: DB-103
   capability: Failover
   title: When the database primary hangs, a replica takes over, and the old primary later rejoins as a replica.
@@ -24,7 +24,8 @@ requirements:
   evidence: as DB-102; the members report a new primary, which has acknowledged a write
   limit: 30 s, and 120 s until all copy the new leader
   harm: disruptive
-  judged_by: [accepts new data again, another database leads, is complete again]
+  judged_by: [accepts writes again, is elected, is healthy again,
+              accepts new data again, another database leads, is complete again]
 - id: DB-104
   capability: Failover
   title: Every confirmed write is still on every database server, even after the old primary has rejoined.
@@ -32,7 +33,7 @@ requirements:
   evidence: the durability settings are checked; afterwards every acknowledged write is read back from every member
   limit: none lost, of at least 200 before and 200 after the failure
   harm: disruptive
-  judged_by: [is complete again, is still there]
+  judged_by: [is healthy again, is still there, is complete again]
 - id: DB-105
   capability: Failover
   title: The database never has two primaries that confirm writes at the same time.

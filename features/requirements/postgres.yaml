@@ -1,13 +1,13 @@
 # The promises of any PostgreSQL. They need only a profile: holdfast writes with its own clients, to its own table.
 # If acknowledged writes are not replicated, no fault is injected unless the profile allows data loss (`allow`).
-# Scenario names and steps call the primary the "leader", and a replica a "copy".
 #
 # Keys:
 #   evidence  the independent observations that prove the promise
 #   limit     the default; a profile may override it (`limits`) with a reason, which the report shows
 #   harm      none | disruptive (runs alone, and is reverted) | destructive (data is lost if the promise is broken)
-#   judged_by if a scenario tests several promises: phrases from the Then steps that check this one; the lowest id wins
-#   formerly  old scenario name -> current name; --name still selects this promise by the old name
+#   judged_by if a scenario tests several promises: phrases from the Then steps that check this one; the lowest id wins.
+#             Former wordings stay, for copies of earlier features and for profiles whose `limits` quote them
+#   formerly  name before scenarios were merged -> released name (see former_names.yaml); --name selects this promise by it
 
 requirements:
 
@@ -50,7 +50,7 @@ requirements:
     whether a replica was promoted or the primary restarted
   limit: 30 s, seen by the writers as a lower and an upper bound; what the settings allow stands beside it
   harm: disruptive
-  judged_by: [accepts new data again]
+  judged_by: [accepts writes again, accepts new data again]
   formerly:
     Data can be saved again soon after the leading database crashes:
       Saving goes on and nothing is lost when the leading database crashes and later all databases restart
@@ -63,7 +63,8 @@ requirements:
   evidence: as PG-102; the old primary rejoins as a replica of the new one
   limit: 30 s
   harm: disruptive
-  judged_by: [accepts new data again, another database leads, is complete again]
+  judged_by: [accepts writes again, is elected, is healthy again,
+              accepts new data again, another database leads, is complete again]
   formerly:
     Another database takes over when the leader hangs:
       Another database takes over when the leader hangs, and only one leads
@@ -76,7 +77,7 @@ requirements:
     compared with each member's rows once all have recovered, and again after a final restart of all members
   limit: none lost, doubled or altered, of at least 200 before and 200 after the failure
   harm: disruptive
-  judged_by: [is complete again, is still there]
+  judged_by: [is healthy again, is still there, is complete again]
   formerly:
     Nothing confirmed is lost when the leading database is killed:
       Saving goes on and nothing is lost when the leading database is killed without warning

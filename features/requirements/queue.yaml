@@ -27,7 +27,7 @@ requirements:
     that remain unread
   limit: none lost, of at least 200 before and 200 after the failure; repeats are counted, and break nothing
   harm: destructive
-  judged_by: [is complete again, at least once]
+  judged_by: [is healthy again, at least once, is complete again]
 - id: QU-104
   capability: Failover
   title: After a broker fails, consumers receive messages again within 60 seconds, in the order in which they were accepted.

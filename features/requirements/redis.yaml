@@ -2,7 +2,6 @@
 # keys. In Cluster mode those keys are all in one shard, and the faults target that shard.
 # A server without an append-only file restarts from a crash empty or with its last snapshot, and its replicas then sync
 # from it. In that case no server is stopped unless the profile allows data loss (`allow`).
-# Scenario names and steps call the primary the "leader", a replica a "copy", and a Sentinel a "watcher".
 # postgres.yaml explains the keys of this file.
 
 requirements:
@@ -33,7 +32,7 @@ requirements:
     writes, and the report says how many of them had reached no replica
   limit: 30 s, seen by the writers as a lower and an upper bound; what the settings allow stands beside it
   harm: disruptive
-  judged_by: [accepts new data again]
+  judged_by: [accepts writes again, accepts new data again]
   formerly:
     The cache accepts new data again soon after its leader crashes:
       The cache accepts new data again and nothing is lost when its leader crashes
@@ -46,7 +45,8 @@ requirements:
   evidence: as RD-102; every Sentinel reports the same new primary
   limit: 30 s, and 60 s until everybody copies the new leader
   harm: disruptive
-  judged_by: [accepts new data again, another cache server leads, is complete again]
+  judged_by: [accepts writes again, is elected, is healthy again,
+              accepts new data again, another cache server leads, is complete again]
   formerly:
     Another cache server takes over when the leader hangs:
       Another cache server takes over when the leader hangs, and nothing is lost
@@ -59,7 +59,7 @@ requirements:
     every server afterwards
   limit: none lost, of at least 200 before and 200 after the failure
   harm: disruptive
-  judged_by: [is complete again, is still there]
+  judged_by: [is healthy again, is still there, is complete again]
   formerly:
     Nothing confirmed is lost when the leading cache server crashes:
       The cache accepts new data again and nothing is lost when its leader crashes

@@ -1,22 +1,22 @@
 @needs.web.job
-Feature: Work that a website does in the background
+Feature: Background jobs of a website
 
-  A website accepts an export, an invoice or a mail at once, and a worker does that job
-  later. Workers crash, and every release replaces them. A job that is lost then shows no
-  error to anybody, and one that is done twice sends a second invoice.
+  A website accepts an order for an export, an invoice or an email at once, and a worker
+  does the job later. Workers can crash, and every deployment replaces them. Nobody sees
+  an error when a job is lost, and a job that runs twice can send a second invoice.
 
-  Rule: Work that was accepted is done in time, exactly once
+  Rule: Every accepted job is done in time, exactly once
 
     @failover @WB-115 @critical @disruptive @needs.destructive
     Scenario: No job is lost or done twice when the workers crash
-      Given customers keep ordering work that is done in the background
+      Given customers keep starting background jobs
       When the workers are killed in the middle of a job
       Then every job that was accepted is done within 60 seconds
-      And everything that was confirmed to them is there exactly once
+      And everything that was confirmed to customers is stored exactly once
 
     @WB-115 @critical @disruptive
-    Scenario: No job is lost or done twice when a new version is released
-      Given customers keep ordering work that is done in the background
+    Scenario: No job is lost or done twice when a new version is deployed
+      Given customers keep starting background jobs
       When the workers are replaced by a new version in the middle of a job
       Then every job that was accepted is done within 60 seconds
-      And everything that was confirmed to them is there exactly once
+      And everything that was confirmed to customers is stored exactly once

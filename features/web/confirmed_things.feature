@@ -1,18 +1,18 @@
-Feature: What a website has confirmed
+Feature: Confirmed data of a website
 
-  A journey ends with an order, a message or a booking. When a website says
-  that it is done, the customer closes the page and relies on it. What is
-  missing afterwards is noticed late, and what is there twice is paid twice.
+  When a website confirms an order, a message or a booking, the
+  customer closes the page and relies on it. A lost order is noticed
+  too late, and an order that is stored twice is paid twice.
 
-  Rule: Everything that was confirmed to a customer is there afterwards, exactly once
+  Rule: Everything that was confirmed to a customer is stored exactly once
 
     @failover @WB-107 @critical @disruptive @needs.web.write
-    Scenario Outline: Nothing that was confirmed is missing after an instance of the website <loss>
-      Given customers are writing
-      When an instance of the website <loss>
-      Then everything that was confirmed to them is there exactly once
+    Scenario Outline: No confirmed data is missing after a pod of the website <loss>
+      Given customers are saving data
+      When a pod of the website <loss>
+      Then everything that was confirmed to customers is stored exactly once
 
-      Examples: Ways to lose an instance
+      Examples: Ways to lose a pod
         | loss                      |
         | is shut down              |
         | is killed without warning |

@@ -1,15 +1,15 @@
 Feature: A website that grows with the demand
 
-  On some days many more customers come than usual. Then more instances, which are
-  running copies of its program, have to serve them, and have to stop afterwards:
-  missing instances cost customers, idle ones cost money.
+  On some days many more customers come than usual. The website
+  must then start more pods, and stop them again afterwards.
+  Too few pods cost customers, and idle pods cost money.
 
-  Rule: The website grows with the demand, and gives back what it does not need
+  Rule: The website grows with the demand, and shrinks again afterwards
 
     @WB-109 @disruptive @needs.metrics @needs.growth @needs.load_generator
-    Scenario: In a rush the website gets more instances, and gives them back afterwards
-      Given the website runs with as few instances as agreed
+    Scenario: In a rush the website starts more pods, and stops them afterwards
+      Given the website runs with its minimum number of pods
       And customers are looking at pages as usual
       When a rush of customers comes for 4 minutes
-      Then enough instances serve them within 2 minutes
-      And the extra instances are stopped within 5 minutes after the rush
+      Then enough pods serve the customers within 2 minutes
+      And the extra pods are stopped within 5 minutes after the rush

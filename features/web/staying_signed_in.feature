@@ -1,22 +1,22 @@
 @needs.web.sign_in
 Feature: Customers who have signed in to a website
 
-  A website remembers who has signed in. If only one of its instances remembers it,
-  every crash and every new version asks customers for their password again, and
-  what they were doing is lost.
+  A website remembers who has signed in. When only one pod
+  has this information, every crash and every deployment
+  signs customers out, and they lose their unfinished work.
 
   Rule: Customers stay signed in
 
     @WB-116 @disruptive
-    Scenario: Customers stay signed in when an instance of the website is killed
+    Scenario: Customers stay signed in when a pod of the website is killed
       Given several customers have signed in
       And customers are looking at pages as usual
-      When an instance of the website is killed without warning
+      When a pod of the website is killed without warning
       Then no customer was signed out
 
     @WB-116 @disruptive @needs.rollout
-    Scenario: Customers stay signed in when a new version of the website is released
+    Scenario: Customers stay signed in when a new version of the website is deployed
       Given several customers have signed in
       And customers are looking at pages as usual
-      When a new version is released
+      When a new version is deployed
       Then no customer was signed out

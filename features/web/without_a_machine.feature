@@ -1,32 +1,32 @@
 @failover
-Feature: A website without one of its machines
+Feature: A website that loses a node
 
-  A website runs on several machines, which are ordinary computers. Each of them can lose its power at any time. The
-  others must soon serve everybody: nobody knows when somebody will come to repair it. Machines are also emptied for
-  maintenance, at every upgrade. And a whole zone can fail, which is a group of machines in one building.
+  A website runs on several nodes, which are the computers of the cluster. Any node can lose its power,
+  and so can a whole zone, such as a data centre. The other nodes must then serve all customers, because a
+  repair can take hours. At every upgrade, each node is also drained: its pods are moved to other nodes.
 
-  Rule: When a machine is lost, customers are soon served by the others
+  Rule: When a node is lost, customers are soon served by the other nodes
 
     @WB-106 @destructive @needs.nodes.3 @needs.node_power @needs.node_loss
-    Scenario: Customers are served again soon after a machine has lost its power
-      Given one machine that may be switched off carries an instance of the website
+    Scenario: Customers are served again soon after a node has lost its power
+      Given a pod of the website runs on a node that may be switched off
       And customers are looking at pages
-      When this machine loses its power
+      When this node loses its power
       Then customers are served again within 60 seconds
 
   Rule: Customers do not notice maintenance
 
     @WB-113 @critical @disruptive @needs.nodes.2 @needs.drain
-    Scenario: Nobody is turned away when a machine is emptied for maintenance
+    Scenario: No requests fail when a node is drained for maintenance
       Given customers are looking at pages
-      When a machine with an instance of the website is emptied for maintenance
-      Then the machine is empty within 5 minutes
-      And no customer was turned away
+      When a node with a pod of the website is drained
+      Then the node is empty within 5 minutes
+      And no requests fail
 
-  Rule: When a zone is lost, customers are soon served from the others
+  Rule: When a zone is lost, customers are soon served from the other zones
 
     @WB-114 @disruptive @needs.zones @needs.node_agent @needs.destructive
     Scenario: Customers are served again soon after a zone is cut off
       Given customers are looking at pages
-      When a zone with an instance of the website is cut off from the network for up to 3 minutes
+      When a zone with a pod of the website is cut off from the network for up to 3 minutes
       Then customers are served again within 60 seconds

@@ -79,6 +79,7 @@ class _Parser(Parser):  # type: ignore[misc]
                 Path(filename), self.multiline_start, f"{self.multiline_terminator} is never closed"
             )
         if feature:
+            feature.absolute_path = str(Path(filename).absolute())  # behave keeps it relative to the working directory
             own_needs.add_needs_tags(feature, Path(filename))
         return feature
 

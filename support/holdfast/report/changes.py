@@ -15,6 +15,7 @@ from pathlib import Path
 from typing import Any
 
 from holdfast.base.files import write_atomically
+from holdfast.base.former_names import released_fault
 from holdfast.base.locks import exclusive_lock
 from holdfast.report.folders import reports_dir
 from holdfast.report.outages import (
@@ -147,6 +148,8 @@ def _outage_keys(fault_outages: Sequence[FaultOutage]) -> list[str]:
     occurrences: Counter[str] = Counter()
     for fault_outage in fault_outages:
         name = fault_outage.description_with_endpoint
+        if not fault_outage.result.user_location:
+            name = released_fault(fault_outage.result.folder, name)
         if not fault_outage.verdict:
             name += " (no limit)"
         occurrences[name] += 1

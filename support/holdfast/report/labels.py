@@ -11,11 +11,12 @@ from pathlib import Path
 from typing import Any
 
 from allure_commons.mapping import labels_set, parse_tag
-from allure_commons.model2 import Label, Link
+from allure_commons.model2 import Label, Link, Parameter
 from allure_commons.utils import md5, platform_label
 from behave.model import ScenarioOutlineBuilder, Tag
 
 from holdfast.base.catalogue import promises
+from holdfast.base.former_names import released, without_row_suffix
 from holdfast.base.paths import is_user_feature, path_in_workspace
 
 # The id of a promise as tags carry it: AB-205, AB-1152, AB-H-09, AB-S-28.
@@ -30,7 +31,6 @@ USER_SCENARIO_LABEL = "own"  # the result label that holds the file and line of 
 # Tags for behave itself, not for readers.
 _HIDDEN_TAG_PREFIXES = ("fixture.", "use.with_", "not.with_", "active.with_")
 _BOLD = re.compile(r"\*\*(.+?)\*\*")
-_ROW_SEPARATOR = " -- @"  # what behave puts between the name of an outline and the number of the row
 
 
 def system_of(filename: str) -> str:
@@ -60,7 +60,7 @@ def promise_of(step: Any) -> str:
 def bare_name_of(scenario: Any) -> str:
     """Return a scenario's name without the suffix that behave appends for a row of an outline."""
     name = str(scenario.name or scenario.keyword)
-    return name.split(_ROW_SEPARATOR, 1)[0].rstrip() if scenario._row is not None else name
+    return without_row_suffix(name) if scenario._row is not None else name
 
 
 def name_of(scenario: Any) -> str:
@@ -129,14 +129,33 @@ def title_path_of(scenario: Any) -> list[str]:
 
 
 def full_name_of(scenario: Any) -> str:
-    """Return a scenario's qualified name, which is stable across runs. All rows of an outline share it."""
-    return " / ".join([*title_path_of(scenario), bare_name_of(scenario)])
+    """Return a scenario's qualified name, in its released wording, so that it is stable across runs and releases."""
+    titles = released(scenario)
+    rule = [] if titles.rule is None else [titles.rule]
+    return " / ".join([system_of(str(scenario.filename)), titles.feature, *rule, titles.bare_name])
+
+
+def case_id_of(scenario: Any) -> str:
+    """Return Allure's testCaseId. Allure 3 matches results across runs by this id and the parameters."""
+    return str(md5(full_name_of(scenario), getattr(scenario, "history_suffix", "")))
+
+
+def parameters_of(scenario: Any) -> list[Parameter]:
+    """Return the cells of a scenario's Examples row as Allure parameters. A plain scenario has none.
+
+    Of a reworded row, Allure shows today's cells, and identifies it by the released ones.
+    """
+    cells = list(scenario._row.items()) if scenario._row else []
+    released_cells = released(scenario).row
+    if cells == released_cells:
+        return [Parameter(name=name, value=value) for name, value in cells]
+    shown = [Parameter(name=name, value=value, excluded=True) for name, value in cells]
+    return [*shown, *(Parameter(name=name, value=value, mode="hidden") for name, value in released_cells)]
 
 
 def history_id_of(scenario: Any) -> str:
     """Return the id by which Allure and holdfast match a scenario's results across runs."""
-    row = scenario._row
-    cells = [f"{heading}={cell}" for heading, cell in zip(row.headings, row.cells, strict=True)] if row else []
+    cells = [f"{heading}={cell}" for heading, cell in released(scenario).row]
     return str(md5(full_name_of(scenario), *cells, getattr(scenario, "history_suffix", "")))
 
 

@@ -37,13 +37,14 @@ from holdfast.report.folders import results_dir
 from holdfast.report.labels import (
     REQUIREMENT_LABEL,
     RUN_ERRORS_GROUP,
+    case_id_of,
     description_html,
     description_of,
-    full_name_of,
     history_id_of,
     labels_of,
     links_of,
     name_of,
+    parameters_of,
     promise_of,
     title_path_of,
     with_grouping_labels,
@@ -175,9 +176,9 @@ class HoldfastListener(AllureListener):  # type: ignore[misc]
         result.fullName = str(scenario.location)  # readers can paste this into a behave command
         result.titlePath = title_path_of(scenario)
         result.historyId = history_id_of(scenario)
-        result.testCaseId = md5(full_name_of(scenario))
+        result.testCaseId = case_id_of(scenario)
         result.description = description_of(scenario)
-        result.parameters = _example_parameters(scenario)
+        result.parameters = parameters_of(scenario)
         result.links.extend(links_of(scenario, self.issue_pattern, self.link_pattern))
         result.labels.extend(labels_of(scenario))
         self.logger.schedule_test(self.current_scenario_uuid, result)
@@ -364,8 +365,3 @@ def _useful_attachments(result: TestResult, steps: Iterable[Any]) -> list[str]:
 def report_globally(message: str, trace: str = "") -> None:
     """Report an error to Allure that belongs to the run rather than to a scenario."""
     allure_commons.plugin_manager.hook.global_error(message=message, trace=trace)
-
-
-def _example_parameters(scenario: Any) -> list[Any]:
-    """Return the cells of a scenario's Examples row as Allure parameters. A plain scenario has none."""
-    return [Parameter(name=name, value=value) for name, value in scenario._row.items()] if scenario._row else []

@@ -1,6 +1,7 @@
 """Keeps a --name or --tags that was written for an old release from injecting more faults than it did then.
 
 Throughout this module, "the old release" is commit 15a9604. Scenarios have since been renamed, merged and added.
+A "released" name is the later one that base/former_names.py records.
 """
 
 from __future__ import annotations
@@ -14,7 +15,8 @@ from typing import Any
 import yaml
 
 from holdfast.base.catalogue import promises
-from holdfast.runner.order import disruption_level_of
+from holdfast.base.former_names import released_name_of, released_text_of, without_row_suffix
+from holdfast.runner.order import disruption_level_of, is_scenario_selected
 
 
 def drop_newer_faults(scenario: Any, tags: set[str], config: Any) -> str:
@@ -36,13 +38,33 @@ def drop_newer_faults(scenario: Any, tags: set[str], config: Any) -> str:
     return _truncate_steps(scenario, step_index, reason)
 
 
+def drop_renamed_fault(scenario: Any, tags: set[str], config: Any) -> str:
+    """Skip a disruptive scenario that --name matches only because it was renamed. Return a message, or ""."""
+    if not (config.name and disruption_level_of(tags) and is_scenario_selected(scenario, config)):
+        return ""
+    released_name = released_name_of(scenario)
+    patterns = getattr(config, "released_patterns", config.name)
+    if released_name == scenario.name or any(re.search(pattern, released_name) for pattern in patterns):
+        return ""
+    scenario.mark_skipped()
+    name = without_row_suffix(scenario.name)
+    return f'Left out: "{name}", since --name matches only its new name. To include it, pass the whole name.'
+
+
+def released_names(config: Any) -> Sequence[str]:
+    """Return the --name values, with a translation of those that are in today's wording."""
+    return getattr(config, "released_names", config.name) or ()
+
+
 def drop_previously_omitted_steps(scenario: Any, description: str) -> str:
     """For `--failed`, remove the steps that the first attempt left out, according to its result's description.
 
     Return a message that says what was removed, or "".
     """
-    indexes = [index for index, step in enumerate(scenario.steps) if _left_out_note(step) in description]
-    return _truncate_steps(scenario, indexes[0], "as in the first attempt.") if indexes else ""
+    for index, step in enumerate(scenario.steps):
+        if any(_left_out_note(text) in description for text in (step.name, released_text_of(step, scenario))):
+            return _truncate_steps(scenario, index, "as in the first attempt.")
+    return ""
 
 
 def _truncate_steps(scenario: Any, step_index: int, reason: str) -> str:
@@ -50,7 +72,7 @@ def _truncate_steps(scenario: Any, step_index: int, reason: str) -> str:
 
     Return a message that says so.
     """
-    message = f"{_left_out_note(scenario.steps[step_index])}, {reason}"
+    message = f"{_left_out_note(scenario.steps[step_index].name)}, {reason}"
     if any(step.step_type == "then" for step in scenario.steps[:step_index]):
         scenario.steps, scenario.description = scenario.steps[:step_index], [*scenario.description, message]
     else:
@@ -58,14 +80,15 @@ def _truncate_steps(scenario: Any, step_index: int, reason: str) -> str:
     return message
 
 
-def _left_out_note(step: Any) -> str:
+def _left_out_note(step_text: str) -> str:
     """Return the note that a step was left out. `--failed` searches stored results for it, so it must not change."""
-    return f'Left out: "{step.name}"'
+    return f'Left out: "{step_text}"'
 
 
 def name_matches(name: str, titles: Iterable[str]) -> bool:
     """Return whether a --name matches any of these titles, as a substring or as a regular expression."""
-    return any(name in title or re.search(name, title) for title in titles)
+    pattern = re.compile(name)
+    return any(name in title or pattern.search(title) for title in titles)
 
 
 def _excluding_tags(tags: set[str], selection: Any) -> str:
@@ -86,20 +109,17 @@ def _excluding_tags(tags: set[str], selection: Any) -> str:
 
 def _first_unselected_fault(scenario: Any, config: Any) -> int | None:
     """Return the index of the first step whose fault --name did not select in the old release, or None."""
+    title, names = released_name_of(scenario), released_names(config)
     old_names: list[str] = []
     for promise in promises().values():
-        old_names.extend(old for old, new in promise.formerly.items() if new == scenario.name)
-    if old_names and not _is_selected_by_name(scenario.name, old_names, config.name):
+        old_names.extend(old for old, new in promise.formerly.items() if new == title)
+    if old_names and not _is_selected_by_name(title, old_names, names):
         return 0
     # A scenario that is new since then can also be requested by its promise id.
     selected_by_id = not old_names and any(tag in promises() and tag in str(config.tags) for tag in scenario.tags)
     for index, step in enumerate(scenario.steps):
-        old_scenarios = _load_old_release()["outages"].get(step.name)
-        if (
-            old_scenarios is not None
-            and not selected_by_id
-            and not _is_selected_by_name(scenario.name, old_scenarios, config.name)
-        ):
+        old_scenarios = _load_old_release()["outages"].get(released_text_of(step, scenario))
+        if old_scenarios is not None and not selected_by_id and not _is_selected_by_name(title, old_scenarios, names):
             return index
     return None
 

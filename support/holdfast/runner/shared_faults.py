@@ -13,10 +13,12 @@ from typing import Any
 
 from holdfast.base.catalogue import promises
 from holdfast.base.errors import Refusal
+from holdfast.base.former_names import released_name_of
 from holdfast.profiles.names import GENERAL_FOLDERS
 from holdfast.report.labels import promise_of, system_of
-from holdfast.runner.earlier_selections import drop_newer_faults, name_matches
+from holdfast.runner.earlier_selections import drop_newer_faults, drop_renamed_fault, name_matches, released_names
 from holdfast.runner.order import is_scenario_selected
+from holdfast.runner.own_steps import meaning_of
 
 
 class PerPromiseExpression:
@@ -55,7 +57,7 @@ def promises_of_then_steps(scenario: Any) -> list[str]:
     step_promises: list[str] = []
     for step in _then_steps(scenario.steps):
         for promise in ids:
-            if any(phrase in step.name for phrase in promises()[promise].judged_by):
+            if any(phrase in step.name or phrase in meaning_of(step) for phrase in promises()[promise].judged_by):
                 step_promises.append(promise)
                 break
         else:
@@ -77,6 +79,8 @@ def assign_steps_to_promises(features: Iterable[Any], config: Any) -> None:
                 _keep_only_promises(scenario, by_tags & by_name)
         elif isinstance(selection, PerPromiseExpression) and selection.check(tags) and not selection.plain.check(tags):
             scenario.mark_skipped()  # its promises cannot be told apart
+        if message := drop_renamed_fault(scenario, tags, config):
+            sys.stdout.write(f"{message}\n")
         if (
             _is_general(scenario)
             and is_scenario_selected(scenario, config)
@@ -86,7 +90,7 @@ def assign_steps_to_promises(features: Iterable[Any], config: Any) -> None:
 
 
 def patterns_for_former_names(names: Sequence[str]) -> list[str]:
-    """Return a pattern for the current name of each scenario whose former name matches one of these --name values."""
+    """Return a pattern for the released name of each scenario whose former name matches one of these --name values."""
     return [rf"^{re.escape(new)}(?: -- @.*)?$" for _, new in _match_former_names(names)]
 
 
@@ -132,7 +136,7 @@ def _then_steps(steps: Iterable[Any]) -> list[Any]:
 
 
 def _match_former_names(names: Sequence[str]) -> Iterator[tuple[str, str]]:
-    """Yield (promise id, current scenario name) for each former name that one of these --name values matches."""
+    """Yield (promise id, released scenario name) for each former name that one of these --name values matches."""
     for promise in promises().values():
         for old, new in promise.formerly.items():
             if any(name_matches(name, [old]) for name in names):
@@ -141,10 +145,10 @@ def _match_former_names(names: Sequence[str]) -> Iterator[tuple[str, str]]:
 
 def _promises_selected_by_name(scenario: Any, config: Any) -> set[str]:
     """Return the scenario's promises that --name selects through a former name. An empty set means no restriction."""
-    names = config.name or ()
-    if any(name_matches(name, [scenario.name]) for name in names):
+    names, title = released_names(config), released_name_of(scenario)
+    if any(name_matches(name, [title]) for name in names):
         return set()
-    return {promise for promise, new in _match_former_names(names) if new == scenario.name}
+    return {promise for promise, new in _match_former_names(names) if new == title}
 
 
 def _keep_only_promises(scenario: Any, selected: Collection[str]) -> None:

@@ -123,5 +123,5 @@ def test_the_neighbours_primary_stays_through_a_full_run(run: Run, tmp_path: Pat
     """Our primary moves from node to node meanwhile, so the audit log says that none was cordoned."""
     before, began = leadership(), datetime.now(UTC)
     ran = run(HOLDFAST, "--profile", profile(tmp_path), "test", env=FOREIGN)
-    assert "the leading database is killed without warning ... passed" in ran.text, ran.trouble
+    assert "the primary database is killed without warning ... passed" in ran.text, ran.trouble
     assert (leadership(), node_patches(began)) == (before, [])

@@ -29,9 +29,9 @@ from support.tests.discovery.test_check import DATABASE, databases
 from support.tests.fakes.api_fake import FakeApi
 
 ORDERS = {"promises": ["postgres"], "postgres": {"orders": DATABASE}}
-CRASH, PRIMARY = "the leading database crashes", {"orders": "orders-db-1"}
-COPY = "the first copy of the database freezes for up to 40 seconds"
-MOVED = "one machine that may be switched off carries the leading database"
+CRASH, PRIMARY = "the primary database crashes", {"orders": "orders-db-1"}
+COPY = "the first replica of the database hangs for up to 40 seconds"
+MOVED = "the primary database runs on a node that may be switched off"
 OWN = """
 Feature: Prices
   @disruptive
@@ -93,7 +93,7 @@ def test_a_fault_has_its_promises_duration_mechanism_and_pods() -> None:
     assert f"PG-102 PG-104: {CRASH}" in lines
     primary = "the primary, now orders-db-1 on machine-1; else one of orders-db-0, orders-db-2"
     assert row(lines, CRASH) == ["once", "exec (SIGKILL)", primary]
-    replica = row(lines, "the first copy of the database freezes for up to 40 seconds")
+    replica = row(lines, "the first replica of the database hangs for up to 40 seconds")
     assert replica == ["40 s", "exec (SIGSTOP)", "one replica of orders-db, now orders-db-0, orders-db-2"]
     assert not any("No declared targets" in line or "loses its power" in line for line in lines)
 
@@ -116,7 +116,7 @@ def test_the_mechanism_depends_on_the_image_and_the_account(monkeypatch: pytest.
     ("rule", "stopped", "injected"),
     [
         (rules.UNSAFE_SETTING, [CRASH, COPY], [MOVED]),
-        (rules.NO_VOLUME, ["every database is killed without warning"], [CRASH, COPY]),
+        (rules.NO_VOLUME, ["every database server is killed without warning"], [CRASH, COPY]),
         (rules.NO_BUDGET, [], [CRASH, COPY]),
     ],
     ids=["primary", "outage", "nothing"],
@@ -138,7 +138,7 @@ def test_nodes_are_listed_with_their_pods_and_the_switchover_before_is_a_fault_t
     api = databases()
     api.put("pods", "ledger", metadata={"namespace": "billing"}, spec={"nodeName": "machine-1"}, status=made.RUNNING)
     lines = listed(api, ORDERS, powered=True, primaries=PRIMARY)
-    power = row(lines, "the machine of the leading database loses its power")
+    power = row(lines, "the node of the primary database loses its power")
     assert power == [
         "300 s",
         "platform (power off)",
@@ -146,7 +146,7 @@ def test_nodes_are_listed_with_their_pods_and_the_switchover_before_is_a_fault_t
     ]
     assert "all pods on machine-1: orders-db-1, billing/ledger" in lines
     assert not any(line.startswith("all pods on machine-0") for line in lines)  # the control plane
-    moved = row(lines, "one machine that may be switched off carries the leading database")
+    moved = row(lines, "the primary database runs on a node that may be switched off")
     assert moved[1] == "exec (switchover by the manager)"
     assert moved[2].startswith("only if it is on a control plane node: the primary")
 
@@ -166,7 +166,7 @@ def test_a_drain_names_the_pods_that_it_would_evict(allow: dict[str, str], line:
     api.put("pods", "orders-db-1", **copy.deepcopy(api.get("pods", "orders-db-1", NS)))["metadata"]["namespace"] = NS
     lines = listed(api, ORDERS | {"allow": allow}, primaries=PRIMARY)
     assert line in lines
-    drain = row(lines, "the machine of the leading database is emptied for maintenance")
+    drain = row(lines, "the node of the primary database is drained")
     assert drain[:2] == ["480 s", "API (cordon, eviction)"]
     assert drain[2].endswith("on the node of the primary, now machine-1; else one of machine-0, machine-2")
 
@@ -192,18 +192,18 @@ def test_what_the_node_agent_does_to_a_website(monkeypatch: pytest.MonkeyPatch) 
     web = {"notes": {"url": "http://site", "workloads": ["site"]}}
     profile = {"promises": ["web"], "workloads": workloads, "web": web, "allow": {"node_agent": "tests"}}
     lines = listed(api, profile)
-    assert row(lines, "an instance of the website hangs") == [
+    assert row(lines, "a pod of the website hangs") == [
         "150 s",
         "node agent (ptrace)",
         "one pod of site: site-0, site-1",
     ]
     node = "the profile's pods on a node of the website, now machine-0; else machine-1"
-    assert row(lines, "this machine loses its power") == ["400 s", "node agent (nftables)", node]
-    zone = row(lines, "a zone with an instance of the website is cut off from the network for up to 3 minutes")
+    assert row(lines, "this node loses its power") == ["400 s", "node agent (nftables)", node]
+    zone = row(lines, "a zone with a pod of the website is cut off from the network for up to 3 minutes")
     assert zone == ["180 s", "node agent (nftables)", "the profile's pods in a zone of the website, now a"]
     assert "the profile's pods in the zone a (machine-0, machine-1): mailer-0, site-0, site-1" in lines
     # Pods are moved before a real power cut, but not before a simulated one.
-    moving_step = "WB-106: one machine that may be switched off carries an instance of the website"
+    moving_step = "WB-106: a pod of the website runs on a node that may be switched off"
     assert moving_step in listed(api, profile, powered=True)
     assert moving_step not in lines
 

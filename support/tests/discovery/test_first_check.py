@@ -28,9 +28,9 @@ from support.tests.discovery.test_mongodb import _bitnami
 from support.tests.discovery.test_mysql import FLUSH, NOT_FLUSHED, _galera
 from support.tests.discovery.trial import DiscoveryRun
 
-ALL_KILLED, CRASH = "every database is killed without warning", "one database crashes"
-OUTAGE = "Nothing is missing after every database was killed at the same moment"
-ONE_OF_SEVERAL = "Data can be saved again soon after one of several equal databases"
+ALL_KILLED, CRASH = "every database server is killed without warning", "one database server crashes"
+OUTAGE = "Nothing is missing after every database server was killed at the same moment"
+ONE_OF_SEVERAL = "Data can be saved again soon after one server of a multi-primary database"
 
 
 @pytest.fixture
@@ -68,7 +68,7 @@ def test_blocked_faults_are_marked_and_no_primary_is_mentioned(trial: DiscoveryR
     assert lines[lines.index(f"DB-111: {CRASH}") + 2] == f"not injected, because of [{NOT_FLUSHED}]"
     assert "2 of them would not inject their fault until you fix the findings above." in lines
     assert "Without those findings, a full run would temporarily stop:" in lines
-    assert "primary" not in "\n".join(lines) + trial.output
+    assert "primary" not in "\n".join(lines).replace("multi-primary", "") + trial.output
     allowed = told(trial, {"data_loss": "test data"})
     assert "A full run would temporarily stop:" in allowed
     assert not any("not injected" in line or "not inject their fault" in line for line in allowed)
@@ -121,14 +121,18 @@ def chosen(*names: str) -> set[str]:
 
 def test_a_line_of_the_fault_list_selects_that_fault() -> None:
     assert chosen(f"DB-111: {CRASH}") == {f"{ONE_OF_SEVERAL} crashes"}
-    assert chosen(f"{CRASH}|every database is killed") == {f"{ONE_OF_SEVERAL} crashes", OUTAGE}
+    assert chosen(f"{CRASH}|every database server is killed") == {f"{ONE_OF_SEVERAL} crashes", OUTAGE}
     alone = "The database is back soon, with all its data, after it crashes"
     assert chosen("DB-110: the leading database crashes") == {alone}
 
 
 def test_a_name_that_matches_a_scenario_does_not_also_match_fault_steps() -> None:
-    leading = "Data can be saved again soon after the leading database crashes"
-    assert chosen("the leading database crashes") == chosen("the leading database crashes", CRASH) == {leading}
+    leading = "Data can be saved again soon after the primary database crashes"
+    assert (
+        chosen("the leading database crashes")
+        == chosen("the leading database crashes", "one database crashes")
+        == {leading}
+    )
 
 
 @pytest.mark.parametrize("opt_in", [{}, {"recovered_by": "an operator"}], ids=["skipped", "allowed"])

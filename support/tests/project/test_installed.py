@@ -166,7 +166,7 @@ def test_the_wheel_uses_the_features_and_steps_of_a_clone(run: Command, tmp_path
     feature.write_text(feature.read_text().replace("Feature: A website", "Feature: An edited website"))
     for line, cwd in (("behave", clone), ("holdfast test", clone / "features")):
         code, text = run(f"{line} --dry-run --tags @smoke", cwd=cwd)
-        assert (code, text.count("under its public address"), "An edited" in text) == (ExitCode.OK, 1, True), text
+        assert (code, text.count("at its public address"), "An edited" in text) == (ExitCode.OK, 1, True), text
     assert run("holdfast catalogue", cwd=clone)[1].count("WB-101") == 1
 
 
@@ -190,12 +190,12 @@ def test_plain_behave_takes_the_promised_features_beside_the_teams(run: Command,
     code, text = run("behave --dry-run --tags @smoke")
     features = [line for line in text.splitlines() if line.startswith("Feature:")]
     assert code == ExitCode.OK, text
-    assert {"Feature: Our own promises", "Feature: A website under its public address"} <= set(features)
+    assert {"Feature: Our own promises", "Feature: A website at its public address"} <= set(features)
     assert not [title for title in features if "database" in title or "shop" in title]
 
 
 def test_a_path_means_the_teams_folder_if_it_has_one(run: Command, team: Path) -> None:
-    assert "A website under its public address" in run("holdfast test --dry-run features/web")[1]
+    assert "A website at its public address" in run("holdfast test --dry-run features/web")[1]
     (team / "features/prices").rename(team / "features/web")
     text = run("holdfast test --dry-run features/web")[1]
     assert ("Feature: Prices" in text, "A website under" in text, "is left out" in text) == (True, False, True), text

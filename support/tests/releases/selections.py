@@ -14,6 +14,7 @@ from types import SimpleNamespace
 
 from holdfast.base.catalogue import promise_ids_by_tag
 from holdfast.base.feature_files import read
+from holdfast.base.former_names import released_text_of
 from holdfast.report.labels import bare_name_of, history_id_of, name_of
 from holdfast.runner import shared_faults
 from holdfast.runner.order import is_scenario_selected
@@ -51,8 +52,10 @@ def describe(scenario):
     disruptive = bool({"disruptive", "destructive"} & scenario.effective_tags)
     return {
         "name": name_of(scenario),
-        "faults": [step.name for step in scenario.steps if disruptive and step.step_type == "when"],
-        "checks": [step.name for step in scenario.steps if step.step_type == "then"],
+        "faults": [
+            released_text_of(step, scenario) for step in scenario.steps if disruptive and step.step_type == "when"
+        ],
+        "checks": [released_text_of(step, scenario) for step in scenario.steps if step.step_type == "then"],
     }
 
 

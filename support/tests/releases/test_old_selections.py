@@ -14,6 +14,7 @@ from behave.tag_expression import make_tag_expression
 from behave.userdata import UserData
 
 from holdfast.base.feature_files import read
+from holdfast.base.former_names import released_name_of, released_text_of, without_row_suffix
 from holdfast.report.labels import description_of, history_id_of
 from holdfast.runner import earlier_selections, rerun, shared_faults
 from holdfast.runner.order import disruption_level_of, is_scenario_selected
@@ -64,7 +65,10 @@ def select() -> Any:
 
 def steps(scenarios: list[Any], kind: str) -> set[str]:
     return {
-        step.name.replace("up to ", "") for scenario in scenarios for step in scenario.steps if step.step_type == kind
+        released_text_of(step, scenario).replace("up to ", "")
+        for scenario in scenarios
+        for step in scenario.steps
+        if step.step_type == kind
     }
 
 
@@ -78,7 +82,7 @@ def checks(scenarios: list[Any]) -> set[str]:
 
 
 def title(scenario: Any) -> str:
-    return str(scenario.name.partition(" -- @")[0])
+    return without_row_suffix(released_name_of(scenario))
 
 
 def fragments(scenarios: list[Any]) -> set[str]:
@@ -94,7 +98,7 @@ def test_the_table_has_the_names_of_that_release(then: list[Any]) -> None:
 def test_a_whole_name_does_and_checks_what_it_did(then: list[Any], select: Any) -> None:
     for name in {*map(title, then)}:
         before, now = [scenario for scenario in then if name in scenario.name], select(re.escape(name))
-        assert steps(now, "when") == steps(before, "when"), name
+        assert faults(now) == faults(before), name
         assert checks(now) >= checks(before), name
 
 
@@ -107,7 +111,7 @@ def test_every_fragment_of_a_name_has_the_same_faults_and_loses_no_check(then: l
 
 
 def test_a_name_that_says_nothing_is_lost_never_runs_without_the_read_back(then: Any, select: Any) -> None:
-    for scenario in (candidate for candidate in select() if "nothing is lost" in candidate.name):
+    for scenario in (candidate for candidate in select() if "nothing is lost" in title(candidate)):
         for name in fragments([scenario]):
             found = [candidate for candidate in select(name) if candidate.name == scenario.name]
             assert found or any(name in title(candidate) for candidate in then), name

@@ -81,7 +81,9 @@ def disruptive_steps(folder: str, profile: Profile, subject: str) -> Iterator[tu
         for _, feature in features_of(shipped_dir() / "features" / folder):
             for step in (step for scenario in feature.walk_scenarios() for step in scenario.all_steps):
                 name = substitute_store(FeatureTarget(store="orders" if subject else ""), profile, step.name)
-                match = registry.find_match(SimpleNamespace(step_type=step.step_type, name=name))
+                match = registry.find_match(
+                    SimpleNamespace(step_type=step.step_type, name=name, filename=step.filename)
+                )
                 assert match, f"{step.location}: no such step"
                 if is_disruptive(match.func):
                     yield name, step_faults.resolve_step_faults(match, world)
@@ -91,14 +93,14 @@ def disruptive_steps(folder: str, profile: Profile, subject: str) -> Iterator[tu
 def test_every_disruptive_step_of_the_general_features_is_described(folder: str) -> None:
     found = dict(disruptive_steps(folder, PROFILE, SUBJECTS[folder]))
     assert [name for name, hits in found.items() if hits is None] == []
-    assert {name for name, hits in found.items() if not hits} <= {"this machine gets its power back"}
+    assert {name for name, hits in found.items() if not hits} <= {"this node gets its power back"}
     assert found
 
 
 @pytest.mark.parametrize("name", SYSTEMS)
 def test_every_disruptive_step_of_an_example_system_is_described(name: str) -> None:
     found = dict(disruptive_steps(name, load_profile(name), ""))
-    mending = {"the release is withdrawn", "this machine gets its power back", "the DNS server is as before"}
+    mending = {"the release is withdrawn", "this node gets its power back", "the DNS server works again"}
     mending |= {"the cluster lets the platform in again"}
     assert {sentence for sentence, hits in found.items() if not hits} <= mending
     assert None not in found.values()
@@ -112,7 +114,11 @@ def test_shipped_steps_declare_their_faults_and_an_omission_is_reported(monkeypa
         release = registry.find_match(SimpleNamespace(step_type="when", name=RELEASE)).func
         monkeypatch.delattr(release, "hits")
         lines = find_inapplicable_steps([], registry)
-    named = ["{release:Release} is released", "the watchdog of the leading database melts for ... seconds"]
+    named = [
+        "{release:Release} is deployed",
+        "{release:Release} is released",
+        "the watchdog of the leading database melts for ... seconds",
+    ]
     assert [line.split('"')[1] for line in lines] == named
 
 

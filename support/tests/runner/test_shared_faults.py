@@ -11,6 +11,7 @@ import pytest
 from holdfast.base.catalogue import promises
 from holdfast.base.explanation import ALSO
 from holdfast.base.feature_files import features_of, read
+from holdfast.base.former_names import released_name_of, without_row_suffix
 from holdfast.base.paths import shipped_dir
 from holdfast.report.issues import issues_with_status
 from holdfast.runner import shared_faults
@@ -21,7 +22,7 @@ from holdfast_lab import prove
 from support.tests.runner.test_own_run import FORMATS
 
 FILE = shipped_dir() / "features/postgres/failover.feature"
-ACCEPTS, WHOLE, KEPT, ONE = "accepts new data", "is complete again", "is still there", "never more than one"
+ACCEPTS, WHOLE, KEPT, ONE = "accepts writes", "is healthy again", "is still there", "never more than one"
 ENVIRONMENT = """
 from holdfast.runner import shared_faults
 def after_step(context, step):
@@ -32,7 +33,7 @@ import os
 from behave import step, use_step_matcher
 from holdfast.base.waiting import Unknown
 use_step_matcher("re")
-@step("(?P<sentence>(?:data|the|another|there|every) (?!watchdog is)[^,]*)")
+@step("(?P<sentence>(?:data|the|a new|there|every|Patroni on) [^,]*)")
 def any_step(context, sentence):
     with open("diary", "a") as diary:
         diary.write(sentence + "\\n")
@@ -59,7 +60,7 @@ def run(folder: Path, name: str, red: str = "-", unknown: str = "-"):
 
 @pytest.mark.process
 def test_a_failed_then_neither_hides_nor_fails_the_other_promises(tmp_path):
-    statuses, diary = run(tmp_path, "and only one leads", red=KEPT, unknown=ACCEPTS)
+    statuses, diary = run(tmp_path, "never two primaries", red=KEPT, unknown=ACCEPTS)
     assert statuses == {"PG-103": ["broken"], "PG-104": ["failed"], "PG-105": ["passed"]}
     assert ONE in diary
     verdict = read_run_verdict(tmp_path / "results")
@@ -83,7 +84,7 @@ def test_a_failed_then_neither_hides_nor_fails_the_other_promises(tmp_path):
     ],
 )
 def test_another_fault_follows_only_for_a_promise_that_has_not_failed(tmp_path, red, statuses, restarted):
-    found, diary = run(tmp_path, "later all databases restart", red=red)
+    found, diary = run(tmp_path, "later all its servers restart", red=red)
     assert found == statuses
     assert ("is restarted" in diary) is restarted
 
@@ -102,9 +103,9 @@ def chosen(*arguments):
 def test_a_tag_selects_only_the_steps_of_its_promise():
     assert chosen("--tags", "@PG-102")[1] == (
         ["PG-102"],
-        ["When the leading database crashes", "Then the database accepts new data again within 30 seconds"],
+        ["When the primary database crashes", "Then the database accepts writes again within 30 seconds"],
     )
-    assert chosen("--tags", "@PG-105")[0][1][1:] == ["Then there was never more than one leading database"]
+    assert chosen("--tags", "@PG-105")[0][1][1:] == ["Then there was never more than one primary database"]
 
 
 def test_to_leave_one_promise_out_keeps_the_others_of_its_fault():
@@ -124,6 +125,7 @@ def test_to_leave_one_promise_out_keeps_the_others_of_its_fault():
         ("soon after the leading database crashes", [["PG-102"]]),
         ("leading database crashes", [["PG-102", "PG-104"]]),
         ("leading database is killed", [["PG-102", "PG-104"]]),
+        ("primary database is killed", [["PG-102", "PG-104"]]),
         ("and only one leads", [["PG-103", "PG-104", "PG-105"]]),
     ],
 )
@@ -133,7 +135,7 @@ def test_a_former_name_selects_its_promise_and_a_current_name_the_whole_scenario
 
 def test_every_earlier_name_leads_to_a_scenario_of_its_promise():
     scenarios = [scenario for _, feature in features_of() for scenario in feature.walk_scenarios()]
-    tags = {scenario.name.partition(" -- @")[0]: scenario.effective_tags for scenario in scenarios}
+    tags = {without_row_suffix(released_name_of(scenario)): scenario.effective_tags for scenario in scenarios}
     pairs = [(promise.id, new) for promise in promises().values() for new in promise.formerly.values()]
     assert pairs
     assert [pair for pair in pairs if pair[0] not in tags.get(pair[1], ())] == []

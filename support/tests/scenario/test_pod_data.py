@@ -223,7 +223,7 @@ def test_profile_check_lists_the_fault_as_not_injected():
     cluster, platform = install(EMPTY_DIR, command=SQLITE).cluster(), ExistingProvider([], "")
     checked = check(cluster, platform, "books.yaml", profile(lacks={"exec": "Forbidden by policy."}))
     lines = [line.strip() for line in add_fault_list(checked, platform, "no observer").lines()]
-    position = lines.index("WB-102: an instance of the website is shut down")
+    position = lines.index("WB-102: a pod of the website is shut down")
     assert lines[position + 2] == "not injected, because of [database-in-pod]"
 
 

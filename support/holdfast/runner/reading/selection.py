@@ -16,14 +16,13 @@ from behave.tag_expression.parser import TagExpressionError
 from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.feature_files import UnreadableFeature, features_of, read_cached, read_unicode_text, team_topic_tags
 from holdfast.base.feature_settings import use_language
+from holdfast.base.former_names import released_name_of
 from holdfast.base.paths import is_user_feature, workspace_dir
 from holdfast.base.releases import moved_feature_hint
 from holdfast.base.topics import SHIPPED_TOPIC_PREFIX
-from holdfast.report.labels import name_of
 from holdfast.runner import workspace
 from holdfast.runner.earlier_selections import name_matches
-from holdfast.runner.order import disruption_level_of
-from holdfast.runner.reading import mistakes, tag_syntax
+from holdfast.runner.reading import mistakes, new_names, tag_syntax
 from holdfast.runner.shared_faults import patterns_for_former_names
 from holdfast.runner.tags import expand_tag_aliases, tag_names_in_expressions, tags_in, validate_tags
 
@@ -113,14 +112,18 @@ def _features_at(config: Any) -> list[tuple[Path, Any]]:
 
 def extend_name_filter(config: Any, features: Iterable[Any]) -> None:
     """Make --name also match the names shown in the report, such as "Rows (2)", and names from earlier releases."""
-    if config.name:
-        config.name_re = config.build_name_re(
-            [
-                *config.name,
-                *_patterns_for_displayed_names(config.name, features),
-                *patterns_for_former_names(config.name),
-            ]
-        )
+    if not config.name:
+        return
+    features = list(features)
+    # earlier_selections.py reads these two: the --name values, and all that they select, in the released wording.
+    config.released_names = [*config.name, *new_names.translate_to_released(config.name, features)]
+    config.released_patterns = [
+        *config.released_names,
+        *_patterns_for_displayed_names(config.name, features),
+        *patterns_for_former_names(config.name),
+    ]
+    current_patterns = new_names.translate_to_current(config.released_patterns)
+    config.name_re = config.build_name_re([*config.released_patterns, *current_patterns])
 
 
 def locations(config: Any, write: Callable[[str], object]) -> list[Any]:
@@ -213,34 +216,19 @@ def _patterns_for_displayed_names(names: Sequence[str], features: Iterable[Any])
     """Return extra --name patterns for the scenarios that the report or `profile check` shows under these names.
 
     The text of a fault's step is matched only if the names select nothing else, so that a selection that already works
-    never gains more faults.
+    never gains more faults. Both the names and the patterns are in the released wording.
     """
     scenarios: list[Any] = []
     for feature in features:
         scenarios += feature.walk_scenarios()
-    matching = [
-        scenario
-        for scenario in scenarios
-        if any(name_matches(name, [name_of(scenario), scenario.name]) for name in names)
-    ]
-    matching += [scenario for scenario in scenarios if any(_is_listed_as(name, scenario) for name in names)]
+    matching = []
+    for name in names:
+        matching += [scenario for scenario in scenarios if new_names.was_displayed_as(name, scenario)]
     if not (matching or patterns_for_former_names(names)):
-        matching = [
-            scenario for scenario in scenarios if any(name_matches(name, _fault_step_names(scenario)) for name in names)
-        ]
-    behave_names = dict.fromkeys(
-        scenario.name for scenario in matching if not any(re.search(name, scenario.name) for name in names)
-    )
-    return [f"^{re.escape(name)}$" for name in behave_names]
-
-
-def _fault_step_names(scenario: Any) -> list[str]:
-    """Return the texts of a disruptive scenario's When steps, or none for a harmless scenario."""
-    disruption_level = disruption_level_of(set(map(str, scenario.effective_tags)))
-    return [step.name for step in scenario.steps if step.step_type == "when"] if disruption_level else []
-
-
-def _is_listed_as(name: str, scenario: Any) -> bool:
-    """Return whether `profile check` lists a scenario's fault by this name, as in "DB-111: one database crashes"."""
-    ids, _, step_name = name.strip().partition(": ")
-    return step_name in _fault_step_names(scenario) and not {*ids.split()}.isdisjoint(scenario.effective_tags)
+        for name in names:
+            matching += [scenario for scenario in scenarios if name_matches(name, new_names.released_faults(scenario))]
+    patterns = []
+    for scenario in matching:
+        if not any(re.search(name, released_name_of(scenario)) for name in names):
+            patterns.append(new_names.released_name_pattern(scenario))
+    return list(dict.fromkeys(patterns))
