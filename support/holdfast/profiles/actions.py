@@ -180,7 +180,7 @@ class Keep(Section):
     cookie: str = ""
     """the name of a cookie; its value is percent-decoded, as a page's scripts would do"""
     raw: bool = False
-    """true: the cookie stays encoded, as it also does when an action sends it in a Cookie header or in `text`"""
+    """true: a cookie or a part of a URL stays percent-encoded, as it also does when an action sends it in `text`"""
     field: str = ""
     """the name of a form field or a meta tag, such as csrf_token"""
     regex: Annotated[Text, AfterValidator(_validate_regex)] = ""

@@ -121,27 +121,38 @@ def sign_in_pages(actions: Mapping[str, Action]) -> list[str]:
 
 
 def with_raw_cookies(actions: Mapping[str, Action]) -> dict[str, Action]:
-    """Return the actions with percent-decoding switched off for extracted cookies that are sent back verbatim.
+    """Return the actions with percent-decoding switched off for kept values that are sent back verbatim.
 
     That applies to a cookie whose value is used in a Cookie header or a `text` body, where nothing would encode it
-    again.
+    again. It also applies to a part of a URL from which an action builds a URL by hand.
     """
     sent_verbatim: set[str] = set()
+    raw_url_parts: set[str] = set()
     for action in actions.values():
+        raw_url_parts.update(_url_parts_used_verbatim(action))
         sent_verbatim.update(placeholders(action.text))
         for header, value in (*action.headers.items(), *action.then_send.items()):
             if header.lower() == "cookie":
                 sent_verbatim.update(placeholders(value))
     updated = dict(actions)
     for name, action in actions.items():
-        raw_cookies = {
+        raw_sources = {
             key: source.model_copy(update={"raw": True})
             for key, source in action.keep.items()
-            if source.cookie and key in sent_verbatim
+            if (source.cookie and key in sent_verbatim) or (source.regex and not source.cookie and key in raw_url_parts)
         }
-        if raw_cookies:
-            updated[name] = action.model_copy(update={"keep": action.keep | raw_cookies})
+        if raw_sources:
+            updated[name] = action.model_copy(update={"keep": action.keep | raw_sources})
     return updated
+
+
+def _url_parts_used_verbatim(action: Action) -> Iterator[str]:
+    """Yield the placeholders that an action uses where a part of a URL must already be percent-encoded."""
+    yield from placeholders([action.text, *action.headers.values(), *action.then_send.values()])
+    if action.verb and (link := re.match(r"(\{\w+\})+", getattr(action, action.verb))):
+        yield from placeholders(link[0])
+    other_parts = str(action.model_dump(exclude={action.verb}))
+    yield from re.findall(r"(?:/|[?&]\w+=)\{(\w+)\}", other_parts)  # such as json: {owner: "/users/{user}"}
 
 
 def did_you_mean(word: str, known: Iterable[str]) -> str:

@@ -12,7 +12,7 @@ from urllib.parse import parse_qsl, unquote, urlsplit
 
 from .. import reading
 from ..web import Reply
-from . import exact, graphql, json_paths, sign_in_pages, templates
+from . import exact, graphql, json_paths, links, sign_in_pages, templates
 from .documents import ParsedBody
 from .pages import HtmlPage
 
@@ -259,7 +259,11 @@ def extract_value(response: StepResponse, source: Mapping[str, Any], values: Val
             match = re.search(pattern, _decode_cookie(text))
         if not match:
             return None
-        value = match[1 if match.re.groups else 0]
+        group = 1 if match.re.groups else 0
+        value = match[group]
+        if value and not (source["cookie"] or source["raw"]):
+            is_url = source["header"].lower() in ("location", "content-location")
+            value = links.decode_if_url_part(value, text, match.start(group), is_url=is_url)
     if value and source["cookie"] and not source["raw"]:
         value = _decode_cookie(value)
     return None if value == "" and not source["field"] else value  # or DELETE /orders/{order} would mean all orders

@@ -6,13 +6,15 @@ import html
 import re
 from collections.abc import Mapping
 from typing import Any
-from urllib.parse import SplitResult, parse_qsl, quote, urljoin, urlsplit
+from urllib.parse import SplitResult, parse_qsl, quote, unquote, urljoin, urlsplit
 
 from . import templates
 
 URL_SAFE_CHARACTERS = "%/:?#[]@!$&'()*+,;=~"
 _LEADING_PLACEHOLDER = re.compile(r"\{(\w+)\}")
 _ENTITY = re.compile(r"&#?\w+;")  # only with its semicolon, or &copy=1 would become a sign
+_URL_SO_FAR = re.compile(r"""(?:^|[\s"'<(=])((?:https?:|\.{0,2})\\?[/?][^\s"'<>]*)\Z""")
+_MAX_URL_CHARS = 2000
 _RECORD_KEY = re.compile(r"\d+|(?=.*\d).{8,}")  # a path segment that identifies a record
 _RESULT_PARAMETER = re.compile(  # a query parameter that reports the outcome of a write
     r"saved|updated|changed|deleted|removed|success|done|\bok\b|status|result|notice|flash|message|msg|error|fail",
@@ -43,6 +45,24 @@ def render_url(target: str, values: Mapping[str, Any], query: str) -> str:
         return url
     separator = "&" if "?" in url else "?"
     return f"{url}{separator}{query}"
+
+
+def decode_if_url_part(value: str, text: str, start: int, *, is_url: bool) -> str:
+    """Percent-decode a value that was found at `start` in a text, if it is a path segment or a query value of a URL.
+
+    `render_url` encodes it again. `is_url` says that the whole text is a URL, which may be relative.
+    """
+    before = text[max(0, start - _MAX_URL_CHARS) : start]
+    if not is_url:
+        url = _URL_SO_FAR.search(before)
+        if not url:
+            return value
+        before = url[1]
+    in_query = "?" in before
+    if re.search("[&#]" if in_query else "[/?#]", value):  # several parts, which decoding would run together
+        return value
+    decoded = unquote(value.replace("+", " ") if in_query else value, errors="surrogateescape")
+    return decoded if decoded.isprintable() and decoded not in (".", "..") else value
 
 
 def resolve_link(link: str, base: str, site: str, *, in_html: bool) -> str:
