@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import re
 from collections.abc import Callable
 from pathlib import Path
 from typing import Any
@@ -68,7 +69,10 @@ class Draft:
         drafted = read(str(file))
         self.text, self.output = drafted.profile, "\n".join([*drafted.messages, *drafted.standalone_messages])
         (self.site,) = yaml.safe_load(self.text)["web"].values()
-        self.actions, self.journey = self.site["actions"], self.site.get("journey")
+        self.actions, self.journey = self.site.get("actions", {}), self.site.get("journey")
+        uncommented = re.sub(r"(?m)^( {6})# ", r"\1", self.text).replace("# actions:", "actions:")
+        (site,) = yaml.safe_load(uncommented)["web"].values()
+        self.all_actions = site["actions"]  # including those that are commented out
 
 
 def draft_from_har(folder: Path, entries: list[Any]) -> Draft:

@@ -7,6 +7,8 @@ from typing import Any
 
 import pytest
 
+from holdfast.base.errors import Refusal
+from holdfast.journeys.drafting.recording import shell
 from support.tests.init.recordings import HOME, TOKEN, draft_from_curl
 from support.tests.journeys.lab import Lab
 from support.tests.journeys.shop import PASSWORDS
@@ -45,7 +47,6 @@ def test_the_journey_finds_a_lost_write_and_removes_only_its_own(
     draft = draft_from_curl(tmp_path, commands)
     assert "typed-in" not in draft.text
     assert TOKEN not in draft.text
-    monkeypatch.setenv("TILL_USER", "clerk")
     monkeypatch.setenv("TILL_PASSWORD", PASSWORDS["clerk"])
     theirs = lab.shop.order("somebody's", user="clerk")
     scenario = lab.scenario(draft.actions, journey=draft.journey)
@@ -71,7 +72,7 @@ def test_the_journey_finds_a_lost_write_and_removes_only_its_own(
     ids=["bash", "cmd", "manual", "typed"],
 )
 def test_one_request_in_many_spellings(command: str, tmp_path: Path) -> None:
-    (action,) = draft_from_curl(tmp_path, command).actions.values()
+    (action,) = draft_from_curl(tmp_path, command).all_actions.values()
     assert action == {"put": "/a", "query": {"b[]": "1"}, "json": {"c": 'it\'s 5$ & "so"'}}
 
 
@@ -93,7 +94,7 @@ def test_one_request_in_many_spellings(command: str, tmp_path: Path) -> None:
 )
 def test_options(options: str, expected: Any, tmp_path: Path) -> None:
     (tmp_path / "body.json").write_text('{"a": 1}')
-    (action,) = draft_from_curl(tmp_path, f"curl {HOME}/a {options}").actions.values()
+    (action,) = draft_from_curl(tmp_path, f"curl {HOME}/a {options}").all_actions.values()
     assert {key: action.get(key) for key in expected} == expected
 
 
@@ -115,3 +116,39 @@ def test_nothing_in_the_file_is_run(tmp_path: Path) -> None:
 
 def test_a_number_keeps_its_digits(tmp_path: Path) -> None:
     assert "json: {price: 19.90}" in draft_from_curl(tmp_path, f"""curl {HOME}/a -d '{{"price": 19.90}}'""").text
+
+
+@pytest.mark.parametrize(
+    "body",
+    [
+        r""" '{\"user\":\"o''neil\",\"password\":\"typed-in\",\"note\":\"$5 \\\"a\\\"\"}' """,
+        r""" "{`"user`":`"o'neil`",`"password`":`"typed-in`",`"note`":`"`$5 \`"a\`"`"}" """,
+        r""" "{\`"user\`":\`"o'neil\`",\`"password\`":\`"typed-in\`",\`"note\`":\`"`$5 \\\`"a\\\`"\`"}" """,
+        r""" "{""user"":""o'neil"",""password"":""typed-in"",""note"":""`$5 \""a\"" ""}" """.replace(' ""}', '""}'),
+    ],
+    ids=["backslash", "backtick", "both", "doubled"],
+)
+def test_json_that_is_quoted_for_powershell(body: str, tmp_path: Path) -> None:
+    draft = draft_from_curl(tmp_path, f'$base = "{HOME}"  # it\'s ours\ncurl.exe "$base/api/login" `\n -d{body}')
+    assert draft.actions["signs in"]["json"] == {"user": "o'neil", "password": "{env:TILL_PASSWORD}", "note": '$5 "a"'}
+    assert draft.site["url"] == HOME
+
+
+def test_json_that_has_lost_its_quotes_is_rejected(tmp_path: Path) -> None:
+    with pytest.raises(Refusal, match="line 2: its body is not valid JSON"):
+        draft_from_curl(tmp_path, f'\ncurl {HOME}/api/login -d "{{"password":"typed-in"}}"')
+
+
+def test_a_script_with_too_many_words_is_rejected(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(shell, "_MAX_TOKENS", 100)
+    with pytest.raises(Refusal, match="more than 100 words and lines"):
+        draft_from_curl(tmp_path, f"curl {HOME}/a\n" + "echo hello\n" * 50)
+
+
+@pytest.mark.parametrize(
+    ("account", "user"),
+    [("clerk:typed-in", "clerk"), ("livekey:", "{env:TILL_USER}"), (f"{TOKEN}:ab", "{env:TILL_USER}")],
+)
+def test_a_user_name_is_plain_text_unless_it_may_be_a_key(account: str, user: str, tmp_path: Path) -> None:
+    action = draft_from_curl(tmp_path, f"curl -u {account} {HOME}/a").actions["signs in"]
+    assert action["basic"] == user + ":{env:TILL_PASSWORD}"

@@ -58,7 +58,7 @@ def of_safari(folder: Path, entries: list[Any]) -> Draft:
     ids=["both", "encoded", "decoded", "multipart", "two files", "unnamed file"],
 )
 def test_a_form_is_sent_as_it_was_recorded(request_: Any, expected: Any, tmp_path: Path) -> None:
-    assert list(draft_from_har(tmp_path, [request_]).actions.values()) == [{"post": "/a", **expected}]
+    assert list(draft_from_har(tmp_path, [request_]).all_actions.values()) == [{"post": "/a", **expected}]
 
 
 def test_a_request_whose_body_was_not_exported_is_not_sent_without_it(tmp_path: Path) -> None:
@@ -121,7 +121,7 @@ def test_a_sanitizers_placeholder_is_not_treated_as_one_shared_credential(word: 
     ids=["Chromium in one line", "Firefox with doubled quotes", "Firefox with carets", "Firefox for bash", "bytes"],
 )
 def test_copied_commands(command: str, tmp_path: Path) -> None:
-    (action,) = draft_from_curl(tmp_path, command).actions.values()
+    (action,) = draft_from_curl(tmp_path, command).all_actions.values()
     assert action == {"post": "/a", "query": {"b": "1,2", "c": "3"}, "json": {"d": "5$x", "e": "ü"}}
 
 
@@ -138,7 +138,7 @@ def test_copied_commands(command: str, tmp_path: Path) -> None:
 )
 def test_a_mutation_is_recognised_and_sent_unchanged(sent: Any, key: str, tmp_path: Path) -> None:
     draft = draft_from_har(tmp_path, [asks(sent)])
-    assert draft.actions == {"deletes notes": {"post": "/graphql", key: sent if key == "json" else sent["query"]}}
+    assert draft.all_actions == {"deletes notes": {"post": "/graphql", key: sent if key == "json" else sent["query"]}}
     assert draft.journey is None
 
 

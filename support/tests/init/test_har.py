@@ -60,7 +60,6 @@ def test_the_journey_finds_a_lost_write_and_removes_only_its_own(
     entries: Any, lab: Lab, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     draft = draft_from_har(tmp_path, entries)
-    monkeypatch.setenv("TILL_USER", "clerk")
     monkeypatch.setenv("TILL_PASSWORD", PASSWORD)
     theirs = lab.shop.order("somebody's", user="clerk")
     scenario = lab.scenario(draft.actions, journey=draft.journey)
@@ -136,7 +135,9 @@ def test_a_recording_names_no_variable_or_secret_of_ours(tmp_path: Path) -> None
     ],
 )
 def test_a_token_is_kept_from_where_it_was_given(giver: Any, keep: Any, tmp_path: Path) -> None:
-    actions = draft_from_har(tmp_path, [entry("GET /", **giver), entry("PUT /a", sent={"X-CSRF-Token": TOKEN})]).actions
+    actions = draft_from_har(
+        tmp_path, [entry("GET /", **giver), entry("PUT /a", sent={"X-CSRF-Token": TOKEN})]
+    ).all_actions
     assert actions["gets the start page"]["keep"] == {"csrf": keep}
     assert actions["replaces the a"]["headers"]["X-Csrf-Token"] == "{csrf}"
 

@@ -36,6 +36,7 @@ class Draft:
     notes: list[str] = field(default_factory=list)
     name: str = ""
     step_parameters: list[str] = field(default_factory=list)  # the placeholders that the text of a step must supply
+    disabled_because: str = ""  # why the action is written only as a comment; empty if it may run
 
 
 def drafting_error(source_name: str, reason: str, remedy: str) -> Refusal:

@@ -15,7 +15,8 @@ _VERBS = frozenset(
     place post publish purge push put query read receive refresh refund register reject remove rename render reopen
     replace request reserve reset resolve restart restore resume retrieve retry return revoke run save schedule search
     send set show sign star start stop store submit subscribe sync test transfer trigger unblock unfollow unlink
-    unlock unpin unstar unsubscribe update upload upsert validate verify view watch write""".split()  # noqa: SIM905
+    unlock unpin unpublish unstar unsubscribe update upload upsert validate verify view watch write
+    flush revert toggle wipe""".split()  # noqa: SIM905
 )
 _VERB_BY_METHOD = {"get": "get", "post": "create", "put": "replace", "patch": "update", "delete": "delete"}
 # Replaces verbs that describe the server, or that no customer would use.

@@ -21,6 +21,7 @@ _UNQUOTED_IN_FLOW = re.compile(r"[A-Za-z_/$][\w/$.'-]*( [\w/$.'-]+)*", re.ASCII)
 _UNQUOTED_IN_BLOCK = re.compile(r"[A-Za-z_/][\w/.'{}-]*( [\w/.'{}-]+)*", re.ASCII)
 _YAML_KEYWORDS = ("true", "false", "null", "yes", "no", "on", "off")
 _LOOPBACK_URL = re.compile(r"://(localhost|127\.[\d.]+|0\.0\.0\.0|\[::1\])(:|$)")
+_ENABLING_HINT = "Record how you create, find and delete a record. Or point this at test data, and uncomment it."
 _WIDTH = 120
 
 
@@ -66,7 +67,7 @@ def render_draft(site: DraftedWebsite, source: DraftSource, messages: Sequence[s
     """Render a drafted website as a profile, and add a summary to the messages. Raises Refusal if it is invalid."""
     profile = "\n".join([*_render_profile(site, source), ""])
     _require_valid_profile(profile, source)
-    actions = [draft.action for draft in site.actions.values()]
+    actions = [draft.action for draft in site.actions.values() if not draft.disabled_because]
     writes = sum("confirmed_by" in action for action in actions)
     summary = [
         f"Actions drafted: {len(actions)}; writes that are read back: {writes}. Delete those that you do not need.",
@@ -96,12 +97,17 @@ def render_actions(site: DraftedWebsite) -> Iterator[str]:
     if site.journey:
         comment_prefix = "" if site.scenario else "# "
         yield f"    {comment_prefix}journey: {_render_flow_value(site.journey)}   # the traffic of the shipped promises"
-    yield "    actions:"
+    has_enabled_action = not all(draft.disabled_because for draft in site.actions.values())
+    yield "    actions:" if has_enabled_action else "    # actions:"
     for name, draft in site.actions.items():
-        yield f"      {_render_block_value(name)}:"
-        yield from (f"        # {one_line(note)}" for note in draft.notes)
+        lines = [f"      {_render_block_value(name)}:", *(f"        # {one_line(note)}" for note in draft.notes)]
         for key, value in draft.action.items():
-            yield from _render_entry(key, value, " " * 8)
+            lines += _render_entry(key, value, " " * 8)
+        if draft.disabled_because:
+            yield f"      ## Not safe to run: {one_line(draft.disabled_because)}."
+            yield f"      ## {_ENABLING_HINT}"
+            lines = [f"      # {line.removeprefix(' ' * 6)}" for line in lines]
+        yield from lines
 
 
 def render_left_out(site: DraftedWebsite) -> list[str]:

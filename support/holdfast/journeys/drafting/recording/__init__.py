@@ -1,7 +1,8 @@
 """Implements `holdfast init --har FILE` and `--curl FILE`, which draft actions and a journey from recorded requests.
 
 `har.py` and `curl.py` parse the input into exchanges, each a request with its response. `selection.py` drops the
-irrelevant ones, and `drafts.py` converts the rest to actions with the help of the other modules.
+irrelevant ones, and `drafts.py` converts the rest to actions with the help of the other modules. `ownership.py`
+decides which of those actions are safe to run.
 
 A selector is the value of a `keep` entry. It says where to find a value in a response: a JSONPath, header, cookie, form
 field or regular expression. A leaf is one string or number in a request or a response.
@@ -119,6 +120,8 @@ def _summary_messages(drafts: RecordingDrafts, selection: Selection) -> Iterator
         if len(hosts) > _MAX_LISTED_HOSTS:
             listed_hosts += ", ..."
         yield f"Other hosts left out: {listed_hosts}."
+    if disabled_count := sum(bool(draft.disabled_because) for draft in drafts.actions.values()):
+        yield f"Actions commented out, since they may change existing data: {disabled_count}. Each says what to do."
     if not drafts.sign_in:
         yield "The recording has no sign-in. If the website needs one, begin the recording at its sign-in page."
     if not drafts.journey_writes:

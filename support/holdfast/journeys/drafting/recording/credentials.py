@@ -67,6 +67,11 @@ def may_be_credential(name: str, value: str, path: str, *, in_body: bool = False
     return is_auth_path or name != "p" or not value.isdecimal()
 
 
+def is_plain_user_name(value: str) -> bool:
+    """Return whether a user name may be written into a profile. Some APIs take a key in its place."""
+    return bool(re.fullmatch(r"[^\W\d][^\d]{0,19}\d{0,4}|[\w.+-]+@[\w.-]+", value))
+
+
 def is_csrf(name: str) -> bool:
     """Return whether a field or header name is that of a CSRF token."""
     return bool(_CSRF.search(name))

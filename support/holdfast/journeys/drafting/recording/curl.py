@@ -13,7 +13,7 @@ from urllib.parse import quote, unquote, urlsplit
 from holdfast.base.yaml_files import UnreadableYaml
 from holdfast.journeys.drafting.draft import UnsupportedRequest
 from holdfast.journeys.drafting.recording.credentials import is_credential
-from holdfast.journeys.drafting.recording.exchange import FORM, Exchange, Recording
+from holdfast.journeys.drafting.recording.exchange import FORM, Exchange, Recording, parse_json_or_none
 from holdfast.journeys.drafting.recording.files import read_text_file
 from holdfast.journeys.drafting.recording.shell import Pipeline, ShellCommand, ShellParser, as_posix
 
@@ -182,6 +182,8 @@ class _ScriptSimulator:
             exchange.headers.setdefault("content-type", "application/json")
         if data:
             exchange.set_body("&".join(data), exchange.headers.get("content-type", FORM))
+        if _is_garbled_json(exchange.text):  # its credentials could not be recognised
+            raise UnsupportedRequest("its body is not valid JSON: check the quotes, or send it with -d @body.json")
         for option, part in parts:
             name, _, value = part.partition("=")
             exchange.headers["content-type"] = "multipart/form-data"
@@ -216,6 +218,12 @@ class _ScriptSimulator:
             return read_text_file(file, _MAX_MEGABYTES)
         except (UnreadableYaml, OSError, ValueError) as error:
             raise UnsupportedRequest(f"it sends the file {name}, and {error}") from error
+
+
+def _is_garbled_json(text: str) -> bool:
+    """Return whether a body that did not parse begins like a JSON object. One document on each line is fine."""
+    looks_like_json = re.match(r"""['\s\[]*\{\s*([\\`'"^]|\w+\s*:)""", text)
+    return bool(looks_like_json) and parse_json_or_none(text.partition("\n")[0]) is None
 
 
 def _parse_options(arguments: Sequence[str]) -> Iterator[tuple[str, str]]:

@@ -10,10 +10,18 @@ from dataclasses import dataclass
 from typing import Any
 
 from holdfast.journeys.drafting import wording
-from holdfast.journeys.drafting.draft import CART, RISKY_RESOURCE, Draft, Object, require_valid_action
-from holdfast.journeys.drafting.recording import credentials
-from holdfast.journeys.drafting.recording.exchange import EDIT_VERBS, VERBS, Exchange, Recording, looks_like_id
+from holdfast.journeys.drafting.draft import CART, LOGIN, RISKY_RESOURCE, Draft, Object, require_valid_action
+from holdfast.journeys.drafting.recording import credentials, references
+from holdfast.journeys.drafting.recording.exchange import (
+    EDIT_VERBS,
+    VERBS,
+    Exchange,
+    Recording,
+    is_plural,
+    looks_like_id,
+)
 from holdfast.journeys.drafting.recording.narrowing import restrict_to_one_record
+from holdfast.journeys.drafting.recording.ownership import OwnershipCheck, is_dangerous
 from holdfast.journeys.drafting.recording.records import CreatedRecord, find_created_records
 from holdfast.journeys.drafting.recording.requests import RequestDrafter
 from holdfast.journeys.drafting.recording.selection import Selection
@@ -24,9 +32,6 @@ from holdfast.profiles.actions import placeholders
 SIGNS_IN = "signs in"
 
 _PURCHASE = re.compile(r"\b(cart|basket|bag|checkout|order|purchase|booking|reservation)")
-_DANGEROUS = re.compile(
-    r"\b(pay(ment|out)?|refund|transfer|charge|withdraw(al)?|invit(e|ation)|send|sm?s|(e ?)?mail)\b"
-)
 
 
 @dataclass(frozen=True, slots=True)
@@ -52,10 +57,16 @@ class RecordingDrafts:
         requests = RequestDrafter(selection.origin, self._exchanges, self.sign_in, self._values)
         self._drafts = {exchange: requests.draft(exchange) for exchange in self._exchanges}
         self.actions: dict[str, Draft] = {}
+        for record in self._records:
+            if record.undo:
+                restrict_to_one_record(self._drafts[record.undo], record.noun)
+        sign_in_steps = self._with_dependencies([self.sign_in]) if self.sign_in else []
+        OwnershipCheck(self._drafts, self._records, self._values).disable_unsafe_drafts(sign_in_steps)
         self.page = self._find_public_page()
         self._share_credentials()
         self._name_actions({page for exchange in self._exchanges if (page := requests.form_page(exchange))})
         self._sign_in_exchanges = self._add_sign_in(note)
+        self._creating_drafts: dict[Exchange, Draft] = {}  # the action with `confirmed_by`, by a record's first write
         for record in self._records:
             self._link_read_and_delete(record)
         self.dangerous_action = ""  # the name of an action in the journey that is dangerous to repeat, if any
@@ -69,7 +80,7 @@ class RecordingDrafts:
         for exchange in before_sign_in:
             action = self._drafts[exchange].action
             is_public = exchange.status in (0, 200) and (self.sign_in or exchange.cookies)
-            if is_public and action.keys() <= {"get", "query"}:
+            if is_public and self._is_repeatable(exchange) and action.keys() <= {"get", "query"}:
                 path: str = action["get"]
                 if "{" not in path and path.startswith("/"):
                     return path
@@ -112,7 +123,11 @@ class RecordingDrafts:
         """For a recording without a login, use a copy of this authenticated request as the sign-in, if it is a simple
         GET.
         """
-        if exchange.method == "GET" and all(":" in name for name in placeholders(draft.action)):
+        if (
+            exchange.method == "GET"
+            and self._is_repeatable(exchange)
+            and all(":" in name for name in placeholders(draft.action))
+        ):
             self.sign_in = Exchange("GET", exchange.url)
             self._exchanges.insert(0, self.sign_in)
             self._drafts[self.sign_in] = Draft({key: _copy_if_dict(part) for key, part in draft.action.items()})
@@ -183,6 +198,7 @@ class RecordingDrafts:
         if len(steps) == 1:
             return self._drafts[steps[0]]
         draft = Draft({"steps": [self._drafts[exchange].name for exchange in steps]}, name=self._unique_name(name))
+        draft.disabled_because = next(filter(None, (self._drafts[step].disabled_because for step in steps)), "")
         return self.actions.setdefault(draft.name, draft)
 
     def _add_sign_in(self, note: str) -> list[Exchange]:
@@ -205,13 +221,18 @@ class RecordingDrafts:
         write = self._drafts[record.write]
         if self.actions.get(write.name) is not write or "confirmed_by" in write.action:
             return
+        if record.completions and self._may_run(record.completions) and not any(map(is_dangerous, record.completions)):
+            prepared = [*self._sign_in_exchanges, *self._with_dependencies([record.write])]
+            steps = self._with_dependencies([record.write, *record.completions], prepared)
+            write = self._combine_actions(f"writes the whole {record.noun}", steps)
+        self._creating_drafts[record.write] = write
         already_sent = [
             *self._sign_in_exchanges,
             *self._with_dependencies([record.write]),
             *(exchange for exchange in self._exchanges if exchange.writes),
         ]
-        write.notes += record.notes
-        if record.read:
+        write.notes += dict.fromkeys(record.notes)
+        if record.read and (write.disabled_because or self._may_run([record.read])):
             read = self._drafts[record.read].action
             if record.expect:
                 read["expect"] = read.get("expect", {}) | record.expect
@@ -220,25 +241,30 @@ class RecordingDrafts:
             ).name
         else:
             write.notes.append("no confirmed_by: nothing in the recording shows what this writes")
-        if record.undo:
-            restrict_to_one_record(self._drafts[record.undo], record.noun)
+        if record.undo and (write.disabled_because or self._may_run([record.undo])):
             steps = self._with_dependencies([record.undo], already_sent)
             write.action["undone_by"] = self._combine_actions(f"removes the {record.noun}", steps).name
+        elif record.undo:
+            write.notes.append("nothing removes what this creates: its deletion is commented out")
         elif record.read:
             write.notes.append("nothing removes what this creates: record its deletion, too")
 
     def _choose_journey(self) -> tuple[Object, bool]:
         """Return the profile's `journey` and whether it writes. The safest write that can be read back is preferred."""
-        verifiable = [record for record in self._records if "confirmed_by" in self._drafts[record.write].action]
+        verifiable = []
+        for record in self._records:
+            draft = self._creating_drafts.get(record.write)
+            if draft and "confirmed_by" in draft.action and self._may_run([record.write]):
+                verifiable.append(record)
 
         def risk(record: CreatedRecord) -> tuple[bool, ...]:
             """Return a sort key that is lowest for the record that is safest to create repeatedly."""
-            dangerous = any(map(_is_dangerous, self._with_dependencies([record.write], self._sign_in_exchanges)))
+            dangerous = any(map(is_dangerous, self._with_dependencies([record.write], self._sign_in_exchanges)))
             return (
                 dangerous,
                 bool(RISKY_RESOURCE.search(record.noun)),
                 bool(CART.search(record.noun)),
-                not record.undo,
+                "undone_by" not in self._creating_drafts[record.write].action,
                 not record.id_substitutions,
             )
 
@@ -247,6 +273,7 @@ class RecordingDrafts:
             safe_reads = [exchange for exchange in self._exchanges if self._is_safe_read(exchange)]
             if not safe_reads:
                 return {}, False
+            safe_reads.sort(key=lambda read: not read.is_polled)
             steps = self._with_dependencies(safe_reads[-1:], self._sign_in_exchanges)
             return setup | {"again": _unwrap_single([self._drafts[step].name for step in steps])}, False
 
@@ -254,11 +281,16 @@ class RecordingDrafts:
         cart_writes = []
         if _PURCHASE.search(" ".join(write.nouns)):
             for exchange in self._exchanges[: self._exchanges.index(write)]:
-                if exchange.writes and not exchange.removes and CART.search(" ".join(exchange.nouns)):
+                if (
+                    exchange.writes
+                    and not exchange.removes
+                    and self._may_run([exchange])
+                    and CART.search(" ".join(exchange.nouns))
+                ):
                     cart_writes.append(exchange)
         steps = self._with_dependencies([*cart_writes, write], self._sign_in_exchanges)
-        names = [self._drafts[step].name for step in steps]
-        self.dangerous_action = next((self._drafts[step].name for step in steps if _is_dangerous(step)), "")
+        names = [self._creating_drafts.get(step, self._drafts[step]).name for step in steps]
+        self.dangerous_action = next((self._drafts[step].name for step in steps if is_dangerous(step)), "")
         if cart_writes:  # a cart belongs to a session, so each attempt must sign in
             return {"again": [*setup.values(), *names]}, True
         return setup | {"again": _unwrap_single(names)}, True
@@ -272,13 +304,29 @@ class RecordingDrafts:
             return False
         if "id" in placeholders(draft.action):
             return False
-        return set(exchange.segments).isdisjoint(VERBS) and not exchange.may_remove
+        return set(exchange.segments).isdisjoint(VERBS) and self._is_repeatable(exchange)
 
+    def _may_run(self, exchanges: Sequence[Exchange]) -> bool:
+        """Return whether none of these requests is commented out, nor any that they depend on."""
+        return not any(self._drafts[step].disabled_because for step in self._with_dependencies(exchanges))
 
-def _is_dangerous(exchange: Exchange) -> bool:
-    """Return whether a request seems to move money, send a message or delete something."""
-    resource = " ".join(exchange.nouns if exchange.graphql_operation[1] else exchange.nouns[-1:])
-    return exchange.may_remove or (exchange.writes and bool(_DANGEROUS.search(resource)))
+    def _is_repeatable(self, read: Exchange) -> bool:
+        """Return whether a read is harmless, and its page still existed when the recording ended.
+
+        A record's page can have any URL. So before a deletion, only the pages that cannot be a record's count.
+        """
+        if read.may_remove or not self._may_run([read]):
+            return False
+        removals = [later for later in self._exchanges[self._exchanges.index(read) :] if later.may_remove]
+        if not removals:
+            return True
+        action = self._drafts[read].action
+        if references.path_references(action) or any(references.field_references(read, action, ["p"])):
+            return False
+        if not read.segments or LOGIN.search(read.path) or read.nouns[-1] in ("me", "user", "search"):
+            return True
+        is_list = is_plural(read.segments[-1]) and "-" not in read.segments[-1]
+        return all(read.nouns[-1] in (removal.nouns if is_list else removal.nouns[:-1]) for removal in removals)
 
 
 def _is_session_header(name: str, value: str) -> bool:
@@ -304,21 +352,30 @@ def _naming_hints(exchange: Exchange, draft: Draft) -> _NamingHints:
     # A segment that the draft has replaced with a placeholder may be a credential.
     drafted_segments = str(next(iter(draft.action.values()))).split("/")
     segments = []
-    for segment in exchange.segments:
-        is_variable = looks_like_id(segment) or segment not in (*drafted_segments, *VERBS)
+    hidden_words = wording.split_words(" ".join(set(exchange.segments) - set(drafted_segments)))
+    slugs = [
+        leaf.value for leaf in references.path_references(draft.action) if exchange.method != "POST" or exchange.verbs
+    ]
+    for segment in exchange.route:
+        if segment == "autosave":
+            continue
+        is_hidden = segment not in (*drafted_segments, *VERBS) and set(wording.split_words(segment)) <= set(
+            hidden_words
+        )
+        is_variable = looks_like_id(segment) or is_hidden or (exchange.writes and segment in slugs)
         segments.append("{x}" if is_variable else segment)
 
     verb = ""
     if segments and segments[-1] in VERBS:
         last_segment = segments.pop()
-        verb = "create" if last_segment == "new" else last_segment
+        verb = "create" if last_segment in ("new", "insert") else last_segment
     elif exchange.removes:
         verb = "delete"
     elif exchange.writes and (segments[-1:] == ["{x}"] or "_method" in exchange.form):
         verb = "update"
     noun = next(reversed(wording.resource_names(_NamingHints("", segments, "", ""))), "record")
 
-    summary = ""
+    summary = "view the record" if segments == ["{x}"] and not exchange.writes else ""
     if exchange.writes:
         if verb and exchange.method == "POST":
             summary = f"{verb} {wording.singular(noun)}"

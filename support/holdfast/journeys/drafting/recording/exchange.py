@@ -26,7 +26,12 @@ JsonSteps = tuple[str | int, ...]  # the keys and indexes that lead to a value i
 FORM = "application/x-www-form-urlencoded"
 DELETE_VERBS = ("delete", "remove", "destroy", "cancel")
 EDIT_VERBS = ("edit", "change", "update")
-VERBS = (*DELETE_VERBS, *EDIT_VERBS, "add", "new", "create", "save", "submit")
+CREATE_VERBS = ("add", "new", "create", "insert")
+STATE_VERBS = tuple(
+    """publish unpublish approve reject enable disable activate deactivate toggle rename move reset clear purge flush
+    wipe restore revert revoke close reopen""".split()  # noqa: SIM905
+)
+VERBS = (*DELETE_VERBS, *EDIT_VERBS, *CREATE_VERBS, *STATE_VERBS, "save", "submit")
 
 _MAX_DEPTH = 30
 _MAX_BODY_CHARS = 100_000
@@ -67,6 +72,7 @@ class Exchange:
     # The values that a shell script extracts from the response: dummy value -> (variable name, JSONPath).
     script_variables: dict[str, tuple[str, str]] = field(default_factory=dict)
     skip_reason: str = ""  # why it cannot be converted to an action; empty if it can
+    is_polled: bool = False  # whether a page repeats it on a timer
 
     def __post_init__(self) -> None:
         """Split the URL into origin, host, path and query.
@@ -151,14 +157,43 @@ class Exchange:
         return self.kind == "document" if self.kind else self.headers.get("accept", "").startswith("text/html")
 
     @cached_property
+    def route(self) -> list[str]:
+        """The path's segments with the verb last: /add_book and /book/add/novel/3 both give ["book", "add"]."""
+        for index, segment in enumerate(self.segments):
+            if index and segment in CREATE_VERBS and self.segments[index - 1] not in ("api", "admin"):
+                return self.segments[: index + 1]
+        for index, segment in enumerate(self.segments):
+            before, after = self.segments[:index], self.segments[index + 1 :]
+            words = wording.split_words(segment.partition(".")[0])
+            if not words or not all(map(looks_like_id, after)) or looks_like_id(segment):
+                continue
+            is_noun = words[0] in ("new", "change") and is_plural(segment)  # such as new-arrivals
+            if words[0] in VERBS and not is_noun:
+                verb = words.pop(0)
+            elif words[-1] in VERBS:
+                verb = words.pop()
+            else:
+                continue
+            noun = ["_".join(words)] if words else []
+            return [*before, *noun, *after, verb]
+        return self.segments
+
+    @cached_property
+    def verbs(self) -> set[str]:
+        """The verbs in the path, the GraphQL field or an `action` field, such as {"add"} for /add_book."""
+        named = [leaf.value for leaf in self.leaves if leaf.place != "path" and leaf.key in ("action", "op", "do")]
+        words = wording.split_words(" ".join([self.graphql_operation[1], *named]))
+        return {*self.route, *words}.intersection(VERBS)
+
+    @cached_property
     def nouns(self) -> list[str]:
         """The resource names in the path or GraphQL field, in the singular: ["blog", "post"] for /blogs/1/posts."""
         if self.graphql_operation[1]:
             names = wording.split_words(self.graphql_operation[1])
         else:
-            segments = [segment for segment in self.segments if not looks_like_id(segment)]
+            segments = [segment for segment in self.route if not looks_like_id(segment)]
             names = [" ".join(wording.split_words(segment.partition(".")[0])) for segment in segments]
-        return [wording.singular(name) for name in names if name not in ("", *VERBS)] or ["item"]
+        return [wording.singular(name) for name in names if name not in ("", "autosave", *VERBS)] or ["item"]
 
     @cached_property
     def cookies(self) -> dict[str, str]:
@@ -186,7 +221,7 @@ class Exchange:
     @cached_property
     def response_leaves(self) -> list[Leaf]:
         """The strings and integers in the JSON response."""
-        return list(_json_leaves(parse_json_or_none(self.response_body)))
+        return list(json_leaves(parse_json_or_none(self.response_body)))
 
     @cached_property
     def leaves(self) -> list[Leaf]:
@@ -195,7 +230,7 @@ class Exchange:
         for place, fields in (("query", self.query), ("body", self.form)):
             for name, values in fields.items():
                 leaves.extend(Leaf(place, name, value) for value in values)
-        return [*leaves, *_json_leaves(self.json)]
+        return [*leaves, *json_leaves(self.json)]
 
 
 @dataclass(slots=True)
@@ -220,6 +255,12 @@ def looks_like_id(segment: str) -> bool:
     return bool(re.search(r"\d", segment)) and not re.fullmatch(r"v\d[\w.]{0,8}|[a-z]{2,}\d|2fa|i18n", segment)
 
 
+def is_plural(segment: str) -> bool:
+    """Return whether a path segment could name a collection, as orders and orders.json do."""
+    name = segment.partition(".")[0]
+    return wording.singular(name) != name
+
+
 def map_json_leaves(node: Any, transform: Callable[[Leaf, Any], Any], steps: JsonSteps = (), key: str = "") -> Any:
     """Return a copy of JSON data in which each string and integer is replaced by `transform(leaf, value)`.
 
@@ -239,7 +280,7 @@ def map_json_leaves(node: Any, transform: Callable[[Leaf, Any], Any], steps: Jso
     return transform(Leaf("body", key, str(node), steps), node) if type(node) in (str, int) else node
 
 
-def _json_leaves(node: Any) -> Iterator[Leaf]:
+def json_leaves(node: Any) -> Iterator[Leaf]:
     """Return the strings and integers in JSON data, stopping early if it is nested too deeply."""
     leaves: list[Leaf] = []
     with suppress(UnsupportedRequest):

@@ -6,14 +6,17 @@ import html
 import re
 from collections.abc import Iterator
 from dataclasses import dataclass, field
+from itertools import takewhile
 from typing import Any, NamedTuple
-from urllib.parse import urlencode
+from urllib.parse import unquote, urlencode
 
 from holdfast.journeys.drafting import wording
 from holdfast.journeys.drafting.draft import ID, NAME_FIELDS, TEXT_FIELDS, Object, escape_placeholders
 from holdfast.journeys.drafting.recording import credentials, value_sources
 from holdfast.journeys.drafting.recording.exchange import (
+    CREATE_VERBS,
     EDIT_VERBS,
+    STATE_VERBS,
     VERBS,
     Exchange,
     JsonSteps,
@@ -25,6 +28,7 @@ from holdfast.journeys.drafting.recording.exchange import (
 _NOT_A_RECORD = re.compile(
     r"\b(setting|profile|preference|account|me|search|query|validate|preview|check|refresh|token)$"
 )
+_OWN_LINKS = (("url",), ("href",), ("self",), ("@id",), ("links", "self"), ("_links", "self", "href"))
 _SEARCH_FIELDS = ("q", "search", "query", "s", "keyword", "term")
 # Matches the start of an HTML element, with the tag {0}, whose text contains {id}.
 _HTML_ROW_WITH_ID = r"(?s)<{0}\b(?=(?:(?!</?{0}\b).)*>[^<>]*{{id}})(?:(?!</?{0}\b).)*?"
@@ -42,6 +46,8 @@ class CreatedRecord:
     expect: Object = field(default_factory=dict)
     undo: Exchange | None = None
     notes: list[str] = field(default_factory=list)
+    older_keys: set[str] = field(default_factory=set)  # of the records of this kind that existed before it
+    completions: list[Exchange] = field(default_factory=list)  # the later writes that give it its text or publish it
 
     @property
     def noun(self) -> str:
@@ -50,7 +56,23 @@ class CreatedRecord:
 
     def is_identified_by(self, exchange: Exchange, leaf: Leaf) -> bool:
         """Return whether a value in a request is this record's key, and not just equal to it by coincidence."""
-        return leaf.value == self.key and (value_sources.is_unique(self.key) or self.is_id_of_same_kind(exchange, leaf))
+        return (
+            bool(self.key)
+            and leaf.value == self.key
+            and (value_sources.is_unique(self.key) or self.is_id_of_same_kind(exchange, leaf))
+        )
+
+    def template_for_segment(self, exchange: Exchange, leaf: Leaf) -> str:
+        """Return the template for a path segment that is the record's name or the slug of that name, or else ""."""
+        is_last = self.noun in exchange.nouns and leaf.value == exchange.segments[-1]
+        is_distinctive = "-" in leaf.value and leaf.value not in self.write.segments
+        if not (is_last or is_distinctive or self.is_id_of_same_kind(exchange, leaf)):
+            return ""
+        for typed, template in self.id_substitutions.items():
+            is_slug = template == ID and leaf.value == "-".join(re.findall(r"\w+", typed.lower()))
+            if leaf.value == typed or (is_slug and leaf.value not in (*self.write.segments, *VERBS)):
+                return template
+        return ""
 
     def is_id_of_same_kind(self, exchange: Exchange, leaf: Leaf) -> bool:
         """Return whether a value in a request is an id for this kind of record, judging by its field name or path."""
@@ -71,17 +93,25 @@ def find_created_records(exchanges: list[Exchange], sign_in: Exchange | None) ->
 
     If a list page has a search form that the user did not use, a search request is inserted into `exchanges`.
     """
-    records = []
+    records: list[CreatedRecord] = []
     creations = [exchange for exchange in exchanges if exchange is not sign_in and _creates_record(exchange)]
     for write in creations:
         index = exchanges.index(write)
         later = exchanges[index + 1 :]
         record = CreatedRecord(write, _choose_id_substitutions(write, exchanges[:index]))
+        if _overwrites_text(record, exchanges[:index]):
+            continue
+        record.older_keys = _find_older_keys(record, exchanges[:index])
         _set_key_from_write(record, later)
-        _choose_read_back(record, later)
+        while_it_exists = list(takewhile(lambda exchange: not exchange.removes, later))
+        _choose_read_back(record, while_it_exists)
+        _add_completions(record, while_it_exists)
+        if not record.read:
+            _choose_read_back(record, later)
         if record.read and record.read not in exchanges:
             exchanges.insert(index + 1, record.read)
-        if record.read and not record.key_source:
+        # A redirect may lead to the record's parent, so the row of a recorded list overrules it.
+        if record.read and (not record.key_source or (write.location and record.read.response_body)):
             _set_key_from_read(record, record.read, later)
         record.undo = next((exchange for exchange in later if _deletes_exactly(record, exchange)), None)
         records.append(record)
@@ -92,11 +122,55 @@ def _creates_record(exchange: Exchange) -> bool:
     """Return whether a request seems to create a record, rather than edit, delete or search for one."""
     if not exchange.writes or exchange.removes or exchange.method != "POST" or "_method" in exchange.form:
         return exchange.method == "PUT" and exchange.status == 201
-    last_segment = _last_path_segment(exchange)
-    edits = not {last_segment, *wording.split_words(exchange.graphql_operation[1])}.isdisjoint(EDIT_VERBS)
-    return exchange.status == 201 or not (
-        edits or looks_like_id(last_segment) or _NOT_A_RECORD.search(exchange.nouns[-1])
-    )
+    edits = not exchange.verbs.isdisjoint((*EDIT_VERBS, *STATE_VERBS))
+    ends_with_id = looks_like_id(_last_path_segment(exchange)) and exchange.verbs.isdisjoint(CREATE_VERBS)
+    return exchange.status == 201 or not (edits or ends_with_id or _NOT_A_RECORD.search(exchange.nouns[-1]))
+
+
+def _overwrites_text(record: CreatedRecord, earlier: list[Exchange]) -> bool:
+    """Return whether a write's URL showed a value for one of the typed fields before, which makes it an edit."""
+    write = record.write
+    if write.status == 201 or not write.verbs.isdisjoint(CREATE_VERBS):
+        return False
+    typed_fields = {leaf.key for leaf in write.leaves if leaf.value in record.id_substitutions}
+    for read in earlier:
+        if read.method != "GET" or read.path != write.path:
+            continue
+        shown = {leaf.key for leaf in read.response_leaves if len(leaf.steps) == 1}
+        if form := read.page.form_with(write.form):
+            shown.update(name for name, value in form.submission_with({}).fields if value and value.strip())
+        if shown & typed_fields:
+            return True
+    return False
+
+
+def _find_older_keys(record: CreatedRecord, earlier: list[Exchange]) -> set[str]:
+    """Return the keys of this kind of record that earlier requests, JSON responses and links contain."""
+    keys: set[str] = set()
+    for exchange in earlier:
+        leaves = [*exchange.leaves, *exchange.response_leaves]
+        named = {leaf.value for leaf in leaves if record.is_id_of_same_kind(exchange, leaf)}
+        if exchange.removes:  # a database may use the key again
+            keys -= named
+        else:
+            keys.update(named, re.findall(rf"/{re.escape(record.noun)}s?/([\w-]+)", exchange.response_body))
+    return keys
+
+
+def _add_completions(record: CreatedRecord, later: list[Exchange]) -> None:
+    """Find the writes that finish a record before it is read, as after an autosave of a half-typed title."""
+    is_shown = record.read and record.expect
+    until = later.index(record.read) if is_shown and record.read in later else len(later)
+    for write in later[:until]:
+        if not write.writes or _creates_record(write):
+            continue
+        if any(record.is_identified_by(write, leaf) for leaf in write.leaves):
+            substitutions = _choose_id_substitutions(write, [])
+            if substitutions or any("publish" in leaf.value for leaf in write.leaves):
+                record.id_substitutions |= substitutions
+                record.completions.append(write)
+    if record.completions:
+        _choose_read_back(record, later[later.index(record.completions[-1]) :])
 
 
 def _last_path_segment(exchange: Exchange) -> str:
@@ -126,7 +200,7 @@ def _choose_id_substitutions(write: Exchange, earlier: list[Exchange]) -> dict[s
         chosen = text_fields[:1]
     else:
         chosen = [leaf for leaf in typed if " " in leaf.value and not _is_submit_button(leaf)][:1]
-    in_path = {write.segments[-1]: ID} if write.method == "PUT" and write.segments else {}
+    in_path = {write.segments[-1]: ID} if write.method == "PUT" and write.status == 201 and write.segments else {}
     return in_path | {leaf.value: _id_template_like(leaf.value) for leaf in chosen}
 
 
@@ -161,14 +235,16 @@ def _id_template_like(value: str) -> str:
 
 def _key_candidates(record: CreatedRecord, later: list[Exchange]) -> Iterator[tuple[Exchange, Leaf]]:
     """Yield each value in a later request that could be the record's server-assigned key, with its exchange."""
-    excluded = {"", *VERBS, *record.id_substitutions}
+    excluded = {"", *VERBS, *record.id_substitutions, *record.older_keys}
     for leaf in record.write.leaves:
         # An id that the write itself sends existed before, unless it is a UUID, which the client may have generated.
-        if leaf.place == "path" or (
-            record.is_id_of_same_kind(record.write, leaf) and not credentials.UUID.fullmatch(leaf.value)
+        if (
+            leaf.place == "path"
+            or "parent" in leaf.key.lower()
+            or (record.is_id_of_same_kind(record.write, leaf) and not credentials.UUID.fullmatch(leaf.value))
         ):
             excluded.add(leaf.value)
-    for exchange in later:
+    for exchange in sorted(later, key=lambda exchange: not exchange.removes):
         for leaf in exchange.leaves:
             if leaf.value not in excluded and (
                 record.is_id_of_same_kind(exchange, leaf) or value_sources.is_unique(leaf.value)
@@ -182,20 +258,46 @@ def _set_key_from_write(record: CreatedRecord, later: list[Exchange]) -> None:
     If the response was not recorded, guess the key's JSONPath and add a note for the user.
     """
     write = record.write
-    nouns = set(" ".join(write.nouns).split())
     guess = ""
     for exchange, leaf in _key_candidates(record, later):
-        script_selector = write.script_variables[leaf.value][1] if leaf.value in write.script_variables else None
-        selector = script_selector or value_sources.find_selector(write, leaf.value, nouns)
+        selector = _key_selector_in_response(record, leaf.value)
+        if not selector and write.response_body.lstrip().startswith("<") and record.is_id_of_same_kind(exchange, leaf):
+            selector = _html_key_selector(record, write, leaf)
         if selector:
             record.key, record.key_source = leaf.value, (write, selector)
             return
+        if leaf.value in write.script_variables:
+            continue
         if not guess and record.is_id_of_same_kind(exchange, leaf) and looks_like_id(leaf.value):
             guess = leaf.value
     if guess and not (write.response_body or write.location or write.is_page):
         selector = f"$.data.{write.graphql_operation[1]}..id" if write.graphql_operation[1] else "$.id"
         record.key, record.key_source = guess, (write, selector)
         record.notes.append("check `keep`: the recording does not show where the id is in the response")
+
+
+def _key_selector_in_response(record: CreatedRecord, key: str) -> Any:
+    """Return the selector for a key if the response to the write shows it as that of the new record, or else None."""
+    write = record.write
+    if key in write.script_variables:
+        path = write.script_variables[key][1]
+        steps = tuple(re.findall(r"\w+", path))
+        return path if value_sources.is_own_id(write, Leaf("body", "id", key, steps)) else None
+    link = rf"/{value_sources.escape_regex(record.noun)}s?/([^/?#]+)"
+    for leaf in sorted(write.response_leaves, key=lambda leaf: (leaf.value != key, len(leaf.steps))):
+        if any(isinstance(step, int) for step in leaf.steps):
+            continue
+        if leaf.value == key and value_sources.is_own_id(write, leaf):
+            return escape_placeholders(json_path(leaf.steps))
+        if leaf.steps in _OWN_LINKS and re.findall(link, unquote(leaf.value))[:1] == [key]:
+            return {"json": json_path(leaf.steps), "regex": link}
+    if (location := _locate_in_json(record, write)) and location.row_filter:
+        return _json_key_selector(write, write, location, key)
+    if selector := value_sources.find_location_selector(write, key, set(record.noun.split())):
+        return selector
+    if in_query := re.search(rf"[?&](id|pk)={re.escape(key)}(&|$)", write.response_headers.get("location", "")):
+        return {"header": "Location", "regex": f"[?&]{in_query[1]}=([^&#]+)"}
+    return None
 
 
 def _choose_read_back(record: CreatedRecord, later: list[Exchange]) -> None:
@@ -213,14 +315,13 @@ def _choose_read_back(record: CreatedRecord, later: list[Exchange]) -> None:
         same_resource = _is_same_resource(record, read)
         if (same_resource and not read.response_body) or _typed_values_in_response(record, read):
             showing.append(read)
-        last_segment = _last_path_segment(read)
         if (
             same_resource
             and not read.may_remove
             and any(_identifies_record(record, read, leaf) for leaf in read.leaves)
         ):
             details.append(read)
-        elif read in showing and not looks_like_id(last_segment) and last_segment not in VERBS:
+        elif read in showing and _may_be_list(record, read):
             lists.append(read)
     lists.sort(key=lambda read: not _is_same_resource(record, read))
     if _use_search_as_read_back(record, lists):
@@ -236,6 +337,13 @@ def _choose_read_back(record: CreatedRecord, later: list[Exchange]) -> None:
         return
     record.read = best
     record.expect = _build_expectation(record, best, is_search=False) if best in showing else {}
+
+
+def _may_be_list(record: CreatedRecord, read: Exchange) -> bool:
+    """Return whether a page may list the record: it is no form, and names no record other than the parent."""
+    last_segment = _last_path_segment(read)
+    is_other_record = looks_like_id(last_segment) and last_segment not in record.write.segments
+    return not (is_other_record or read.may_remove or last_segment in VERBS)
 
 
 def _use_search_as_read_back(record: CreatedRecord, lists: list[Exchange]) -> bool:
@@ -259,8 +367,13 @@ def _use_search_as_read_back(record: CreatedRecord, lists: list[Exchange]) -> bo
 
 
 def _identifies_record(record: CreatedRecord, exchange: Exchange, leaf: Leaf) -> bool:
-    """Return whether a value in a request is the record's key, or its user-chosen name as a path segment."""
-    return record.is_identified_by(exchange, leaf) or (leaf.place == "path" and leaf.value in record.id_substitutions)
+    """Return whether a value in a request is the record's key, or its user-chosen name in a path or a deletion."""
+    if record.is_identified_by(exchange, leaf):
+        return True
+    if leaf.place == "path":
+        return bool(record.template_for_segment(exchange, leaf))
+    is_name = leaf.value in record.id_substitutions and _last_word_of_key(leaf) in (*NAME_FIELDS, "slug")
+    return is_name and exchange.removes and exchange.nouns[-1] == record.noun
 
 
 def _is_same_resource(record: CreatedRecord, exchange: Exchange) -> bool:
@@ -268,7 +381,7 @@ def _is_same_resource(record: CreatedRecord, exchange: Exchange) -> bool:
     if exchange.graphql_operation[1]:
         return not set(exchange.nouns).isdisjoint(record.write.nouns)
     nouns = [exchange.nouns[-1]]
-    if len(exchange.nouns) > 1 and exchange.segments[-1] in (*record.id_substitutions, record.key):
+    if len(exchange.nouns) > 1 and _identifies_record(record, exchange, exchange.leaves[len(exchange.segments) - 1]):
         nouns.append(exchange.nouns[-2])
     at_location = exchange.path == record.write.location and bool(exchange.segments)
     return record.noun in nouns or at_location or (exchange.nouns[-1] == "search" and bool(exchange.query))
@@ -301,7 +414,7 @@ def _find_search_field(record: CreatedRecord, list_page: Exchange) -> str:
         return "q" if is_django_admin else ""  # Django's admin accepts `q` on every list
     for form in list_page.page.forms:
         submission = form.submission_with({})
-        if submission.method == "GET" and submission.action in ("", list_page.path):
+        if submission.method == "GET" and submission.action in ("", list_page.path, f"{list_page.path}results/"):
             for name in _SEARCH_FIELDS:
                 if name in form.names:
                     return name
@@ -350,23 +463,31 @@ def _set_key_from_read(record: CreatedRecord, read: Exchange, later: list[Exchan
     """
     location = _locate_in_json(record, read)
     for exchange, leaf in _key_candidates(record, later):
-        if not (record.id_substitutions and record.is_id_of_same_kind(exchange, leaf) and looks_like_id(leaf.value)):
+        may_be_key = looks_like_id(leaf.value) or (exchange.removes and read.response_body)
+        if leaf.value == record.key and not read.is_page:
+            return
+        if not (record.id_substitutions and record.is_id_of_same_kind(exchange, leaf) and may_be_key):
             continue
         selector: str | Object | None = None
         if location and location.row_filter:
-            selector = _json_key_selector(read, location, leaf.value)
+            selector = _json_key_selector(record.write, read, location, leaf.value)
         elif read.is_page or read.response_body.lstrip().startswith("<"):
             selector = _html_key_selector(record, read, leaf)
         if selector:
-            record.key, record.key_source = leaf.value, (read, selector)
+            if leaf.value != record.key:
+                record.key, record.key_source = leaf.value, (read, selector)
+            if not read.response_body:  # the selector already requires {id} in a link, whatever markup follows it
+                record.expect = {"contains": ID}
+                record.notes.append("check `keep` of the action that finds it: the recording lacks that page's HTML")
             return
 
 
-def _json_key_selector(read: Exchange, location: _JsonLocation, key: str) -> str | None:
+def _json_key_selector(write: Exchange, read: Exchange, location: _JsonLocation, key: str) -> str | None:
     """Return the JSONPath of the key within the record's row of a JSON list, or None if the row lacks it."""
     depth = len(location.row_steps)
     for leaf in read.response_leaves:
-        if leaf.value == key and value_sources.is_id_field(leaf.key) and leaf.steps[:depth] == location.row_steps:
+        in_row = Leaf(leaf.place, leaf.key, leaf.value, leaf.steps[depth:])
+        if leaf.value == key and leaf.steps[:depth] == location.row_steps and value_sources.is_own_id(write, in_row):
             return location.row_filter + str(escape_placeholders(json_path(leaf.steps[depth:], "")))
     return None
 
@@ -374,8 +495,16 @@ def _json_key_selector(read: Exchange, location: _JsonLocation, key: str) -> str
 def _html_key_selector(record: CreatedRecord, read: Exchange, key: Leaf) -> Object | None:
     """Return a regex selector that extracts the key from a link next to the record's {id} in HTML, or None."""
     collection = key.key if key.place == "path" else _last_path_segment(read)
-    link = rf"/{value_sources.escape_regex(collection)}/([\w-]+)"
-    candidates = [rf"{link}[^<>]*>[^<>]*{ID}", *(_HTML_ROW_WITH_ID.format(tag) + link for tag in ("tr", "li"))]
+    key_pattern = r"(\d+)(?![\w-])" if key.value.isdecimal() else r"([\w-]+)"
+    segments = record.write.segments
+    if collection in segments:  # in a tree, the parent's links look like the record's
+        for parent in filter(str.isdecimal, segments[segments.index(collection) :]):
+            key_pattern = rf"(?!{parent}\b){key_pattern}"
+    link = f"/{value_sources.escape_regex(collection)}/{key_pattern}"
+    candidates = [
+        rf"{link}[^<>]*>(?:\s*<(?:span|b|strong|h\d)\b[^<>]*>)*[^<>]*{ID}",
+        *(_HTML_ROW_WITH_ID.format(tag) + link for tag in ("tr", "li")),
+    ]
     # Try each candidate on the recorded page, with NUL in place of both {id} and the typed values.
     typed_pattern = "|".join(re.escape(html.escape(value)) for value in _typed_values_in_response(record, read))
     page = re.sub(typed_pattern or "$^", "\0", read.response_body)
@@ -393,8 +522,8 @@ def _deletes_exactly(record: CreatedRecord, exchange: Exchange) -> bool:
     references = [leaf for leaf in exchange.leaves if _identifies_record(record, exchange, leaf)]
     if not references:
         return False
-    reference = references[-1]
+    reference = max(reversed(references), key=lambda leaf: leaf.place == "path")
     if reference.place == "path":
         trailing_segments = exchange.segments[exchange.segments.index(reference.value) + 1 :]
-        return set(trailing_segments) <= set(VERBS)
-    return all(leaf.value == record.key for leaf in exchange.leaves if leaf.key == reference.key)
+        return set(trailing_segments) <= set(VERBS) - set(STATE_VERBS)
+    return all(leaf.value == reference.value for leaf in exchange.leaves if leaf.key == reference.key)

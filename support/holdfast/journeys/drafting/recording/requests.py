@@ -12,6 +12,7 @@ from typing import Any
 from holdfast.journeys.drafting.draft import Draft, Object, UnsupportedRequest, dict_or_empty, escape_placeholders
 from holdfast.journeys.drafting.recording import credentials, graphql, value_sources
 from holdfast.journeys.drafting.recording.exchange import (
+    DELETE_VERBS,
     FORM,
     Exchange,
     Fields,
@@ -92,6 +93,8 @@ class RequestDrafter:
             return None
         page = find_source_page(exchange, self.exchanges[: self.exchanges.index(exchange)])
         ids_in_path = {segment for segment in exchange.segments if looks_like_id(segment)}
+        if exchange.removes and exchange.segments[2:] and exchange.segments[-1] in DELETE_VERBS:
+            ids_in_path.add(exchange.segments[-2])  # it may be a slug
         if not page or not ids_in_path <= set(page.segments):
             return None
         if not page.response_body:
@@ -189,15 +192,16 @@ class RequestDrafter:
         return headers
 
     def _basic_auth_template(self, credential: str) -> str:
-        """Convert base64 Basic credentials to user:password with an {env:...} placeholder for each, or ""
-        if invalid.
-        """
+        """Convert base64 Basic credentials to user:{env:...}, or return "" if they are invalid."""
         try:
             user, _, password = base64.b64decode(credential, validate=True).decode().partition(":")
         except ValueError:
             return ""
         variables = self.values.variables
-        return f"{variables.placeholder_for('user', user)}:{variables.placeholder_for('password', password or ':')}"
+        user_is_key = password.lower() in ("", "x", "x-oauth-basic", "api_token", user.lower())
+        is_plain = credentials.is_plain_user_name(user) and not user_is_key
+        name = escape_placeholders(user) if is_plain else variables.placeholder_for("user", user)
+        return f"{name}:{variables.placeholder_for('password', password or ':')}"
 
     def _draft_uploads(self, exchange: Exchange, draft: Draft) -> Object:
         """Return the action's `files` entry, with a dummy file of the same extension for each recorded upload."""

@@ -12,7 +12,7 @@ from contextlib import suppress
 from dataclasses import dataclass
 
 from holdfast.journeys.drafting.draft import UnsupportedRequest
-from holdfast.journeys.drafting.recording import credentials
+from holdfast.journeys.drafting.recording import credentials, noise
 from holdfast.journeys.drafting.recording.exchange import Exchange, Recording, looks_like_id, parse_json_or_none
 from holdfast.journeys.drafting.recording.files import TooLarge
 from holdfast.observer.agent.journeys.graphql import errors_in
@@ -44,7 +44,11 @@ def select_requests(recording: Recording, max_requests: int) -> Selection:
     user_requests = [exchange for exchange in recording.exchanges if _is_user_request(exchange)]
     if len(user_requests) > 10 * max_requests:
         raise TooLarge(f"it has {len(user_requests)} requests, and the limit is {max_requests} requests to the website")
-    origin, left_out = _find_main_origin(user_requests), list(recording.left_out)
+    request_count = len(user_requests)
+    origins = {exchange.origin for exchange in user_requests}
+    user_requests = noise.without_noise(user_requests)
+    noise_count = request_count - len(user_requests)
+    origin, left_out = _find_main_origin(_significant_requests(user_requests)), list(recording.left_out)
     to_website = [
         exchange
         for exchange in user_requests
@@ -52,18 +56,25 @@ def select_requests(recording: Recording, max_requests: int) -> Selection:
     ]
     if len(to_website) > max_requests:
         raise TooLarge(f"it has {len(to_website)} requests to the website, and the limit is {max_requests}")
-    exchanges: list[Exchange] = []
+    usable: list[Exchange] = []
     for index, exchange in enumerate(to_website):
         if reason := _reason_to_skip(exchange, to_website[index + 1 :]):
             left_out.append(f"{describe_masked(exchange)}: {reason}")
         elif not _is_plain_redirect(exchange):
-            exchanges += [
-                *_missing_csrf_page(exchange, exchanges),
-                exchange,
-                *_missing_location_read(exchange, to_website[index + 1 :]),
-            ]
-    hosts = sorted({exchange.origin.partition("://")[2] for exchange in set(user_requests) - set(to_website)})
-    if ignored_count := len(recording.exchanges) - len(to_website):
+            usable.append(exchange)
+    merged = noise.merge_autosaves(usable)
+    exchanges: list[Exchange] = []
+    for index, exchange in enumerate(merged):
+        exchanges += [
+            *_missing_csrf_page(exchange, exchanges),
+            exchange,
+            *_missing_location_read(exchange, merged[index + 1 :]),
+        ]
+    if automatic_count := noise_count + len(usable) - len(merged):
+        left_out.append(f"autosaves, pings, polling and analytics: {automatic_count}")
+    origins -= {exchange.origin for exchange in to_website}
+    hosts = sorted({other.partition("://")[2] for other in origins})
+    if ignored_count := len(recording.exchanges) - len(to_website) - noise_count:
         left_out.append(f"requests for images, scripts, styles and other hosts: {ignored_count}")
     return Selection(origin, exchanges, list(dict.fromkeys(left_out)), hosts)
 
@@ -120,6 +131,18 @@ def _is_user_request(exchange: Exchange) -> bool:
     return exchange.kind in _USER_RESOURCE_TYPES and not (
         is_automatic or _NOISE.search(exchange.path) or (is_file and not exchange.writes)
     )
+
+
+def _significant_requests(exchanges: Sequence[Exchange]) -> Sequence[Exchange]:
+    """Return the requests that show which website the user worked with, or all if there are none.
+
+    Failures and polling do not show that. Nor does a host that only acknowledges reports, with status 202 or 204.
+    """
+    answered = [exchange for exchange in exchanges if 0 <= exchange.status < 400 and not exchange.is_polled]
+    origins = {
+        exchange.origin for exchange in answered if exchange.method != "POST" or exchange.status not in (202, 204)
+    }
+    return [exchange for exchange in answered if exchange.origin in origins] or answered or exchanges
 
 
 def _find_main_origin(exchanges: Sequence[Exchange]) -> str:
@@ -181,9 +204,8 @@ def _reason_to_skip(exchange: Exchange, later: Sequence[Exchange]) -> str:
         return f"it failed with status {exchange.status}" if exchange.status > 0 else "it got no response"
     if exchange.graphql_operation[1] and errors_in(parse_json_or_none(exchange.response_body)):
         return "its response had GraphQL errors"
-    next_write = (
-        next((other for other in later if other.writes), None) if exchange.form and exchange.status == 200 else None
-    )
+    is_form_page = exchange.form and exchange.status == 200 and not exchange.response_leaves
+    next_write = next((other for other in later if other.writes), None) if is_form_page else None
     if next_write and next_write.path == exchange.path and next_write.status in _REDIRECTS:
         return "the form was rejected, and then submitted again"
     return exchange.skip_reason

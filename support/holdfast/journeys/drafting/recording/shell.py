@@ -6,10 +6,13 @@
 from __future__ import annotations
 
 import re
+from bisect import bisect_left
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass, field
 
 from holdfast.base.yaml_files import UnreadableYaml
+from holdfast.journeys.drafting.recording import powershell
+from holdfast.journeys.drafting.recording.files import TooLarge
 
 _SPACE_OR_COMMENT = re.compile(r"(?:[^\S\n]|\\[^\S\n]*\n|(?<!\S)#.*)*")
 _OPERATOR = re.compile(r"&&|\|\||[;&|()\n]")
@@ -20,9 +23,10 @@ _ESCAPED_CHARACTERS = {"n": "\n", "r": "\r", "t": "\t", "\\": "\\", "'": "'", '"
 _STRAIGHTEN_QUOTES = str.maketrans("\u2018\u2019\u201c\u201d", "''\"\"")
 # Signs of cmd.exe syntax: a caret before a quote, at the end of a line, or in text that a browser has escaped.
 _CMD_CARETS = re.compile(
-    r"""(?m)curl(\.exe)? +\^"|^[^'\n]*curl.* \^[ \t]*$|^curl(\.exe)? "http.*(\^\\\^"|\^&\w+=|\^%\^?[0-9A-F]{2})"""
+    r"""(?m)curl(\.exe)? +\^"|^(?>[^'\n]*?curl).* \^[ \t]*$|^curl(\.exe)? "http.*(\^\\\^"|\^&\w+=|\^%\^?[0-9A-F]{2})"""
 )
 _CMD_DOUBLED_QUOTES = re.compile(r'"\[?\{""\w+"":|; name=""\w|"%"[0-9A-F]{2}')  # how Firefox escapes quotes for cmd.exe
+_MAX_TOKENS = 100_000  # words, operators and line ends; 2 MB of a browser's commands have fewer
 _MAX_NESTING = 10  # of $(...)
 
 
@@ -50,6 +54,11 @@ class ShellParser:
     output: Callable[[list[Pipeline]], str]
     position: int = 0
     level: int = 0
+    _line_ends: list[int] = field(init=False)
+    _token_count: int = field(default=0, init=False)
+
+    def __post_init__(self) -> None:
+        self._line_ends = [match.start() for match in re.finditer("\n", self.text)]
 
     def pipelines(self, in_substitution: bool = False) -> Iterator[Pipeline]:
         """Yield the script's pipelines lazily, so that the caller can apply an assignment before the next is expanded.
@@ -60,6 +69,9 @@ class ShellParser:
         pipeline = [ShellCommand(self._line_number())]
         here_documents: list[tuple[ShellCommand, str, bool]] = []
         while self._consume(_SPACE_OR_COMMENT) and self.position < len(self.text):
+            self._token_count += 1
+            if self._token_count > _MAX_TOKENS:
+                raise TooLarge(f"it has more than {_MAX_TOKENS} words and lines")
             if not pipeline[-1].words:
                 pipeline[-1].line = self._line_number()
             if redirection := self._consume(_REDIRECTION):
@@ -93,7 +105,7 @@ class ShellParser:
 
     def _line_number(self) -> int:
         """Return the line number of the parser's position, starting at 1."""
-        return self.text.count("\n", 0, self.position) + 1
+        return bisect_left(self._line_ends, self.position) + 1
 
     def _unclosed_error(self, construct: str, start: int) -> UnreadableYaml:
         """Return the error for a quote, $( or here-document that opens at offset `start` and is never closed."""
@@ -168,8 +180,10 @@ def as_posix(text: str) -> str:
     """Convert commands copied for cmd.exe or PowerShell, or from a terminal or a manual, to POSIX shell syntax."""
     text = re.sub(r"\r\n?", "\n", re.sub(r"\x1b\[[\d;]*m", "", text))  # a terminal's colours
     text = re.sub(r"(?m)^[ \t]*(```.*|~~~.*|(::|REM\b|//).*|[$%>] +(?=curl|-))", "", text)
-    if re.search(r"(?m)^.*curl[^'\"\n]*\s[\u2018\u201c]|\s-[A-Za-z] [\u2018\u201c]", text):
+    if re.search(r"curl[^'\"\n]{0,200}\s[\u2018\u201c]|\s-[A-Za-z] [\u2018\u201c]", text):
         text = text.translate(_STRAIGHTEN_QUOTES)
+    if powershell.has_powershell_quoting(text):
+        return powershell.as_posix(text)
     if _CMD_DOUBLED_QUOTES.search(text) and re.search(r'(?m)^curl(\.exe)? "http', text):
         text = re.sub(r'"((?:[^"]|"")*+)"', lambda match: '"' + match[1].replace('""', '\\"') + '"', text)
         text = re.sub(r'"\^\n\n?"', "\n", text).replace(" ^\n", " \\\n")

@@ -8,7 +8,7 @@ from collections.abc import Sequence
 from holdfast.journeys.drafting import wording
 from holdfast.journeys.drafting.draft import LOGIN, NO_LOGIN, TOKEN_FIELDS
 from holdfast.journeys.drafting.recording import credentials
-from holdfast.journeys.drafting.recording.exchange import Exchange, Recording
+from holdfast.journeys.drafting.recording.exchange import EDIT_VERBS, Exchange, Recording, looks_like_id
 
 _TRACKING_COOKIE = re.compile(r"_g|_fb|_hj|_pk|__utm|ajs_|amp_|mp_|_?_?cf")
 
@@ -32,6 +32,9 @@ def find_sign_in(exchanges: Sequence[Exchange]) -> Exchange | None:
                 return exchange
         elif (
             len(passwords) == 1
+            and exchange.method == "POST"
+            and exchange.verbs.isdisjoint(EDIT_VERBS)
+            and not any(map(looks_like_id, exchange.segments))
             and "authorization" not in exchange.headers
             and not re.search("user|add|new|creat", endpoint)
         ):

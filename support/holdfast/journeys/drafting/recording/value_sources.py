@@ -14,6 +14,7 @@ from holdfast.journeys.drafting.recording.exchange import VERBS, Exchange, JsonS
 
 _ID_WORDS = ("id", "ids", "pk", "uuid", "guid", "key", "slug", "number", "selected")
 _GENERIC_WORDS = {*VERBS, "data", "result", "item", "node", "input", "variable", "action", "value"}
+_WRAPPER_WORDS = ("payload", "response", "body", "record", "row", "doc", "object", "created", "inserted", "returning")
 _MIN_UNIQUE_LENGTH = 8  # from this length on, equal values are not a coincidence
 _IGNORED_HEADERS = ("date", "content-length", "location", "link", "referer")
 
@@ -22,6 +23,15 @@ def is_id_field(field_name: str) -> bool:
     """Return whether a field's name suggests that it holds an identifier, as order_id and slug do."""
     words = wording.split_words(field_name)
     return bool(words) and (words[-1] in _ID_WORDS or words[0] == "selected")
+
+
+def is_own_id(write: Exchange, leaf: Leaf) -> bool:
+    """Return whether a value in a write's response is the id of what was written, and not of its parent or owner."""
+    own_words = {*" ".join(write.nouns).split(), *_ID_WORDS, *_GENERIC_WORDS, *_WRAPPER_WORDS}
+    if not write.graphql_operation[1]:
+        own_words -= set(write.nouns[:-1]) - set(write.nouns[-1].split())
+    words = wording.split_words(" ".join(step for step in leaf.steps if isinstance(step, str)))
+    return (is_id_field(leaf.key) or not words) and {wording.singular(word) for word in words} <= own_words
 
 
 def is_unique(value: str) -> bool:
@@ -59,9 +69,14 @@ def find_source(exchange: Exchange, leaf: Leaf, earlier: Sequence[Exchange]) -> 
     for source in candidates:
         sent_headers = str(source.headers) if unique else ""
         is_echo = any(sent.value == leaf.value for sent in source.leaves) or leaf.value in sent_headers
-        if not is_echo and (selector := find_selector(source, leaf.value, None if unique else nouns)):
+        is_return = not unique and _was_requested(source.location, earlier[: earlier.index(source)])
+        if not (is_echo or is_return) and (selector := find_selector(source, leaf.value, None if unique else nouns)):
             return source, selector
     return None
+
+
+def _was_requested(path: str, exchanges: Sequence[Exchange]) -> bool:
+    return bool(path) and any(exchange.path == path for exchange in exchanges)
 
 
 def find_selector(source: Exchange, value: str, nouns: set[str] | None) -> Any:
@@ -76,6 +91,13 @@ def find_selector(source: Exchange, value: str, nouns: set[str] | None) -> Any:
     ]
     if matches:
         return escape_placeholders(json_path(min(matches, key=lambda leaf: len(leaf.steps)).steps))
+    if selector := find_location_selector(source, value, nouns):
+        return selector
+    return _find_token_selector(source, value) if nouns is None else None
+
+
+def find_location_selector(source: Exchange, value: str, nouns: set[str] | None) -> Any:
+    """Return a selector that extracts a path segment from the response's Location header, or None."""
     prefix, in_location, _ = f"{unquote(source.location)}/".partition(f"/{value}/")
     collection = prefix.rpartition("/")[2]
     if in_location and (nouns is None or nouns & {wording.singular(word) for word in wording.split_words(collection)}):
@@ -83,7 +105,7 @@ def find_selector(source: Exchange, value: str, nouns: set[str] | None) -> Any:
             "header": "Location",
             "regex": rf"/{escape_regex(collection)}/([^/?#]+)" if collection else r"([^/?#]+)/?$",
         }
-    return _find_token_selector(source, value) if nouns is None else None
+    return None
 
 
 def select_row_by_name(source: Exchange, value: str, path: str) -> str:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import re
 from collections import defaultdict
-from collections.abc import Iterator, Sequence
+from collections.abc import Sequence
 from itertools import chain
 from typing import Any
 from urllib.parse import quote, quote_plus
@@ -12,12 +12,13 @@ from urllib.parse import quote, quote_plus
 from holdfast.journeys.drafting import wording
 from holdfast.journeys.drafting.draft import CART, TOKEN_FIELDS, Object, escape_placeholders
 from holdfast.journeys.drafting.recording import credentials, value_sources
-from holdfast.journeys.drafting.recording.exchange import Exchange, Leaf, looks_like_id
+from holdfast.journeys.drafting.recording.exchange import Exchange, Leaf
 from holdfast.journeys.drafting.recording.records import CreatedRecord
 from holdfast.journeys.drafting.recording.selection import find_source_page
 from holdfast.profiles.sentences import BUILT_IN
 
 _USER_FIELD = re.compile("user|mail|login|identi|account|client.?id|^(name|log)$", re.IGNORECASE)
+_USER_NAME_FIELD = re.compile(r"(user(.?id)?|name|mail(.?address)?|login|identi(ty|fier)|account|^log)\]?$", re.I)
 _LOGIN_PATH = re.compile(r"(log|sign)[-_]?(in|on)(\.\w+)?/?$", re.IGNORECASE)
 _UNIQUE_ID_FIELD = re.compile("idempoten|request.?id|^(id|uuid)$", re.IGNORECASE)
 _CSRF_COOKIES = {"x-csrftoken": "csrftoken", "x-xsrf-token": "XSRF-TOKEN"}  # Django's; Angular's, Laravel's, Spring's
@@ -42,23 +43,9 @@ class ValueTemplater:
         for exchange in exchanges:
             self._source_by_dummy.update(dict.fromkeys(exchange.script_variables, exchange))
             # Register credentials up front, because an earlier request may send one under a harmless name.
-            for name, value in self._login_credentials(exchange):
-                variables.placeholder_for(name, value)
-
-    def _login_credentials(self, exchange: Exchange) -> Iterator[tuple[str, str]]:
-        """Yield ("password", value) for each password in a request, and ("user", value) for the sign-in's email
-        address.
-        """
-        for leaf in exchange.leaves:
-            if leaf.place != "path" and credentials.is_password(leaf.key, leaf.value):
-                yield "password", leaf.value
-            elif (
-                exchange is self._sign_in
-                and leaf.place != "path"
-                and "@" in leaf.value
-                and _USER_FIELD.search(leaf.key)
-            ):
-                yield "user", leaf.value
+            for leaf in exchange.leaves:
+                if leaf.place != "path" and credentials.is_password(leaf.key, leaf.value):
+                    variables.placeholder_for("password", leaf.value)
 
     def template_for(self, exchange: Exchange, leaf: Leaf, consumer: Exchange | None = None) -> str:
         """Return what an action should send for one recorded value: a placeholder, or else the escaped value.
@@ -86,13 +73,6 @@ class ValueTemplater:
             is_user = exchange is self._sign_in and _USER_FIELD.search(leaf.key) and "client" not in leaf.key.lower()
             name = "token" if leaf.place == "path" or leaf.key == "authorization" else leaf.key
             return self.variables.placeholder_for("user" if is_user else name, leaf.value)
-        if (
-            exchange.writes
-            and leaf.place == "path"
-            and looks_like_id(leaf.value)
-            and leaf.value not in self.variables.placeholder_by_value
-        ):
-            self.notes[consumer].append("its path names a record that the recording did not create")
         return self.replace_embedded_values(consumer, leaf.value, in_path=leaf.place == "path")
 
     def _record_placeholder(
@@ -104,10 +84,9 @@ class ValueTemplater:
                 continue
             if record.key_source and record.write is not exchange and record.is_identified_by(exchange, leaf):
                 return self._keep_from_response(consumer, *record.key_source, record.noun)
-            may_name_record = leaf.place != "path" or (
-                record.noun in exchange.nouns and leaf.value == exchange.segments[-1]
-            )
-            if leaf.value in record.id_substitutions and may_name_record and leaf.place != "header":
+            if leaf.place == "path" and (template := record.template_for_segment(exchange, leaf)):
+                return template
+            if leaf.place in ("query", "body") and leaf.value in record.id_substitutions:
                 return record.id_substitutions[leaf.value]
         return ""
 
@@ -122,10 +101,6 @@ class ValueTemplater:
         if self._modifies_row_by_index(exchange, leaf, source, selector):
             return ""
         if self._is_existing_row_used_in_write(leaf, source, selector):
-            if exchange.writes:
-                self.notes[consumer].append(
-                    "it writes to a record that the recording did not create: use a test record"
-                )
             selector = value_sources.select_row_by_name(source, leaf.value, selector)
             if not selector:
                 return ""
@@ -166,8 +141,10 @@ class ValueTemplater:
 
     def _is_secret_field(self, exchange: Exchange, leaf: Leaf) -> bool:
         """Return whether a field holds a credential, judging by its name and by the request that sends it."""
-        is_user = exchange is self._sign_in and _USER_FIELD.search(leaf.key)
-        if is_user or credentials.is_credential(leaf.key, leaf.value) or leaf.key == "key":
+        is_account_field = exchange is self._sign_in and leaf.value not in ("0", "1") and _USER_FIELD.search(leaf.key)
+        if is_account_field and _USER_NAME_FIELD.search(leaf.key) and credentials.is_plain_user_name(leaf.value):
+            return False
+        if is_account_field or credentials.is_credential(leaf.key, leaf.value) or leaf.key == "key":
             return True
         if credentials.may_be_credential(leaf.key, leaf.value, exchange.path, in_body=leaf.place == "body"):
             # A value that an earlier response offered in a list is not a secret.
