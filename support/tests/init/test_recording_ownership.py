@@ -46,7 +46,7 @@ def editor_recording():
     ]
 
 
-@pytest.mark.parametrize("export", [list, sanitized])
+@pytest.mark.parametrize("export", [list, sanitized, lambda entries: entries[1:]], ids=["full", "sanitized", "late"])
 def test_a_page_that_an_autosave_created_is_followed_to_its_deletion(tmp_path, export):
     draft = draft_from_har(tmp_path, export(editor_recording()))
     write = draft.actions[draft.journey["again"]]

@@ -96,7 +96,7 @@ def merge_autosaves(exchanges: Sequence[Exchange]) -> list[Exchange]:
         page = next((earlier for earlier in reversed(merged) if earlier.is_page), None)
         on_page = merged[merged.index(page) + 1 :] if page else merged
         saves = [earlier for earlier in on_page if _is_earlier_save(earlier, exchange)]
-        if saves and page and _is_form_of_new_record(page, saves[0]) and exchange.is_page:
+        if saves and _is_form_of_new_record(page or saves[0], saves[0]) and exchange.is_page:
             superseded = [earlier for earlier in on_page if earlier.path in (saves[0].path, exchange.path)]
             last_save = _as_first_save(exchange, saves[0])
         else:
@@ -117,7 +117,10 @@ def _is_earlier_save(earlier: Exchange, write: Exchange) -> bool:
 
 
 def _is_form_of_new_record(page: Exchange, save: Exchange) -> bool:
-    """Return whether an autosave sent the form of a page such as /pages/add to that form's own target."""
+    """Return whether an autosave sent the form of a page such as /pages/add to that form's own target.
+
+    If the page was opened before the recording began, the autosave stands in for it.
+    """
     if not save.form or page.verbs.isdisjoint(CREATE_VERBS):
         return False
     form = page.page.form_with(save.form)
