@@ -66,7 +66,7 @@ def extra_instances_are_stopped(context: BehaveContext, limit: Duration) -> None
     expect(
         load_peak.watch_for_flapping(context.world),
         load_peak.stays_at_min_replicas(),
-        "The number of instances did not stay at the minimum after the load spike",
+        "The number of pods did not stay at the minimum after the load spike",
     )
 
 

@@ -77,7 +77,8 @@ def machine_is_empty(context: BehaveContext, limit: Duration) -> None:
 def there_was_one_at_most(context: BehaveContext, role: str) -> None:
     """No two members have had this role at the same time since the failure."""
     role_holders = split_brain.collect_signs(context.world, role)
-    expect(role_holders, split_brain.show_no_split_brain(), f"There was more than one {role} at the same time")
+    headline = f"There was more than one {role.replace('leading', 'primary')} at the same time"
+    expect(role_holders, split_brain.show_no_split_brain(), headline)
 
 
 @then(
@@ -117,7 +118,7 @@ def keepsake_is_still_there(context: BehaveContext, kept: Callable[[World], Comp
 def no_instance_has_restarted(context: BehaveContext, part: str) -> None:
     """No pod that was ready before the fault has been removed, replaced or restarted."""
     pods = served.find_restarted_pods(incident_of(context.world), part)
-    expect(pods, served.were_not_restarted(), f"An instance of the {part} did not keep running")
+    expect(pods, served.were_not_restarted(), f"A pod of the {part} did not keep running")
 
 
 @then(
@@ -139,7 +140,7 @@ def no_instance_was_taken_out(context: BehaveContext) -> None:
     expect(
         removals,
         served.stayed_in_service(),
-        "Instances were taken out of service although they could still serve customers",
+        "Pods were taken out of service although they could still serve customers",
     )
 
 

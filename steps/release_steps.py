@@ -58,7 +58,7 @@ def instance_is_out_of_service(context: BehaveContext, limit: Duration) -> None:
 def others_served(context: BehaveContext) -> None:
     """The pods that did not hang served all of their requests."""
     attempts = hung_pod.evaluate_other_pods(context.world)
-    expect(attempts, hung_pod.all_served(), "Requests also failed on the instances that did not hang")
+    expect(attempts, hung_pod.all_served(), "Requests also failed on the pods that did not hang")
 
 
 @then("the second pod keeps running until the first one is replaced", formerly="it may stop only one of each")

@@ -1,4 +1,4 @@
-"""Checks "is complete again": that the system, a website, a store or a workload has all its replicas back."""
+"""Checks "is healthy again": that the system, a website, a store or a workload has all its replicas back."""
 
 from __future__ import annotations
 
@@ -66,10 +66,10 @@ def _assert_store_recovered(world: World, store: BaseStore, limit: float) -> Non
         recovery_tracker.wait_if_overdue(partial(store.await_rejoin, world), limit)
     store.require_all_rejoined(world, limit)
     if system.subject:
-        reason = f"{the(store.name, 'The')} is not complete again within {limit:g} s"
+        reason = f"{the(store.name, 'The')} is not healthy again within {limit:g} s"
         world.eventually(lambda _: [system.parts.state(store.name)], have_all_pods_ready(), deadline.left(), reason)
     if elapsed > limit:
-        statement = f"{the(store.name, 'The')} was complete again within {limit:g} s"
+        statement = f"{the(store.name, 'The')} was healthy again within {limit:g} s"
         attach_inference(statement, f"its state at the first check, {elapsed:.0f} s after the fault")
 
 

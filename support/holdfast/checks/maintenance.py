@@ -191,7 +191,7 @@ def assert_node_drained(world: World, limit: float) -> None:
     """
     drain = world.things.get(Drain)
     fault = drain.fault
-    reason = f"The machine could not be emptied for maintenance within {limit:g} s"
+    reason = f"The node could not be drained for maintenance within {limit:g} s"
     max_limit = MAX_CORDON_S - _REFUSED_EVICTION_WAIT_S
     if limit > max_limit:
         raise Unknown(f"holdfast abandons a drain after {max_limit:g} s: use a limit of at most that")

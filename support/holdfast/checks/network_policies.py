@@ -37,7 +37,7 @@ _BLOCKED_AFTER_S = 5.0  # an open connection responds at once
 _MAX_PARALLEL_CALLERS = 6  # each caller starts a shell in its container
 _HEALTH_TIMEOUT_S = 5.0  # for the observer's check that a protected target is up
 # The display names of the targets that are not entries of the profile.
-SUPERVISOR, DNS_SERVICE, KUBERNETES_API = "database supervisor", "name service", "Kubernetes API"
+SUPERVISOR, DNS_SERVICE, KUBERNETES_API = "database supervisor", "DNS", "Kubernetes API"
 
 
 @dataclass(frozen=True, slots=True)

@@ -156,7 +156,7 @@ def _stop_writers(incident: Incident, store: BaseStore) -> None:
 
 def _read_leader(incident: Incident, store: BaseStore) -> ReadBack:
     """Read the test writes back from the primary only."""
-    leader = ReadPlace("the leader", lambda: read_member(store, store.leading_pod(), incident.traffic))
+    leader = ReadPlace("the primary", lambda: read_member(store, store.leading_pod(), incident.traffic))
     return _read_and_compare(incident, [leader])
 
 

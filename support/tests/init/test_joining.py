@@ -43,7 +43,7 @@ def test_the_journey_goes_below_the_discovered_website(sites):
     journey, actions = whole["web"]["till"].pop("journey"), whole["web"]["till"].pop("actions")
     assert (whole, journey["first"] in actions) == (yaml.safe_load(discovered), True)
     assert load_profile("holdfast.yaml").web["till"].journey
-    assert "When the leading database crashes\n" in Path("features/journey.feature").read_text()
+    assert "When the primary database crashes\n" in Path("features/journey.feature").read_text()
     assert ("holdfast test features/journey.feature" in told, "comes from the recording" in told) == (True, False)
     assert not Path("holdfast.har.yaml").exists()
 

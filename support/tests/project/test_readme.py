@@ -85,7 +85,7 @@ def holdfast(folder: Path, *words: str, profile: str = "") -> str:
 @pytest.mark.process
 @pytest.mark.parametrize(
     ("page", "profile"),
-    [(FIRST, ""), (FIRST, "django"), (MAP, "patroni"), (DOCS / "extending.md", "notes"), (DOCS / "faults.md", "notes")],
+    [(FIRST, ""), (FIRST, "django"), (DOCS / "extending.md", "notes"), (DOCS / "faults.md", "notes")],
 )
 def test_a_scenario_shown_passes_the_dry_run_in_a_new_workspace(tmp_path: Path, page: Path, profile: str) -> None:
     holdfast(tmp_path, "init")

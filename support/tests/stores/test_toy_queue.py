@@ -91,7 +91,7 @@ def test_a_fix_names_the_promise_of_databases_only_for_a_database(toy, noun, pro
     assert fix.partition("To prove it: ")[2] == proof
 
 
-@pytest.mark.parametrize(("has_leader", "title"), [(False, "writes"), (True, "writes to the leader")])
+@pytest.mark.parametrize(("has_leader", "title"), [(False, "writes"), (True, "writes to the primary")])
 def test_results_mention_a_leader_only_if_the_store_has_one(toy, has_leader, title):
     writers = Writers(None, "ledger", DIRECT, members=unopened(toy, has_leader=has_leader))
     assert writers.all_titles[DIRECT] == title

@@ -28,16 +28,12 @@ def _make_check(matcher: ComplaintMatcher[in_use.RunningConfiguration], reason: 
 
 def _assert_new_version(world: World) -> None:
     matcher = rollout.all_report_version(world.things.get(rollout.Release).version)
-    expect(rollout.read_pod_versions(world), matcher, "Not every instance runs the new version")
+    expect(rollout.read_pod_versions(world), matcher, "Not every pod runs the new version")
 
 
 _CHECKS: Mapping[str, Callable[[World], None]] = {
-    "the current passwords": _make_check(
-        in_use.use_current_secrets(), "An instance does not use the current passwords"
-    ),
-    "the current settings": _make_check(
-        in_use.use_current_config_maps(), "An instance does not use the current settings"
-    ),
+    "the current passwords": _make_check(in_use.use_current_secrets(), "A pod does not use the current passwords"),
+    "the current settings": _make_check(in_use.use_current_config_maps(), "A pod does not use the current settings"),
     "the installed version": _make_check(
         in_use.report_configured_version(), "The running version is not the installed one"
     ),

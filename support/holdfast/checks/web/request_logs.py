@@ -197,7 +197,7 @@ def assert_requests_logged(world: World) -> None:
 def assert_every_pod_served(world: World) -> None:
     """Raise Broken unless every ready pod behind the Ingress served one of the requests."""
     requests, workloads = world.things.get(CustomerRequests), _website_workloads(world)
-    served, reason = every_pod_served(), "An instance received none of the customers' requests"
+    served, reason = every_pod_served(), "A pod received none of the customers' requests"
     world.eventually(lambda _: read_request_logs(world.installation, requests, workloads), served, LOG_DELAY_S, reason)
 
 

@@ -100,7 +100,7 @@ def assert_out_of_service(world: World, limit: float) -> None:
         "the pod removed from the Service's endpoints",
         lambda is_endpoint: [problem, *hung.probe_weaknesses] if is_endpoint else [],
     )
-    reason = f"An instance that hangs was not taken out of service within {limit:g} s"
+    reason = f"A pod that hangs was not taken out of service within {limit:g} s"
     remaining_s = max(0.0, limit - (SYSTEM_CLOCK.now() - hung.in_effect))
     world.eventually(poll, removed, remaining_s, reason, pause=fixed_interval(_POLL_INTERVAL_S))
     _assert_removal_time(hung, limit, reason)
@@ -162,7 +162,7 @@ def _assert_removal_time(hung: HungPod, limit: float, reason: str) -> None:
     if lower > limit:
         raise Broken(f"{reason} (at least {lower:.1f} s).")
     if upper > limit:
-        took = f"An instance that hangs was out of service after {max(0.0, lower):.1f} to {upper:.1f} s"
+        took = f"A pod that hangs was out of service after {max(0.0, lower):.1f} to {upper:.1f} s"
         raise Unknown(f"{took}, too close to the promised {limit:g} s to tell. Run it again.")
 
 
@@ -187,7 +187,7 @@ def assert_back_in_service(world: World, limit: float) -> None:
 
     matcher: ComplaintMatcher[Pod | None] = without_complaints("the pod back after one restart", complaints)
     remaining_s = max(0.0, limit - (SYSTEM_CLOCK.now() - hung.before))
-    world.eventually(poll, matcher, remaining_s, f"An instance that hung was not back within {limit:g} s")
+    world.eventually(poll, matcher, remaining_s, f"A pod that hung was not back within {limit:g} s")
     rows = [("promised", f"{limit:g} s"), ("after", f"{SYSTEM_CLOCK.now() - hung.before:.1f} s")]
     attach_table("Back in service", ["figure", "value"], rows)
     injector(world).end(hung.injection)

@@ -84,7 +84,8 @@ def _measurement_samples(checks: Iterable[Json]) -> Iterator[_Sample]:
             yield "restore_upper_bound_seconds", restore_labels, upper_s
             yield "restore_limit_seconds", restore_labels, bounds["limit_s"]
         for outage in check["outages"]:
-            labels = unique_labels(**scenario_labels, fault=_as_released(outage, "fault"), way_in=outage["way_in"])
+            way_in = outage["way_in"].replace("writes to the primary", "writes to the leader")  # as it was released
+            labels = unique_labels(**scenario_labels, fault=_as_released(outage, "fault"), way_in=way_in)
             yield "outage_lower_bound_seconds", labels, outage["lower_s"]
             yield "outage_upper_bound_seconds", labels, "+Inf" if outage["upper_s"] is None else outage["upper_s"]
             yield "outage_limit_seconds", labels, outage["limit_s"]

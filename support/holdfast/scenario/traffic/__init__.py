@@ -43,7 +43,7 @@ OUTSIDE = "outside"  # requests a website's page from the machine that runs hold
 THROUGH = "through"  # the prefix of the probes through each ingress node
 
 # Chart titles of holdfast's own probes. A system gives its titles in its specification.
-_TITLES = {DIRECT: "writes to the leader", MINORITY: "writes on its node", CACHE: "copied cache writes"}
+_TITLES = {DIRECT: "writes to the primary", MINORITY: "writes on its node", CACHE: "copied cache writes"}
 
 
 @dataclass

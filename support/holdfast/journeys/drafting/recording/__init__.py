@@ -105,11 +105,11 @@ def _sample_feature(drafts: RecordingDrafts) -> list[str]:
         lines.append(f"    Given a customer {first}")
     lines += [
         f"    Given again and again the customer {repeated}",
-        "    When the leading database crashes",
+        "    When the primary database crashes",
         "    Then customers are served again within 60 seconds",
     ]
     if drafts.journey_writes:
-        lines.append("    And everything that was confirmed to them is there exactly once")
+        lines.append("    And everything that was confirmed to customers is stored exactly once")
     return lines
 
 

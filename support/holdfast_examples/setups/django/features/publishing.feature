@@ -34,7 +34,7 @@ Feature: Publishing pages
     @disruptive
     Scenario: Editors go on publishing when the database is lost
       Given again and again the editor publishes the page "News"
-      When the leading database is killed without warning
+      When the primary database is killed without warning
       Then customers are served again within 30 seconds
-      And another database leads
-      And everything that was confirmed to them is there exactly once
+      And a new primary database is elected
+      And everything that was confirmed to customers is stored exactly once
