@@ -17,7 +17,7 @@ from behave.model import Step
 from behave.parser import parse_feature
 
 from holdfast.base.errors import ExitCode
-from holdfast.base.feature_files import read
+from holdfast.base.feature_files import features_of, read
 from holdfast.base.paths import project_dir, shipped_dir
 from holdfast.profiles import Profile
 from holdfast.profiles.overrides import ChangedLimit
@@ -32,6 +32,7 @@ from holdfast.runner.wording.notation import PHRASE_NAME
 from holdfast.runner.wording.table import read_table
 from support.tests import forked
 
+LOAD_PROFILES = vocabulary.load_valid_profiles  # which `steps_for` replaces
 DATABASE = {
     "statefulset": "db",
     "service": "db",
@@ -257,6 +258,17 @@ def test_the_steps_in_the_guide_are_understood() -> None:
         lines += [f"{keyword} {text}" for text in re.findall(r"(?m)^\| `(.*?)`", section)]
     assert len(lines) > 15
     assert [line for line in lines if len(meanings(line)) != 1] == []
+
+
+def test_a_shipped_step_means_the_same_when_a_team_copies_it(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(vocabulary, "load_valid_profiles", LOAD_PROFILES)
+    shipped = set()
+    for _, feature in features_of(shipped_dir() / "features"):
+        for scenario in feature.walk_scenarios():
+            shipped.update(scenario.all_steps)
+    with vocabulary.all_steps_loaded():
+        for original in shipped:
+            assert meanings(f"{original.step_type} {original.name}") == [meaning_of(original)]
 
 
 def test_the_table_has_balanced_brackets_and_only_known_phrases() -> None:

@@ -187,13 +187,15 @@ phrases:
     every replica of the <store>: |
       <all> [<store>] (<replica> | <replicas>)
       <all> (<replica> | <replicas>) of <the> <store>
+    a pod of the <store>: <a> <pod> of <the> <store>
+    every pod of the <store>: <all> (<pod> | <pods>) of <the> <store>
     one <server>: |
       <a> <server> [<pod> | server | member]
-      <a> (<pod> | server | member) of <the> <server>
+      <a> server/member of <the> <server>
       <one of> <server> (<pods> | servers | members)
     every <server>: |
       <all> <server> [<pod> | <pods> | server~ | member~]
-      <all> (<pod> | <pods> | server~ | member~) of <the> <server>
+      <all> server~/member~ of <the> <server>
       the whole/entire <server>
     the <store>: <the> <store> [<pod> | server]
 

@@ -34,10 +34,11 @@ def rewordings(text: str, names: Collection[str] = ()) -> Iterable[list[str]]:
 
 def _possible_replacements(text: str, names: Collection[str]) -> list[tuple[int, int, str]]:
     """Return the start, the end and the meaning of each synonym in a text."""
-    masked = _quotes_or(names).sub(lambda match: "_" * len(match[0]), text)
     replacements: list[tuple[int, int, str]] = []
     for synonym, meaning in _synonyms():
-        if synonym in masked:
+        if synonym in text:
+            at_risk = [name for name in names if name == synonym or name not in synonym or name not in meaning]
+            masked = _quotes_or(at_risk).sub(lambda match: "_" * len(match[0]), text)
             replacements.extend((*match.span(), meaning) for match in _quotes_or([synonym]).finditer(masked))
     return replacements
 
