@@ -7,7 +7,7 @@ import sys
 from collections.abc import Callable, Mapping
 from typing import Any, ClassVar, get_args
 
-from pydantic import BaseModel, ConfigDict, ValidationInfo, create_model, field_validator
+from pydantic import BaseModel, ConfigDict, GetJsonSchemaHandler, ValidationInfo, create_model, field_validator
 from pydantic_core import core_schema
 
 
@@ -77,6 +77,12 @@ class LazySection:
     @classmethod
     def __get_pydantic_core_schema__(cls, *_: object) -> core_schema.CoreSchema:
         return core_schema.no_info_plain_validator_function(lambda value: cls.section().model_validate(value))
+
+    @classmethod
+    def __get_pydantic_json_schema__(cls, _: object, describe: GetJsonSchemaHandler) -> dict[str, Any]:
+        section = cls.section()
+        section.model_rebuild()
+        return describe(section.__pydantic_core_schema__)
 
 
 def section_of(annotation: Any) -> type[BaseModel] | None:
