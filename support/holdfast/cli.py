@@ -3,9 +3,9 @@
 from __future__ import annotations
 
 import argparse
+import contextlib
 import errno
 import os
-import subprocess
 import sys
 from collections.abc import Callable, Sequence
 from functools import partial
@@ -13,7 +13,7 @@ from pathlib import Path
 
 from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.loading import gc_paused
-from holdfast.base.paths import feature_dirs, shipped_dir, workspace_dir
+from holdfast.base.paths import workspace_dir
 from holdfast.base.progress import ProgressReporter
 from holdfast.clusters import lab
 from holdfast.commands import cluster_commands
@@ -128,13 +128,19 @@ def _discover(options: argparse.Namespace) -> int:
 def _init(options: argparse.Namespace) -> int:
     """Run `holdfast init`, which creates a workspace in the current folder."""
     from holdfast.base.paths import PROFILE_FILE
-    from holdfast.commands.init import init
+    from holdfast.commands.init import editors, init
+
+    if options.editors:
+        with contextlib.chdir(workspace_dir()):
+            for line in editors.set_up_editors():
+                print(line)
+        return ExitCode.OK
 
     # A recorded journey changes which advice is safe, so the findings wait until it is in the profile.
     first_summary: list[str] = []
     echo = first_summary.append if options.har or options.curl else print
     discover_profile = partial(_discover_profile, options.namespace, echo) if options.namespace else None
-    lines = list(init(discover_profile, options.openapi, har=options.har, curl=options.curl))
+    lines = list(init(discover_profile, options.openapi, har=options.har, curl=options.curl, with_editors=True))
     if first_summary:
         updated_summary: list[str] = []
         _discover_profile(options.namespace, updated_summary.append, PROFILE_FILE)
@@ -155,24 +161,11 @@ def _profile(options: argparse.Namespace) -> int:
 
 
 def _steps(options: argparse.Namespace) -> int:
-    """Run `holdfast steps`, which lists the available steps by means of a behave dry run."""
-    from holdfast.profiles import profile_names
-    from holdfast.profiles.systems import SYSTEMS
-    from holdfast.runner import workspace
+    """Run `holdfast steps`, which lists the available steps."""
+    from holdfast.commands.step_listing import print_catalogue, print_overview
 
-    formatter = "holdfast.commands.step_catalogue:StepCatalogue"
-    arguments = ["--dry-run", "--format", formatter, "--no-summary", "--no-snippets", "--no-source", workspace.RUNNER]
-    # List only the steps that fit the profile, unless an example system is requested by name.
-    search_text = " ".join(options.about) or (options.profile if getattr(options, "profile", None) in SYSTEMS else "")
-    if workspace_dir() == shipped_dir() or search_text in SYSTEMS:
-        arguments += [*map(str, feature_dirs()), "-D", "everything"]
-    arguments += ["-D", f"about={search_text}"]
-    command, variables = [sys.executable, "-m", "behave", *arguments], {"HOLDFAST_PROFILE": ",".join(profile_names())}
-    result = subprocess.run(
-        command, cwd=workspace_dir(), env=os.environ | variables, stdout=subprocess.PIPE, text=True, check=False
-    )
-    sys.stdout.write(result.stdout)
-    return result.returncode
+    search_text = " ".join(options.about)
+    return print_catalogue(search_text) if options.full else print_overview(search_text)
 
 
 def _upgrade(options: argparse.Namespace) -> int:
@@ -246,6 +239,9 @@ def _parser() -> argparse.ArgumentParser:
     source.add_argument("--har", metavar="FILE", help="draft actions and a journey from this browser recording")
     source.add_argument(
         "--curl", metavar="FILE", help="draft actions and a journey from the curl commands in this file"
+    )
+    source.add_argument(
+        "--editors", action="store_true", help="only write or update the files in .vscode/ that complete steps and keys"
     )
     command(
         "status",
@@ -331,8 +327,9 @@ def _parser() -> argparse.ArgumentParser:
         help="do not install the observer or test logins; still makes server-side dry runs and inspects pods with exec",
     )
     profile.add_argument("--full", action="store_true", help="list every fault and pod, without shortening long lists")
-    steps = command("steps", "list the steps, each with an example and the values of its parameters", _steps)
+    steps = command("steps", "show an example of each step that fits the profile", _steps)
     steps.add_argument("about", nargs="*", help="filter by these words, such as `database` or the name of a system")
+    steps.add_argument("--full", action="store_true", help="show each pattern, its function and its parameters")
     upgrade = command(
         "upgrade", "update profiles, features and imports written for an earlier release; keeps backups", _upgrade
     )

@@ -1,4 +1,4 @@
-"""`holdfast steps`: lists each step with its docstring, function and an example, then the values of its parameters."""
+"""`holdfast steps --full`: lists each step with its docstring, function and an example, then its parameters."""
 
 from __future__ import annotations
 

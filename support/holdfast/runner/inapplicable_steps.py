@@ -70,9 +70,9 @@ def find_inapplicable_steps(scenarios: Sequence[Any], step_registry: StepRegistr
     return [*undeclared_fault_errors(step_registry), *errors]
 
 
-def applicability_in(file: str) -> Callable[[Reading], bool]:
+def applicability_in(file: str, profiles: Sequence[str] = ()) -> Callable[[Reading], bool]:
     """Return a function that tells whether a step would apply to every target of a feature file."""
-    targets = _find_targets(vocabulary.load_valid_profiles(profile_names()), file)
+    targets = _find_targets(vocabulary.load_valid_profiles(profiles or profile_names()), file)
     checker = _StepChecker(vocabulary.registered_scope())
     return lambda reading: (
         not any(

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterator, Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from typing import Any
 
 from holdfast.base.paths import workspace_dir
@@ -40,14 +40,16 @@ class ExampleStep:
     step_type: str
     text: str
     meaning: str
+    values: Mapping[str, str] = field(default_factory=dict, compare=False)  # of the parameters, spelled as in `text`
 
 
-def example_steps(file: str = "") -> list[ExampleStep]:
+def example_steps(file: str = "", profiles: Sequence[str] = ()) -> list[ExampleStep]:
     """Return the examples that fit the profiles for which a feature file runs, by default a team's own file.
 
     A definition has one for each word of its parameters. It has none if a parameter takes free text.
+    `profiles` names other profiles than the selected ones.
     """
-    applies = applicability_in(file or str(workspace_dir() / "features" / "new.feature"))
+    applies = applicability_in(file or str(workspace_dir() / "features" / "new.feature"), profiles)
     return [example for example in unchecked_examples() if applies(Reading(example.definition, example.meaning))]
 
 
@@ -71,9 +73,8 @@ def unchecked_examples() -> Iterator[ExampleStep]:
                 if is_shipped and not owners and not _is_useful(meaning, values, profiles):
                     continue
                 spelled = {name: preferred_spelling(value, names) for name, value in values.items()}
-                yield ExampleStep(
-                    definition, step_type, template.format_map(spelled if is_shipped else values), meaning
-                )
+                shown = spelled if is_shipped else values
+                yield ExampleStep(definition, step_type, template.format_map(shown), meaning, shown)
 
 
 def with_sample_values(pattern: str) -> str:

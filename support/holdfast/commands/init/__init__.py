@@ -10,7 +10,7 @@ import yaml
 
 from holdfast.base.errors import Refusal
 from holdfast.base.paths import PROFILE_FILE
-from holdfast.commands.init import behave_project
+from holdfast.commands.init import behave_project, editors
 from holdfast.journeys.drafting.merging import merge_into_profile
 from holdfast.journeys.drafting.openapi import from_openapi
 from holdfast.journeys.drafting.recording import from_curl, from_har
@@ -28,12 +28,13 @@ def init(
     *,
     har: str | None = None,
     curl: str | None = None,
+    with_editors: bool = False,
 ) -> Iterator[str]:
     """Create the missing workspace files, and yield the lines to print.
 
     `discover_profile` returns a profile that is generated from the cluster. Actions drafted from the file `openapi`,
     `har` or `curl` become the profile, or are written to a separate file if there already is one. A draft from `har` or
-    `curl` is merged into a discovered profile where possible.
+    `curl` is merged into a discovered profile where possible. `with_editors` adds the files in .vscode/.
     """
     settings = behave_project.behave_settings()
     project = behave_project.configured_project(settings)
@@ -92,6 +93,11 @@ def init(
             yield f"created {name}"
         except FileExistsError:
             yield f"kept    {name}"
+    if with_editors:
+        try:
+            yield from editors.set_up_editors()
+        except Refusal as refusal:  # the workspace works without them
+            yield f"warning: {refusal.sentence} {refusal.remedy}"
     yield from messages
     if may_write_profile:
         yield from _missing_clients(files[PROFILE_FILE])

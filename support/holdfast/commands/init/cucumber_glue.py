@@ -1,0 +1,65 @@
+"""Lists the profile's steps in a form that the Cucumber language server can read.
+
+That server looks for Cucumber Expressions in the source files of the workspace. It cannot see an installed package, and
+does not understand behave's `{name:Type}`. The list is JavaScript, because in Python it would take every text with a
+dot or a backslash for a regular expression.
+"""
+
+from __future__ import annotations
+
+import json
+import re
+from collections.abc import Iterator
+
+from holdfast.base.feature_files import features_that_may_run
+from holdfast.base.paths import is_user_feature
+from holdfast.commands.step_listing import TYPICAL_PROFILE
+from holdfast.profiles import load_profile, profile_names
+from holdfast.runner import vocabulary
+from holdfast.runner.own_steps import registry
+from holdfast.runner.step_examples import example_steps
+
+_HEADER = """// Nothing runs this file. The Cucumber extension reads it to complete steps.
+/* eslint-disable */
+"""
+_TOKEN = re.compile(
+    r'(?P<string>"[^"]*")'
+    r"|(?P<duration>(?<!\S)\d+(?:\.\d+)? (?:millisecond|second|minute|hour)s?\b)"
+    r"|(?P<float>(?<!\S)\d+(?:\.\d+)?(?![^\s%]))"
+    r"|[\\/({]"
+)
+_DURATION_TYPE = 'defineParameterType({name: "duration", regexp: /[0-9.]+ ?[a-z]+|an? [a-z]+/})'
+
+
+def render_glue() -> str:
+    """Return a definition for each step that fits the profile. Raises Refusal if the profile is invalid."""
+    profiles = profile_names() or [TYPICAL_PROFILE]
+    for name in profiles:
+        load_profile(name)
+    with vocabulary.temporary_scope(vocabulary.scope_of([], profiles)):
+        steps = [(example.step_type, example.text) for example in example_steps(profiles=profiles)]
+        steps.extend(_accepted_steps_in_features())
+    # The server ignores keywords, and would offer a step once for each.
+    keywords = {to_cucumber_expression(text): step_type.title() for step_type, text in steps}
+    lines = [f"{keyword}({json.dumps(text, ensure_ascii=False)}, () => {{}})" for text, keyword in keywords.items()]
+    return "\n".join([_HEADER, _DURATION_TYPE, *sorted(lines), ""])
+
+
+def _accepted_steps_in_features() -> Iterator[tuple[str, str]]:
+    """Yield the type and text of holdfast's steps as the team has worded them, so that the editor knows these too."""
+    for file, feature in features_that_may_run():
+        if not is_user_feature(file):
+            continue
+        for scenario in feature.walk_scenarios():
+            for step in scenario.all_steps:
+                if registry.find_step_definition(step):
+                    yield step.step_type, step.name
+
+
+def to_cucumber_expression(text: str) -> str:
+    """Turn a step into an expression that also matches it with other numbers, durations and quoted texts."""
+
+    def replace(token: re.Match[str]) -> str:
+        return f"{{{token.lastgroup}}}" if token.lastgroup else "\\" + token[0]
+
+    return _TOKEN.sub(replace, text)

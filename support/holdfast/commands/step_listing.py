@@ -1,0 +1,53 @@
+"""Runs `holdfast steps` as a dry run of behave, so that the team's own steps are loaded as in a real run."""
+
+from __future__ import annotations
+
+import os
+import subprocess
+import sys
+from pathlib import Path
+
+from holdfast.base.paths import feature_dirs, shipped_dir, workspace_dir
+from holdfast.profiles import known_profiles, profile_names
+from holdfast.profiles.systems import SYSTEMS
+from holdfast.runner import workspace
+
+TYPICAL_PROFILE = str(Path(__file__).with_name("typical_profile.yaml"))
+
+
+def print_overview(search_text: str) -> int:
+    """Print the steps that fit the profile, or the example system named by `search_text`. Return the exit code."""
+    profiles = profile_names()
+    if search_text in known_profiles():
+        profiles, search_text = [search_text], ""
+    elif not profiles:
+        profiles = [TYPICAL_PROFILE]
+        sys.stdout.write("There is no profile here, so these steps are for a website with PostgreSQL and Redis.\n")
+        sys.stdout.write(f"For an example system, add its name: {', '.join(known_profiles())}.\n\n")
+    return _dry_run("holdfast.commands.step_overview:StepOverview", ["-D", f"about={search_text}"], profiles)
+
+
+def print_catalogue(search_text: str) -> int:
+    """Print the matching step definitions with their patterns, functions and words. Return the exit code."""
+    profiles = profile_names()
+    if not search_text and len(profiles) == 1 and profiles[0] in SYSTEMS:
+        search_text = profiles[0]
+    arguments = ["-D", f"about={search_text}"]
+    if workspace_dir() == shipped_dir() or search_text in SYSTEMS:
+        arguments += [*map(str, feature_dirs()), "-D", "everything"]
+    return _dry_run("holdfast.commands.step_catalogue:StepCatalogue", arguments, profiles)
+
+
+def _dry_run(formatter: str, arguments: list[str], profiles: list[str]) -> int:
+    """Run behave with this formatter and these profiles, print its output, and return its exit code."""
+    options = ["--dry-run", "--format", formatter, "--no-summary", "--no-snippets", "--no-source", workspace.RUNNER]
+    result = subprocess.run(
+        [sys.executable, "-m", "behave", *options, *arguments],
+        cwd=workspace_dir(),
+        env=os.environ | {"HOLDFAST_PROFILE": ",".join(profiles)},
+        stdout=subprocess.PIPE,
+        text=True,
+        check=False,
+    )
+    sys.stdout.write(result.stdout)
+    return result.returncode

@@ -1,0 +1,142 @@
+"""`holdfast steps`: shows, by topic, one example of each step that fits the profile.
+
+`step_catalogue.py` has the long form, with patterns and functions.
+"""
+
+from __future__ import annotations
+
+import inspect
+import textwrap
+from collections.abc import Iterator, Sequence
+from pathlib import Path
+from typing import Any
+
+from holdfast.commands.step_catalogue import StepCatalogue
+from holdfast.runner import vocabulary
+from holdfast.runner.grammar import current_pattern_of
+from holdfast.runner.step_examples import ExampleStep, example_steps, with_sample_values
+from holdfast.runner.wording.words import rewordings
+
+_OWN_TOPIC = "Your own steps"
+# Each topic with its files in steps/, in the order in which a scenario needs them.
+_TOPICS = {
+    "Journeys: the actions in your profile": ("journey",),
+    "Traffic": ("traffic", "session"),
+    "Faults": ("failure", "provider"),
+    "Downtime, recovery and data loss": ("outcome", "recovery"),
+    "Deployments and maintenance": ("release",),
+    "Background jobs and queues": ("job", "queue"),
+    "PostgreSQL": ("postgres",),
+    "Redis": ("redis",),
+    "Health": ("lookup", "platform"),
+    "Ingress and network": ("entrance",),
+    "Capacity and configuration": ("capacity", "configuration"),
+}
+_STEP_TYPES = ("given", "when", "then", "step")
+_MAX_EXAMPLES = 12  # of one step, in the result of a search
+_WIDTH = 100
+_HINT = """Many other wordings work too. `holdfast test --dry-run` checks yours, and suggests a step if it has none.
+`holdfast steps WORD` explains the matching steps, with more examples. `--full` shows patterns and functions."""
+
+
+class StepOverview(StepCatalogue):
+    """A formatter for `behave --dry-run`. With `-D about=WORDS`, it explains the steps that mention these words."""
+
+    name = "steps.overview"
+    description = "Shows one example of each step that fits the profile."
+
+    def report(self) -> None:
+        """Write the topics with their steps."""
+        search_text = str(self.config.userdata.get("about", "")).lower()
+        topics: dict[str, list[str]] = {title: [] for title in (_OWN_TOPIC, *_TOPICS)}
+        examples = example_steps()
+        for definition, its_examples in self._by_definition(examples):
+            lines = _explain_matches(its_examples, search_text) if search_text else [_as_line(its_examples[0])]
+            topics.setdefault(_topic_of(definition), []).extend(lines)
+        if not search_text:
+            topics["Faults"].extend(_describe_targets(examples))
+
+        if not any(topics.values()):
+            self.stream.write(f'No step for this profile matches "{search_text}". `holdfast steps` lists them all.\n')
+            return
+        for title, lines in topics.items():
+            if lines:
+                self.stream.write("\n".join([title, *lines, "", ""]))
+        self.stream.write(_HINT + "\n")
+
+    def _by_definition(self, examples: Sequence[ExampleStep]) -> Iterator[tuple[Any, list[ExampleStep]]]:
+        """Yield each definition that has examples, with them. Each action of the profile counts as a step."""
+        for step_type in _STEP_TYPES:
+            for definition in self.step_registry.steps[step_type]:
+                its_examples = [example for example in examples if example.definition is definition]
+                if vocabulary.owners_of(definition.location.filename) != [] and not current_pattern_of(definition):
+                    its_examples = [*self._written_examples(definition), *its_examples]
+                if step_type == "when" and ":SiteAction}" in definition.pattern:
+                    yield from ((definition, [example]) for example in its_examples)
+                elif its_examples:
+                    yield definition, its_examples
+
+    def _written_examples(self, definition: Any) -> list[ExampleStep]:
+        """Return the uses of a team's or system's step in the features. A team's unused step shows its pattern."""
+        uses = [(step.step_type, step.name) for step in self.step_usage_database.get(definition, [])]
+        if not uses and _topic_of(definition) == _OWN_TOPIC:
+            uses = [(definition.step_type, with_sample_values(definition.pattern))]
+        return [ExampleStep(definition, step_type, text, text) for step_type, text in uses]
+
+
+def _topic_of(definition: Any) -> str:
+    """Return the heading under which a step definition is listed."""
+    file = definition.location.filename
+    systems = vocabulary.owners_of(file)
+    if systems is None:
+        return _OWN_TOPIC
+    if systems:
+        return f"Steps of {' and '.join(systems)}"
+    area = Path(file).stem.removesuffix("_steps")
+    return next((title for title, areas in _TOPICS.items() if area in areas), "Other steps")
+
+
+def _as_line(example: ExampleStep) -> str:
+    keyword = "*" if example.step_type == "step" else example.step_type.title()
+    return f"    {keyword} {example.text}"
+
+
+def _explain_matches(examples: Sequence[ExampleStep], search_text: str) -> list[str]:
+    """Return a step's explanation and those of its examples that match a search, or nothing if none does."""
+    definition = examples[0].definition
+    explanation = (inspect.getdoc(definition.func) or "").partition("\n")[0]
+    matching = [example for example in examples if _mentions(f"{example.text} {example.meaning}", search_text)]
+    if not matching and _mentions(f"{_topic_of(definition)} {explanation}", search_text):
+        matching = list(examples)
+    lines = list(dict.fromkeys(map(_as_line, matching)))
+    if len(lines) > _MAX_EXAMPLES:
+        lines[_MAX_EXAMPLES:] = [f"    # ... and {len(lines) - _MAX_EXAMPLES} more. Add a word to narrow the search."]
+    return [f"    # {explanation}", *lines] if lines and explanation else lines
+
+
+def _mentions(text: str, search_text: str) -> bool:
+    """Return whether a text has every word of a search, or a synonym of it."""
+    for word in search_text.split():
+        synonyms = next(iter(rewordings(word)))
+        if not any(spelling in text.lower() for spelling in (word, *synonyms)):
+            return False
+    return True
+
+
+def _describe_targets(examples: Sequence[ExampleStep]) -> Iterator[str]:
+    """Yield lines that say which faults each target supports. Targets with the same faults are listed together."""
+    faults_by_target: dict[str, list[str]] = {}
+    for example in examples:
+        pattern = example.definition.pattern
+        if pattern.endswith((":Loss}", ":Trouble} for {span:Duration}")) and "victim" in example.values:
+            target = example.values["victim"]
+            faults_by_target.setdefault(target, []).append(example.text.removeprefix(f"{target} "))
+    targets_by_faults: dict[str, list[str]] = {}
+    for target, faults in faults_by_target.items():
+        targets_by_faults.setdefault(" | ".join(sorted(set(faults))), []).append(target)
+
+    if targets_by_faults:
+        yield "\n  Combine a target with one of the faults below it. Tag the scenario @disruptive."
+    for fault_list, targets in targets_by_faults.items():
+        yield textwrap.fill(" | ".join(targets), _WIDTH, initial_indent=" " * 4, subsequent_indent=" " * 4)
+        yield textwrap.fill(fault_list, _WIDTH, initial_indent=" " * 8 + "... ", subsequent_indent=" " * 12)
