@@ -6,13 +6,13 @@
 from __future__ import annotations
 
 import inspect
-import textwrap
 from collections.abc import Iterator, Sequence
 from pathlib import Path
 from typing import Any
 
 from holdfast.commands.step_catalogue import StepCatalogue
 from holdfast.runner import vocabulary
+from holdfast.runner.feature_targets import runs_for
 from holdfast.runner.grammar import current_pattern_of
 from holdfast.runner.step_examples import ExampleStep, example_steps, with_sample_values
 from holdfast.runner.wording.words import rewordings
@@ -31,6 +31,7 @@ _TOPICS = {
     "Health": ("lookup", "platform"),
     "Ingress and network": ("entrance",),
     "Capacity and configuration": ("capacity", "configuration"),
+    "Metrics, logs and refused requests": ("health", "refusal"),
 }
 _STEP_TYPES = ("given", "when", "then", "step")
 _MAX_EXAMPLES = 12  # of one step, in the result of a search
@@ -78,7 +79,11 @@ class StepOverview(StepCatalogue):
 
     def _written_examples(self, definition: Any) -> list[ExampleStep]:
         """Return the uses of a team's or system's step in the features. A team's unused step shows its pattern."""
-        uses = [(step.step_type, step.name) for step in self.step_usage_database.get(definition, [])]
+        profiles = vocabulary.registered_scope().chosen_profiles
+        uses = []
+        for step in self.step_usage_database.get(definition, []):
+            if any(runs_for(step.filename, profile) for profile in profiles):
+                uses.append((step.step_type, step.name))
         if not uses and _topic_of(definition) == _OWN_TOPIC:
             uses = [(definition.step_type, with_sample_values(definition.pattern))]
         return [ExampleStep(definition, step_type, text, text) for step_type, text in uses]
@@ -131,12 +136,24 @@ def _describe_targets(examples: Sequence[ExampleStep]) -> Iterator[str]:
         if pattern.endswith((":Loss}", ":Trouble} for {span:Duration}")) and "victim" in example.values:
             target = example.values["victim"]
             faults_by_target.setdefault(target, []).append(example.text.removeprefix(f"{target} "))
-    targets_by_faults: dict[str, list[str]] = {}
+    targets_by_faults: dict[tuple[str, ...], list[str]] = {}
     for target, faults in faults_by_target.items():
-        targets_by_faults.setdefault(" | ".join(sorted(set(faults))), []).append(target)
+        targets_by_faults.setdefault(tuple(dict.fromkeys(faults)), []).append(target)
 
     if targets_by_faults:
         yield "\n  Combine a target with one of the faults below it. Tag the scenario @disruptive."
     for fault_list, targets in targets_by_faults.items():
-        yield textwrap.fill(" | ".join(targets), _WIDTH, initial_indent=" " * 4, subsequent_indent=" " * 4)
-        yield textwrap.fill(fault_list, _WIDTH, initial_indent=" " * 8 + "... ", subsequent_indent=" " * 12)
+        yield from _wrap(targets, "    ")
+        yield from _wrap(fault_list, "        ... ")
+
+
+def _wrap(phrases: Sequence[str], prefix: str) -> Iterator[str]:
+    """Yield lines with these phrases, separated by bars. A phrase is never split."""
+    line = prefix + phrases[0]
+    for phrase in phrases[1:]:
+        if len(f"{line} | {phrase}") > _WIDTH:
+            yield line
+            line = prefix + phrase
+        else:
+            line += f" | {phrase}"
+    yield line

@@ -5,13 +5,16 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
+from pathlib import Path
 from typing import Any
 
 from holdfast.base.paths import workspace_dir
 from holdfast.journeys import step_text
 from holdfast.profiles import Profile
+from holdfast.profiles.stores import QUEUE
 from holdfast.profiles.systems import systems_in
 from holdfast.runner import vocabulary
+from holdfast.runner.feature_targets import ANY_STORE
 from holdfast.runner.grammar import current_pattern_of
 from holdfast.runner.inapplicable_steps import applicability_in
 from holdfast.runner.own_steps import registry
@@ -50,7 +53,9 @@ def example_steps(file: str = "", profiles: Sequence[str] = ()) -> list[ExampleS
     `profiles` names other profiles than the selected ones.
     """
     applies = applicability_in(file or str(workspace_dir() / "features" / "new.feature"), profiles)
-    return [example for example in unchecked_examples() if applies(Reading(example.definition, example.meaning))]
+    examples = [example for example in unchecked_examples() if applies(Reading(example.definition, example.meaning))]
+    first = read_table("offers")["first"]
+    return sorted(examples, key=lambda example: not any(phrase in example.text for phrase in first))
 
 
 def unchecked_examples() -> Iterator[ExampleStep]:
@@ -61,6 +66,7 @@ def unchecked_examples() -> Iterator[ExampleStep]:
     words: dict[str, Mapping[str, Any]] = dict(vocabulary.phrases_by_type())
     words["Victim"] = {name: victim for name, victim in words["Victim"].items() if not _is_redundant(name, profiles)}
     words["SiteAction"] = dict.fromkeys(map(_example_action, step_text.all_action_names(profiles)))
+    offers = _Offers(profiles)
     for step_type, definitions in registry.steps.items():
         for definition in definitions:
             owners = vocabulary.owners_of(definition.location.filename)
@@ -70,11 +76,11 @@ def unchecked_examples() -> Iterator[ExampleStep]:
             for values in _parameter_values(definition.pattern, words, profiles):
                 template = PARAMETER.sub(r"{\1}", definition.pattern)
                 meaning = template.format_map(values)
-                if is_shipped and not owners and not _is_useful(meaning, values, profiles):
-                    continue
                 spelled = {name: preferred_spelling(value, names) for name, value in values.items()}
                 shown = spelled if is_shipped else values
-                yield ExampleStep(definition, step_type, template.format_map(shown), meaning, shown)
+                example = ExampleStep(definition, step_type, template.format_map(shown), meaning, shown)
+                if owners or not is_shipped or offers.includes(example):
+                    yield example
 
 
 def with_sample_values(pattern: str) -> str:
@@ -94,7 +100,9 @@ def _parameter_values(
         for values in combinations:
             choices = list(words.get(type_name, ()))
             victim = words["Victim"].get(values.get("victim", ""))
-            if victim and type_name == "Loss":
+            if type_name == "Part":  # workloads first: most of these steps are about them
+                choices.sort(key=lambda part: not any(part in profile.workloads for profile in profiles))
+            elif victim and type_name == "Loss":
                 choices = list(victim.losses)
             elif victim and type_name == "Trouble":
                 choices = [*victim.troubles, *(["is cut off from the network"] if victim.aim else [])]
@@ -111,6 +119,8 @@ def _parameter_values(
 
 def _is_redundant(victim: str, profiles: Sequence[Profile]) -> bool:
     """Return whether a plainer phrase exists for a fault's target, such as for the only database with its name."""
+    if victim == ANY_STORE:
+        return True
     for profile in profiles:
         for name, store in profile.stores.items():
             if victim.endswith((f"instance of the {name}", f"instance of the {store.noun}")):
@@ -129,16 +139,46 @@ def _used_stores(profiles: Sequence[Profile], noun: str) -> list[str]:
     return list(dict.fromkeys(names))
 
 
-def _is_useful(text: str, values: Mapping[str, str], profiles: Sequence[Profile]) -> bool:
-    """Return False for a shared step that needs a fault proxy, a provider or an example system that no profile has."""
-    if "service" in values and not any(profile.fault_proxy for profile in profiles):
-        return False
-    if "by its provider" in text and not any(profile.external_stores for profile in profiles):
-        return False
-    example_words = set(read_table("synonyms")["of_examples"]) & set(text.split())
-    for profile in profiles:
-        example_words -= set(profile.entries) & set(" ".join(values.values()).split())
-    return not example_words or any(systems_in(profile.promises) for profile in profiles)
+class _Offers:
+    """Decides which examples of the shared steps make sense for some profiles, mostly by `wording/offers.yaml`."""
+
+    def __init__(self, profiles: Sequence[Profile]) -> None:
+        self._profiles = profiles
+        self._has_system = any(systems_in(profile.promises) for profile in profiles)
+        self._names: set[str] = set()
+        self._store_names: set[str] = set()
+        for profile in profiles:
+            self._names.update(profile.entries)
+            self._store_names.update(profile.stores, profile.nouns)
+        self._unmet_phrases: list[str] = []
+        for need, phrases in read_table("offers")["needs"].items():
+            if not self._is_met(need):
+                self._unmet_phrases.extend(phrases)
+
+    def includes(self, example: ExampleStep) -> bool:
+        """Return whether an example should be offered."""
+        file, values = Path(example.definition.location.filename), example.values
+        if file.parent.name == "examples":
+            return self._has_system
+        if file.stem == "queue_steps" and not values.get("store", QUEUE).startswith(QUEUE):
+            return False
+        if "service" in values and not self._is_met("fault_proxy"):
+            return False
+        if "by its provider" in example.text and not any(profile.external_stores for profile in self._profiles):
+            return False
+        if values.get("release", "").rpartition("of the ")[2] in self._store_names:
+            return False
+        # A team's workload may have a name such as "jobs".
+        own_names = self._names & set(" ".join(values.values()).split())
+        return not any(f" {phrase} " in f" {example.text} " for phrase in set(self._unmet_phrases) - own_names)
+
+    def _is_met(self, need: str) -> bool:
+        """Return whether any profile meets a need. A system defines its own customers, jobs and deployments."""
+        if need == "system" or (self._has_system and need.startswith("web")):
+            return self._has_system
+        if "." in need:
+            return any(not profile.unmet_need(need) for profile in self._profiles)
+        return any(need in profile.model_fields_set for profile in self._profiles)
 
 
 def _example_action(name: str) -> str:

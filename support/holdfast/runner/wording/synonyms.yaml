@@ -439,5 +439,3 @@ unimportant: [a, the, is, has, of, to, in, on, for, that, it, its, and, we, at, 
 negations: [no, not, never, none, nothing, nobody, cannot, zero]
 limits: [below, under, less, fewer, most]
 harms: [fail, lost, down, longer, more, exceed, restart, crash, out, drop, stuck, refuse, wrong, duplicate]
-# A shared step with one of these words makes sense only for the example systems.
-of_examples: [shop, sale, buy, trace, installation, installed, value]
