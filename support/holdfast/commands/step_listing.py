@@ -8,7 +8,7 @@ import sys
 from pathlib import Path
 
 from holdfast.base.paths import feature_dirs, shipped_dir, workspace_dir
-from holdfast.profiles import known_profiles, profile_names
+from holdfast.profiles import known_profiles, load_profile, profile_names
 from holdfast.profiles.systems import SYSTEMS
 from holdfast.runner import workspace
 
@@ -24,7 +24,12 @@ def print_overview(search_text: str) -> int:
         profiles = [TYPICAL_PROFILE]
         sys.stdout.write("There is no profile here, so these steps are for a website with PostgreSQL and Redis.\n")
         sys.stdout.write(f"For an example system, add its name: {', '.join(known_profiles())}.\n\n")
-    return _dry_run("holdfast.commands.step_overview:StepOverview", ["-D", f"about={search_text}"], profiles)
+    arguments = ["-D", f"about={search_text}"]
+    if workspace_dir() == shipped_dir():  # a dry run in the clone would load every example system
+        for name in profiles:
+            folders = [shipped_dir() / "features" / folder for folder in load_profile(name).promises]
+            arguments += [str(folder) for folder in folders if folder.is_dir()]
+    return _dry_run("holdfast.commands.step_overview:StepOverview", arguments, profiles)
 
 
 def print_catalogue(search_text: str) -> int:

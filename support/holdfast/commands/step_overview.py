@@ -52,7 +52,12 @@ class StepOverview(StepCatalogue):
         topics: dict[str, list[str]] = {title: [] for title in (_OWN_TOPIC, *_TOPICS)}
         examples = example_steps()
         for definition, its_examples in self._by_definition(examples):
-            lines = _explain_matches(its_examples, search_text) if search_text else [_as_line(its_examples[0])]
+            if search_text:
+                lines = _explain_matches(its_examples, search_text)
+            elif definition.step_type == "when" and ":SiteAction}" in definition.pattern:  # each action is a step
+                lines = [_as_line(example) for example in its_examples]
+            else:
+                lines = [_as_line(its_examples[0])]
             topics.setdefault(_topic_of(definition), []).extend(lines)
         if not search_text:
             topics["Faults"].extend(_describe_targets(examples))
@@ -66,15 +71,13 @@ class StepOverview(StepCatalogue):
         self.stream.write(_HINT + "\n")
 
     def _by_definition(self, examples: Sequence[ExampleStep]) -> Iterator[tuple[Any, list[ExampleStep]]]:
-        """Yield each definition that has examples, with them. Each action of the profile counts as a step."""
+        """Yield each definition that has examples, with them."""
         for step_type in _STEP_TYPES:
             for definition in self.step_registry.steps[step_type]:
                 its_examples = [example for example in examples if example.definition is definition]
                 if vocabulary.owners_of(definition.location.filename) != [] and not current_pattern_of(definition):
                     its_examples = [*self._written_examples(definition), *its_examples]
-                if step_type == "when" and ":SiteAction}" in definition.pattern:
-                    yield from ((definition, [example]) for example in its_examples)
-                elif its_examples:
+                if its_examples:
                     yield definition, its_examples
 
     def _written_examples(self, definition: Any) -> list[ExampleStep]:

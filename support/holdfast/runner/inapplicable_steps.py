@@ -71,8 +71,15 @@ def find_inapplicable_steps(scenarios: Sequence[Any], step_registry: StepRegistr
 
 
 def applicability_in(file: str, profiles: Sequence[str] = ()) -> Callable[[Reading], bool]:
-    """Return a function that tells whether a step would apply to every target of a feature file."""
-    targets = _find_targets(vocabulary.load_valid_profiles(profiles or profile_names()), file)
+    """Return a function that tells whether a step would apply to every target of a feature file.
+
+    Without a file, the targets are the whole profiles. These are by default the selected ones.
+    """
+    selected = vocabulary.load_valid_profiles(profiles or profile_names())
+    if file:
+        targets = _find_targets(selected, file)
+    else:
+        targets = [_Target(name, profile.promises, profile) for name, profile in selected.items()]
     checker = _StepChecker(vocabulary.registered_scope())
     return lambda reading: (
         not any(

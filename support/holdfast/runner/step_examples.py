@@ -8,10 +8,9 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any
 
-from holdfast.base.paths import workspace_dir
 from holdfast.journeys import step_text
 from holdfast.profiles import Profile
-from holdfast.profiles.stores import QUEUE
+from holdfast.profiles.stores import KINDS, QUEUE
 from holdfast.profiles.systems import systems_in
 from holdfast.runner import vocabulary
 from holdfast.runner.feature_targets import ANY_STORE
@@ -52,7 +51,7 @@ def example_steps(file: str = "", profiles: Sequence[str] = ()) -> list[ExampleS
     A definition has one for each word of its parameters. It has none if a parameter takes free text.
     `profiles` names other profiles than the selected ones.
     """
-    applies = applicability_in(file or str(workspace_dir() / "features" / "new.feature"), profiles)
+    applies = applicability_in(file, profiles)
     examples = [example for example in unchecked_examples() if applies(Reading(example.definition, example.meaning))]
     first = read_table("offers")["first"]
     return sorted(examples, key=lambda example: not any(phrase in example.text for phrase in first))
@@ -76,6 +75,8 @@ def unchecked_examples() -> Iterator[ExampleStep]:
             for values in _parameter_values(definition.pattern, words, profiles):
                 template = PARAMETER.sub(r"{\1}", definition.pattern)
                 meaning = template.format_map(values)
+                if not definition.match(meaning):  # two systems may have different types of the same name
+                    continue
                 spelled = {name: preferred_spelling(value, names) for name, value in values.items()}
                 shown = spelled if is_shipped else values
                 example = ExampleStep(definition, step_type, template.format_map(shown), meaning, shown)
@@ -160,8 +161,11 @@ class _Offers:
         file, values = Path(example.definition.location.filename), example.values
         if file.parent.name == "examples":
             return self._has_system
-        if file.stem == "queue_steps" and not values.get("store", QUEUE).startswith(QUEUE):
-            return False
+        area = file.stem.removesuffix("_steps")
+        if "store" in values and area in (QUEUE, *KINDS):  # these steps accept any store, but are meant for one kind
+            noun = QUEUE if area == QUEUE else KINDS[area].section.noun
+            if not values["store"].startswith(noun):
+                return False
         if "service" in values and not self._is_met("fault_proxy"):
             return False
         if "by its provider" in example.text and not any(profile.external_stores for profile in self._profiles):

@@ -139,7 +139,7 @@ def test_a_misspelt_step_suggests_the_closest_action(made: Path) -> None:
 def test_the_actions_are_listed(made: Path) -> None:
     profile(made, more=MORE)
     code, output = holdfast(made, "steps", "action")
-    assert (code, "SiteAction is one of\n    signs in\n    orders {pieces} ring(s)\n" in output) == (0, True), output
+    assert (code, "When the customer orders 2 rings\n" in output) == (0, True), output
 
 
 def test_profile_check_reports_an_error_without_a_cluster(made: Path) -> None:

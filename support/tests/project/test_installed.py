@@ -176,9 +176,9 @@ def test_rbac_permissions_include_those_for_faults(run: Command) -> None:
 
 def test_a_team_is_shown_the_steps_that_fit_its_profile(run: Command, team: Path) -> None:
     text = run("holdfast steps")[1]
-    assert ("a ring costs" in text, "(features/web/" in text, "salesperson" in text) == (True, True, False), text
+    assert ("a ring costs" in text, "no requests fail" in text, "salesperson" in text) == (True, True, False), text
     assert run("holdfast steps --profile holdfast.yaml")[1] == text
-    assert "(features/svetu/" in run("holdfast steps svetu")[1]
+    assert "Steps of svetu" in run("holdfast steps svetu")[1]
 
 
 def test_the_list_of_steps_is_the_same_in_every_process(run: Command, team: Path) -> None:

@@ -1,4 +1,4 @@
-"""`holdfast steps`: every sentence of the vocabulary with an explanation, an example and the words that fit."""
+"""`holdfast steps --full`: every sentence of the vocabulary with an explanation, an example and the words that fit."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ pytestmark = pytest.mark.process
 
 def told(*about: str) -> list[list[str]]:
     """The paragraphs of the answer, each with its lines; asked outside of the checkout."""
-    command = [sys.executable, "-m", "holdfast.cli", "steps", *about]
+    command = [sys.executable, "-m", "holdfast.cli", "steps", "--full", *about]
     text = subprocess.run(command, cwd="/", capture_output=True, text=True, check=True).stdout
     return [entry.splitlines() for entry in text.strip().split("\n\n")]
 
@@ -58,7 +58,7 @@ def test_only_matching_fault_targets_are_listed() -> None:
 
 
 def test_the_name_of_a_folder_shows_what_its_features_use() -> None:
-    command = [sys.executable, "-m", "holdfast.cli", "steps", "--profile", "persys-cloud"]
+    command = [sys.executable, "-m", "holdfast.cli", "steps", "--full", "--profile", "persys-cloud"]
     told = subprocess.run(command, cwd=project_dir(), capture_output=True, text=True, check=True).stdout
     assert "Then the request is refused because" in told  # which is said of every system
     assert "features/jewelry-shop/" not in told

@@ -9,9 +9,10 @@ from __future__ import annotations
 
 import json
 import re
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
+from pathlib import Path
 
-from holdfast.base.feature_files import features_that_may_run
+from holdfast.base.feature_files import features_that_may_run, read_unicode_text
 from holdfast.base.paths import is_user_feature
 from holdfast.commands.step_listing import TYPICAL_PROFILE
 from holdfast.profiles import load_profile, profile_names
@@ -25,22 +26,32 @@ _HEADER = """// Nothing runs this file. The Cucumber extension reads it to compl
 _TOKEN = re.compile(
     r'(?P<string>"[^"]*")'
     r"|(?P<duration>(?<!\S)\d+(?:\.\d+)? (?:millisecond|second|minute|hour)s?\b)"
-    r"|(?P<float>(?<!\S)\d+(?:\.\d+)?(?![^\s%]))"
+    r"|(?P<number>(?<!\S)\d+(?:\.\d+)?(?![^\s%]))"
+    r"|(?P<percent>(?<=\d) ?%)"
+    r"|(?P<any>\{[^{}]*\})"
     r"|[\\/({]"
 )
+_REPLACEMENTS = {"string": "{string}", "duration": "{duration}", "number": "{float}", "percent": "( )%", "any": "{}"}
+_KEYWORDS = {"given": "Given", "when": "When", "then": "Then", "step": "Given"}
+_DECORATOR = re.compile(r"""^@(given|when|then|step)\(\s*u?(["'])([^\\\n]*?)\2""", re.MULTILINE)
 _DURATION_TYPE = 'defineParameterType({name: "duration", regexp: /[0-9.]+ ?[a-z]+|an? [a-z]+/})'
 
 
-def render_glue() -> str:
-    """Return a definition for each step that fits the profile. Raises Refusal if the profile is invalid."""
+def render_glue(team_step_files: Iterable[Path]) -> str:
+    """Return a definition for each step that fits the profile, and for the team's own steps that have parameters.
+
+    Raises InvalidProfile.
+    """
     profiles = profile_names() or [TYPICAL_PROFILE]
     for name in profiles:
         load_profile(name)
     with vocabulary.temporary_scope(vocabulary.scope_of([], profiles)):
         steps = [(example.step_type, example.text) for example in example_steps(profiles=profiles)]
         steps.extend(_accepted_steps_in_features())
+    for file in team_step_files:
+        steps.extend(_patterns_with_parameters(file))
     # The server ignores keywords, and would offer a step once for each.
-    keywords = {to_cucumber_expression(text): step_type.title() for step_type, text in steps}
+    keywords = {to_cucumber_expression(text): _KEYWORDS[step_type] for step_type, text in steps}
     lines = [f"{keyword}({json.dumps(text, ensure_ascii=False)}, () => {{}})" for text, keyword in keywords.items()]
     return "\n".join([_HEADER, _DURATION_TYPE, *sorted(lines), ""])
 
@@ -56,10 +67,17 @@ def _accepted_steps_in_features() -> Iterator[tuple[str, str]]:
                     yield step.step_type, step.name
 
 
+def _patterns_with_parameters(file: Path) -> Iterator[tuple[str, str]]:
+    """Yield the type and pattern of each step in a team's file that has a `{parameter}`. The file is not executed."""
+    for step_type, _, pattern in _DECORATOR.findall(read_unicode_text(file, errors="replace")):
+        if "{" in pattern:
+            yield step_type, pattern
+
+
 def to_cucumber_expression(text: str) -> str:
     """Turn a step into an expression that also matches it with other numbers, durations and quoted texts."""
 
     def replace(token: re.Match[str]) -> str:
-        return f"{{{token.lastgroup}}}" if token.lastgroup else "\\" + token[0]
+        return _REPLACEMENTS[token.lastgroup] if token.lastgroup else "\\" + token[0]
 
     return _TOKEN.sub(replace, text)

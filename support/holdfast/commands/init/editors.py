@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import json
 import os
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from pathlib import Path
 from typing import Any
 
@@ -31,14 +31,20 @@ def set_up_editors() -> Iterator[str]:
 
     Raises Refusal if a file cannot be written, or if the profile is invalid. The schema is written even then.
     """
+    folders = ["features"]
+    if project := behave_project.configured_project(behave_project.behave_settings()):
+        folders.append(os.path.relpath(project))
+    step_files: list[Path] = []
+    for folder in ("steps", *folders):
+        step_files.extend(file for file in sorted(Path(folder).rglob("*.py")) if file.is_file())
     try:
         _SETTINGS_FILE.parent.mkdir(exist_ok=True)
-        yield from _create_settings()
+        yield from _create_settings(folders)
         if not os.path.lexists(_EXTENSIONS_FILE):
             _EXTENSIONS_FILE.write_text(_as_json({"recommendations": _EXTENSIONS}), encoding="utf-8")
             yield f"created {_EXTENSIONS_FILE}"
         yield _write_generated(SCHEMA_FILE, _as_json({"$comment": _NOTICE, **profile_schema()}))
-        yield _write_generated(GLUE_FILE, f"// {_NOTICE}\n{render_glue()}")
+        yield _write_generated(GLUE_FILE, f"// {_NOTICE}\n{render_glue(step_files)}")
     except InvalidProfile as error:
         problem = f"{GLUE_FILE} was not written, because the profile has {error.mistakes}"
         raise Refusal(problem, _REMEDY, ExitCode.USAGE) from error
@@ -47,13 +53,10 @@ def set_up_editors() -> Iterator[str]:
         raise Refusal(problem, _REMEDY, ExitCode.USAGE) from error
 
 
-def _create_settings() -> Iterator[str]:
+def _create_settings(feature_folders: Sequence[str]) -> Iterator[str]:
     """Create settings.json. If the team has one, which may have comments, only say what it lacks."""
-    features = ["features/**/*.feature"]
-    glue = [str(GLUE_FILE), "steps/**/*.py", "features/**/*.py"]
-    if project := behave_project.configured_project(behave_project.behave_settings()):
-        features.append(f"{os.path.relpath(project)}/**/*.feature")
-        glue.append(f"{os.path.relpath(project)}/**/*.py")
+    features = [f"{folder}/**/*.feature" for folder in feature_folders]
+    glue = [str(GLUE_FILE), *(f"{folder}/**/*.py" for folder in ("steps", *feature_folders))]
     settings_by_file: dict[Path, dict[str, Any]] = {
         SCHEMA_FILE: {"yaml.schemas": {f"./{SCHEMA_FILE}": [PROFILE_FILE, "holdfast.*.yaml"]}},
         GLUE_FILE: {"cucumber.features": features, "cucumber.glue": glue},
