@@ -350,7 +350,7 @@ requirements:
     ten orders a second while a gateway pod, then a stock service pod, is killed; downtime is measured as a lower and an
     upper bound; confirmed orders are compared with the database at the first success and after full recovery; 20 s
     later the reserved items match the confirmed orders
-  limit: 5 s; 0 lost, 0 doubled; the pod is replaced within 60 s
+  limit: 5 s; 0 lost, 0 doubled; the instance is replaced within 60 s
   refusal: too few orders before, during or after the fault make the result inconclusive
   harm: disruptive
 - id: HD-363
