@@ -33,7 +33,7 @@ def test_the_list_is_short_and_fits_the_profile(listed):
     assert len(text.splitlines()) < 180
     assert text.startswith("Your own steps\n    Then each of our workloads has a ready pod")
     assert "Traffic\n    Given customers are using the website\n" in text
-    assert "    the node of the primary database\n        ... loses its power | is drained" in text
+    assert "    DNS\n        ... does not respond for 30 seconds\n" in text
     assert re.findall(r"[{}]|shop|messages|autoscaler|backup|new primary cache", text) == []
 
 
