@@ -296,7 +296,7 @@ class RunVerdict:
     def coverage(self) -> str:
         """How many of the shipped promises the run has checked, and how many scenarios could not run. May be empty."""
         shipped = []
-        skipped = set()
+        skipped: set[int] = set()
         for judged in self.judged:
             skipped.update(id(result) for result in judged.results if result.status == "skipped")
             if not any(result.user_location == judged.id for result in judged.results):

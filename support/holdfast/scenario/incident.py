@@ -11,11 +11,14 @@ from dataclasses import dataclass, field, replace
 from math import inf
 from typing import Self, cast
 
+from holdfast.base.english import the
 from holdfast.base.errors import Unknown
 from holdfast.base.matchers import without_complaints
 from holdfast.base.waiting import SYSTEM_CLOCK, Deadline
 from holdfast.clients.sql import SqlError
 from holdfast.faults.base import Fault, Injection
+from holdfast.findings.finding import Finding
+from holdfast.findings.rules import SINGLE_REPLICA
 from holdfast.kube import ApiError
 from holdfast.scenario.injection.injector import injector, recovery_tracker_of, warm_up
 from holdfast.scenario.judging.blame import record_causes
@@ -361,10 +364,23 @@ class WorkloadIncident(Incident):
         current ones.
         """
         del seen, limit
-        causes = [*self.causes, *record_causes(self.world, self.known_downtime_causes)]
+        causes = [*self.causes, *record_causes(self.world, [*self.known_downtime_causes, *self._single_replicas()])]
         for workload in self.system.workloads:
             causes.extend(workload.problems(Deadline(_HEALTH_CHECK_TIMEOUT_S)))
         return causes
+
+    def _single_replicas(self) -> list[Finding]:
+        """Return a finding for each workload of a website whose only pod the fault has hit, unless that is known."""
+        if any(isinstance(cause, Finding) and cause.rule is SINGLE_REPLICA for cause in self.causes):
+            return []
+        hit = {pod.name for pod in self.affected_pods}
+        findings = []
+        for name, pods in self.ready_pods_before.items():
+            if len(pods) != 1 or pods[0].name not in hit:
+                continue
+            if any(name in site.workloads for site in self.system.profile.web.values()):
+                findings.append(SINGLE_REPLICA.found(f"there is only one replica of {the(name)}").of(name))
+        return findings
 
 
 def incident_of(world: World) -> Incident:

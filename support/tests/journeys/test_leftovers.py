@@ -206,5 +206,5 @@ def test_a_store_clears_only_its_own_notices(lab):
     for end in ends:
         end()
     of("orders", "uninstall").forget_removed("tables", -60.0, prefix="a-")
-    reported = [re.search(r'the store "(\w+)".* begin with (.*?)\. ', notice).groups() for notice in notices(lab)]
+    reported = [re.search(r'the store "(\w+)".* begins? with (.*?)\. ', notice).groups() for notice in notices(lab)]
     assert sorted(reported) == [("orders", "b-1"), ("users", "a-2")]

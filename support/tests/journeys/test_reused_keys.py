@@ -87,7 +87,7 @@ def test_the_key_of_a_lost_single_write_is_not_deleted(lab, kind, caveats):
     scenario = struck(ordered(lab, (TELLING | BLIND)[kind]))
     lab.shop.orders[0]["reference"] = THEIRS
     assert (scenario.run_clean_ups(), left(lab)) == ([], [THEIRS])
-    assert 'of "orders 2 rings" were not deleted' in caveats[0]
+    assert 'of "orders 2 rings" was not deleted' in caveats[0]
     assert "keys (1) may now belong to other users' records. Send {id} in that action" in caveats[0]
 
 
@@ -221,7 +221,7 @@ def test_which_faults_may_lose_a_write(lab, name):
 
 def test_the_injector_notes_when_each_fault_was_over(monkeypatch):
     for name in ("safety", "history", "guard_of", "attach_text"):
-        monkeypatch.setattr(fault_injection, name, mock.Mock())
+        monkeypatch.setattr(fault_injection, name, mock.MagicMock())
     runner = mock.Mock(**{"inject.side_effect": lambda fault, *_, **__: fake(fault=fault, remedies=(), proof="")})
     injector = Injector(mock.MagicMock(), runner, mock.Mock(hit_pods=set()), {}, {})
     injector.inject(fake(seconds=0, target=""), [], [], calm=1)

@@ -120,7 +120,7 @@ def test_the_keys_of_a_killed_run_are_reported_until_they_are_gone(
     config_maps = world.suite.cluster.config_maps
     writes(world)
     (notice,), (key,) = leftovers.notices(config_maps, STORES_NAMESPACE), servers.execute(ONLY, "KEYS", "hf:*")
-    assert key.startswith(re.search(r"left by the killed run .* begin with (\S+)\. They expire", notice)[1])
+    assert key.startswith(re.search(r"left by the killed run .* begins? with (\S+)\. They expire", notice)[1])
     config_maps.ahead += 3600
     assert leftovers.notices(config_maps, STORES_NAMESPACE) == [notice], "the traffic outlives the run"
     if ending == "clean-up":

@@ -109,7 +109,8 @@ def render_other_passes(run: RunReport) -> str:
         if check.verdict == "kept" and not check.has_timeline:
             result = check.result
             item = status_symbol(result.status) + link(result, escape_text(result.name))
-            by_feature.setdefault((run.target_name_of(result), result.feature), []).append(item)
+            feature = result.feature.removesuffix(f" ({result.subject})")  # the target is named below it
+            by_feature.setdefault((run.target_name_of(result), feature), []).append(item)
     groups = ""
     for (target, feature), items in by_feature.items():
         needs_target = len(run.subjects) > 1 and target != feature

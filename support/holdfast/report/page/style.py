@@ -19,7 +19,7 @@ html.first #first{position:fixed;inset:0;z-index:10;overflow:auto}}
 """
 _TEXT = """
 #first :is(h1,h2,h3,b){font-weight:700}#first p{margin:.3em 0}#first a{color:var(--link)}
-#first h1{font-size:1.9em;line-height:1.2;margin:.25em 0 .5em}#first h2{font-size:1.25em;margin:1.6em 0 .5em}
+#first h1{font-size:1.75em;line-height:1.2;margin:.25em 0 .5em}#first h2{font-size:1.25em;margin:1.6em 0 .5em}
 #first h3{font-size:1.08em;margin:1.3em 0 .3em}#first ul{list-style:disc;margin:.3em 0;padding-left:1.3em}
 #first li{margin:.25em 0}#first small,#first .soft{color:var(--soft);font-size:.87em;font-weight:400}
 #first small{display:block}#first nav{display:flex;flex-wrap:wrap;gap:.2em 1.5em}
@@ -34,7 +34,7 @@ padding:.55em .8em;border:1px solid var(--line);border-radius:.35em;user-select:
 #first summary{display:list-item;color:var(--link);cursor:pointer;font-size:.93em}
 #first .symbol{color:var(--tone);font-style:normal;font-weight:700}
 #first .script{border-top:1px solid var(--line);padding:.4em 0;break-inside:avoid}
-#first .script :is(p,li){display:grid;grid-template-columns:8.6em 1fr;margin:0;padding:.12em 0;break-inside:avoid}
+#first .script :is(p,li){display:grid;grid-template-columns:10.4em 1fr;margin:0;padding:.12em 0;break-inside:avoid}
 #first .script code{color:var(--soft);margin-left:.6em}#first .script a{text-decoration:none}
 #first .script ol{columns:23em;list-style:none;margin:.3em 0;padding:.5em .8em;font-size:.9em;background:var(--shade)}
 """
@@ -103,7 +103,7 @@ border-top:1px solid var(--line)}
 #first .numbers :is(td,thead th+th){text-align:right}#first .numbers thead th:first-child{width:28%}
 """
 _NARROW_SCREEN = """
-@media screen and (max-width:50rem){#first>div{padding:1.2em 1em 3em}#first h1{font-size:1.6em}
+@media screen and (max-width:50rem){#first>div{padding:1.2em 1em 3em}#first h1{font-size:1.4em}
 #first .card{display:block;padding:.8em}#first .card dl{grid-template-columns:1fr;gap:0;margin-top:.8em}
 #first .card dd{margin-bottom:.5em}#first .tiles{grid-template-columns:1fr}#first .tile{padding:.8em}
 #first .overview li{grid-template-columns:1em 1fr}#first .overview div+div{grid-column:2}

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import html
 import math
+import textwrap
 from collections.abc import Sequence
 from dataclasses import dataclass, field
 
@@ -21,21 +22,23 @@ DARK_COLOURS = """--paper:#1b1e24;--shade:#262a32;--ink:#e7e9ec;--soft:#a3abb6;-
 TIMELINE_STYLE = """
 .timeline{font:12px system-ui,sans-serif;color:var(--ink);background:var(--paper)}
 .timeline text{fill:currentColor;stroke:var(--paper);stroke-width:4px;stroke-linejoin:round;paint-order:stroke}
-.timeline line{stroke:currentColor}.timeline .grid{color:var(--line)}.timeline .name{font-weight:600}
-.timeline .scale{color:var(--soft);font-size:11px}.timeline .key{stroke:none;font-size:11px}
+.timeline line{stroke:currentColor}.timeline .grid{color:var(--line)}.timeline rect{fill:var(--paper)}
+.timeline .scale{color:var(--soft);font-size:11px}.timeline .key{stroke:none}
 .timeline .successes{fill:var(--served)}.timeline .failures{fill:var(--bad)}.timeline .losses{fill:var(--ink)}
 .timeline .latency{fill:none;stroke:var(--link);stroke-width:1.5;vector-effect:non-scaling-stroke}
-.timeline .fault,.timeline .takeover,.timeline .limit{font-weight:600}.timeline line.fault{stroke-width:2}
+.timeline .fault,.timeline .takeover,.timeline .limit{font-weight:600}.timeline line.fault{stroke-width:1.5}
 .timeline .takeover{color:var(--link)}.timeline .limit{color:var(--limit)}.timeline .other{color:var(--soft)}
 .timeline line.limit{stroke-width:2;stroke-dasharray:6 3}.timeline line.other{stroke-dasharray:2 3}
-.timeline line.takeover{stroke-width:2;stroke-dasharray:2 2}.timeline .span{stroke-width:4}
+.timeline line.takeover{stroke-width:2;stroke-dasharray:2 2}.timeline .span{stroke-width:2}
 """
 
 _ROW_PX = 16  # a line of text
-_BAR_PX = 15  # a bucket in which all requests had the same outcome
+_BAR_PX = 18  # a bucket in which all requests had the same outcome
 _MIN_BAR_PX = 5  # so that one failure among thousands is visible
 _LATENCY_PX = 48
 _CHAR_PERCENT = 2.3  # the width of a character on a phone
+_CHAR_PX = 6.5
+_TITLE_CHARS = 48
 _MAX_LABEL_ROWS = 4
 _MAX_TICKS = 6
 _TICK_STEPS_S = (1, 2, 5, 10, 20, 30, 60, 120, 300, 600, 900, 1800)
@@ -60,6 +63,13 @@ class _Canvas:
     def text(self, x: float, y: float, text: str, css_class: str, anchor: str = "start") -> None:
         position = f'x="{x:g}%" y="{y:g}" text-anchor="{anchor}"'
         self.texts.append(f'<text class="{css_class}" {position}>{_escape(text)}</text>')
+
+    def title(self, text: str) -> None:
+        """Add a line of text at the bottom, wrapped for a phone, on a background that hides the events' lines."""
+        for line in textwrap.wrap(redact(text), _TITLE_CHARS):
+            self.texts.append(f'<rect y="{self.bottom + 4:g}" width="{len(line) * _CHAR_PX}" height="{_ROW_PX}"/>')
+            self.bottom += _ROW_PX
+            self.text(0, self.bottom, line, "key")
 
     def horizontal(self, y: float, css_class: str, left: float = 0, right: float = 100) -> None:
         self.shapes.append(f'<line class="{css_class}" x1="{left:g}%" x2="{right:g}%" y1="{y:g}" y2="{y:g}"/>')
@@ -151,11 +161,9 @@ def _lane_title(lane: RequestLane) -> str:
 
 def _draw_lane(canvas: _Canvas, lane: RequestLane) -> None:
     """Draw the share of successes above a line, and the share of failures below it."""
-    canvas.bottom += _ROW_PX
-    canvas.text(0, canvas.bottom, _lane_title(lane), "name")
+    canvas.title(_lane_title(lane))
     if lost := sum(bucket.lost for bucket in lane.buckets):
-        canvas.bottom += _ROW_PX
-        canvas.text(0, canvas.bottom, f"■ {lost:,} confirmed, and then lost", "name")
+        canvas.title(f"■ {lost:,} confirmed, and then lost")
     baseline = canvas.bottom + 6 + _BAR_PX
     successes = failures = losses = ""
     for bucket in lane.buckets:
@@ -168,7 +176,7 @@ def _draw_lane(canvas: _Canvas, lane: RequestLane) -> None:
     canvas.path(successes, "successes")
     canvas.path(losses, "losses")
     canvas.path(failures, "failures")
-    canvas.text(0.5, baseline - 4, "ok", "key")
+    canvas.text(0.5, baseline - 5, "ok", "key")
     canvas.bottom = baseline + 2
     if failures:
         canvas.text(0.5, baseline + 12, "failed", "scale")
@@ -185,8 +193,8 @@ def _bar(left: float, right: float, baseline: float, share: float) -> str:
 
 def _draw_downtime(canvas: _Canvas, span: DowntimeSpan) -> None:
     """Draw a downtime as a bracket below its label."""
-    canvas.text(0, canvas.bottom + _ROW_PX, span.label, "name")
-    y = canvas.bottom + _ROW_PX + 10
+    canvas.title(span.label)
+    y = canvas.bottom + 10
     left, right = canvas.x_of(span.start), canvas.x_of(span.end)
     canvas.horizontal(y, "span", left, right)
     for x in (left, right):
@@ -199,12 +207,12 @@ def _draw_latency(canvas: _Canvas, lanes: Sequence[RequestLane], limit_s: float 
     durations: list[float] = []
     for lane in lanes:
         durations.extend(max(_MIN_LATENCY_S, bucket.slowest_s) for bucket in lane.buckets)
-    canvas.text(0, canvas.bottom + _ROW_PX, f"Latency: up to {_format_latency(max(durations))}", "name")
+    canvas.title(f"Latency: up to {_format_latency(max(durations))}")
     if limit_s:
         durations.append(limit_s)
     lowest_power = math.floor(math.log10(min(durations)))
     highest_power = max(lowest_power + 1, math.ceil(math.log10(max(durations))))
-    floor = canvas.bottom + _ROW_PX + 12 + _LATENCY_PX
+    floor = canvas.bottom + 14 + _LATENCY_PX
 
     def y_of(seconds: float) -> int:
         share = (math.log10(max(_MIN_LATENCY_S, seconds)) - lowest_power) / (highest_power - lowest_power)

@@ -45,7 +45,9 @@ def print_table(run: RunReport, stream: TextIO, config: Any) -> None:
         ]
         omitted = sum(report.subject.id == target.id for report, _ in rows) - len(listed)
         if listed or omitted:
-            lines.append(fit_to_width(f"Promises of {target.name}:", width, stream))
+            is_named_after_features = not target.entry and target.id and target.name != target.id
+            heading = target.name if is_named_after_features else f"Promises of {target.name}"
+            lines.append(fit_to_width(f"{heading}:", width, stream))
         for report, row in listed:
             padded = [cell.ljust(cell_width) for cell, cell_width in zip(row, widths, strict=False) if cell_width]
             line = fit_to_width("  ".join(["", *padded, report.promise.title]), width, stream)

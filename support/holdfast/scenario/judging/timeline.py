@@ -14,6 +14,7 @@ from holdfast.scenario.traffic import Traffic
 from holdfast.verdicts.attempts import Attempt, end_time
 
 _MAX_BUCKETS = 160  # two pixels each on a phone
+_MAX_SLOWED_BUCKET_S = 0.5  # a short phase at a lower rate must not blur the whole timeline
 _BASELINE_S = 10.0  # how much healthy traffic is shown before the first fault
 _BEFORE_FAULT_S = 2.0  # a server that confirmed writes this shortly before a fault has not taken over
 
@@ -135,7 +136,11 @@ def _bucket_length(requests: Sequence[Attempt], total_s: float) -> float:
     steady = [request.planned for request in requests if not request.extra]
     intervals = sorted(later - earlier for earlier, later in pairwise(steady))
     usual_interval = intervals[len(intervals) // 2] if intervals else 0.0
-    return round(max(total_s / _MAX_BUCKETS, 1.5 * usual_interval, 0.01), 3)
+    # The observer slows down while requests fail.
+    slowed_interval = min(
+        max((request.slot for request in requests if request.failed), default=0.0), _MAX_SLOWED_BUCKET_S
+    )
+    return round(max(total_s / _MAX_BUCKETS, 1.5 * usual_interval, 1.05 * slowed_interval, 0.01), 3)
 
 
 def _count(traffic: Traffic, start: float, requests: Sequence[Attempt]) -> RequestBucket:
