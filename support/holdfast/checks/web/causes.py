@@ -58,10 +58,21 @@ def _inspect_for_causes(world: World, errors: Collection[str], failed_at: Sequen
     if not any(map(_BACKEND_GONE.search, errors)):
         return []
     causes: list[str] = []
-    if world.subject in system.profile.web:
-        causes = _pod_level_causes(system, failed_at if _was_graceful_shutdown(world) else ())
+    if workloads := _suspected_workloads(world):
+        causes = _pod_level_causes(system, workloads, failed_at if _was_graceful_shutdown(world) else ())
     services = _services_with_unready_endpoints(system)
     return [*(f"the Service {name} also routes to unready pods (it sets {_UNREADY})" for name in services), *causes]
+
+
+def _suspected_workloads(world: World) -> Sequence[str]:
+    """Return the workloads of the website under test. If the scenario names none, those of any that a fault has hit."""
+    system = world.installation
+    if world.subject in system.profile.web:
+        return system.profile.site.workloads
+    hit = set(released_workloads(world))
+    if incident := world.find_incident(Incident):
+        hit.update(_workload_of_pod(system, pod.name) for pod in incident.affected_pods)
+    return [name for name in sorted(hit) if any(name in site.workloads for site in system.profile.web.values())]
 
 
 def _was_graceful_shutdown(world: World) -> bool:
@@ -70,9 +81,8 @@ def _was_graceful_shutdown(world: World) -> bool:
     return deletion is None or deletion.graceful
 
 
-def _pod_level_causes(system: Installation, failed_at: Sequence[float]) -> list[str]:
+def _pod_level_causes(system: Installation, workloads: Sequence[str], failed_at: Sequence[float]) -> list[str]:
     """Return the causes in the website's pods: a single replica, no readiness probe, or an abrupt shutdown."""
-    workloads = system.profile.site.workloads
     if singles := [name for name in workloads if system.parts.state(name).desired == 1]:
         return [rules.SINGLE_REPLICA.found(f"there is only one replica of {the(name)}").of(name) for name in singles]
     causes: list[str] = []
@@ -80,11 +90,13 @@ def _pod_level_causes(system: Installation, failed_at: Sequence[float]) -> list[
         if _lacks_readiness_probe(system, name):
             causes.append(rules.NO_READINESS_PROBE.found(f"{the(name)} has no readiness probe").of(name))
     if failed_at:
-        causes.extend(_correlate_with_terminations(system, failed_at))
+        causes.extend(_correlate_with_terminations(system, workloads, failed_at))
     return causes
 
 
-def _correlate_with_terminations(system: Installation, failed_at: Sequence[float]) -> list[str]:
+def _correlate_with_terminations(
+    system: Installation, workloads: Sequence[str], failed_at: Sequence[float]
+) -> list[str]:
     """Return a cause for each workload whose pod terminations coincide with more than half of the failed requests."""
     try:
         events = system.cluster.list("events", system.namespace, fields="reason=Killing")
@@ -92,7 +104,7 @@ def _correlate_with_terminations(system: Installation, failed_at: Sequence[float
         return []
     clock_offset = precise_timestamp(system.cluster.now()) - SYSTEM_CLOCK.now()
     causes = []
-    for workload in system.profile.site.workloads:
+    for workload in workloads:
         stop_times = []
         for event in events:
             if _workload_of_pod(system, event["involvedObject"]["name"]) != workload:

@@ -27,7 +27,7 @@ def _latency_cells(stats: LatencyStats) -> Sequence[str]:
     throughput = f"{stats.served / stats.seconds:.1f}" if stats.seconds else ""
     cells = [escape_text(stats.who) + small(escape_text(stats.when)), f"{total:,}", throughput]
     for latency in (stats.average, stats.percentile_ms(95), stats.percentile_ms(99)):
-        cells.append(f"{latency:.0f} ms" if stats.served else "no answer")
+        cells.append(f"{latency:,.0f} ms" if stats.served else "no answer")
     cells.append(f"{100 * stats.failed / total:.2f} %")
     return cells
 

@@ -90,7 +90,7 @@ border-top:1px solid var(--line)}
 #first .matrix td:has(.broken){background:color-mix(in srgb,var(--bad) 14%,transparent)}
 #first .matrix td:has(.not-known){background:color-mix(in srgb,var(--open) 14%,transparent)}
 #first .matrix tbody th{vertical-align:middle}#first table p{margin:0 0 .3em}
-#first .costs thead th:nth-child(2){width:37%}#first .costs thead th:nth-child(3){width:19%}
+#first .costs thead th:first-child{width:29%}#first .costs thead th:nth-child(3){width:19%}
 #first .costs thead th:nth-child(4){width:15%}#first .costs tr:has(th:empty)>*{border:0;padding-top:0}
 #first .costs .mark{margin-left:.4em}
 #first .bar{position:relative;height:.65em;margin:.35em 0;background:color-mix(in srgb,var(--line) 55%,transparent)}

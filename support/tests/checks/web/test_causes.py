@@ -80,3 +80,12 @@ def test_settings_explain_failed_requests(world: World, home: Home) -> None:
     assert causes_of_errors(world, CUT) == ["there is only one replica of front"]
     world.subject = ""
     assert causes_of_errors(world, CUT) == []
+
+
+def test_a_teams_own_scenario_gets_the_causes_in_the_workload_that_its_fault_has_hit(world: World, home: Home) -> None:
+    del home.objects["deployments", SPACE, "notes"]["spec"]["template"]["spec"]["containers"][1]["readinessProbe"]
+    home.objects["deployments", SPACE, "front"]["spec"]["replicas"] = 1
+    world.subject = ""
+    world.incident = incident = Incident(world, NOTHING, None)
+    incident.affected_pods = world.installation.parts.pods("server")[:1]
+    assert causes_of_errors(world, CUT) == ["the server has no readiness probe"]
