@@ -39,16 +39,28 @@ def drop_newer_faults(scenario: Any, tags: set[str], config: Any) -> str:
 
 
 def drop_renamed_fault(scenario: Any, tags: set[str], config: Any) -> str:
-    """Skip a disruptive scenario that --name matches only because it was renamed. Return a message, or ""."""
+    """Skip a disruptive scenario that --name matches or excludes only by its new name. Return a message, or ""."""
     if not (config.name and disruption_level_of(tags) and is_scenario_selected(scenario, config)):
         return ""
     released_name = released_name_of(scenario)
     patterns = getattr(config, "released_patterns", config.name)
-    if released_name == scenario.name or any(re.search(pattern, released_name) for pattern in patterns):
+    matching = [pattern for pattern in patterns if re.search(pattern, released_name)]
+    if released_name == scenario.name or not all(_excludes(pattern, scenario.name) for pattern in matching):
         return ""
     scenario.mark_skipped()
-    name = without_row_suffix(scenario.name)
-    return f'Left out: "{name}", since --name matches only its new name. To include it, pass the whole name.'
+    reason = "excludes its new name" if matching else "matches only its new name"
+    return (
+        f'Left out: "{without_row_suffix(scenario.name)}", since --name {reason}. To include it, pass the whole name.'
+    )
+
+
+def _excludes(pattern: str, name: str) -> bool:
+    """Return whether a pattern such as `^(?!.*node)` rules this name out, and does not merely miss it.
+
+    Such a pattern matches the released name, which has "machine". Its author still does not want that fault.
+    """
+    without_exclusions = pattern.replace("(?!", "(?=|")  # a lookahead with an empty alternative always holds
+    return not re.search(pattern, name) and bool(re.search(without_exclusions, name))
 
 
 def released_names(config: Any) -> Sequence[str]:

@@ -185,3 +185,10 @@ def test_the_name_of_a_merged_scenario_still_selects_a_fault(old):
     for key, scenario in by_history_id(old).items():
         if key not in today and "disruptive" in scenario.effective_tags:
             assert faults_selected_by(re.escape(bare_name_of(scenario))), scenario.name
+
+
+def test_a_fault_can_be_excluded_by_either_name():
+    drained = faults_selected_by("when a machine is emptied")
+    assert drained
+    assert drained <= faults_selected_by("^(?!.*zone).*machine")
+    assert drained.isdisjoint(faults_selected_by("^(?!.*node)") | faults_selected_by("^(?!.*machine)"))

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import io
+import re
 import sys
 from datetime import date
 from itertools import chain, repeat
@@ -137,6 +138,21 @@ def test_the_project_is_clean() -> None:
     assert check_steps(project_dir() / "steps") == []
 
 
+# Steps for a team's own features, which no shipped feature needs.
+ONLY_FOR_TEAMS = {
+    "{subject:Subject} is looked up",
+    "{subject:Subjects} are looked up",
+    "they are exactly as agreed",
+    "the CPU, memory and storage limits are those that the profile lists",
+    "the autoscaler has the minimum, maximum and target load that the profile lists",
+    "the pod gets the default CPU and memory that the profile lists",
+    "no data is lost",
+    "the downtime is at most {limit:Duration}",
+    "the downtime is less than {limit:Duration}",
+    "the error rate stays below {share:Percent}",
+}
+
+
 @pytest.mark.process
 def test_every_step_is_defined_and_every_definition_is_used() -> None:
     command = [
@@ -151,7 +167,10 @@ def test_every_step_is_defined_and_every_definition_is_used() -> None:
     ended = forked.run(command, cwd=project_dir())
     assert ended.returncode == 0, ended.stdout[-2000:]
     assert "    e.g. When " in ended.stdout
-    assert "(no feature uses it)" not in ended.stdout  # former wordings are not listed
+    unused = re.findall(
+        r"^(?:Given|When|Then) (.*)\n(?:    .*\n)*?    \(no feature uses it\)", ended.stdout, re.MULTILINE
+    )
+    assert set(unused) <= ONLY_FOR_TEAMS  # former wordings are not listed
 
 
 STEP = '''

@@ -52,7 +52,7 @@ def seen_by(incident: Any) -> Any:
     ("sales", "direct", "verdict", "cause"),
     [
         (20.0, 15.0, "kept", ""),
-        (44.0, 15.0, "broken", "pods confirm no write although the leader does"),
+        (44.0, 15.0, "broken", "pods confirm no write although the primary does"),
         (0.0, 44.0, "broken", ""),  # new connections to the leader are what shows it
         (44.0, 44.0, "broken", "customers got the error: "),
     ],

@@ -84,7 +84,7 @@ CASES: dict[str, Callable[[], Case]] = {
         (replace(RETURN, rows={"db-0": None}), "the rows on db-0 could not be read"),
         (
             replace(RETURN, view=with_member(1, receiver=""), rows={"db-1": 10}),
-            "former leader cannot rejoin: timelines diverged (db-1 on 4, the primary on 4)",
+            "former primary cannot rejoin: timelines diverged (db-1 on 4, the primary on 4)",
         ),
     ),
     "one leader": lambda: Case(
@@ -273,8 +273,8 @@ def sale(instance: str, outcome: AttemptOutcome) -> Attempt:
             "the application writes again, but 2 of 4 requests failed",
         ),
         ([("a", "ok"), ("a", "fail"), ("", "info")], "the application writes again, but 2 of 3 requests failed"),
-        ([("a", "ok"), ("b", "fail")], "some application pods confirm no write although the leader does: b"),
-        ([("", "info")], "the application's pods confirm no write although the leader does"),
+        ([("a", "ok"), ("b", "fail")], "some application pods confirm no write although the primary does: b"),
+        ([("", "info")], "the application's pods confirm no write although the primary does"),
     ],
 )
 def test_a_late_application_is_explained_by_its_pods_requests(

@@ -169,11 +169,11 @@ def explain_application_lag(attempts: Sequence[Attempt]) -> str:
     failures = [attempt for attempt in attempts if not attempt.ok]
     failing_pods = sorted({attempt.instance for attempt in failures if attempt.instance} - working_pods)
     if failing_pods:
-        return f"some application pods confirm no write although the leader does: {', '.join(failing_pods)}"
+        return f"some application pods confirm no write although the primary does: {', '.join(failing_pods)}"
     if working_pods:
         share = f"{len(failures)} of {len(attempts)}"
-        return f"the application writes again, but {share} requests failed although the leader accepted direct writes"
-    return "the application's pods confirm no write although the leader does"
+        return f"the application writes again, but {share} requests failed although the primary accepted direct writes"
+    return "the application's pods confirm no write although the primary does"
 
 
 def primary_change_reader(incident: PostgresFailover) -> Callable[[Deadline], PrimaryChange]:

@@ -137,7 +137,7 @@ def _check_timeline_divergence(state: RejoinState, member: PostgresMember) -> li
     if member is state.view.leader or not state.rows.get(member.name) or member.receiver == "streaming":
         return []
     timelines = f"{member.name} on {member.timeline or 'an unknown one'}, the primary on {state.view.timeline}"
-    return [f"former leader cannot rejoin: timelines diverged ({timelines})"]
+    return [f"former primary cannot rejoin: timelines diverged ({timelines})"]
 
 
 def has_no_diverged_rows() -> ComplaintMatcher[RejoinState]:

@@ -174,7 +174,7 @@
   kind: live
   change: "database cluster configuration postgresql.use_pg_rewind=false"
   must_fail: [JS-506, JS-1152]
-  named_cause: "former leader cannot rejoin: timelines diverged"
+  named_cause: "former primary cannot rejoin: timelines diverged"
   origin: general
   steps: [{database_config: {postgresql: {use_pg_rewind: false}}}]
 - id: JS-S-28
@@ -509,7 +509,7 @@
   kind: switch
   change: "keep_blocked_connections: after a lock timeout, the application stays connected to the same database member"
   must_fail: [JS-508]
-  named_cause: "although the leader"  # some or all writes fail: a pool that grows meanwhile reaches the new one
+  named_cause: "although the primary"  # some or all writes fail: a pool that grows meanwhile reaches the new one
   origin: own
   steps: [{switch: keep_blocked_connections}]
 # Every pod responds on its own port, but none can be reached through the Service.
