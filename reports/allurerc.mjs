@@ -1,37 +1,36 @@
 // Configuration of the report, read by support/holdfast/report/report.py, which sets the variables used here.
-// Allure 3 ignores categories.json in the results folder, so the categories are defined here.
-const { HOLDFAST_REPORT_NAME, HOLDFAST_REPORT_OUTPUT, HOLDFAST_REPORT_HISTORY, HOLDFAST_REPORT_APPEND } = process.env;
+import { existsSync, statSync } from "node:fs";
+
+const { env } = process;
+
+const hasEarlierRuns = existsSync(env.HOLDFAST_REPORT_HISTORY) && statSync(env.HOLDFAST_REPORT_HISTORY).size > 0;
+
+const firstRun = [{ type: "currentStatus", title: "Results of this run. Trends appear from the second run on." }];
+const trends = [
+  { type: "statusDynamics", title: "Scenarios of each run (yellow is inconclusive)" },
+  { type: "statusTransitions", title: "Scenarios that pass again (up) or no longer pass (down)" },
+];
 
 export default {
-  name: HOLDFAST_REPORT_NAME,
-  output: HOLDFAST_REPORT_OUTPUT,
-  historyPath: HOLDFAST_REPORT_HISTORY,
-  appendHistory: Boolean(HOLDFAST_REPORT_APPEND), // false when the same results are rendered again
+  name: env.HOLDFAST_REPORT_NAME,
+  output: env.HOLDFAST_REPORT_OUTPUT,
+  historyPath: env.HOLDFAST_REPORT_HISTORY,
+  appendHistory: true,
   historyLimit: 30, // about a month of nightly runs; more would only make the report larger
-  // Each scenario's path, description and tags already show these. "circumstances" only serves to match reruns.
-  hideLabels: ["framework", "language", "epic", "feature", "story", "subject", "requirement", "circumstances"],
+  // Each scenario's path, description and tags already show these.
+  hideLabels: ["framework", "language", "epic", "feature", "story", "subject", "requirement"],
+  categories: { rules: JSON.parse(env.HOLDFAST_REPORT_CATEGORIES) },
   plugins: {
     awesome: {
       options: {
         singleFile: true,
         reportLanguage: "en",
-        groupBy: [], // by path: system, capability, business rule
+        groupBy: [], // by path: system, feature, rule
+        sections: ["charts"], // without Allure's timeline of hosts and threads, which these results do not name
         defaultSection: "report",
         stepTreeExpansion: "expand_failed_only",
-        charts: [
-          { type: "statusDynamics", title: "How the checks of each run have ended" },
-          { type: "statusTransitions", title: "What broke and what was mended since the run before" },
-        ],
+        charts: hasEarlierRuns ? trends : firstRun,
       },
     },
-  },
-  // The label "concerns" is set by support/holdfast/report/outcome.py.
-  categories: {
-    rules: [
-      { name: "Product: a promise is broken", matchers: { labels: { concerns: "product" } }, groupByMessage: true },
-      { name: "Inconclusive: too little evidence", matchers: { labels: { concerns: "verdict" } }, groupByMessage: true },
-      { name: "Platform: the cluster below failed", matchers: { labels: { concerns: "platform" } }, groupByMessage: true },
-      { name: "Suite: a test or its clean-up failed", matchers: { statuses: ["broken"] }, groupByMessage: true },
-    ],
   },
 };

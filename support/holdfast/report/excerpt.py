@@ -9,6 +9,7 @@ from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
 
+from holdfast.report import allure_view
 from holdfast.report.verdict import RED
 
 MAX_REPORT_BYTES = 50 * 2**20  # bytes per report; rendering adds half as much again, and Node's limit is 512 MiB
@@ -34,6 +35,8 @@ def copy_within_limit(results: Path, into: Path, max_bytes: int = MAX_REPORT_BYT
             size = 0
             stripped_count += 1
         max_bytes -= size
+        allure_view.shape(result)
+        allure_view.fold_attachments(result)
         # The renderer reads a description as Markdown, where an image would be fetched from its address.
         result["description"] = re.sub(r"!(?=\[)", "!\u200b", result.get("description", ""))
         (into / file.name).write_text(json.dumps(result), encoding="utf-8")

@@ -174,7 +174,7 @@ class HoldfastFormatter(AllureFormatter):  # type: ignore[misc]
 
     def eof(self) -> None:
         """Finish the current feature, and report any errors in its hooks and clean-ups."""
-        self._report_hook_errors(self._feature, "capability")
+        self._report_hook_errors(self._feature, "feature")
         self._feature = None
         self.listener.stop_feature()
 
@@ -252,7 +252,9 @@ class HoldfastFormatter(AllureFormatter):  # type: ignore[misc]
         if outcome is not None:
             self._reported_errors += 1
             rule = entity if kind == "rule" else None
-            self.listener.report_outside_scenario(f"Around the {kind}: {entity.name}", outcome, self._feature, rule)
+            self.listener.report_outside_scenario(
+                f"Set-up or clean-up of the {kind}: {entity.name}", outcome, self._feature, rule
+            )
 
     def _report_remaining_errors(self) -> None:
         """Report failures that behave counts but no result shows yet, so that the report agrees with the exit code."""

@@ -26,9 +26,10 @@ from holdfast.base.locks import exclusive_lock
 from holdfast.base.paths import cache_dir, shipped_dir
 from holdfast.base.progress import ProgressReporter
 from holdfast.programs import toolchain
-from holdfast.report import excerpt
+from holdfast.report import allure_view, excerpt
 from holdfast.report.environment import write_environment as write_environment
 from holdfast.report.folders import reports_dir, run_dir_from_environment
+from holdfast.report.verdict import parse_result
 
 # Installing 159 small packages took 10 s, and rendering 4,500 scenarios 14 s. A process that needs this long hangs.
 _INSTALL_TIMEOUT_S = 300.0
@@ -49,6 +50,16 @@ _EXTERNAL_REQUEST = re.compile(
 _RUN_NAME = re.compile(r'<title>[^<]*</title>|"reportName":"(?:[^"\\]|\\.)*"')
 
 _ALLURE_ROOT = '<div id="app"></div>'  # where the renderer's own pages are drawn
+# Allure has no option to show the steps above the labels and the description, which holds a scenario's charts.
+# On a phone, a step's counters and duration would leave no room for its text.
+_STEPS_FIRST = """<style>
+div:has(> [data-testid=test-result-description]) {display: flex; flex-direction: column}
+[data-testid=test-result-description] {order: 1}
+div + div:has(~ [data-testid=test-result-description]):not(:has([data-testid=test-result-error])) {order: 2}
+@media (max-width: 600px) {[data-testid=test-result-step-title] ~ * {display: none !important}}
+</style>"""
+# Allure's script may start before this is defined. A link to a scenario then ends in "Failed to fetch".
+_DECLARE_DATA = "<script>window.allureReportData = {}</script>"
 
 FirstPage = str | Callable[[], str]  # a function is called while the renderer works
 _IDLE_RENDERERS: dict[Path, subprocess.Popen[str]] = {}  # by installation folder
@@ -93,11 +104,14 @@ def build(
             )
             write_environment(input_dir, {"Evidence": notice})
             ProgressReporter().say(notice)
+        history = history or reports_dir() / "history.jsonl"
+        if history_marker.exists():
+            history = write_atomically(Path(folder) / "history.jsonl", _history_of_other_runs(history, results_dir))
         variables = {
             "HOLDFAST_REPORT_NAME": run_name,
             "HOLDFAST_REPORT_OUTPUT": str(output_dir),
-            "HOLDFAST_REPORT_HISTORY": str((history or reports_dir() / "history.jsonl").absolute()),
-            "HOLDFAST_REPORT_APPEND": "" if history_marker.exists() else "yes",
+            "HOLDFAST_REPORT_HISTORY": str(history.absolute()),
+            "HOLDFAST_REPORT_CATEGORIES": json.dumps(allure_view.categories()),
         }
         request = {"config": str(_CONFIG_DIR / "allurerc.mjs"), "results": str(input_dir), "variables": variables}
         process = _IDLE_RENDERERS.pop(renderer, None)
@@ -112,9 +126,16 @@ def build(
             finally:
                 process.kill()
         page = without_tracker((output_dir / "index.html").read_text(encoding="utf-8"))
-        page = page.replace(_ALLURE_ROOT, f"{_ALLURE_ROOT}{first_page}", 1)
+        page = page.replace(_ALLURE_ROOT, f"{_STEPS_FIRST}{_DECLARE_DATA}{_ALLURE_ROOT}{first_page}", 1)
     history_marker.touch()
     return write_atomically(output, page)
+
+
+def _history_of_other_runs(history: Path, results_dir: Path) -> str:
+    """Return Allure's history without the run of these results, which would otherwise be its own predecessor."""
+    own_ids = {parse_result(json.loads(file.read_bytes())).page_id for file in results_dir.glob("*-result.json")}
+    runs = history.read_bytes().splitlines(keepends=True) if history.exists() else []
+    return "".join(run for run in map(bytes.decode, runs) if not any(result_id in run for result_id in own_ids))
 
 
 def build_run(run_dir: Path, *, run_name: str, first_page: FirstPage = "") -> Path:

@@ -2,11 +2,13 @@
 
 from __future__ import annotations
 
+import json
 import os
 import shutil
 from pathlib import Path
 
 from holdfast.base.errors import ExitCode, Refusal
+from holdfast.report import allure_view
 from holdfast.report.environment import read_environment, write_environment
 
 _ALLURE_FILES = ("*-attachment*", "*-container.json", "*-globals.json", "*-result.json")
@@ -39,5 +41,18 @@ def export(results: Path, target: Path) -> None:
     prepare_export(target)  # a hook may have removed it
     for pattern in _ALLURE_FILES:
         for file in filter(Path.is_file, results.glob(pattern)):
-            shutil.copyfile(file, target / file.name)
+            if file.name.endswith("-result.json"):
+                _export_result(file, target)
+            else:
+                shutil.copyfile(file, target / file.name)
+    if not (categories := target / "categories.json").exists():
+        categories.write_text(json.dumps(allure_view.categories(), indent=2), encoding="utf-8")
     write_environment(target, read_environment(results))
+
+
+def _export_result(file: Path, target: Path) -> None:
+    """Copy a result to the target folder, shaped so that its steps come near the top of its page."""
+    result = json.loads(file.read_text(encoding="utf-8"))
+    allure_view.move_description_to_attachment(result, target)
+    allure_view.shape(result)
+    (target / file.name).write_text(json.dumps(result), encoding="utf-8")

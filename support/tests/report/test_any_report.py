@@ -56,7 +56,7 @@ def built(tmp_path_factory: pytest.TempPathFactory) -> tuple[str, str]:
 
 
 def test_the_name_of_a_tracker_in_a_message_or_a_name_prevents_no_report(built: tuple[str, str]) -> None:
-    assert f"<h3>{TRACKER}</h3>" in built[0]
+    assert f">{TRACKER}<" in built[0]
     assert "googletagmanager.com" not in built[0]
 
 

@@ -103,9 +103,9 @@ EXPECTED = {
     "Sales go on after the leader's machine has lost power": "passed",
     "Sales go on after the leader was cut off": "failed",
     "Passes before its capability breaks": "passed",
-    "Around the capability: Cannot be prepared": "broken",
-    "Around the capability: Cannot be cleaned up": "broken",
-    "Around the rule: Cannot be prepared either": "broken",
+    "Set-up or clean-up of the feature: Cannot be prepared": "broken",
+    "Set-up or clean-up of the feature: Cannot be cleaned up": "broken",
+    "Set-up or clean-up of the rule: Cannot be prepared either": "broken",
 }
 
 
@@ -147,7 +147,7 @@ def test_a_run_with_nothing_red_ends_with_zero(tmp_path: Path, tags: str) -> Non
 def test_deselected_scenarios_are_not_in_the_report(mixture: Run, tmp_path: Path) -> None:
     assert "Nobody asked for this one" not in mixture.results
     run = behave(tmp_path, "--name", "Passes after all of it")
-    assert {name for name in run.results if not name.startswith("Around")} == {"Passes after all of it"}
+    assert {name for name in run.results if not name.startswith("Set-up or")} == {"Passes after all of it"}
 
 
 def labels(result: dict[str, Any], name: str) -> list[str]:
@@ -231,15 +231,15 @@ def test_a_failure_starts_with_its_headline_and_has_a_separate_trace(mixture: Ru
         ("Skipped without a reason", ["Skipped without a reason."]),
         ("Skipped on the way", ["nothing left to compare"]),
         (
-            "Around the capability: Cannot be prepared",
+            "Set-up or clean-up of the feature: Cannot be prepared",
             ["Inconclusive", "In before_feature: RuntimeError: the capability"],
         ),
         (
-            "Around the capability: Cannot be cleaned up",
+            "Set-up or clean-up of the feature: Cannot be cleaned up",
             ["Cleaning up failed", 'In "give_back_namespace": RuntimeError'],
         ),
         (
-            "Around the rule: Cannot be prepared either",
+            "Set-up or clean-up of the rule: Cannot be prepared either",
             ["Inconclusive", "In before_rule: RuntimeError: the rule could not"],
         ),
     ],

@@ -78,11 +78,13 @@ def test_main_page_and_scenario_pages_in_a_browser(page_file: Path, run: Run) ->
 
         page.click(FAILED)
         page.wait_for_image("what the shoppers saw")
+        page.click("Attached evidence")
+        page.wait_for("document.body.innerText.includes('/ patroni')")
         text = page.text()
         for expected in (
             "Failed",
             "Sales stood still for at least 35.9 seconds; promised are at most 30.",
-            "Category: Product: a promise is broken",
+            "Category: Broken promises",
             "JS-505",
             "ttl 20 s + loop_wait 2 s",
             "log of jewelry-shop-db-2 / patroni",
@@ -145,11 +147,11 @@ def test_categories_tell_product_suite_and_platform_apart(page_file: Path) -> No
     with new_page() as page:
         page.open(page_file, "#/")
         page.click("Categories")
-        page.wait_for("document.body.innerText.includes('Platform: the cluster below failed')")
+        page.wait_for("document.body.innerText.includes('Inconclusive: the cluster or the host failed')")
         text = page.text()
     for category in (
-        "Product: a promise is broken",
-        "Suite: a test or its clean-up failed",
+        "Broken promises",
+        "Inconclusive: an error in a step, hook or clean-up",
         "Inconclusive: too little",
     ):
         assert category in text
@@ -160,6 +162,8 @@ def test_earlier_runs_show_as_history_and_rendering_twice_is_no_second_run(page_
     assert len(history.read_text().splitlines()) == 1
     report.build(run.folder / "results", run.folder / "again.html", run_name="again", history=history)
     assert len(history.read_text().splitlines()) == 1
+    assert report._history_of_other_runs(history, run.folder / "results") == ""
+    assert report._history_of_other_runs(history, run.folder / "other") == history.read_text()
     (run.folder / "results" / ".in-history").unlink()
     report.build(run.folder / "results", run.folder / "again.html", run_name="another run", history=history)
     assert len(history.read_text().splitlines()) == 2

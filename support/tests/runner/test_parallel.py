@@ -79,7 +79,9 @@ def test_report_summary_and_exit_code_are_those_of_behave_alone(both: tuple[Ran,
 def test_only_errors_outside_scenarios_are_reported_once_for_each_scenario(both: tuple[Ran, Ran, Path, Path]) -> None:
     alone, beside, _, _ = both
     twice = Counter(result["name"] for result in beside.results) - Counter(result["name"] for result in alone.results)
-    assert all(name.startswith("Around the ") for name in twice), "hooks of a feature run once for each scenario"
+    assert all(name.startswith("Set-up or clean-up of the ") for name in twice), (
+        "hooks of a feature run once for each scenario"
+    )
 
 
 def test_junit_is_the_same_as_without_workers(both: tuple[Ran, Ran, Path, Path]) -> None:
