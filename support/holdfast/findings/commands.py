@@ -9,6 +9,7 @@ from collections.abc import Mapping
 from pathlib import Path
 
 from holdfast.base.paths import PROFILE_FILE
+from holdfast.base.public_text import PUBLIC_TEXT
 
 # In a run inside the cluster, this variable has `selected_options()` of the process that started the run, as JSON.
 STARTED_WITH = "HOLDFAST_STARTED_WITH"
@@ -40,7 +41,7 @@ def kubectl(namespace: str, *arguments: str) -> str:
         program = ["env", f"KUBECONFIG={kubeconfig}", "kubectl", *_context_flag()]
     else:
         program = ["kubectl", *_kubeconfig_flag(), *_context_flag()]
-    return shlex.join([*program, "-n", namespace, *arguments])
+    return PUBLIC_TEXT.add_generated(shlex.join([*program, "-n", namespace, *arguments]))
 
 
 def patch(namespace: str, target: str, body: object, kind: str = "") -> str:
@@ -61,7 +62,9 @@ def holdfast_test(*arguments: str, profile: str = "") -> str:
     command.extend(_profile_flag(profile))
     if STARTED_WITH in os.environ:
         command.append("--in-cluster")
-    return shlex.join([*command, *arguments])
+    line = shlex.join([*command, *arguments])
+    PUBLIC_TEXT.add(line)  # it has only names and paths
+    return line
 
 
 def all_of(*commands: str) -> str:

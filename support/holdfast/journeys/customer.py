@@ -13,6 +13,7 @@ from typing import Any
 from holdfast.base import interrupts
 from holdfast.base.errors import Unknown
 from holdfast.base.explanation import Detail, Explanation
+from holdfast.base.public_text import PUBLIC_TEXT
 from holdfast.base.terminal import activity
 from holdfast.journeys import script
 from holdfast.journeys.readiness import await_website
@@ -312,6 +313,7 @@ def _parse_result(response: Mapping[str, Any], steps: Sequence[Step]) -> ActionR
     if steps:
         tokens = [result.values.get(name) for name in _names_kept_at_sign_in(steps)]
         _register_secrets(tokens, result.cookies, result.headers)
+    PUBLIC_TEXT.add_generated(result.expected)  # the observer has masked what a secret has put into it
     result.expected, result.came = redact(result.expected), redact(result.came)
     return result
 

@@ -11,6 +11,7 @@ from urllib.parse import urlsplit
 
 from holdfast.base.errors import Unknown
 from holdfast.base.explanation import Explanation
+from holdfast.base.public_text import PUBLIC_TEXT
 from holdfast.journeys.signing_in import SignInCertainty, is_signed_in, replaces_sign_in, sign_in_certainty, signs_out
 from holdfast.observer.agent.journeys import templates
 from holdfast.profiles import Profile, sentences
@@ -200,6 +201,10 @@ def _build_step(call: ActionMatch, action: Action, values: PlaceholderValues) ->
     step = action.model_dump(exclude={*VERBS, "steps", "confirmed_by", "undone_by"})
     method = action.method or ("POST" if action.submit else action.verb.upper())
     step |= {"verb": action.verb, "method": method, "target": getattr(action, action.verb), "values": list(values)}
+    path = step["target"].partition("?")[0]
+    PUBLIC_TEXT.add(call.name)
+    if path.startswith("/"):  # a query or a whole URL may hold credentials
+        PUBLIC_TEXT.add(f"{method} {path}", f"the form of {path}")
     signs_in = action.signs_in or (not action.creates and any(":" in name for name in placeholders(values)))
     if not (action.keep or action.then_send or action.basic):  # a secret alone is no proof: a payment sends one too
         signs_in = signs_in and sign_in_certainty(call.name, action, signs_in=True) != SignInCertainty.NONE

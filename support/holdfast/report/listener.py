@@ -24,6 +24,7 @@ from holdfast.base.errors import Refusal, full_messages_of
 from holdfast.base.explanation import Advice, Explanation
 from holdfast.base.files import write_atomically
 from holdfast.base.shortening import FULL_MESSAGE_ATTACHMENT
+from holdfast.report.allure_view import CATEGORY_LABEL
 from holdfast.report.attempts import (
     CONFIG_DIGEST_LABEL,
     SETTINGS_LABEL,
@@ -33,6 +34,7 @@ from holdfast.report.attempts import (
     unstable_message,
 )
 from holdfast.report.caveats import attach_caveat
+from holdfast.report.feature_text import redact_result
 from holdfast.report.folders import results_dir
 from holdfast.report.labels import (
     REQUIREMENT_LABEL,
@@ -62,7 +64,7 @@ from holdfast.report.outcome import (
     with_advice,
     with_diagnosis,
 )
-from holdfast.report.redaction import redact, redact_bytes, redact_tree
+from holdfast.report.redaction import redact, redact_bytes
 from holdfast.report.restores import restores_of
 from holdfast.report.stored_explanation import explanation_in, explanation_in_details, status_details
 from holdfast.report.verdict import PROMISE_PARAMETER, RED, RERUN_COMMAND_LABEL
@@ -80,7 +82,7 @@ class RedactingLogger(AllureFileLogger):
     def _report_item(self, item: Any) -> None:
         """Write an Allure result or container to its JSON file atomically, with secrets masked."""
         indent = 4 if os.environ.get("ALLURE_INDENT_OUTPUT") else None
-        text = json.dumps(redact_tree(_to_dict(item)), ensure_ascii=False, indent=indent)
+        text = json.dumps(redact_result(_to_dict(item)), ensure_ascii=False, indent=indent)
         write_atomically(Path(self._report_dir) / item.file_pattern.format(prefix=uuid.uuid4()), text)
 
     @allure_commons.hookimpl
@@ -293,7 +295,7 @@ class HoldfastListener(AllureListener):  # type: ignore[misc]
         result.stop = now()
         result.status = outcome.status
         if outcome.category:
-            result.labels.append(Label(name="concerns", value=outcome.category))
+            result.labels.append(Label(name=CATEGORY_LABEL, value=outcome.category))
         if outcome.message:
             result.statusDetails = status_details(outcome.explanation, outcome.trace)
         red_steps = [step for step in result.steps if step.status in RED]

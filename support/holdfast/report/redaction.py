@@ -4,7 +4,7 @@ There are two mechanisms. Registered values are masked in every encoding: verbat
 JSON, HTML or a shell. Patterns match text that is always secret, such as tokens, passwords and private keys.
 
 Redaction is idempotent. It errs on the side of masking too much: a hidden harmless word is an inconvenience, but a
-leaked password has to be rotated.
+leaked password has to be rotated. The one exception is a quotation of a feature or a path: see `base/public_text.py`.
 """
 
 from __future__ import annotations
@@ -12,10 +12,11 @@ from __future__ import annotations
 import json
 import re
 import threading
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from typing import Any
 from urllib.parse import quote, quote_plus
 
+from holdfast.base.public_text import PUBLIC_TEXT, PublicText
 from holdfast.observer.agent.masking import MASK as MASK
 from holdfast.observer.agent.masking import SHORTEST_BASE64 as SHORTEST_BASE64
 from holdfast.observer.agent.masking import base64_forms, find_occurrences, mask_spans, unescape_fully
@@ -28,6 +29,9 @@ _CONTROL_CHARS = re.compile(r"[\x00-\x08\x0b\x0c\x0e-\x1f\x7f\ufffe\uffff]")  # 
 SHORTEST_SECRET = 5
 # A line of a longer secret (a key file) is masked on its own from this length: enough to be unlike any other line.
 SHORTEST_LINE = 16
+_CONTEXT_CHARS = 120  # on each side of a match, to recognise a quotation
+_COLOUR_CODE = re.compile(r"\x1b\[[0-9;]*m")
+_NAME_KEYS = ("namespace", "profile", "subject", "who")  # their values name a part of the platform
 
 # The name of a secret ends in one of these words ("DB_PASSWORD", "client-secret"); "secretName" and "tokenTtl" do not.
 _NAME = (
@@ -56,16 +60,17 @@ class _Rule:
         self.pattern = re.compile(pattern, re.IGNORECASE)
         self.replacement = replacement
 
-    def apply(self, text: str, lowered: str) -> str:
+    def apply(self, text: str, lowered: str, is_public: Callable[[str, int, int], bool] | None = None) -> str:
         """Replace every match, like `pattern.sub`. Return the same string object if there is none.
 
-        `lowered` is the text in lower case, with the same length.
+        `lowered` is the text in lower case, with the same length. `is_public` exempts a span of the text.
         """
         parts: list[str] = []
         copied_until = search_from = 0
         while candidate := self._prefix.search(lowered, search_from):
             search_from = candidate.start() + 1
-            if match := self.pattern.match(text, candidate.start()):
+            match = self.pattern.match(text, candidate.start())
+            if match and not (is_public and is_public(text, *match.span())):
                 parts += [text[copied_until : match.start()], match.expand(self.replacement)]
                 copied_until = search_from = match.end()
         return "".join([*parts, text[copied_until:]]) if parts else text
@@ -135,10 +140,16 @@ def encoded_forms(secret: str) -> set[str]:
     return {form for form in forms if len(form) >= SHORTEST_SECRET}
 
 
+def _as_displayed(text: str) -> str:
+    """Return a text without colour codes and escapes."""
+    return unescape_fully(f"|{_COLOUR_CODE.sub('', text)}|")[1:-1]  # the bars keep the spaces at its ends
+
+
 class Redactor:
     """Holds the secrets of a run, and masks them in texts. It is thread-safe."""
 
-    def __init__(self) -> None:
+    def __init__(self, public: PublicText | None = None) -> None:
+        self._public = public or PublicText()
         self._lock = threading.Lock()
         self._forms: frozenset[str] = frozenset()  # every encoding of every registered secret
         self._normalised_forms: frozenset[str] = frozenset()  # the same after `unescape_fully`
@@ -163,7 +174,21 @@ class Redactor:
         """Yield the start and end of each registered secret in a text that `unescape_fully` has normalised."""
         for form in self._normalised_forms:
             if form in normalised_text:
-                yield from find_occurrences(form, normalised_text)
+                for start, end in find_occurrences(form, normalised_text):
+                    if not self._is_public(normalised_text, start, end):
+                        yield start, end
+
+    def _is_public(self, text: str, start: int, end: int) -> bool:
+        """Return whether this span of the text is part of a quotation of public text, such as a step."""
+        part = text[start:end]
+        if not self._public.mentions(part):
+            return False
+        before = _as_displayed(text[max(0, start - _CONTEXT_CHARS) : start])
+        after = _as_displayed(text[end : end + _CONTEXT_CHARS])
+        return self._public.is_quoted(before, part, after)
+
+    def _mask_unless_public(self, match: re.Match[str]) -> str:
+        return match[0] if self._is_public(match.string, *match.span()) else MASK
 
     def _mask(self, text: str) -> str:
         """Mask the registered secrets, and then everything that matches a pattern for secrets."""
@@ -172,10 +197,10 @@ class Redactor:
         # One regex for all forms would take seconds to compile after each new secret, so use only those that occur.
         if present := [form for form in self._forms if form in text]:
             present.sort(key=lambda form: (-len(form), form))  # a secret that contains another one is masked as a whole
-            text = re.sub("|".join(map(re.escape, present)), MASK, text)
+            text = re.sub("|".join(map(re.escape, present)), self._mask_unless_public, text)
         lowered = _lowered(text)
         for rule in _RULES:
-            if (changed := rule.apply(text, lowered)) is not text:
+            if (changed := rule.apply(text, lowered, self._is_public)) is not text:
                 text, lowered = changed, _lowered(changed)
         return text
 
@@ -197,6 +222,8 @@ class Redactor:
         """Redact one value of a dict. Mask it entirely if it is a Secret's data, or if its name suggests a secret."""
         if parent.get("kind") == "Secret" and key in ("data", "stringData") and isinstance(entry, dict):
             return dict.fromkeys(entry, MASK)
+        if key in _NAME_KEYS and isinstance(entry, str) and entry in self._public:
+            return entry
         name = parent.get("name") if key == "value" else key
         if isinstance(entry, str) and entry and isinstance(name, str) and _SECRET_KEY.search(name):
             return MASK
@@ -211,7 +238,7 @@ def replace_control_characters(text: str) -> str:
     return _CONTROL_CHARS.sub(UNREADABLE, text)
 
 
-REDACTOR = Redactor()
+REDACTOR = Redactor(PUBLIC_TEXT)
 redact = REDACTOR.redact
 redact_bytes = REDACTOR.redact_bytes
 redact_tree = REDACTOR.redact_tree

@@ -14,6 +14,7 @@ from allure_commons.model2 import StatusDetails
 
 from holdfast.base.explanation import Advice, Detail, Explanation, RunStop, Suggestion
 from holdfast.base.plain_text import parse_message
+from holdfast.base.public_text import PUBLIC_TEXT
 from holdfast.base.timeline import TimelineEntry
 from holdfast.report.redaction import redact
 
@@ -129,6 +130,8 @@ def map_texts(explanation: Explanation, change: Callable[[str], str]) -> Explana
 
 def redact_explanation(explanation: Explanation, redact_text: Callable[[str], str] = redact) -> Explanation:
     """Return a copy that renders without secrets. Its findings are redacted only by `to_json`."""
+    for suggestion in (*explanation.advice.changes, *explanation.advice.look_at):
+        PUBLIC_TEXT.add_generated(suggestion.copy)
     by_field = map_texts(explanation, redact_text)
     as_a_whole = redact_text(str(explanation))
     if as_a_whole == str(by_field):

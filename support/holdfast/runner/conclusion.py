@@ -20,13 +20,14 @@ from holdfast.report.changes import compare_and_store
 from holdfast.report.chat import messages
 from holdfast.report.exports.document import document_of, document_without_results
 from holdfast.report.exports.files import write_exports
+from holdfast.report.feature_text import protect_stored_names
 from holdfast.report.labels import RUN_ERROR_NAME, bare_name_of, system_of
 from holdfast.report.metrics import read_latencies, read_resource_usage
 from holdfast.report.model import read_run
 from holdfast.report.outages import read_fault_outages
 from holdfast.report.proofs import read_proofs
 from holdfast.report.summary import escape_markdown, summary
-from holdfast.report.verdict import PromiseResults, RunVerdict, ScenarioResult, judge, read_results
+from holdfast.report.verdict import PromiseResults, RunVerdict, ScenarioResult, judge, read_raw_results, read_results
 from holdfast.runner.tags import promise_ids
 
 UNFINISHED = "The run has not finished: it is still in progress, has crashed, or was killed."
@@ -91,6 +92,7 @@ def coverage_lines(verdict: RunVerdict) -> list[str]:
 
 def finalize_run(run_dir: Path) -> RunVerdict:
     """Compute and return a run's verdict, record it for the report, and write the summary and the exports."""
+    protect_stored_names(read_raw_results(run_dir / "results"))
     verdict = read_run_verdict(run_dir / "results")
     if unfinished := folders.unfinished_marker_file(run_dir).exists():
         verdict = replace(

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import os
 
+from holdfast.base.public_text import PUBLIC_TEXT
 from holdfast.checks.web.generic_system import GenericSystem
 from holdfast.journeys.script import secret_variables
 from holdfast.profiles.systems import resolved, systems_in
@@ -18,10 +19,12 @@ def installation_for(world: World) -> Installation:
 
     From now on, steps use that system's words.
     """
+    profile = world.suite.profile
+    PUBLIC_TEXT.add(profile.cluster.namespace, *profile.entries, *(entry.name for entry in profile.entries.values()))
     # A team's own step may quote one of these secrets before any action has used it.
-    for variable in secret_variables([world.suite.profile]):
+    for variable in secret_variables([profile]):
         REDACTOR.register(os.environ.get(variable))
-    systems = [] if world.subject else systems_in(world.suite.profile.promises)
+    systems = [] if world.subject else systems_in(profile.promises)
     vocabulary.prefer_systems(systems)
     installation_class = next((system.installation for system in systems if system.installation), None)
     return resolved(installation_class)(world) if installation_class else GenericSystem(world)

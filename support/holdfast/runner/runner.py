@@ -31,6 +31,7 @@ from holdfast.profiles import GENERAL_FOLDERS, load_profile, profile_names
 from holdfast.profiles.systems import SYSTEMS
 from holdfast.report import junit, result_files
 from holdfast.report.console import RunnerNameFilter, escape_unencodable_output
+from holdfast.report.feature_text import protect_features
 from holdfast.report.folders import require_writable_results_dir, results_dir
 from holdfast.report.labels import separate_duplicates, system_of
 from holdfast.runner import formatter_setup, outline_rows, shared_faults, team_hooks, workspace
@@ -271,10 +272,12 @@ class HoldfastRunner(Runner):  # type: ignore[misc]
         normalize_undefined_steps(self._selected_scenarios(applicable), the_step_registry)
         self._reject_mistakes(selectable)
         if self.config.dry_run:
+            protect_features(self.features)
             return self._dry_run()
         if "before_features" in self.hooks:
             self.features = self.hooks["before_features"](self.features, self.config)
         self._deselect_other_systems()
+        protect_features(self.features)
         deselect_finished(self.features, self.config)
         outline_rows.remember_selection(self.features)
         if self.loaded_environment is not None:

@@ -29,6 +29,37 @@ def test_the_documented_command_adds_redacted_results_to_the_named_folder(projec
     assert project.read("reports/results/categories.json") == "[]"
 
 
+@pytest.mark.parametrize("command", ["behave", "holdfast test --no-report"])
+def test_a_password_that_is_a_word_is_masked_in_errors_but_not_in_the_feature(project, command):
+    feature = """
+        @editor
+        Feature: editor
+          Scenario Outline: Forgotten password: the <role> gets a link
+            Given the <role> signs in
+            Examples:
+              | role   |
+              | editor |
+    """
+    steps = """
+        from holdfast import mask_secrets
+        @given("the editor signs in")
+        def signs_in(context):
+            mask_secrets("editor")
+            raise AssertionError("401 from /login/editor: editor is wrong")
+    """
+    project.write("features/editor/editors.feature", feature)
+    project.write("steps/editor.py", steps)
+    output = project.run(f"{command} --junit features/editor", ExitCode.PROMISE_BROKEN, HOLDFAST_RUN_DIR="run")
+    assert "Given the editor signs in" in output
+    assert "features/editor/editors.feature:8" in output
+    assert project.statuses("run/results") == [("Forgotten password: the editor gets a link", "failed")]
+    files = [*project.root.glob("run/results/*-result.json"), *project.root.glob("reports/latest/*")]
+    for text in (output, *(file.read_text() for file in files)):
+        assert "editor is wrong" not in text
+        rest = text.replace("\\", "").replace("/login/[redacted]: [redacted] is wrong", "")
+        assert "redacted" not in rest, rest
+
+
 def test_holdfast_test_takes_an_alias_and_a_folder_relative_to_the_current_one(project):
     project.write("behave.ini", f"{SETTINGS}[behave.formatters]\nallure = {ALLURE}\n")
     assert "2 workers" in project.run("holdfast test -f allure -o out", cwd="features")

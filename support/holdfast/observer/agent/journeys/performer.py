@@ -109,9 +109,10 @@ class Performer:
             except UnexpectedResponse as mismatch:
                 result.step = number
                 hidden |= self._secrets_to_redact(result, values, steps)
-                result.expected = redacted_excerpt(mismatch.expected, hidden)
+                unwritten = hidden - self._secrets_written_in(step)
+                result.expected = redacted_excerpt(mismatch.expected, unwritten)
                 result.came = redacted_excerpt(mismatch.actual, hidden)
-                result.filled = redacted_excerpt(self._describe_path_values(step, values, steps), hidden)
+                result.filled = redacted_excerpt(self._describe_path_values(step, values, steps), unwritten)
                 _record_response(result, mismatch.response, values, step)
             if result.step >= 0:  # an earlier value would name another record, which must not be removed
                 same_write = [later for later in steps[number:] if set(later["writes"]) & set(step["writes"])]
@@ -158,6 +159,12 @@ class Performer:
     def _token_names(self, steps: Sequence[Step]) -> set[str]:
         """Return the names of the values that sign-in steps extract, which may be credentials."""
         return _names_kept_by(step for step in (*self.sign_in.steps, *steps) if step["signs_in"])
+
+    def _secrets_written_in(self, step: Step) -> set[str]:
+        """Return the secrets that are also words of a step's own expectation or values, such as "editor"."""
+        written = repr([step["expect"], step["values"]])
+        inserted = {secret.strip() for reference, secret in self._secrets.items() if reference in written}
+        return {secret for secret in self._secrets.values() if secret in written} - inserted
 
     def _secrets_to_redact(self, result: ActionResult, values: Mapping[str, Any], steps: Sequence[Step]) -> set[str]:
         """Return the strings that no message may show: secrets, cookies, session headers and tokens."""
