@@ -47,7 +47,7 @@ class Page:
     """A page in the browser, driven by the DevTools protocol."""
 
     def __init__(self, address: str) -> None:
-        self._socket = websocket.create_connection(address, timeout=HUNG_S)
+        self._socket = websocket.create_connection(address, timeout=HUNG_S, skip_utf8_validation=True)
         self._number = 0
         self.requests: list[str] = []  # every address that the page asked for
         for domain in ("Page", "Network", "Runtime"):

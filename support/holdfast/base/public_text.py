@@ -10,7 +10,7 @@ import re
 from functools import lru_cache
 
 _WORD = re.compile(r"[^\W_]+")
-_NAME_CONTINUES = re.compile(r"[a-z]|-[a-z0-9]")  # as in "editors" and "postgres-0"
+_NAME_CONTINUES = re.compile(r"[a-z]|-[a-z0-9]")  # as in "editors" and "editor-0"
 _PASSWORD_ARGUMENT = re.compile(r"(?:pass(?:word|wd)?|auth|token|(?<!\w)-a)\W+\w+", re.IGNORECASE)
 _NEIGHBOURS = 2  # words around a match that make it a quotation; one alone, as in "editor is", agrees by chance
 
