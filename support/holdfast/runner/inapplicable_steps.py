@@ -23,7 +23,13 @@ from holdfast.profiles.systems import SYSTEMS, systems_in
 from holdfast.report.labels import system_of
 from holdfast.runner import vocabulary
 from holdfast.runner.feature_targets import ANY_STORE, runs_for
-from holdfast.runner.own_steps import is_defined_without_new_wordings, meaning_of, readings_of, registry
+from holdfast.runner.own_steps import (
+    has_no_new_wording,
+    is_defined_without_new_wordings,
+    meaning_of,
+    readings_of,
+    registry,
+)
 from holdfast.runner.step_faults import undeclared_fault_errors
 from holdfast.runner.tags import needs
 from holdfast.runner.traffic_plan import find_missing_steps
@@ -60,6 +66,7 @@ def find_inapplicable_steps(scenarios: Sequence[Any], step_registry: StepRegistr
         scenario_errors += _find_journey_errors(scenario, targets, step_registry)
         for profile in filter(None, (target.profile for target in targets)):
             scenario_errors += find_missing_steps(scenario, profile)
+            scenario_errors += _find_unclear_members(scenario, profile, step_registry)
     errors += dict.fromkeys(scenario_errors)
     if undefined := [(step, targets) for step, targets, _ in definitions if not readings_of(step, step_registry)]:
         with vocabulary.all_steps_loaded():  # they may belong to a system that this run has not loaded
@@ -83,7 +90,10 @@ def applicability_in(file: str, profiles: Sequence[str] = ()) -> Callable[[Readi
     checker = _StepChecker(vocabulary.registered_scope())
     return lambda reading: (
         not any(
-            checker.why_inapplicable(reading, target) or _why_store_is_ambiguous(reading, target) for target in targets
+            checker.why_inapplicable(reading, target)
+            or _why_member_is_unclear(reading, target.profile)
+            or _why_store_is_ambiguous(reading, target)
+            for target in targets
         )
     )
 
@@ -98,7 +108,7 @@ def _find_journey_errors(scenario: Any, targets: Sequence[_Target], step_registr
         definition = step_registry.find_step_definition(step)
         actions = (action for action in step_registry.steps[step.step_type] if ":SiteAction}" in action.pattern)
         match = next(filter(None, (action.match(step.name) for action in actions)), None)
-        if not match:
+        if not match or registry.is_new(Reading(definition, meaning_of(step))):
             other_steps.append(Step(step.filename, step.line, step.keyword, step.step_type, meaning_of(step)))
         elif ":SiteAction}" in definition.pattern:
             action_steps.append((step, match))
@@ -224,7 +234,7 @@ class _StepChecker:
                     f'uses "{word}", which is defined for {" and ".join(word_owners)}, not for {target_name}. {remedy}'
                 )
         values = {argument.name: argument.value for argument in arguments}
-        if isinstance(values.get("victim"), Victim) and (reason := _why_fault_unsupported(values, target.profile)):
+        if isinstance(values.get("victim"), Victim) and (reason := _why_fault_unsupported(values)):
             return f"cannot be done: {reason}."
         if is_general and (noun := target.find_missing_part(reading.text)):
             return f"refers to the {noun}, which {target.title} does not have. {_missing_part_hint(target)}"
@@ -243,13 +253,32 @@ def _why_store_is_ambiguous(reading: Reading, target: _Target) -> str:
     return f"is ambiguous. Write the one that you mean:\n{''.join(lines)}" if len(lines) > 1 else ""
 
 
-def _why_fault_unsupported(arguments: Mapping[str, Any], profile: Profile | None) -> str:
+def _find_unclear_members(scenario: Any, profile: Profile, step_registry: StepRegistry) -> Iterator[str]:
+    """Yield an error for each fault in a store's member that is missing or ambiguous.
+
+    A scenario that an earlier release understood must not stop the run. It ends as inconclusive before its fault.
+    """
+    if not is_user_feature(scenario.filename) or has_no_new_wording(scenario, step_registry):
+        return
+    for step in scenario.all_steps:
+        readings = readings_of(step, step_registry)
+        if len(readings) == 1 and (reason := _why_member_is_unclear(readings[0], profile)):
+            yield f'{step.location}: "{step.name}" cannot be done: {reason}.'
+
+
+def _why_member_is_unclear(reading: Reading, profile: Profile | None) -> str:
+    """Return why the profile has no such member of a store as a fault names, or several. Otherwise return ""."""
+    values = reading.values
+    victim = values.get("victim")
+    if not (profile and isinstance(victim, Victim) and reading.is_supported()):
+        return ""
+    loss, trouble = fault_words_in(values)
+    return victim.why_not_in(profile, loss or f"{trouble} for {values.get('span')}")
+
+
+def _why_fault_unsupported(arguments: Mapping[str, Any]) -> str:
     """Return why the fault that these step arguments describe cannot be injected, or "" if it can."""
-    victim: Victim = arguments["victim"]
-    loss, trouble = fault_words_in(arguments)
-    reason = victim.why_unsupported(loss, trouble)
-    if profile and not reason:
-        reason = victim.why_not_in(profile, loss or f"{trouble} for {arguments.get('span')}")
+    reason: str = arguments["victim"].why_unsupported(*fault_words_in(arguments))
     return reason or why_out_of_range(
         float(arguments.get("share", 100)), arguments.get("late", 0.0), arguments.get("span", 0.0)
     )

@@ -16,6 +16,7 @@ from holdfast.base.paths import shipped_dir
 from holdfast.runner.context_state import holdfast_values
 from holdfast.runner.reading.spelling import spelling_variants
 from holdfast.runner.wording.reading import Reading, is_journey
+from holdfast.runner.wording.table import read_table
 
 if TYPE_CHECKING:  # slow to import
     from holdfast.runner.wording.released import ReleasedWordings
@@ -52,6 +53,9 @@ class _OwnStepsFirst(StepRegistry):  # type: ignore[misc]
                 if any(map(_is_shipped, competing)):
                     raise
                 # environment.py has imported the team's steps before the shipped ones were loaded.
+                if step_text not in read_table("released")["patterns"]:  # it must not change their order
+                    definitions.append(added)
+                    return
                 definitions[:] = [
                     *(definition for definition in definitions if definition not in competing),
                     added,
@@ -107,9 +111,12 @@ class _OwnStepsFirst(StepRegistry):  # type: ignore[misc]
 
     def _translate(self, step: Any, exact: list[Reading], *, shipped: bool) -> list[Reading]:
         """Return a step's exact reading if it has one that can run, and otherwise what its synonyms mean."""
-        if self.translator is None or (exact and exact[0].is_supported()):
+        if self.translator is None:
             return exact
-        return self.translator.readings(step.step_type, step.name, shipped=shipped) or exact
+        readings = exact
+        if not (exact and exact[0].is_supported()):
+            readings = self.translator.readings(step.step_type, step.name, shipped=shipped) or exact
+        return [reading.without_synonyms() for reading in readings] if shipped else readings
 
     def is_new(self, reading: Reading) -> bool:
         """Return whether a reading has a shipped wording that earlier releases did not accept."""
@@ -178,6 +185,11 @@ def is_defined_without_new_wordings(step: Any, step_registry: StepRegistry) -> b
         return False
     is_new = step_registry.is_new(Reading(first, step.name))
     return not is_new or bool(_matching(step_registry.own_definitions(step.step_type), step.name))
+
+
+def has_no_new_wording(scenario: Any, step_registry: StepRegistry = registry) -> bool:
+    """Return whether an earlier release understood every step of a scenario."""
+    return all(is_defined_without_new_wordings(step, step_registry) for step in scenario.all_steps)
 
 
 def shipped_definitions() -> dict[str, list[Any]]:

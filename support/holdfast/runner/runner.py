@@ -296,6 +296,10 @@ class HoldfastRunner(Runner):  # type: ignore[misc]
     def _reject_mistakes(self, features: list[Any]) -> None:
         """Raise Refusal if a step would be left out or cannot be done, and then report the undefined steps too."""
         errors = list(mistakes.steps_in_descriptions(features, the_step_registry))
+        for feature in features:
+            for warning in mistakes.steps_without_scenario(feature, the_step_registry):
+                if warning not in errors:
+                    sys.stderr.write(f"Warning: {warning}\n")
         if self.uses_holdfast:
             errors += find_step_mistakes(self.features, self.config, the_step_registry)
         if errors:

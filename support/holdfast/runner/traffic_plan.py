@@ -6,7 +6,7 @@ This needs no cluster. `planned_steps.py` runs the scenario by this plan.
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from enum import Enum, auto
 from functools import partial
 from pathlib import Path
@@ -20,7 +20,7 @@ from holdfast.profiles.stores import CACHE, DATABASE, KINDS, member_of
 from holdfast.profiles.systems import systems_in
 from holdfast.runner import vocabulary
 from holdfast.runner.grammar import is_disruptive
-from holdfast.runner.own_steps import is_defined_without_new_wordings, readings_of, registry
+from holdfast.runner.own_steps import has_no_new_wording, is_defined_without_new_wordings, readings_of, registry
 from holdfast.scenario.injection.victim import Victim, VictimAction, fault_words_in
 from holdfast.scenario.traffic.streams import CUSTOMERS
 
@@ -108,6 +108,7 @@ class TrafficPlan:
 
     steps: Sequence[PlannedStep]
     profile: Profile
+    is_released: bool = False  # the scenario has no new wording, so it may have been written for an earlier release
 
     def with_role(self, *roles: Role) -> list[PlannedStep]:
         """Return the steps that have one of these roles."""
@@ -115,11 +116,11 @@ class TrafficPlan:
 
     def before(self, step: PlannedStep) -> TrafficPlan:
         """Return the part of the plan that precedes a step."""
-        return TrafficPlan(self.steps[: self.steps.index(step)], self.profile)
+        return replace(self, steps=self.steps[: self.steps.index(step)])
 
     def after(self, step: PlannedStep) -> TrafficPlan:
         """Return the part of the plan that follows a step."""
-        return TrafficPlan(self.steps[self.steps.index(step) + 1 :], self.profile)
+        return replace(self, steps=self.steps[self.steps.index(step) + 1 :])
 
     def follows_a_check(self, step: PlannedStep) -> bool:
         """Return whether another Then step runs between the fault and this step, and so may use up its limit."""
@@ -133,6 +134,8 @@ class TrafficPlan:
     @property
     def added_streams(self) -> list[str]:
         """The stores to which holdfast must write by itself, because a step needs that and no Given does it."""
+        if self.is_released:  # an upgrade must not begin to write to a store
+            return []
         judging = self.with_role(*JUDGING)
         nouns = []
         for step in judging:
@@ -186,7 +189,8 @@ def plan_of(scenario: Any, profile: Profile) -> TrafficPlan:
     """Return a scenario's plan. It is empty for a shipped feature, and for a system that brings its own traffic."""
     if not is_user_feature(scenario.filename) or systems_in(profile.promises):
         return TrafficPlan([], profile)
-    return TrafficPlan([_plan_step(step, profile) for step in scenario.all_steps], profile)
+    steps = [_plan_step(step, profile) for step in scenario.all_steps]
+    return TrafficPlan(steps, profile, is_released=has_no_new_wording(scenario))
 
 
 def _plan_step(step: Any, profile: Profile) -> PlannedStep:
@@ -228,21 +232,35 @@ def _store_named_in(arguments: Mapping[str, Any], profile: Profile) -> str:
 def find_missing_steps(scenario: Any, profile: Profile) -> Iterator[str]:
     """Yield the mistakes in a scenario's plan, before the run.
 
-    A scenario with only released wordings is checked when it begins instead, since a team's hook may start its traffic.
+    A scenario with only released wordings is checked when it begins instead, so that the others still run.
     """
     plan = plan_of(scenario, profile)
-    if not all(is_defined_without_new_wordings(step.step, registry) for step in plan.steps):
+    if not plan.is_released:
         yield from mistakes_in(plan)
 
 
 def mistakes_in(plan: TrafficPlan) -> Iterator[str]:
     """Yield an error with its remedy for each step that is ambiguous, or could judge nothing."""
     for step in plan.steps:
-        reason = _why_store_is_unclear(plan, step)
-        if step.role in JUDGING and not plan.before(step).with_role(Role.UNKNOWN):
-            reason = reason or _why_no_evidence(plan, step)
+        if plan.is_released:  # a team's hook may start its traffic, choose its store or inject its fault
+            reason = _why_no_writes(plan, step)
+        else:
+            reason = _why_store_is_unclear(plan, step)
+            if step.role in JUDGING and not plan.before(step).with_role(Role.UNKNOWN):
+                reason = reason or _why_no_evidence(plan, step)
         if reason:
             yield f'{step.step.location}: "{step.step.name}" {reason}'
+
+
+def _why_no_writes(plan: TrafficPlan, step: PlannedStep) -> str:
+    """Return a reason if a step says that a store accepts writes, but would judge traffic that cannot write to it."""
+    earlier = plan.before(step)
+    if step.role is not Role.DOWNTIME or not step.store or earlier.with_role(Role.UNKNOWN):
+        return ""
+    if not earlier.given_streams or step.store in earlier.given_streams or earlier.customers_may_write:
+        return ""
+    remedy = f'Add "Given data is being saved in the {step.store} all the time".'
+    return f"would prove nothing, because no Given writes to the {step.store}. {remedy}"
 
 
 def _why_store_is_unclear(plan: TrafficPlan, step: PlannedStep) -> str:

@@ -25,7 +25,7 @@ from holdfast.runner import vocabulary
 from holdfast.runner.agreed_limits import apply_limits
 from holdfast.runner.inapplicable_steps import find_inapplicable_steps
 from holdfast.runner.own_steps import meaning_of, readings_of, registry
-from holdfast.runner.reading.mistakes import steps_in_descriptions
+from holdfast.runner.reading.mistakes import steps_in_descriptions, steps_without_scenario
 from holdfast.runner.step_examples import example_steps
 from holdfast.runner.suggestions import Suggester
 from holdfast.runner.wording.notation import PHRASE_NAME
@@ -286,11 +286,13 @@ def test_a_profiles_limit_applies_to_a_step_in_other_words() -> None:
 
 
 @pytest.mark.parametrize(
-    ("lines", "errors"), [("no requests fail", 0), ("When the primary crashes\nThen no requests fail", 2)]
+    ("lines", "warnings"), [("no requests fail", 0), ("When the primary crashes\nThen no requests fail", 2)]
 )
-def test_a_description_may_use_the_new_words_unless_it_is_a_scenario(lines: str, errors: int, tmp_path: Path) -> None:
+def test_a_description_may_use_the_new_words(lines: str, warnings: int, tmp_path: Path) -> None:
     (tmp_path / "my.feature").write_text(f"Feature: A\n{lines}\n")
-    assert len(list(steps_in_descriptions([read(tmp_path / "my.feature")], registry))) == errors
+    feature = read(tmp_path / "my.feature")
+    assert list(steps_in_descriptions([feature], registry)) == []
+    assert len(list(steps_without_scenario(feature, registry))) == warnings
 
 
 def dry_run(folder: Path, scenarios: str, *options: str) -> Any:

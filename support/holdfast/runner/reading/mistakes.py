@@ -41,7 +41,6 @@ def steps_in_descriptions(features: Iterable[Any], step_registry: StepRegistry) 
     """Yield an error for each line that behave reads as a description, although it matches a step definition."""
     for feature in features:
         keywords = {word.strip().lower() for word in _keywords(feature, (*_STEP_TYPES, "and", "but"))}
-        yield from _steps_without_scenario(feature, step_registry)
         for element, line, text in _description_lines(feature):
             first, _, rest = text.partition(" ")
             candidates = [
@@ -57,18 +56,21 @@ def steps_in_descriptions(features: Iterable[Any], step_registry: StepRegistry) 
                 yield f"{_not_run_message(element, line, text)} {remedy}"
 
 
-def _steps_without_scenario(feature: Any, step_registry: StepRegistry) -> Iterator[str]:
-    """Yield an error for each of two description lines in a row that are whole steps, in any wording."""
-    errors_by_line = {}
+def steps_without_scenario(feature: Any, step_registry: StepRegistry) -> Iterator[str]:
+    """Yield a warning for each of two description lines in a row that are whole steps, in any wording.
+
+    It is no error, because earlier releases ran such a feature.
+    """
+    warnings = {}
     keywords = _keywords(feature, (*_STEP_TYPES, "and", "but"))
     for element, line, text in _description_lines(feature):
         first, _, rest = text.partition(" ")
         steps = (Step(feature.filename, line, first, kind, rest) for kind in _STEP_TYPES)
         if first in keywords and any(readings_of(step, step_registry) for step in steps):
-            errors_by_line[line] = f"{_not_run_message(element, line, text)} {_ADD_SCENARIO}"
-    for line, error in errors_by_line.items():
-        if line - 1 in errors_by_line or line + 1 in errors_by_line:
-            yield error
+            warnings[line] = f"{_not_run_message(element, line, text)} {_ADD_SCENARIO}"
+    for line, warning in warnings.items():
+        if line - 1 in warnings or line + 1 in warnings:
+            yield warning
 
 
 def _can_have_steps(element: Any) -> bool:

@@ -2,7 +2,8 @@
 
 A --name is matched against the released names, so a pipeline's `--name node` gains no fault when "machine" becomes
 "node". Today's wording counts only for a value that cannot stem from such a pipeline: it has several words, and it
-matches nothing in the released wording or in the team's own features.
+matches nothing in the released wording or in the team's own features. Beside a value that does match there, it must
+be a whole name.
 """
 
 from __future__ import annotations
@@ -35,10 +36,15 @@ def translate_to_released(names: Sequence[str], features: Iterable[Any]) -> list
     scenarios: list[Any] = []
     for feature in (*features, *(feature for _, feature in features_that_may_run())):
         scenarios += feature.walk_scenarios()
+    released = [name for name in names if any(_matches_as_released(name, scenario) for scenario in scenarios)]
+    worked_before = bool(released or patterns_for_former_names(names))
     selected: list[Any] = []
     for name in candidates:
-        if not any(_matches_as_released(name, scenario) for scenario in scenarios):
-            selected += _select_by_current_wording(name, scenarios)
+        if name in released:
+            continue
+        for scenario in _select_by_current_wording(name, scenarios):
+            if not worked_before or _is_whole_name(name, scenario):
+                selected.append(scenario)
     return list(dict.fromkeys(map(released_name_pattern, selected)))
 
 
@@ -80,6 +86,12 @@ def _is_listed_as(name: str, scenario: Any, faults: Sequence[str]) -> bool:
     """Return whether `profile check` lists one of these faults by this name, as in "DB-111: one database crashes"."""
     ids, _, step_name = name.strip().partition(": ")
     return step_name in faults and not {*ids.split()}.isdisjoint(scenario.effective_tags)
+
+
+def _is_whole_name(name: str, scenario: Any) -> bool:
+    """Return whether a --name value spells out today's name of a scenario, or its line in `profile check`."""
+    faults = [step.name for step in _fault_steps(scenario)]
+    return without_row_suffix(scenario.name) in name.replace("\\", "") or _is_listed_as(name, scenario, faults)
 
 
 def _is_specific(name: str) -> bool:

@@ -1,7 +1,7 @@
 """Checks the quota, the default pod size and the autoscaler against the numbers that a feature shows.
 
 Each check first compares the cluster with the whole profile, and then with the feature. A team whose profile has
-another value than the example is held only to its own value.
+another value than the example is held only to its own value, and the report says so.
 Uses holdfast's internal modules to read the quota and the autoscaler.
 """
 
@@ -18,6 +18,7 @@ from holdfast.checks.inspections import assert_no_differences
 from holdfast.checks.quota import quota
 from holdfast.kube.quantities import amount
 from holdfast.profiles import Profile
+from holdfast.report.caveats import attach_caveat
 
 
 @dataclass(frozen=True, slots=True)
@@ -99,11 +100,21 @@ def _assert_as_shown(
     profile: Profile, values: Mapping[str, ProfileValue], shown: Mapping[str, Decimal], subject: str
 ) -> None:
     """Raise Broken if the feature shows a wrong number. The caller has checked that the cluster matches the profile."""
-    differences = []
+    differences, replaced = [], []
     for name, number in shown.items():
         value = values[name]
-        set_by_team = value.in_profile(profile) != value.in_example
-        if not set_by_team and number != value.in_example:
+        checked = value.in_profile(profile)
+        if checked == number:
+            continue
+        if checked == value.in_example:
             differences.append(f"{name}: {value.in_example} instead of {number}")
+        elif checked is None:
+            replaced.append(f"{name}: not set, so {number} was not checked")
+        else:
+            replaced.append(f"{name}: {checked.normalize():f} instead of {number}")
+    if replaced:
+        attach_caveat(
+            f"{subject} was checked against the profile, which differs from the step ({'; '.join(replaced)})."
+        )
     if differences:
         raise Broken(Explanation(f"{subject} matches the profile, but not the scenario.", observations=differences))

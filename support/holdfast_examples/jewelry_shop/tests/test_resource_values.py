@@ -43,7 +43,9 @@ def test_no_value_of_the_example_counts_as_a_teams_own() -> None:
 
 @pytest.mark.parametrize("pods", ["30", "50"])
 def test_the_shipped_table_passes_with_the_value_of_any_profile(pods: str) -> None:
-    check_quota(shipped_table("JS-1051"), pods_in_profile=pods, pods_in_cluster=pods)
+    with patch.object(resource_values, "attach_caveat") as caveat:
+        check_quota(shipped_table("JS-1051"), pods_in_profile=pods, pods_in_cluster=pods)
+    assert caveat.called == ("(pods: 50 instead of 30)" in str(caveat.call_args)) == (pods == "50")
 
 
 def test_a_team_is_held_to_its_own_value() -> None:

@@ -1,0 +1,45 @@
+"""Reads the patterns of a team's step definitions from their source, because `profile check` runs none of it."""
+
+from __future__ import annotations
+
+import ast
+import re
+from contextlib import suppress
+from functools import cache
+from pathlib import Path
+
+from holdfast.base.paths import shipped_dir
+from holdfast.runner.workspace import find_project, project_folders
+
+_DECORATORS = ("given", "when", "step")
+
+
+def team_may_define(step_text: str, feature_file: str) -> bool:
+    """Return whether a pattern in the team's `steps/`, or in a file beside it, may match a Given or When step."""
+    for folder in {*project_folders(), find_project([feature_file])}:
+        if folder is None or folder == shipped_dir():
+            continue
+        for file in (*folder.glob("*.py"), *folder.glob("steps/**/*.py")):
+            if any(_may_match(pattern, step_text) for pattern in _patterns_in(file)):
+                return True
+    return False
+
+
+@cache
+def _patterns_in(file: Path) -> list[str]:
+    """Return the literal patterns of a file's step decorators. A file that cannot be parsed has none."""
+    patterns = []
+    with suppress(OSError, SyntaxError, ValueError):
+        for node in ast.walk(ast.parse(file.read_bytes())):
+            if isinstance(node, ast.Call) and ast.unparse(node.func).lower().endswith(_DECORATORS):
+                patterns += [str(argument.value) for argument in node.args if isinstance(argument, ast.Constant)]
+    return patterns
+
+
+def _may_match(pattern: str, text: str) -> bool:
+    """Return whether a pattern matches as a regular expression, or with any text in place of its {parameters}."""
+    with suppress(re.error):
+        if re.fullmatch(pattern, text):
+            return True
+    fixed_parts = re.split(r"\{.*?\}", pattern)
+    return re.fullmatch(".*".join(map(re.escape, fixed_parts)), text) is not None
