@@ -124,22 +124,26 @@ def with_raw_cookies(actions: Mapping[str, Action]) -> dict[str, Action]:
     """Return the actions with percent-decoding switched off for kept values that are sent back verbatim.
 
     That applies to a cookie whose value is used in a Cookie header or a `text` body, where nothing would encode it
-    again. It also applies to a part of a URL from which an action builds a URL by hand.
+    again. A part of a URL is decoded only if some action encodes it again, and none builds a URL from it by hand.
     """
     sent_verbatim: set[str] = set()
     raw_url_parts: set[str] = set()
+    encoded_again: set[str] = set()
     for action in actions.values():
         raw_url_parts.update(_url_parts_used_verbatim(action))
+        if action.verb:
+            encoded_again.update(placeholders([getattr(action, action.verb), action.query, action.form]))
         sent_verbatim.update(placeholders(action.text))
         for header, value in (*action.headers.items(), *action.then_send.items()):
             if header.lower() == "cookie":
                 sent_verbatim.update(placeholders(value))
+    decoded = encoded_again - raw_url_parts
     updated = dict(actions)
     for name, action in actions.items():
         raw_sources = {
             key: source.model_copy(update={"raw": True})
             for key, source in action.keep.items()
-            if (source.cookie and key in sent_verbatim) or (source.regex and not source.cookie and key in raw_url_parts)
+            if (source.cookie and key in sent_verbatim) or (source.regex and not source.cookie and key not in decoded)
         }
         if raw_sources:
             updated[name] = action.model_copy(update={"keep": action.keep | raw_sources})
@@ -149,8 +153,11 @@ def with_raw_cookies(actions: Mapping[str, Action]) -> dict[str, Action]:
 def _url_parts_used_verbatim(action: Action) -> Iterator[str]:
     """Yield the placeholders that an action uses where a part of a URL must already be percent-encoded."""
     yield from placeholders([action.text, *action.headers.values(), *action.then_send.values()])
-    if action.verb and (link := re.match(r"(\{\w+\})+", getattr(action, action.verb))):
+    target = getattr(action, action.verb) if action.verb else ""
+    if link := re.match(r"(\{\w+\})+", target):
         yield from placeholders(link[0])
+    query = target.partition("?")[2]
+    yield from placeholders(re.findall(r"=(?:/|%2[Ff]|https?[:%])[^&]*", query))  # such as ?next=/users/{user}
     other_parts = str(action.model_dump(exclude={action.verb}))
     yield from re.findall(r"(?:/|[?&]\w+=)\{(\w+)\}", other_parts)  # such as json: {owner: "/users/{user}"}
 

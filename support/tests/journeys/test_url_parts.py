@@ -37,3 +37,24 @@ def test_a_kept_value_is_encoded_once(text, source, sent):
 )
 def test_it_stays_encoded_where_nothing_would_encode_it_again(use):
     assert kept_value("/users/a%2Fb", {"header": "Location", "regex": "/users/(.+)"}, use) == "a%2Fb"
+
+
+@pytest.mark.parametrize(
+    "use",
+    [
+        {"post": "/a", "json": {"cursor": "{user}"}},
+        {"get": "/a", "expect": {"contains": "{user}"}},
+        {"get": "/a", "headers": {"X-User": "{user}"}},
+        {"get": "/a", "basic": "{user}:x"},
+        {"get": "/login?next=/users/{user}"},
+        {"steps": ['opens "{user}"']},
+    ],
+)
+def test_a_use_that_was_never_encoded_too_often_gets_the_value_as_it_was(use):
+    assert kept_value("/users/a%3D", {"header": "Location", "regex": "/users/(.+)"}, use) == "a%3D"
+
+
+@pytest.mark.parametrize(("written", "kept"), [("ab+cd==", "ab+cd=="), ("ab%2Bcd%3D%3D", "ab+cd==")])
+def test_a_token_keeps_its_plus_sign(written, kept):
+    use = {"post": "/confirm", "form": {"token": "{user}"}}
+    assert kept_value(f"/confirm?token={written}", {"header": "Location", "regex": "token=(.+)"}, use) == kept

@@ -52,6 +52,8 @@ def decode_if_url_part(value: str, text: str, start: int, *, is_url: bool) -> st
 
     `render_url` encodes it again. `is_url` says that the whole text is a URL, which may be relative.
     """
+    if "%" not in value:  # it may never have been encoded, like a base64 token with a +
+        return value
     before = text[max(0, start - _MAX_URL_CHARS) : start]
     if not is_url:
         url = _URL_SO_FAR.search(before)

@@ -232,7 +232,9 @@ async def _try_step(visit: Visit, step: Step, values: ChainMap[str, Any]) -> Ste
         raise UnexpectedResponse(expected, browser.remark + actual, response)
     for name, source in step["keep"].items():
         if (value := extract_value(response, source, values, cookies_of_host(browser.cookies, response.url))) is None:
-            location = ", ".join(f"{kind} {selector}" for kind, selector in source.items() if selector)
+            location = ", ".join(
+                f"{kind} {selector}" for kind, selector in source.items() if selector and kind != "raw"
+            )
             raise UnexpectedResponse(f"a value for {name} ({location})", f"none; {response}", response)
         values[name] = browser.resolve_if_link(name, value, response, source)
     browser.headers.update(
