@@ -18,7 +18,7 @@ from holdfast.profiles.section import Section
 _DIALECT = "http://json-schema.org/draft-07/schema#"  # the newest one that all common editors support
 _SCALAR_TYPES = ["string", "number", "boolean", "null"]
 _VARIABLE = r"\$\{"
-_QUOTED_NUMBER = r"^[-+]?[0-9.]+$"
+_QUOTED_NUMBER = r"^[-+]?[0-9._]+$"
 _BOOLEAN_WORD = "^([Yy]es|YES|[Nn]o|NO|[Oo]n|ON|[Oo]ff|OFF|[Tt]rue|[Ff]alse)$"
 
 

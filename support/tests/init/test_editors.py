@@ -36,8 +36,9 @@ def unknown_to_the_editor(*steps):
     glue = GLUE_FILE.read_text()
     types = ParameterTypeRegistry()
     types.define_parameter_type(ParameterType("duration", re.search(r"regexp: /(.*)/", glue)[1], str, str))
-    sources = re.findall(r'^(?:Given|When|Then)\((".*"), \(\) => \{\}\)$', glue, re.MULTILINE)
-    expressions = [CucumberExpression(json.loads(source), types) for source in sources]
+    sources = re.findall(r'^(?:Given|When|Then)\("(.*)", \(\) => \{\}\)$', glue, re.MULTILINE)
+    # The language server takes a string's source as it is, except for escaped quotes.
+    expressions = [CucumberExpression(source.replace('\\"', '"'), types) for source in sources]
     return [step for step in steps if all(expression.match(step) is None for expression in expressions)]
 
 
@@ -50,12 +51,18 @@ def test_the_editor_knows_the_steps_of_the_profile_and_of_the_team():
         "Feature: A\n Scenario: B\n  When we kill one reader pod\n  Then it rains\n"
     )
     Path("steps/own.py").write_text('raise SystemExit\n@then("{n:d} books (or more) are at /shelf")\ndef f(): ...\n')
+    Path("steps/wrapped.py").write_text(
+        '@behave.When(\n"we lend {n:d} "\n"maps"\n)\n@then(r"/a gives (?P<code>\\d{3})")\ndef f(): ...\n'
+    )
+    Path("steps/unfinished.py").write_text("@then(")
     assert f"updated {GLUE_FILE}" in set_up_editors()
+    assert r"Then(/^\/a gives (\d{3})$/," in GLUE_FILE.read_text()
     assert unknown_to_the_editor(
         "a pod of the reader hangs for 2 minutes",
         "the error rate stays below 0.5%",
         'the customer borrows "Emma"',
         "we kill one reader pod",
+        "we lend 3 maps",
         "3 books (or more) are at /shelf",
         "the primary database crashes",
         "it rains",

@@ -74,6 +74,7 @@ def test_the_fragments_in_the_manual_are_valid(validator):
         "limits: {PG-102: {30 seconds: 60 seconds, reason: slow disks}}",
         "expected: {PG-101: {reason: slow disks, until: 2099-01-01}}",
         "allow:\nworkloads:",
+        SITE % "{get: /, timeout_s: '1_0'}",  # text in YAML 1.2, also without quotes
     ],
 )
 def test_short_forms_are_valid(validator, tmp_path, text):

@@ -7,12 +7,13 @@ dot or a backslash for a regular expression.
 
 from __future__ import annotations
 
+import ast
 import json
 import re
 from collections.abc import Iterable, Iterator
 from pathlib import Path
 
-from holdfast.base.feature_files import features_that_may_run, read_unicode_text
+from holdfast.base.feature_files import features_that_may_run
 from holdfast.base.paths import is_user_feature
 from holdfast.commands.step_listing import TYPICAL_PROFILE
 from holdfast.profiles import load_profile, profile_names
@@ -33,7 +34,6 @@ _TOKEN = re.compile(
 )
 _REPLACEMENTS = {"string": "{string}", "duration": "{duration}", "number": "{float}", "percent": "( )%", "any": "{}"}
 _KEYWORDS = {"given": "Given", "when": "When", "then": "Then", "step": "Given"}
-_DECORATOR = re.compile(r"""^@(given|when|then|step)\(\s*u?(["'])([^\\\n]*?)\2""", re.MULTILINE)
 _DURATION_TYPE = 'defineParameterType({name: "duration", regexp: /[0-9.]+ ?[a-z]+|an? [a-z]+/})'
 
 
@@ -49,10 +49,12 @@ def render_glue(team_step_files: Iterable[Path]) -> str:
         steps = [(example.step_type, example.text) for example in example_steps(profiles=profiles)]
         steps.extend(_accepted_steps_in_features())
     for file in team_step_files:
-        steps.extend(_patterns_with_parameters(file))
+        for step_type, pattern in _team_patterns(file):
+            if re.search("[{(/]", pattern):  # the server reads the plain ones itself
+                steps.append((step_type, pattern))
     # The server ignores keywords, and would offer a step once for each.
-    keywords = {to_cucumber_expression(text): _KEYWORDS[step_type] for step_type, text in steps}
-    lines = [f"{keyword}({json.dumps(text, ensure_ascii=False)}, () => {{}})" for text, keyword in keywords.items()]
+    keywords = {_as_literal(text): _KEYWORDS[step_type] for step_type, text in steps}
+    lines = [f"{keyword}({literal}, () => {{}})" for literal, keyword in keywords.items()]
     return "\n".join([_HEADER, _DURATION_TYPE, *sorted(lines), ""])
 
 
@@ -67,11 +69,26 @@ def _accepted_steps_in_features() -> Iterator[tuple[str, str]]:
                     yield step.step_type, step.name
 
 
-def _patterns_with_parameters(file: Path) -> Iterator[tuple[str, str]]:
-    """Yield the type and pattern of each step in a team's file that has a `{parameter}`. The file is not executed."""
-    for step_type, _, pattern in _DECORATOR.findall(read_unicode_text(file, errors="replace")):
-        if "{" in pattern:
-            yield step_type, pattern
+def _team_patterns(file: Path) -> Iterator[tuple[str, str]]:
+    """Yield the type and pattern of each step in a team's file. The file is not executed."""
+    try:
+        module = ast.parse(file.read_bytes())
+    except (SyntaxError, ValueError):  # `holdfast test` reports that
+        return
+    for node in ast.walk(module):
+        for decorator in getattr(node, "decorator_list", ()):
+            match decorator:
+                case ast.Call(ast.Name(id=name) | ast.Attribute(attr=name), [ast.Constant(str(pattern)), *_]):
+                    if name.lower() in _KEYWORDS:
+                        yield name.lower(), pattern
+
+
+def _as_literal(text: str) -> str:
+    """Return a step as a JavaScript literal for the server, which undoes no escapes but those of quotes."""
+    if "(?P<" in text:  # a pattern for behave's `re` matcher
+        regex = re.sub(r"\?P<\w+>", "", text).removeprefix("^").removesuffix("$")
+        return "/^" + re.sub(r"\\?/", r"\\/", regex) + "$/"
+    return json.dumps(to_cucumber_expression(text), ensure_ascii=False).replace("\\\\", "\\")
 
 
 def to_cucumber_expression(text: str) -> str:
