@@ -69,7 +69,7 @@ def test_a_request_whose_body_was_not_exported_is_not_sent_without_it(tmp_path: 
 
 def test_a_field_may_come_from_a_file(tmp_path: Path) -> None:
     (tmp_path / "count.txt").write_text("12")
-    (action,) = draft_from_curl(tmp_path, f"curl {HOME}/a -F 'n=<count.txt'").actions.values()
+    (action,) = draft_from_curl(tmp_path, f"curl {HOME}/orders -F 'n=<count.txt'").actions.values()
     assert action["form"] == {"n": "12"}
 
 

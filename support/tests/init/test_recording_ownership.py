@@ -99,6 +99,23 @@ def test_without_its_creation_a_page_is_neither_changed_nor_read_repeatedly(tmp_
         sends("POST /graphql", {"query": "mutation($n: ID) { archiveNote(id: $n) }", "variables": {"n": "abc"}}),
         entry("POST /post.php", 302, form={"post_ID": "6", "title": "Other"}),
         entry("POST /index.php?p=6", 302, form={"title": "Other"}),
+        sends("POST /api/notes/6", {"title": "Other"}, 201),
+        sends("POST /api/settings", {"name": "Other"}, 201),
+        sends("POST /api/profile/update", {"name": "Other"}, 201),
+        sends("POST /api/projects/41/transitions", {"to": "closed"}, 201, {"id": 9}),
+        sends("PUT /api/notes", [{"id": 5}]),
+        sends("POST /api/tags?_method=PUT", {"name": "Other"}),
+        entry("POST /api/tags", json_body={}, sent={"X-HTTP-Method-Override": "DELETE"}),
+        sends("POST /api/stock", {"sku": "AB-12", "quantity": 0}),
+        sends("POST /api/posts", {"postid": 6, "title": "Other"}),
+        sends("POST /api/users/6/cart", {"product_id": 3}),
+        sends("POST /api/query", {"sql": "DELETE FROM notes"}),
+        sends("POST /rpc", {"method": "note.delete", "params": [6]}),
+        sends("POST /graphql", {"query": "mutation { createTag deleteAllNotes }"}),
+        entry("POST /wiki/News", 302, form={"text": "Closed today"}),
+        entry("POST /index.php?title=Main", 302, form={"text": "Closed today"}),
+        entry("GET /post.php?post=6&action=trash"),
+        entry("GET /done/6", 302, got={"Location": "/", "Set-Cookie": "flash=done"}),
         entry("GET /notes/6/toggle"),
         entry("GET /notes.php?action=delete&id=6"),
     ],
@@ -164,6 +181,36 @@ def test_a_record_is_created_and_deleted_under_the_same_parent(tmp_path):
     entries = [sends("POST /projects/41/notes", {"title": "Buy milk"}, 201, NOTE), sends("DELETE /projects/41/notes/5")]
     assert draft_from_har(tmp_path, entries).actions["deletes a note"] == {"delete": "/projects/41/notes/{note}"}
     assert not draft_from_har(tmp_path, entries[:1]).actions
+
+
+@pytest.mark.parametrize(
+    ("creation", "deletion"),
+    [
+        (entry("POST /pages/add?under=3", 302, form={"title": "Milk"}, got={"Location": "/pages/3"}), "/pages/3"),
+        (sends("POST /comments", {"text": "Hi", "note_id": UUID}, 201, {"id": UUID}), f"/notes/{UUID}"),
+        (sends("POST /notes/shopping/comments", {"text": "Hi"}, 201, {"id": UUID}), f"/notes/{UUID}"),
+        (sends("POST /teams/41/users", {"who": "ann"}, 201, {"id": 7}), "/users/7"),
+        (sends("POST /projects/41/notes", {"title": "Buy milk"}, 201, NOTE), "/notes/5/projects/41"),
+        (sends("POST /blog/notes", {"title": "Buy milk"}, 201, NOTE), "/crm/notes/5"),
+        (sends("POST /notes", {"title": "Buy milk", "project_attributes": {"id": 41}}, 201, NOTE), "/notes/5"),
+    ],
+    ids=["redirect", "echo", "parent's key", "link", "parent last", "same number", "nested update"],
+)
+def test_a_creation_does_not_make_an_existing_record_the_journeys_own(tmp_path, creation, deletion):
+    actions = draft_from_har(tmp_path, [creation, sends(f"DELETE {deletion}")]).actions
+    assert not [action for action in actions.values() if "delete" in action]
+
+
+def test_a_record_may_have_the_same_number_as_its_parent(tmp_path):
+    creation = sends("POST /notes", {"title": "Buy milk", "project_id": 5}, 201, NOTE)
+    actions = draft_from_har(tmp_path, [creation, sends("DELETE /notes/5")]).actions
+    assert actions["deletes a note"] == {"delete": "/notes/{note}"}
+
+
+def test_a_form_that_shows_text_is_an_edit_wherever_it_is_sent(tmp_path):
+    page = entry("GET /board", answer=form("/notes", "<input type=hidden name=n value=6><input name=title value=Ours>"))
+    edit = entry("POST /notes", 302, form={"csrf": TOKEN, "n": "6", "title": "Hi"}, sent={"Referer": f"{HOME}/board"})
+    assert not writes_of(draft_from_har(tmp_path, [page, edit]))
 
 
 def test_a_record_that_autosaves_complete_is_written_as_a_whole(tmp_path):

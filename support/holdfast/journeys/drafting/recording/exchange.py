@@ -29,7 +29,7 @@ EDIT_VERBS = ("edit", "change", "update")
 CREATE_VERBS = ("add", "new", "create", "insert")
 STATE_VERBS = tuple(
     """publish unpublish approve reject enable disable activate deactivate toggle rename move reset clear purge flush
-    wipe restore revert revoke close reopen""".split()  # noqa: SIM905
+    wipe restore revert revoke close reopen trash del erase truncate""".split()  # noqa: SIM905
 )
 VERBS = (*DELETE_VERBS, *EDIT_VERBS, *CREATE_VERBS, *STATE_VERBS, "save", "submit")
 

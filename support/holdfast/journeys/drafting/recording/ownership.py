@@ -9,6 +9,7 @@ from __future__ import annotations
 import re
 from collections.abc import Mapping, Sequence
 
+from holdfast.journeys.drafting import wording
 from holdfast.journeys.drafting.draft import CART, Draft
 from holdfast.journeys.drafting.recording import references
 from holdfast.journeys.drafting.recording.exchange import CREATE_VERBS, STATE_VERBS, Exchange, Leaf, is_plural
@@ -21,6 +22,13 @@ _DANGEROUS = re.compile(
     r"\b(pay(ment|out)?|refund|transfer|charge|withdraw(al)?|invit(e|ation)|send|sm?s|(e ?)?mail)\b"
 )
 _CHANGES_NO_RECORD = re.compile(r"\b(search|query|validate|preview|refresh|token|verify|otp|[2m]fa|(log|sign) ?in)$")
+# SQL, or a further GraphQL mutation such as updateProject or project_delete
+_EMBEDDED_CHANGE = re.compile(
+    r"(?i:\b(delete\s+from|update\s+\S+\s+set|(drop|alter|truncate)\s+table)\b)"
+    r"|\b(delete|remove|update|upsert)[A-Z_]|(?i:\w(delete|remove|update|upsert))\s*\("
+)
+_NESTED_UPDATE = re.compile(r"_attributes[\W\d]+id\W*$")  # Rails changes the record in project_attributes[id]
+_CART_OWNER = re.compile(rf"{CART.pattern}|\b(user|customer|account)\b")
 _UNPROVEN = "nothing shows that it changes only a record that the journey creates"
 _DEPENDENT = "it needs an action that is commented out"
 
@@ -65,13 +73,14 @@ class OwnershipCheck:
         needed += [write for write, record in self._record_by_write.items() if exchange in (record.read, record.undo)]
         if any(self._drafts[other].disabled_because for other in needed):
             return _DEPENDENT
-        if not (exchange.writes or exchange.may_remove or exchange.verbs.intersection(STATE_VERBS)):
-            return ""
         foreign = self._foreign_references(exchange)
+        is_action_link = exchange.location and any(leaf.place == "path" for leaf in foreign)  # such as GET /done/7
+        if not (exchange.writes or exchange.may_remove or exchange.verbs.intersection(STATE_VERBS) or is_action_link):
+            return ""
         if record := self._record_by_write.get(exchange):
             is_safe = self._only_adds(record, foreign) or (not foreign and self._changes_own_record(exchange, []))
         elif exchange.method == "POST" and not exchange.verbs and _CHANGES_NO_RECORD.search(exchange.nouns[-1]):
-            is_safe = not any(leaf.place == "path" for leaf in foreign)
+            is_safe = not (_embeds_change(exchange) or any(leaf.place == "path" for leaf in foreign))
         else:
             is_safe = self._changes_own_record(exchange, foreign)
         if is_safe:
@@ -83,44 +92,55 @@ class OwnershipCheck:
     def _only_adds(self, record: CreatedRecord, foreign: Sequence[Leaf]) -> bool:
         """Return whether a write creates a record, and leaves the existing records that it names as they are."""
         write = record.write
-        if any(_may_name_written_record(record, leaf) for leaf in foreign):
+        if _embeds_change(write) or any(_may_name_written_record(record, leaf) for leaf in foreign):
             return False
         is_removed = bool(record.undo and not self._drafts[record.undo].disabled_because)
         # An edit of /wiki/about may return an id too, but no later request takes "about" for a kind of record.
-        is_kind = _is_collection(write) or bool(record.undo and record.noun in record.undo.nouns)
+        is_kind = _is_collection(record) or bool(record.undo and record.noun in record.undo.nouns)
         is_proven = write.status == 201 or (is_kind and (is_removed or bool(record.key_source)))
         in_cart = bool(CART.search(" ".join(write.nouns)))  # a cart belongs to the journey's session
         if not foreign:
-            return is_proven or in_cart or _is_collection(write)
+            return is_proven or in_cart or _is_collection(record)
         if is_dangerous(write):
             return False
         if in_cart:
             return not any(
-                CART.search(" ".join(identified_resources(write, leaf))) and not _is_kept(leaf) for leaf in foreign
+                _CART_OWNER.search(" ".join(identified_resources(write, leaf))) and not _is_kept(leaf)
+                for leaf in foreign
             )
-        return is_proven and (is_removed or all(map(_is_kept, foreign)))
+        # Only a deletion shows that POST /projects/41/transitions leaves the project as it was.
+        only_refers = all(_is_kept(leaf) and leaf.place != "path" for leaf in foreign)
+        return is_proven and (is_removed or only_refers)
 
     def _changes_own_record(self, exchange: Exchange, foreign: Sequence[Leaf]) -> bool:
         """Return whether a request targets a record of the journey, and names no others but that record's parents."""
         for record in self._record_by_write.values():
             if record.write is exchange or not self._targets(exchange, record):
                 continue
-            parents = {(leaf.key, leaf.value) for leaf in self._foreign_references(record.write)}
-            others = [leaf for leaf in foreign if (leaf.key, leaf.value) not in parents]
+            others = [leaf for leaf in foreign if not self._is_parent(exchange, record, leaf)]
             if all(self._is_detail(exchange, record, leaf) for leaf in others):
                 return True
         return False
 
+    def _is_parent(self, exchange: Exchange, record: CreatedRecord, leaf: Leaf) -> bool:
+        """Return whether a request names an existing record in the same role as the record's creation did."""
+        if leaf.place != "path" and record.is_id_of_same_kind(exchange, leaf):
+            return False
+        parents = self._foreign_references(record.write)
+        return any((leaf.key, leaf.value) == (parent.key, parent.value) for parent in parents)
+
     def _targets(self, exchange: Exchange, record: CreatedRecord) -> bool:
         """Return whether a record is what a request changes, and not just a value that it stores elsewhere."""
         own = [leaf for leaf in self._references(exchange) if self._names(record, leaf)]
-        if any(leaf.place == "path" for leaf in own):
-            return True
+        in_path = references.path_references(self._drafts[exchange].action)
+        if in_path and in_path[-1] in own:
+            return _is_in_same_collection(exchange, record, in_path[-1])
+        if exchange.method == "PUT" and any(int in map(type, leaf.steps) for leaf in own):
+            return False  # a list replaces the whole collection
         if exchange.graphql_operation[1]:
             is_same_kind = record.noun in exchange.nouns
         else:
             is_same_kind = exchange.nouns[-1] == record.noun
-        in_path = references.path_references(self._drafts[exchange].action)
         if not is_same_kind or any(record.is_id_of_same_kind(exchange, leaf) for leaf in in_path):
             return False
         if exchange is record.undo and "id" in placeholders(self._drafts[exchange].action):
@@ -155,10 +175,34 @@ class OwnershipCheck:
         )
 
 
+def _embeds_change(exchange: Exchange) -> bool:
+    """Return whether a request carries a statement that changes or deletes records."""
+    statements = [leaf.value for leaf in exchange.leaves if leaf.key in ("query", "q", "sql", "statement")]
+    return any(map(_EMBEDDED_CHANGE.search, [exchange.text, *statements]))
+
+
+def _is_in_same_collection(exchange: Exchange, record: CreatedRecord, key: Leaf) -> bool:
+    """Return whether a path uses a record's key where the record was created. Elsewhere it may be another's."""
+    write = record.write
+    scope = set(write.nouns[:-1]) - {"api", "admin", record.noun}
+    if is_plural(key.key) and wording.singular(key.key) in scope:
+        return False  # the write returned the key of its parent
+    if record.noun not in exchange.nouns:
+        return True
+    other_scope = set(exchange.nouns[: exchange.nouns.index(record.noun)]) - {"api", "admin"}
+    if not record.id_substitutions:  # POST /teams/41/users may only link a user, whom DELETE /users/7 would remove
+        return scope <= other_scope or bool(CART.search(" ".join(scope)))
+    return scope <= other_scope or other_scope <= scope
+
+
 def _may_return_existing_record(record: CreatedRecord) -> bool:
     """Return whether a write could be a "get or create": it sends nothing unique, and gets a plain 200."""
     write = record.write
-    if record.id_substitutions or write.verbs.intersection(CREATE_VERBS) or CART.search(" ".join(write.nouns)):
+    if CART.search(" ".join(write.nouns)):
+        return False
+    if write.graphql_operation[1] and "to" in write.nouns[1:]:  # addCommentToPost may return the post
+        return True
+    if record.id_substitutions or write.verbs.intersection(CREATE_VERBS):
         return False
     return write.status == 200
 
@@ -168,12 +212,15 @@ def _may_name_written_record(record: CreatedRecord, leaf: Leaf) -> bool:
     write = record.write
     if leaf.place == "path":
         is_new = write.status == 201 or not write.verbs.isdisjoint(CREATE_VERBS)
-        return not is_new and leaf.value == write.segments[-1] and not (record.key and _is_collection(write))
+        return not is_new and leaf.value == write.segments[-1] and not (record.key and _is_collection(record))
+    if _NESTED_UPDATE.search(".".join(map(str, leaf.steps))):
+        return True
     return identified_resources(write, leaf) == set(record.noun.split()) and not CART.search(" ".join(write.nouns))
 
 
-def _is_collection(write: Exchange) -> bool:
+def _is_collection(record: CreatedRecord) -> bool:
     """Return whether a POST goes to an endpoint such as /api/orders or /books/add, whose end cannot be a slug."""
+    write = record.write
     if not write.verbs.isdisjoint(CREATE_VERBS) or _CHANGES_NO_RECORD.search(write.nouns[-1]):
         return True
     if write.graphql_operation[1]:
@@ -181,7 +228,9 @@ def _is_collection(write: Exchange) -> bool:
     *parents, name = [
         segment for segment in write.segments if not re.fullmatch(r"api|v\d[\w.]*|save|submit|autosave", segment)
     ] or [""]
-    return "-" not in name and (is_plural(name) or not parents)
+    # A name such as /order could also be a command or a script, like /rpc or /index.php.
+    seems_new = bool(record.key_source or (record.id_substitutions and "." not in name))
+    return "-" not in name and (is_plural(name) or (seems_new and not parents))
 
 
 def _is_kept(leaf: Leaf) -> bool:

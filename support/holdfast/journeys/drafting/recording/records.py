@@ -21,14 +21,17 @@ from holdfast.journeys.drafting.recording.exchange import (
     Exchange,
     JsonSteps,
     Leaf,
+    is_plural,
     json_path,
     looks_like_id,
 )
+from holdfast.journeys.drafting.recording.selection import find_source_page
 
 _NOT_A_RECORD = re.compile(
     r"\b(setting|profile|preference|account|me|search|query|validate|preview|check|refresh|token)$"
 )
 _OWN_LINKS = (("url",), ("href",), ("self",), ("@id",), ("links", "self"), ("_links", "self", "href"))
+_AMOUNT_FIELDS = ("quantity", "qty", "count", "amount", "price")
 _SEARCH_FIELDS = ("q", "search", "query", "s", "keyword", "term")
 # Matches the start of an HTML element, with the tag {0}, whose text contains {id}.
 _HTML_ROW_WITH_ID = r"(?s)<{0}\b(?=(?:(?!</?{0}\b).)*>[^<>]*{{id}})(?:(?!</?{0}\b).)*?"
@@ -122,19 +125,26 @@ def _creates_record(exchange: Exchange) -> bool:
     """Return whether a request seems to create a record, rather than edit, delete or search for one."""
     if not exchange.writes or exchange.removes or exchange.method != "POST" or "_method" in exchange.form:
         return exchange.method == "PUT" and exchange.status == 201
+    if "_method" in exchange.query or any(name.startswith("x-http-method") for name in exchange.headers):
+        return False
     edits = not exchange.verbs.isdisjoint((*EDIT_VERBS, *STATE_VERBS))
     ends_with_id = looks_like_id(_last_path_segment(exchange)) and exchange.verbs.isdisjoint(CREATE_VERBS)
-    return exchange.status == 201 or not (edits or ends_with_id or _NOT_A_RECORD.search(exchange.nouns[-1]))
+    if edits or ends_with_id:  # whatever the status: NestJS answers every POST with 201
+        return False
+    if exchange.status == 201 and is_plural(_last_path_segment(exchange)):  # such as /accounts
+        return exchange.nouns[-1] not in ("setting", "preference")
+    return not _NOT_A_RECORD.search(exchange.nouns[-1])
 
 
 def _overwrites_text(record: CreatedRecord, earlier: list[Exchange]) -> bool:
-    """Return whether a write's URL showed a value for one of the typed fields before, which makes it an edit."""
+    """Return whether a write's URL or form showed a value for a typed field before, which makes it an edit."""
     write = record.write
     if write.status == 201 or not write.verbs.isdisjoint(CREATE_VERBS):
         return False
     typed_fields = {leaf.key for leaf in write.leaves if leaf.value in record.id_substitutions}
+    form_page = find_source_page(write, earlier) if write.form else None
     for read in earlier:
-        if read.method != "GET" or read.path != write.path:
+        if read.method != "GET" or (read.path != write.path and read is not form_page):
             continue
         shown = {leaf.key for leaf in read.response_leaves if len(leaf.steps) == 1}
         if form := read.page.form_with(write.form):
@@ -260,7 +270,7 @@ def _set_key_from_write(record: CreatedRecord, later: list[Exchange]) -> None:
     write = record.write
     guess = ""
     for exchange, leaf in _key_candidates(record, later):
-        selector = _key_selector_in_response(record, leaf.value)
+        selector = None if _may_be_echo(record, leaf.value) else _key_selector_in_response(record, leaf.value)
         if not selector and write.response_body.lstrip().startswith("<") and record.is_id_of_same_kind(exchange, leaf):
             selector = _html_key_selector(record, write, leaf)
         if selector:
@@ -274,6 +284,17 @@ def _set_key_from_write(record: CreatedRecord, later: list[Exchange]) -> None:
         selector = f"$.data.{write.graphql_operation[1]}..id" if write.graphql_operation[1] else "$.id"
         record.key, record.key_source = guess, (write, selector)
         record.notes.append("check `keep`: the recording does not show where the id is in the response")
+
+
+def _may_be_echo(record: CreatedRecord, key: str) -> bool:
+    """Return whether a response may only repeat an id that the write sent, as a redirect to the parent does."""
+    write = record.write
+    sent = [leaf for leaf in write.leaves if leaf.value == key and _last_word_of_key(leaf) not in _AMOUNT_FIELDS]
+    if all(record.is_id_of_same_kind(write, leaf) for leaf in sent):  # not sent, or a UUID that the client generated
+        return False
+    objects_with_key = {leaf.steps[:-1] for leaf in write.response_leaves if leaf.value == key}
+    objects_with_text = {leaf.steps[:-1] for leaf in write.response_leaves if leaf.value in record.id_substitutions}
+    return objects_with_key.isdisjoint(objects_with_text)
 
 
 def _key_selector_in_response(record: CreatedRecord, key: str) -> Any:

@@ -32,7 +32,7 @@ def path_references(action: Object) -> list[Leaf]:
         is_reference: bool = "{" in segment or looks_like_id(segment) or (in_collection and not is_fixed)
         if is_reference:
             references.append(Leaf("path", previous, segment))
-        in_collection = is_plural(segment) and not is_reference
+        in_collection = (is_plural(segment) or segment == "wiki") and not is_reference
     return references
 
 
@@ -62,6 +62,8 @@ def _is_reference(leaf: Leaf, nouns: Collection[str], *, any_number: bool) -> bo
     if last_word in ("number", "key") and qualifiers:  # an order number names a record, and a house number does not
         return qualifiers[-1] in nouns
     if value_sources.is_id_field(leaf.key) or credentials.UUID.fullmatch(leaf.value):
+        return True
+    if re.fullmatch(r"\w{4,}id", last_word) and leaf.value.isdecimal():  # such as postid
         return True
     if last_word in (*nouns, *_RELATIONS) and " " not in leaf.value:
         return True
