@@ -139,6 +139,8 @@ class _Target:
             return ""
         if any(site.uses for site in profile.web.values()):  # the run substitutes each used store, even a queue
             step_name = step_name.replace(ANY_STORE, "")
+        if profile.workloads:  # a workload "cache-warmer" needs no cache
+            step_name = whole_words(profile.workloads).sub("", step_name)
         present: dict[str, object] = {noun: profile.section(noun) or noun in profile.entries for noun in profile.nouns}
         present |= dict.fromkeys(("website", "application", "customers"), profile.web or profile.workloads)
         mentioned = [noun for noun in present if whole_words([noun]).search(step_name)]

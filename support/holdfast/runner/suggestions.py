@@ -55,11 +55,27 @@ class Suggester:
         for step_type in _STEP_TYPES:
             if problem == "undefined" and self._meaning_if_valid(step, step_type, step.name):
                 lines.append(f"  It exists as a {step_type.title()} step: {step_type.title()} {step.name}")
-        if self._translator and (missing := find_missing_store(tokenize(step.name), self._translator.profiles)):
-            lines.append(f'  The profile has no store of the kind "{missing}".')
+        lines += (f"  {note}" for note in self._notes_on_names(step))
         if texts:
             lines += [f"  {heading}", *(f"    {keyword} {text}" for text in texts)]
         return "\n".join([*lines, ""])
+
+    def _notes_on_names(self, step: Any) -> Iterator[str]:
+        """Yield a warning if the suggestions may be about another store or website than the step names."""
+        if self._translator is None:
+            return
+        tokens = tokenize(step.name)
+        if missing := find_missing_store(tokens, self._translator.profiles):
+            yield f'The profile has no store of the kind "{missing}".'
+        if step.step_type != "when" and self._translator.grammar.mentions("named server", tokens):
+            yield "Only a When step can name a store. The other steps then mean that one."
+        words = {token.strip('"') for token in tokens}
+        for profile in self._translator.profiles:
+            sites = list(profile.web)
+            for site in sites[1:]:
+                if site in words:
+                    yield f'"The website" and its customers mean "{sites[0]}", the first under `web`, and not "{site}".'
+                    yield "A feature in features/web/ runs once for each website."
 
     def similar_steps(self, step: Any) -> list[str]:
         """Return up to three texts that are valid in a step's place, the closest in meaning first."""
@@ -71,7 +87,11 @@ class Suggester:
         tokens = similarity.correct_typos(tokenize(step.name), examples)
         yield from self._meanings(step, tokens)
         nearby = chain.from_iterable(self._meanings(step, edited) for edited in _small_edits(step.step_type, tokens))
-        similar = (similarity.with_values_of(step.name, text) for text in similarity.most_similar(tokens, examples))
+        similar = (
+            similarity.with_values_of(step.name, text)
+            for text in similarity.most_similar(tokens, examples)
+            if not similarity.is_wider_fault(step.step_type, step.name, text)
+        )
         for text in chain(nearby, similar):
             if not similarity.are_opposites(step.step_type, " ".join(tokens), text):
                 yield text

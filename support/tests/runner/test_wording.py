@@ -10,6 +10,7 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path
 from typing import Any
+from unittest import mock
 
 import behave
 import pytest
@@ -30,6 +31,7 @@ from holdfast.runner.step_examples import example_steps
 from holdfast.runner.suggestions import Suggester
 from holdfast.runner.wording.notation import PHRASE_NAME
 from holdfast.runner.wording.table import read_table
+from holdfast.runner.wording.translator import Translator
 from support.tests import forked
 
 LOAD_PROFILES = vocabulary.load_valid_profiles  # which `steps_for` replaces
@@ -64,6 +66,10 @@ When one checkout pod is killed => an instance of the checkout is killed without
 When one of the site's pods freezes for 10s => an instance of the website stops answering for 10 seconds
 When a replica of the market is deleted => an instance of the website is shut down
 When all checkout pods crash at once => every instance of the checkout crashes
+When all checkout pods are deleted at once => every instance of the checkout is shut down
+When a checkout pod can't reach orders for 9s => an instance of the checkout is cut off from the database for 9 seconds
+When the primary runs out of disk space for 9s => the disk of the leading database is full for 9 seconds
+When a rolling restart of the site is performed => a new version of the website is deployed
 When we deploy a new version => a new version is deployed
 When I roll out a new version of checkout => a new version of the checkout is deployed
 When the node of the primary is drained => the machine of the leading database is emptied for maintenance
@@ -95,6 +101,10 @@ When the replicas are killed
 When the "primary" crashes
 When the MySQL primary crashes
 When one check pod is killed
+When the database is deleted
+When we delete the whole application
+Then 95% of requests take less than 1s
+Then no request takes longer than 2 seconds
 Then requests fail
 Then data is lost
 Then not all requests succeed
@@ -121,6 +131,11 @@ Given the website is up => customers are using the website
 When the primray crashs => the primary database crashes
 When the primary hangs => the primary database hangs for 30 seconds
 When two checkout pods are killed => a pod of the checkout is killed without warning
+When two database pods are killed => one database is killed without warning
+When both replicas of the database crash => every replica of the database crashes
+When a pod is OOM killed => a pod of the website crashes
+When a node goes down => the node of the primary database loses its power
+Then the database downtime is under 9s => the database accepts writes again within 9 seconds
 When a node is drained => a node with a pod of the website is drained
 When we deploy a bad version => a version with a program that cannot be downloaded is deployed
 Then no orders are lost => no data is lost
@@ -217,6 +232,35 @@ def test_the_primary_is_not_guessed_among_several_stores() -> None:
         assert 'When the primary database "orders" crashes' in error
         assert len(meanings("When the Postgres primary crashes")) == 2
         assert meanings("When the db primary crashes") == ['the leading database "db" crashes']
+
+
+def errors_in(line: str) -> list[str]:
+    feature = parse_feature(f"Feature: A\nScenario: B\nGiven users browse\n{line}", filename="/shop/my.feature")
+    return find_inapplicable_steps(feature.scenarios, registry)
+
+
+def test_no_reading_or_advice_silently_changes_the_store_or_website(tmp_path: Path) -> None:
+    stores = {"orders": DATABASE, "stock": DATABASE | {"statefulset": "other"}}
+    with steps_for(postgres=stores, web=PROFILE["web"] | {"admin": {"url": "https://admin.example.org"}}):
+        describe = Suggester(registry, tmp_path).describe
+        assert meanings("When a pod of stock crashes") == ['one database "stock" crashes']
+        assert 'the primary database "stock" crashes' in errors_in("When the stock database crashes")[0]
+        assert "Only a When step can name" in describe(step("Then no data is lost in the stock database"))
+        assert 'and not "admin"' in describe(step("Then the admin site stays up"))
+        assert "every" not in describe(step("When the inventory database crashes"))
+
+
+def test_a_workloads_name_is_not_taken_for_a_store_or_a_negation(tmp_path: Path) -> None:
+    workloads = {name: {"deployment": name, "port": 80} for name in ("checkout", "cache-warmer", "notes")}
+    with steps_for(workloads=workloads):
+        assert errors_in("When a pod of the cache-warmer crashes") == []
+        assert Suggester(registry, tmp_path).similar_steps(step("When the database does not crash")) == []
+
+
+def test_a_step_full_of_synonyms_is_given_up_early() -> None:
+    definition = mock.Mock(**{"match.return_value": None})
+    assert Translator({"when": [definition]}, []).readings("when", "a pod " * 10, shipped=True) == []
+    assert definition.match.call_count < 1000
 
 
 def test_the_names_in_a_profile_are_not_synonyms() -> None:

@@ -11,6 +11,7 @@ from holdfast.runner.wording.table import read_table
 from holdfast.runner.wording.tokens import Tokens, tokenize
 
 _WEBSITE = "website"
+_STORE_PHRASES = ("store", "external store", "server", "named server", "unnamed store", "store entry")
 
 
 @dataclass(slots=True)
@@ -29,7 +30,7 @@ class ProfilePhrase:
 
 def profile_phrases(profiles: Sequence[Profile]) -> dict[str, ProfilePhrase]:
     """Return the phrases for the names in these profiles, by the name that the table of synonyms uses for them."""
-    phrases = {name: ProfilePhrase() for name in (_WEBSITE, "service", "workload", "store", "external store", "server")}
+    phrases = {name: ProfilePhrase() for name in (_WEBSITE, "service", "workload", *_STORE_PHRASES)}
     entries: set[str] = set()
     sites: set[str] = set()
     for profile in profiles:
@@ -53,6 +54,11 @@ def profile_phrases(profiles: Sequence[Profile]) -> dict[str, ProfilePhrase]:
         with_cluster = [*wordings, *(f"{wording} cluster" for wording in wordings)]
         phrases["store"].add(noun + suffix, with_cluster, implied=not name)
         phrases["server"].add(member_of(noun) + suffix, with_cluster, implied=not name)
+        phrases["store entry"].add(name or noun, with_cluster)
+        if name:
+            phrases["named server"].add(member_of(noun) + suffix, with_cluster)
+        else:
+            phrases["unnamed store"].add(noun, with_cluster)
         if any(profile.section(noun).keys() & profile.external_stores for profile in profiles):
             phrases["external store"].add(noun + suffix, wordings)
     return phrases

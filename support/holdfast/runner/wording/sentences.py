@@ -43,6 +43,11 @@ class SentenceGrammar:
         found = _Parser(self.profile_phrases, tokens).match_entries(read_table("synonyms").get(step_type, {}), 0)
         return list(dict.fromkeys(meaning for end, meaning in found if end == len(tokens)))
 
+    def mentions(self, phrase: str, tokens: Tokens) -> bool:
+        """Return whether these words contain a wording of the named phrase, such as "customers"."""
+        parser = _Parser(self.profile_phrases, tokens)
+        return any(list(parser.match_entries({phrase: f"<{phrase}>"}, start)) for start in range(len(tokens)))
+
 
 @dataclass(slots=True)
 class _Parser:

@@ -53,7 +53,12 @@ def are_opposites(step_type: str, first: str, second: str) -> bool:
     """Return whether one step expects what the other rules out."""
     if step_type == "then":
         return _expects_harm(first) != _expects_harm(second)
-    return _has_any(first, "negations") and not _has_any(second, "negations")
+    return _has_word(first, "negations") and not _has_word(second, "negations")
+
+
+def is_wider_fault(step_type: str, written: str, example: str) -> bool:
+    """Return whether an example would hit every pod, although the author wrote nothing of the kind."""
+    return step_type == "when" and example.startswith("every ") and not _has_word(written, "plurals")
 
 
 def with_values_of(written: str, example: str) -> str:
@@ -71,8 +76,13 @@ def with_values_of(written: str, example: str) -> str:
 def _expects_harm(text: str) -> bool:
     """Return True for "requests fail" and "no request is served", and False for "no requests fail"."""
     if _has_any(text, "harms"):
-        return _has_any(text, "negations") == _has_any(text, "limits")
-    return _has_any(text, "negations")
+        return _has_word(text, "negations") == _has_any(text, "limits")
+    return _has_word(text, "negations")
+
+
+def _has_word(text: str, word_list: str) -> bool:
+    """Return whether a text has a word from this list of the table, as it stands: "notes" is no form of "not"."""
+    return not set(tokenize(text)).isdisjoint(read_table("synonyms")[word_list])
 
 
 def _has_any(text: str, word_list: str) -> bool:

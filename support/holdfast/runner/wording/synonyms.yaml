@@ -88,7 +88,8 @@ numbers: {
 
 # The profile adds its own names to these, and they take precedence. Together they make the phrases <website>,
 # <workload>, <service> (a website or its only workload), <store>, <external store> (one that a provider runs), and
-# <server> (a store, as in "one cache server").
+# <server> (a store, as in "one cache server"). <named server> is one of several stores of a kind, <unnamed store> is
+# any other, and <store entry> is either, for the steps that take a name without quotes.
 names:
   website: [website, site, web site, app, web app, application, web application, service, shop]
   database: [database, db]
@@ -108,7 +109,8 @@ phrases:
   all: every/each | all [of] <the>
   is: is | get~ | got | has got
   we: we/I/somebody/someone/kubernetes [has] | a/the operator/admin/engineer/developer/team [has]
-  users: customer~/user~/visitor~/client~/shopper~/people
+  customers: customer~/user~/visitor~/shopper~/people
+  users: <customers> | client~
   primary: "[current] primary/master/leader/leading"
   pod: pod/instance
   pods: pods/instances
@@ -174,30 +176,44 @@ phrases:
     every pod of the <part>?: <all> (<pod> | <pods>) | <the> <part> <pods> | <the> <pods> of <the> <part>
 
   target:
+    <pod target>: <pod target>
+    <whole target>: <whole target>
+
+  # To delete one of these would mean more than to delete its pods.
+  whole target:
+    a pod of the <part>: <the> <part>
+    every pod of the <part>: <the> [whole | entire] <part>
+    every <server>: <all> <server> | the whole/entire <server>
+    the <store>: <the> <store> [server]
+
+  pod target:
     <the primary>: <the primary>
     <one pod>: <one pod>
     <all pods>: <all pods>
-    a pod of the <part>: <the> <part>
-    every pod of the <part>: <the> [whole | entire] <part>
     the new primary <server>: the new <primary> [<server>] | the new <server> <primary>
     a replica of the <store>: |
-      (<a> | the) [<store>] <replica> [<pod>] | <a> <replica> <store>
+      (<a> | the) [<store>] <replica> [<pod>] | (<a> | the) <replica> <store>
       (<a> <replica> | the <replica> | <one of> <replicas>) of <the> <store>
       <one of> [<store>] <replicas>
     every replica of the <store>: |
       <all> [<store>] (<replica> | <replicas>)
       <all> (<replica> | <replicas>) of <the> <store>
-    a pod of the <store>: <a> <pod> of <the> <store>
-    every pod of the <store>: <all> (<pod> | <pods>) of <the> <store>
+    every replica of the <store>?: (both | the) ([<store>] <replicas> | <replicas> of <the> <store>)
+    a pod of the <unnamed store>: <a> <pod> of <the> <unnamed store>
+    every pod of the <unnamed store>: <all> (<pod> | <pods>) of <the> <unnamed store>
+    one <named server>: <a> <pod> of <the> <named server>
+    every <named server>: <all> (<pod> | <pods>) of <the> <named server>
     one <server>: |
       <a> <server> [<pod> | server | member]
       <a> server/member of <the> <server>
       <one of> <server> (<pods> | servers | members)
+    one <server>?: <a> <server> node | two/2/three/3/some <server> (<pods> | servers | members | nodes)
+    one queue server: <one of> brokers
+    every queue server: <all> brokers
     every <server>: |
-      <all> <server> [<pod> | <pods> | server~ | member~]
+      <all> <server> (<pod> | <pods> | server~ | member~ | brokers)
       <all> server~/member~ of <the> <server>
-      the whole/entire <server>
-    the <store>: <the> <store> [<pod> | server]
+    the <store>: <the> <store> <pod> | the <pod> of <the> <store>
 
   a node:
     the node of <the primary>: |
@@ -207,7 +223,7 @@ phrases:
     a node with a pod of the <service>: |
       (<a> | the) <node> <hosting> (<the> <service> | <a> <service> <pod> | <a> <pod> of <the> <service>)
       <a> <service> <node>
-    a node with a pod of the website?: (<a> | the) <node> [<hosting> <target>]
+    a node with a pod of the website?: (<a> | the) <node> [<hosting> (<one pod> | <the> <part>)]
 
   goes down: "[has] (fail~ | die~ | go~/went/gone down/offline/away) | (is | become~) down/lost/unavailable"
   fault:
@@ -216,18 +232,19 @@ phrases:
       <is> [suddenly | forcibly | forcefully] killed/force-killed [without warning | abruptly | with sigkill]
       <goes down> | <is> terminated
     is shut down: |
-      <is> [gracefully] (deleted | shut down) [gracefully] | shuts down [gracefully]
+      <is> [gracefully] shut down [gracefully] | shuts down [gracefully]
       <is> (gracefully terminated/stopped | terminated/stopped gracefully)
       <goes down> | <is> terminated
-    crashes?: run~ out of memory | <is> oom-killed/oomkilled
+    crashes?: run~ out of memory | <is> (oom-killed/oomkilled | oom killed)
     is shut down?: <is> stopped/evicted/removed/replaced | stops
     is restarted: "[<is> | has] [gracefully] restart~ [gracefully]"
     hangs: <hangs>
     hangs <for>: (<hangs> | <goes down>) <for>
     is stopped <for>: (<is> stopped | stops | <goes down>) <for>
     is cut off from the network <for>: (<is cut off> | <goes down>) <for>
-    is cut off from the <store> <for>: |
-      (<is> (cut off | disconnected | partitioned) from | lose~/lost [its | the] connection to) <the> <store> <for>
+    is cut off from the <store entry> <for>: |
+      (<is> (cut off | disconnected | partitioned) from | cannot reach) <the> <store entry> <for>
+      lose~/lost [its | their | the] connection/connectivity/access to <the> <store entry> <for>
   hangs: |
     [is] hang~ | [is | has] hung | freeze~ | froze | <is> frozen/paused
     stop~ responding/answering | (is | become~) unresponsive
@@ -237,7 +254,7 @@ phrases:
   causes fault:
     crashes: crash~ | take~ down
     is killed without warning: kill~ | force-kill~ | terminate~ | take~ down
-    is shut down: "[gracefully] (delete~ | shut~ down) | terminate~ | take~ down"
+    is shut down: "[gracefully] shut~ down | terminate~ | take~ down"
     is restarted: "[gracefully] restart~"
   causes lasting fault:
     hangs: freeze~ | froze | pause~ | hang~
@@ -263,13 +280,15 @@ given:
     [the | some] <users> [is | keep~] [<always>] (use~ | access~ | [active] on) <the> <service> [<always>]
     <the> <service> [is] (receive~/get~/serve~/handle~/has | under) [steady | constant | normal] traffic/requests/load
     <the> <service> is (in use | used | serving <users>)
-    [there is] [steady | constant | continuous | normal] [<users>] traffic [is flowing/running] [on/to <the> <service>]
+    [there is] [steady | constant | continuous | normal] [<users>] traffic [is flowing/running] [on/to/against <the> <service>]
     (<users> | <we>) [is | keep~] send~/make~ requests/traffic [to <the> <service>] [<always>]
     requests/traffic is [<always>] sent to <the> <service> [<always>]
   several customers have signed in: "[some | several] <users> is/has signed/logged in"
+  customers are saving data?: <users> [is | keep~] (read~ and write~ [data] | place~/create~/submit~/post~ <word>)
   customers are using the website?: |
     <the> <service> is (up | running | up and running | healthy | available)
     [<word>] <users> is <word> [<word>] [<word>]
+    <word> requests per second [is sent] [to <the> <service>]
   customers are saving data: <users> [is | keep~] [<always>] write~/save~ data [<always>]
   data is being saved in the <store> all the time: |
     data/records is [<always>] [being] written/saved/stored [<always>] [to/in/into <the> <store>] [<always>]
@@ -282,19 +301,29 @@ given:
   messages are being sent to the <store> all the time: |
     messages is [<always>] sent/published to <the> <store> [<always>]
     (<we> | [a] producer~) [is | keep~] send~/publish~ messages to <the> <store> [<always>]
+  messages are being sent to the queue all the time: |
+    messages is [<always>] published/produced [<always>]
+    [a] producer~/publisher~ [is | keep~] send~/publish~/produce~ [messages] [<always>]
 
 when:
   <target> <fault>: <target> <fault>
   <all pods> <fault>: <all pods> <fault> (at once | at the same time)
   <target> <causes fault>: <we> <causes fault> <target>
+  <pod target> is shut down: |
+    <pod target> <is> [gracefully] deleted [gracefully] | <we> [gracefully] delete~ <pod target>
+  <all pods> is shut down: <all pods> <is> deleted (at once | at the same time)
+  <whole target> is shut down?: <whole target> <is> deleted | <we> delete~ <whole target>
   <target> <causes lasting fault> <for>: <we> <causes lasting fault> <target> <for>
   <target> loses <percent> of its packets <for>: |
     <target> (lose~/drop~ <percent> of [its | the] packets | has/suffer~ <percent> packet loss) <for>
-  the disk of <target> is full <for>: (the disk/volume of <target> | <target> disk/volume) (is full | fill~ up) <for>
-  <a node> is drained: (<a node> <is> drained | <we> drain~ <a node>) [for maintenance] | <a node> <goes down>
+  the disk of <target> is full <for>: |
+    (the disk/volume of <target> | <target> disk/volume) (is full | fill~ up) <for>
+    <target> (run~/ran | is) out of (disk [space] | storage) <for>
+  the node of the primary <server> loses its power?: <a> <node> (<goes down> | crash~)
   <a node> loses its power: |
     <a node> (lose~/lost [its] power | <is> powered/switched off | <goes down>)
     <we> power~/switch~ off <a node>
+  <a node> is drained: (<a node> <is> drained | <we> drain~ <a node>) [for maintenance] | <a node> <goes down>
   <a node> loses its power?: <a node> (crash~ | <is> killed | [<is>] reboot~/restart~)
   <a node> is cut off from the network <for>: <a node> <is cut off> <for>
   a new version is deployed: |
@@ -305,12 +334,13 @@ when:
     [<version> of] <the> <part> <is> (<deploy> | redeployed)
     a new <part> version/release <is> <deploy>
     <we> [start~ | perform~ | run~] <rolling update> of <the> <part>
+    <rolling update> of <the> <part> <happens>
     <the> <part> [<is>] restart~ | <we> restart~ <the> <part>
   a version with a program that cannot be downloaded is deployed?: |
     <we> <deploy> a broken/bad/faulty version/release | a broken/bad/faulty version/release <is> <deploy>
   every pod of the <part> is stopped <for>?: (<we> scale~ <the> <part> | <the> <part> is scaled) [down] to 0/zero <for>
-  every pod of the <part> is cut off from the <store> <for>: |
-    the network/connection between <the> <part> and <the> <store> (<is> cut/partitioned | <goes down>) <for>
+  every pod of the <part> is cut off from the <store entry> <for>: |
+    the network/connection between <the> <part> and <the> <store entry> (<is> cut/partitioned | <goes down>) <for>
   the release is withdrawn: |
     the (release | deployment | new version) <is> rolled back
     <we> roll~ back [the (release | deployment | new version)]
@@ -337,7 +367,11 @@ then:
   the <part> is healthy again <within>?: |
     <the> <part> <is back> <within>
     (<all> | the | a) [new] [<part>] (<pod> | <pods>) (<is healthy> | <is back> | is replaced/running) <within>
-  the <store> is healthy again <within>: <the> <store> <is healthy> <within>
+  the <store entry> is healthy again <within>: <the> <store entry> <is healthy> <within>
+  the queue accepts messages again <within>: |
+    (publishing (resume~ | work~/succeed~ again) | producer~/publisher~ can publish/send [messages] again) <within>
+  the <store> accepts writes again within <duration>?: |
+    <the> <store> (downtime/outage <stays> | is down/unavailable [for]) (<below> | <at most>) <duration>
   the <store> accepts writes again <within>: |
     <the> <store> (<is back> | [is | can] accept~/take~ [new] writes/data [again] | is writable [again]) <within>
     [<store>] writes (resume~ | succeed~/work~ again | is accepted/possible again) <within>
@@ -349,6 +383,7 @@ then:
   the <store> has exactly one primary: (there is | <the> <store> has) only/exactly one <primary>
   the <store> is healthy again <within>?: |
     (the old/former <primary> | the <replica>) (rejoin~ | <is back>) [the cluster | as a <replica>] <within>
+    (the | <all>) [<store>] (<replica> | <replicas>) catch~/caught up <within>
   there was never more than one primary <server>: |
     there is (no (split brain | split-brain) | never (more than one <primary> [<server>] | two primaries))
   no data is lost: |
@@ -356,12 +391,13 @@ then:
     (there is no/zero data loss | no data loss [occur~]) <meanwhile>
     (<we> | <users>) [has] (lose~/lost no | not lose [any]) <data>
     [<all>] <data> (is still there | is kept/preserved/intact | survive~)
+  no customer was signed out?: no session~ <is> lost
   no data is lost?: no [<word>] <word> <is> lost/missing | <all> [<word>] <word> is still there
   the data that the <store> has confirmed is still there: |
     <the> <store> [has] (lose~/lost no | not lose/lost [any]) <data>
     no <data> <is> lost in/from <the> <store>
   no requests fail: |
-    (no | zero | 0 | none of | not a single) <requests> <fail> <meanwhile>
+    (no | zero | 0 | none of | not a single) <requests> [to <the> <service>] <fail> <meanwhile>
     (<requests> not/never fail | <all> <requests> <succeed>) <meanwhile>
     (there is no/zero (errors | failed requests | downtime) | no error~ occur~) <meanwhile>
     [the] <users> (see~/saw/get~/notice~ no | not/never see/get/notice [any | a]) error~/downtime <meanwhile>
@@ -372,10 +408,13 @@ then:
   no requests fail?: |
     <the> <service> (is still up/available | still work~) | <users> not notice [anything]
     <users> can still <word> [<word>] [<word>]
+    reads/writes (keep~ working | still work~)
   at most 1 % of requests fail?: (<at most> | <below>) <word> <requests> <fail>
   everything that was confirmed to customers is stored exactly once?: |
     <all> [<word>] <word> is saved/stored [exactly once] | no <word> is (duplicated | saved/stored twice)
-  the <store> delivers every accepted message at least once?: no message~ <is> lost
+  the queue delivers every accepted message at least once: |
+    no [confirmed | acknowledged | accepted] message~ <is> lost | there is no message loss
+    <all> [confirmed | acknowledged | accepted] message~ is delivered [at least once]
   the error rate stays below <percent>: |
     (<error rate> | errors) <stays> <below> <percent> <meanwhile>
     <below> <percent> of [all] <requests> <fail> <meanwhile>
@@ -396,14 +435,18 @@ then:
   <percentile> of the served customers waited at most <duration>: |
     [the] (<percentile> [[of] [the] <latency>] | <latency> <percentile>) (<stays> <below> | <stays at most>) <duration>
   <percent> of the served customers waited at most <duration>: |
-    [at least] <percent> of (<requests> | [the] responses) take~/took/is (<below> | <at most>) <duration>
+    [at least] <percent> of [the] (successful requests | responses) take~/took/is (<below> | <at most>) <duration>
   # That step leaves out the requests that fail, so it promises less than these wordings do.
   <percent> of the served customers waited at most <duration>?: |
     [at least] <percent> of <requests> (<succeed> | complete~ | finish~ | is answered) within/in [<below>] <duration>
+    [at least] <percent> of <requests> take~/took/is (<below> | <at most>) <duration>
   95 % of the served customers waited at most <duration>?: |
     (<the> <service> respond~/answer~ | pages load) within/in [<below>] <duration>
     [the] [average | mean] <latency> (<stays> <below> | <stays at most>) <duration>
-  no customer waited longer than <duration> for an answer: |
+  100 % of the served customers waited at most <duration>?: |
+    no (<requests> take~/took | <users> wait~) <above> <duration>
+  # That step judges only the requests that begin while a fault lasts, and a crash does not last.
+  no customer waited longer than <duration> for an answer?: |
     no (<requests> take~/took | <users> wait~) <above> <duration>
   the deployment is complete <within>: |
     the deployment/deploy/rollout/release/update ([is | has] complete~/finish~ | is done | succeed~) <within>
@@ -432,9 +475,12 @@ related:
   database: [db, postgres, postgresql, mysql, mongodb]
   cache: [redis, valkey]
   sign: [logged, login, session]
+  watcher: [sentinel]
   rush: [spike, peak, load]
   certificate: [tls, https, trust]
 unimportant: [a, the, is, has, of, to, in, on, for, that, it, its, and, we, at, than, there, with, no, not, within]
+# A fault in every pod is suggested only for a step with one of these words.
+plurals: [all, every, each, both, whole, entire, pods, replicas]
 # These three tell a step that expects things to go well from its opposite.
 negations: [no, not, never, none, nothing, nobody, cannot, zero]
 limits: [below, under, less, fewer, most]

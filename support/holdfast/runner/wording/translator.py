@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Collection, Mapping, Sequence
 from functools import cached_property
-from itertools import chain
+from itertools import chain, islice
 from typing import Any
 
 from holdfast.profiles import Profile
@@ -14,6 +14,8 @@ from holdfast.runner.wording.reading import Reading
 from holdfast.runner.wording.sentences import ONLY_SUGGESTED, SentenceGrammar
 from holdfast.runner.wording.tokens import tokenize
 from holdfast.runner.wording.words import rewordings
+
+_MAX_REWORDINGS = 300  # enough for eight synonyms in one step; twenty would give 20,000
 
 
 class Translator:
@@ -42,6 +44,10 @@ class Translator:
             self._cache[key] = self._replace_words(step_type, text) if shipped else self._read(step_type, text)
         return self._cache[key]
 
+    def mentions_website(self, text: str) -> bool:
+        """Return whether a step speaks of the website or its customers."""
+        return any(self.grammar.mentions(phrase, tokenize(text)) for phrase in ("service", "customers"))
+
     def _read(self, step_type: str, text: str) -> list[Reading]:
         """Return the meanings of a team's step, as a whole sentence or else word by word."""
         meanings = self.grammar.meanings(step_type, tokenize(text))
@@ -61,7 +67,7 @@ class Translator:
 
     def _replace_words(self, step_type: str, text: str, names: Collection[str] = ()) -> list[Reading]:
         """Return the reading that can run with the fewest words replaced, if there is one. These names are kept."""
-        for rewording in chain([text], chain.from_iterable(rewordings(text, names))):
+        for rewording in chain([text], islice(chain.from_iterable(rewordings(text, names)), _MAX_REWORDINGS)):
             for definition in self.definitions[step_type]:
                 if definition.match(rewording) and (reading := Reading(definition, rewording)).is_supported():
                     return [reading]

@@ -60,6 +60,8 @@ class Victim:
         """Return why this target is missing or ambiguous in a profile, or an empty string if it is neither."""
         if self.why_not_in_store is None:
             return ""
+        if self.store_name:  # the steps that the reason offers must hit the same store
+            fault_text = f'"{self.store_name}" {fault_text}'
         reasons = [
             self.why_not_in_store(name, entry, fault_text)
             for name, entry in profile.stores.items()
